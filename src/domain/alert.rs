@@ -1,4 +1,4 @@
-//! What `--notify` posts, and when a repeated run posts it again.
+//! The alerts that `--notify` posts, and the rules for when a repeated run posts one again.
 
 use std::collections::BTreeMap;
 
@@ -7,9 +7,10 @@ use serde::{Deserialize, Serialize};
 use super::check::CheckState;
 use super::redact::Redactor;
 
+/// The problems that one run of a command found.
 #[derive(Clone, Debug, Default)]
 pub struct Alert {
-    /// The command that produced it.
+    /// The command that produced the alert.
     pub source: &'static str,
     /// The service or fleet, such as `orders on shop`.
     pub subject: String,
@@ -21,13 +22,14 @@ pub struct Alert {
 
 #[derive(Clone, Debug)]
 pub struct AlertProblem {
-    /// The same in every run that finds this problem. `None` if it is reported only once, so that
+    /// Identifies the problem across runs. `None` for a problem that is reported only once, so that
     /// its absence from the next run doesn't mean that it has cleared.
     pub key: Option<String>,
     pub state: CheckState,
     /// How many things are affected, or 0 if that isn't counted.
     pub count: i64,
     pub text: String,
+    /// A command that helps to investigate or fix the problem.
     pub command: Option<String>,
 }
 
@@ -37,7 +39,7 @@ pub struct AlertProblem {
 pub struct PostedAlerts {
     /// The state and count of each open problem, against which the next run is compared.
     pub problems: BTreeMap<String, (String, i64)>,
-    /// The webhook asked us to wait until then, in seconds since 1970.
+    /// The Unix time, in seconds, until which the webhook asked us to wait.
     pub not_before: Option<i64>,
 }
 
@@ -75,6 +77,7 @@ impl PostedAlerts {
     }
 }
 
+/// The reason for posting an alert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum AlertEvent {
@@ -93,6 +96,7 @@ impl Alert {
         }
     }
 
+    /// The most severe state among the problems.
     pub fn state(&self) -> CheckState {
         self.problems
             .iter()
@@ -101,17 +105,17 @@ impl Alert {
             .unwrap_or_default()
     }
 
-    /// Decides whether to post, and returns what to remember afterwards.
+    /// Decides whether to post the alert, and returns the state to compare the next run with.
     ///
     /// An open alert is only posted again if there is a new problem, a higher state, or twice the
     /// count. Otherwise a backlog that keeps growing would post on every run.
-    pub fn compare_with(&self, before: &PostedAlerts) -> (Option<AlertEvent>, PostedAlerts) {
-        let event = self.event_since(before);
+    pub fn compare_with(&self, previous: &PostedAlerts) -> (Option<AlertEvent>, PostedAlerts) {
+        let event = self.event_since(previous);
 
         let mut posted = PostedAlerts::default();
         for problem in &self.problems {
             if let Some(key) = &problem.key {
-                let (state, count) = before.next_baseline(problem, event);
+                let (state, count) = previous.next_baseline(problem, event);
                 posted
                     .problems
                     .insert(key.clone(), (state.word().to_owned(), count));
@@ -121,13 +125,17 @@ impl Alert {
         (event, posted)
     }
 
-    fn event_since(&self, before: &PostedAlerts) -> Option<AlertEvent> {
-        let had_problems = !before.problems.is_empty();
+    fn event_since(&self, previous: &PostedAlerts) -> Option<AlertEvent> {
+        let had_problems = !previous.problems.is_empty();
         if self.problems.is_empty() {
             had_problems.then_some(AlertEvent::Resolved)
         } else if !had_problems {
             Some(AlertEvent::Problem)
-        } else if self.problems.iter().any(|problem| before.is_worse(problem)) {
+        } else if self
+            .problems
+            .iter()
+            .any(|problem| previous.is_worse(problem))
+        {
             Some(AlertEvent::Worse)
         } else {
             None
@@ -182,7 +190,7 @@ mod tests {
         ];
 
         let mut posted = PostedAlerts::default();
-        for (number, (found, expected)) in runs.into_iter().enumerate() {
+        for (number, (problems, expected)) in runs.into_iter().enumerate() {
             let problem = |&(key, state, count): &(&str, CheckState, i64)| AlertProblem {
                 key: Some(key.to_owned()),
                 state,
@@ -192,7 +200,7 @@ mod tests {
             };
 
             let alert = Alert {
-                problems: found.iter().map(problem).collect(),
+                problems: problems.iter().map(problem).collect(),
                 ..Alert::default()
             };
             let (event, next) = alert.compare_with(&posted);

@@ -1,25 +1,25 @@
-//! Who has to agree before a change is made.
+//! Decides whether a change needs the operator's confirmation.
 
-/// What a change needs before it may run.
+/// Whether a change is confirmed and may run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ApprovalStatus {
     /// `--yes` was given, or a person is at the terminal and nothing would change.
     Given,
     /// The operator has to answer a prompt.
     Ask,
-    /// `--yes` is missing, and nobody can be asked.
+    /// `--yes` is missing, and there is no terminal to prompt on.
     Missing,
 }
 
-/// Decides which approval a change needs. `ready` counts the items that would change.
+/// Decides whether a change is confirmed. `ready_count` is the number of items that would change.
 ///
-/// Having nobody to ask never counts as approval.
-pub fn status(yes: bool, interactive: bool, ready: u64) -> ApprovalStatus {
-    if yes {
+/// A non-interactive run always needs `--yes`, even if nothing would change.
+pub fn status(has_yes_flag: bool, is_interactive: bool, ready_count: u64) -> ApprovalStatus {
+    if has_yes_flag {
         ApprovalStatus::Given
-    } else if !interactive {
+    } else if !is_interactive {
         ApprovalStatus::Missing
-    } else if ready == 0 {
+    } else if ready_count == 0 {
         ApprovalStatus::Given
     } else {
         ApprovalStatus::Ask

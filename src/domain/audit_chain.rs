@@ -8,9 +8,10 @@ use sha2::{Digest, Sha256};
 /// The hash of this text is the previous hash of the first record.
 const GENESIS: &[u8] = b"whizbang operator audit";
 
+/// The fields of an audit record that take part in the chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AuditLink<'a> {
-    /// Starts at 1.
+    /// The record's number, starting at 1.
     pub sequence: i64,
     /// The exact text that was hashed.
     pub body: &'a str,
@@ -18,6 +19,7 @@ pub struct AuditLink<'a> {
     pub hash: &'a [u8],
 }
 
+/// The way in which a record breaks the chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AuditChainBreak {
     #[error("the record is missing")]
@@ -72,7 +74,7 @@ impl AuditChain {
         }
     }
 
-    /// The last verified record, or 0 before the first.
+    /// The sequence number of the last verified record, or 0 before the first.
     pub fn sequence(&self) -> i64 {
         self.sequence
     }
@@ -132,7 +134,7 @@ mod tests {
         hash: Vec<u8>,
     }
 
-    fn chain(bodies: &[String]) -> Vec<ChainedRecord> {
+    fn build_chain(bodies: &[String]) -> Vec<ChainedRecord> {
         let mut previous_hash = Sha256::digest(GENESIS).to_vec();
         let mut records = Vec::new();
         for (sequence, body) in (1..).zip(bodies) {
@@ -189,29 +191,32 @@ mod tests {
     proptest! {
         #[test]
         fn an_untouched_chain_is_valid(bodies in bodies()) {
-            let records = chain(&bodies);
+            let records = build_chain(&bodies);
             let head = records.last().unwrap();
             prop_assert_eq!(verify(&records, head.sequence, &head.hash), Ok(()));
         }
 
         #[test]
-        fn a_changed_body_is_reported_at_its_record(bodies in bodies(), at: prop::sample::Index) {
-            let mut records = chain(&bodies);
+        fn a_changed_body_is_reported_at_its_record(
+            bodies in bodies(),
+            pick: prop::sample::Index,
+        ) {
+            let mut records = build_chain(&bodies);
             let head = records.last().unwrap().clone();
-            let at = at.index(records.len());
-            records[at].body.push(' ');
+            let index = pick.index(records.len());
+            records[index].body.push(' ');
 
             prop_assert_eq!(
                 verify(&records, head.sequence, &head.hash),
-                Err((records[at].sequence, AuditChainBreak::Hash))
+                Err((records[index].sequence, AuditChainBreak::Hash))
             );
         }
 
         #[test]
-        fn a_missing_record_is_named(bodies in bodies(), at: prop::sample::Index) {
-            let mut records = chain(&bodies);
+        fn a_missing_record_is_named(bodies in bodies(), pick: prop::sample::Index) {
+            let mut records = build_chain(&bodies);
             let head = records.last().unwrap().clone();
-            let removed = records.remove(at.index(records.len()));
+            let removed = records.remove(pick.index(records.len()));
 
             prop_assert_eq!(
                 verify(&records, head.sequence, &head.hash),
@@ -222,16 +227,16 @@ mod tests {
         #[test]
         fn a_rehashed_record_breaks_the_next_or_the_head(
             bodies in bodies(),
-            at: prop::sample::Index,
+            pick: prop::sample::Index,
         ) {
-            let mut records = chain(&bodies);
+            let mut records = build_chain(&bodies);
             let head = records.last().unwrap().clone();
-            let at = at.index(records.len());
+            let index = pick.index(records.len());
             let mut forged = bodies.clone();
-            forged[at] = "{}  ".to_owned();
-            records[at] = chain(&forged)[at].clone();
+            forged[index] = "{}  ".to_owned();
+            records[index] = build_chain(&forged)[index].clone();
 
-            let expected = match records.get(at + 1) {
+            let expected = match records.get(index + 1) {
                 Some(next) => (next.sequence, AuditChainBreak::PreviousHash),
                 None => (head.sequence, AuditChainBreak::Head),
             };

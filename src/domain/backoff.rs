@@ -1,4 +1,5 @@
-//! When the service retries a failed row, and when it gives the row up (facts §3.2, §3.3).
+//! Predicts when the service retries a failed row, and when it dead-letters the row (facts §3.2,
+//! §3.3).
 //!
 //! The counters are those in the row after its last failure: `attempts`, or `failures` for
 //! projections that have that column.
@@ -10,9 +11,9 @@ use crate::base::duration::exact;
 use crate::base::instant::Instant;
 
 const BASE_SECONDS: u64 = 30;
-/// The delay grows to at most this many times the first.
+/// The maximum delay, as a multiple of [`BASE_SECONDS`].
 const MAX_FACTOR: u64 = 10;
-/// From this many attempts on, the delay stays the same.
+/// The number of attempts at which the delay stops growing.
 pub const SETTLED_AT: i64 = 4;
 
 /// The service's default for the number of attempts, in all three tables.
@@ -25,7 +26,7 @@ pub fn delay(attempts: i32) -> Duration {
     Duration::from_secs(BASE_SECONDS * MAX_FACTOR.min(1 << exponent))
 }
 
-/// Why a row waits until its `scheduled_for`.
+/// The reason why a row waits until its `scheduled_for`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ScheduledWait {
     Due,
@@ -40,13 +41,13 @@ pub enum ScheduledWait {
     Planned,
 }
 
-/// Explains `scheduled_for` of a row. `failed` is the Failed bit.
+/// Explains a row's `scheduled_for`. `has_failed` is the row's Failed status bit.
 ///
 /// No column holds the time of the failure, so it is worked out backwards from the rule; a time
 /// that an operator set within the same few minutes cannot be told apart from a back-off.
 pub fn explain_wait(
     attempts: i32,
-    failed: bool,
+    has_failed: bool,
     scheduled_for: Option<Instant>,
     now: Instant,
 ) -> ScheduledWait {
@@ -59,7 +60,7 @@ pub fn explain_wait(
 
     let delay = delay(attempts);
     let failed_at = scheduled_for.saturating_sub(delay);
-    if failed && failed_at <= now {
+    if has_failed && failed_at <= now {
         ScheduledWait::BackOff { delay, failed_at }
     } else {
         ScheduledWait::Planned
@@ -84,7 +85,7 @@ impl ScheduledWait {
     }
 }
 
-/// Which column decides whether a worker gives a row up.
+/// The column that decides when a worker dead-letters a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RetryCounter {
     /// `attempts`: each claim adds one before the worker compares it with the cap.
@@ -96,16 +97,17 @@ pub enum RetryCounter {
 /// How many more tries a row gets before the claim that dead-letters it, with the service's cap.
 ///
 /// The outbox worker dead-letters a row when it claims it as attempt `cap`. The other workers do so
-/// at attempt `cap + 1`. [`RetryCounter::Failures`] is assumed to follow the same "more than cap" rule.
+/// at attempt `cap + 1`. [`RetryCounter::Failures`] is assumed to follow the same "more than cap"
+/// rule.
 pub fn tries_left(table: WorkTable, counter: RetryCounter, count: i32, cap: i32) -> i64 {
-    (last_try(table, counter, cap) - i64::from(count)).max(0)
+    (last_try_count(table, counter, cap) - i64::from(count)).max(0)
 }
 
 /// The shortest time until the service can dead-letter a retrying row, after which its followers
 /// run.
 ///
-/// It assumes that a worker claims the row as soon as it is due, that each try fails at once, and
-/// that the failure is reported. `None` for a parked row, which never fails by itself.
+/// This assumes that a worker claims the row as soon as it is due, that each try fails at once, and
+/// that the failure is reported. Returns `None` for a parked row, which is never tried.
 pub fn time_until_dead_lettered(
     table: WorkTable,
     counter: RetryCounter,
@@ -120,20 +122,21 @@ pub fn time_until_dead_lettered(
         None => Duration::ZERO,
     };
 
-    let next = i64::from(count.max(0)) + 1;
-    let last = last_try(table, counter, cap);
-    let growing: u64 = (next..=last.min(SETTLED_AT - 1))
+    let next_try = i64::from(count.max(0)) + 1;
+    let last = last_try_count(table, counter, cap);
+    let growing_delay_seconds: u64 = (next_try..=last.min(SETTLED_AT - 1))
         .filter_map(|count| i32::try_from(count).ok())
         .map(|count| delay(count).as_secs())
         .sum();
-    let settled_tries = u64::try_from(last - next.max(SETTLED_AT) + 1).unwrap_or_default();
-    let delays = Duration::from_secs(growing + settled_tries * BASE_SECONDS * MAX_FACTOR);
+    let tries_at_max_delay = u64::try_from(last - next_try.max(SETTLED_AT) + 1).unwrap_or_default();
+    let delays =
+        Duration::from_secs(growing_delay_seconds + tries_at_max_delay * BASE_SECONDS * MAX_FACTOR);
 
     Some(wait.saturating_add(delays))
 }
 
 /// The counter after the last try that still runs and fails.
-fn last_try(table: WorkTable, counter: RetryCounter, cap: i32) -> i64 {
+fn last_try_count(table: WorkTable, counter: RetryCounter, cap: i32) -> i64 {
     let cap = i64::from(cap);
     match (counter, table) {
         (RetryCounter::Failures, _) => cap + 1,
@@ -177,32 +180,35 @@ mod tests {
 
     #[test]
     fn a_row_is_dead_lettered_after_the_remaining_delays() {
-        let dies = |table, count, scheduled| {
+        let time_left = |table, count, scheduled| {
             time_until_dead_lettered(table, RetryCounter::Attempts, count, 10, scheduled, NOW)
         };
 
         // At the cap, the next claim dead-letters the row as soon as it is due.
-        assert_eq!(dies(WorkTable::Inbox, 10, None), Some(secs(0)));
+        assert_eq!(time_left(WorkTable::Inbox, 10, None), Some(secs(0)));
         assert_eq!(
-            dies(WorkTable::Inbox, 10, Some(NOW.saturating_add(secs(100)))),
+            time_left(WorkTable::Inbox, 10, Some(NOW.saturating_add(secs(100)))),
             Some(secs(100))
         );
 
         // The 10th attempt fails, the row waits five minutes, and the 11th claim dead-letters it.
-        assert_eq!(dies(WorkTable::Inbox, 9, None), Some(secs(300)));
-        assert_eq!(dies(WorkTable::Outbox, 9, None), Some(secs(0)));
+        assert_eq!(time_left(WorkTable::Inbox, 9, None), Some(secs(300)));
+        assert_eq!(time_left(WorkTable::Outbox, 9, None), Some(secs(0)));
 
         // For a new row, attempts 1, 2 and 3 wait 60, 120 and 240 s, and attempts 4 to 9 wait five
         // minutes each.
         assert_eq!(
-            dies(WorkTable::Outbox, 0, None),
+            time_left(WorkTable::Outbox, 0, None),
             Some(secs(60 + 120 + 240 + 6 * 300))
         );
         assert_eq!(
-            dies(WorkTable::Outbox, 0, Some(NOW.saturating_sub(secs(50)))),
+            time_left(WorkTable::Outbox, 0, Some(NOW.saturating_sub(secs(50)))),
             Some(secs(2_220))
         );
-        assert_eq!(dies(WorkTable::Outbox, 3, Some(Instant::Infinity)), None);
+        assert_eq!(
+            time_left(WorkTable::Outbox, 3, Some(Instant::Infinity)),
+            None
+        );
     }
 
     #[test]

@@ -1,5 +1,7 @@
-//! The service's canary campaigns (facts §1.11): after a deploy it tries out a few of the dead
-//! letters that it holds for one error, and releases the rest in waves when these succeed.
+//! The service's canary campaigns (facts §1.11).
+//!
+//! After a deploy, the service retries a few of the dead letters that it holds for one error (the
+//! *probes*). If these succeed, it releases the rest in waves.
 
 use crate::base::instant::Instant;
 use crate::invocation::suggest::command;
@@ -44,7 +46,7 @@ pub struct Campaign {
     /// The build of the service.
     pub generation: String,
     pub started_at: Instant,
-    /// How many dead letters the campaign tries out.
+    /// How many dead letters the campaign retries as probes.
     pub probes: i32,
     /// Probes that were handled.
     pub succeeded: i32,
@@ -62,7 +64,7 @@ pub struct Campaign {
 pub struct HeldCohort {
     /// The service's fingerprint of the error.
     pub fingerprint: String,
-    /// `None` if the service holds the dead letters without a campaign.
+    /// The campaign, or `None` if the service holds the dead letters without one.
     pub campaign: Option<Campaign>,
     /// How many dead letters are still held.
     pub held: i64,

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-/// What an operation does.
+/// The kind of change that an operation makes.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr, strum::VariantArray,
 )]
@@ -23,11 +23,11 @@ pub enum ChangeAction {
     Replay,
     /// Keeps a dead letter from the service's own recovery.
     Hold,
-    /// Lets the service recover a dead letter by itself again.
+    /// Allows the service to recover a dead letter automatically again.
     Unhold,
     /// Marks a dead letter as given up, so that it is never retried.
     GiveUp,
-    /// Asks the service to recover a dead letter by itself.
+    /// Asks the service to recover a dead letter.
     RetryByService,
     /// Appends a note to a dead letter.
     Note,
@@ -47,13 +47,13 @@ pub enum ChangeAction {
     Import,
     /// Marks findings as resolved.
     Resolve,
-    /// Undoes what a saga did.
+    /// Reverses the completed steps of a saga.
     Compensate,
     /// Finishes a saga successfully.
     Complete,
     /// Repairs a saga by a policy.
     Reconcile,
-    /// Undoes what an operation did.
+    /// Reverses an earlier operation.
     Undo,
     /// Runs a runbook. The operations of its steps are children of this one.
     Runbook,
@@ -70,13 +70,13 @@ pub enum ChangeAction {
 }
 
 impl ChangeAction {
-    /// Whether it repairs a single saga.
+    /// Whether the action repairs a single saga.
     pub const fn is_repair(self) -> bool {
         matches!(self, Self::Compensate | Self::Complete)
     }
 
-    /// Whether `undo` can reverse it. Deleted rows have a `restore` of their own, and an undo is
-    /// reversed by making the change again.
+    /// Whether `undo` can reverse the action. Purged rows are brought back with `restore` instead,
+    /// and an undo is reversed by making the change again.
     pub const fn can_be_undone(self) -> bool {
         !matches!(
             self,
@@ -97,7 +97,7 @@ impl ChangeAction {
         )
     }
 
-    /// Whether it can be planned first, and done later by `operation apply`.
+    /// Whether the action can be planned first, and run later by `operation apply`.
     pub const fn can_be_planned(self) -> bool {
         !matches!(
             self,
@@ -160,18 +160,18 @@ impl ChangeAction {
 pub struct Objection {
     /// A stable kebab-case code for scripts.
     pub code: &'static str,
-    /// Why, as a lower-case fragment.
+    /// The reason, as a lower-case sentence fragment.
     pub message: String,
-    /// The flag that overrides it; `None` when nothing does.
+    /// The flag that overrides the objection, or `None` if it can't be overridden.
     pub flag: Option<&'static str>,
-    /// Whether a person at a terminal may override it by answering yes to the prompt.
+    /// Whether answering yes at the prompt also overrides the objection.
     pub can_be_confirmed: bool,
-    /// A dead letter whose inclusion in the same change removes the reason.
+    /// The objection no longer applies if this dead letter is part of the same change.
     pub lapses_with: Option<Uuid>,
 }
 
 impl Objection {
-    /// An objection that nothing overrides.
+    /// Creates an objection that can't be overridden.
     pub fn new(code: &'static str, message: impl Into<String>) -> Self {
         Self {
             code,
@@ -182,7 +182,7 @@ impl Objection {
         }
     }
 
-    /// An objection that `flag` overrides, and nothing else.
+    /// Creates an objection that only `flag` overrides.
     pub fn unless(flag: &'static str, code: &'static str, message: impl Into<String>) -> Self {
         Self {
             flag: Some(flag),
@@ -198,7 +198,7 @@ impl Objection {
         }
     }
 
-    /// An objection that `flag` overrides, or a yes at the prompt.
+    /// Creates an objection that either `flag` or a yes at the prompt overrides.
     pub fn unless_confirmed(
         flag: &'static str,
         code: &'static str,
@@ -210,7 +210,7 @@ impl Objection {
         }
     }
 
-    /// Whether none of `overrides` overrides it.
+    /// Whether the objection still applies when the flags in `overrides` are given.
     pub fn applies_despite(&self, overrides: &[&'static str]) -> bool {
         self.flag.is_none_or(|flag| !overrides.contains(&flag))
     }
@@ -221,14 +221,14 @@ impl Objection {
 pub struct ItemTarget {
     /// `outbox`, `inbox`, `perspective`, `broker`, or the stored text if it is none of these.
     pub source_table: String,
-    /// The message id (event_work_id for a perspective event).
+    /// The message id, or `event_work_id` for a projection item.
     pub message_id: Uuid,
     /// Set if the item is a dead letter.
     pub dead_letter_id: Option<Uuid>,
     pub stream_id: Option<Uuid>,
 }
 
-/// The code of an id that names no row.
+/// The objection code for an id that matches no row.
 pub const NOT_FOUND: &str = "not-found";
 
 /// One item of a plan: a row, the objections to changing it, and the intended effect.
@@ -236,14 +236,14 @@ pub const NOT_FOUND: &str = "not-found";
 pub struct PlannedItem<F> {
     /// The id as the operator gave it.
     pub requested_id: Uuid,
-    /// The row; `None` when the id names none, or several.
+    /// The row, or `None` if the id matches no row or several.
     pub target: Option<ItemTarget>,
     pub objections: Vec<Objection>,
     /// Sentences to show before the change.
     pub warnings: Vec<String>,
-    /// What the change does, as a short phrase ("scheduled_for: infinity").
+    /// The effect of the change, as a short phrase such as `scheduled_for: infinity`.
     pub effect: String,
-    /// What the verb knows about the row.
+    /// The action-specific data about the row, or `None` if there is no readable row.
     pub facts: Option<F>,
 }
 
@@ -263,29 +263,32 @@ impl<F> PlannedItem<F> {
         self.target.as_ref()?.dead_letter_id
     }
 
-    /// An id that names no row.
-    pub fn unknown(named: Uuid, message: impl Into<String>) -> Self {
-        Self::no_row(named, Objection::new(NOT_FOUND, message))
+    /// Creates the item for an id that matches no row.
+    pub fn unknown(requested_id: Uuid, message: impl Into<String>) -> Self {
+        Self::without_row(requested_id, Objection::new(NOT_FOUND, message))
     }
 
-    /// An id that matches several rows. None of them is described.
-    pub fn ambiguous(named: Uuid, message: impl Into<String>) -> Self {
-        Self::no_row(named, Objection::new("ambiguous", message))
+    /// Creates the item for an id that matches several rows.
+    pub fn ambiguous(requested_id: Uuid, message: impl Into<String>) -> Self {
+        Self::without_row(requested_id, Objection::new("ambiguous", message))
     }
 
-    /// An id whose row cannot be read, and so cannot be checked. `why` names the column and its
-    /// problem.
-    pub fn unreadable(named: Uuid, target: ItemTarget, why: &str) -> Self {
-        let objection = Objection::new("unreadable", format!("the row could not be read: {why}"));
+    /// Creates the item for a row that can't be read, and so can't be checked. `problem` names the
+    /// column and what is wrong with it.
+    pub fn unreadable(requested_id: Uuid, target: ItemTarget, problem: &str) -> Self {
+        let objection = Objection::new(
+            "unreadable",
+            format!("the row could not be read: {problem}"),
+        );
         Self {
             target: Some(target),
-            ..Self::no_row(named, objection)
+            ..Self::without_row(requested_id, objection)
         }
     }
 
-    fn no_row(named: Uuid, objection: Objection) -> Self {
+    fn without_row(requested_id: Uuid, objection: Objection) -> Self {
         Self {
-            requested_id: named,
+            requested_id,
             target: None,
             objections: vec![objection],
             warnings: Vec::new(),
@@ -345,7 +348,7 @@ pub enum ItemResult {
 }
 
 impl ItemResult {
-    /// Its name in records and JSON.
+    /// The name used in the audit log and in JSON.
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -356,23 +359,27 @@ impl ItemResult {
 pub struct ItemOutcome {
     /// The id as the operator gave it, escaped if it is malformed.
     pub requested_id: String,
-    /// The row; `None` when the id names none, or several.
+    /// The row, or `None` if the id matches no row or several.
     pub target: Option<ItemTarget>,
     pub result: ItemResult,
     /// A stable code for how the item was changed, or why it was not.
     pub code: Option<String>,
-    /// What was done or why not, for people.
+    /// A human-readable description of the change, or of why it was not made.
     pub message: String,
     pub warnings: Vec<String>,
-    /// What identifies or describes the row after the change.
+    /// The fields that identify or describe the row after the change.
     pub after: Value,
 }
 
 impl ItemOutcome {
-    /// The outcome of an item that is not a row.
-    pub fn new(named: impl Into<String>, result: ItemResult, message: impl Into<String>) -> Self {
+    /// Creates the outcome of an item that is not a row.
+    pub fn new(
+        requested_id: impl Into<String>,
+        result: ItemResult,
+        message: impl Into<String>,
+    ) -> Self {
         Self {
-            requested_id: named.into(),
+            requested_id: requested_id.into(),
             target: None,
             result,
             code: None,
@@ -383,7 +390,7 @@ impl ItemOutcome {
     }
 }
 
-/// Totals of an operation; they always add up.
+/// The number of an operation's items with each result.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ItemTally {
     pub done: u64,
@@ -410,6 +417,7 @@ impl ItemTally {
         }
     }
 
+    /// The total number of items.
     pub fn matched(&self) -> u64 {
         self.done + self.skipped + self.failed + self.pending
     }
@@ -426,6 +434,7 @@ impl ItemTally {
     }
 }
 
+/// The person or job that makes a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Actor {
     /// `--actor`, or the OS user at this host.

@@ -1,4 +1,4 @@
-//! How a command ended: its exit code, and what it changed or would change.
+//! The result of a command: its exit code, and what it changed or would change.
 
 use uuid::Uuid;
 
@@ -8,11 +8,11 @@ use crate::error::ExitStatus;
 #[derive(Clone, Debug)]
 pub struct Conclusion {
     pub status: ExitStatus,
-    /// The operation, if it changed anything.
+    /// The operation that the command recorded, if it changed anything.
     pub operation_id: Option<Uuid>,
-    /// What a dry run found.
+    /// The counts of a dry run.
     pub previewed: Option<PreviewCounts>,
-    /// What `--notify` would post.
+    /// The alert for `--notify` to post.
     pub alert: Option<Box<Alert>>,
 }
 
@@ -53,14 +53,14 @@ impl Conclusion {
     }
 }
 
-/// The numbers of a dry run.
+/// The number of items in a dry run, by what would happen to them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PreviewCounts {
     /// Items that would be changed, including those that there was no time to judge.
     pub ready: u64,
     /// Items that exist but would be left alone.
     pub skipped: u64,
-    /// Ids that name nothing.
+    /// Ids that match no row.
     pub unknown: u64,
     /// The operation that `undo` chose, because it was given no id.
     pub last_change: Option<Uuid>,

@@ -5,15 +5,19 @@
 
 use serde_json::Value;
 
+/// The number of hexadecimal digits in a W3C trace id.
+const TRACE_ID_LENGTH: usize = 32;
+
+/// A correlation id or trace id of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Correlation {
     pub id: String,
-    /// Whether it is the trace id of a `traceparent`.
+    /// Whether `id` is the trace id of a `traceparent` header.
     pub is_trace: bool,
 }
 
 impl Correlation {
-    /// What a `trace_url` template may contain.
+    /// The placeholders that a `trace_url` template may contain.
     pub const PLACEHOLDERS: [&str; 2] = ["{trace_id}", "{correlation_id}"];
 
     /// Fills in a template. Returns `None` if it needs an id that the message doesn't have.
@@ -34,21 +38,23 @@ impl Correlation {
         Some(url)
     }
 
-    /// All correlations in a document, at any depth.
+    /// Finds all correlations in a document, at any depth.
     pub fn all_in(document: &Value) -> Vec<Self> {
         match document {
             Value::Array(items) => items.iter().flat_map(Self::all_in).collect(),
             Value::Object(fields) => {
-                let own = fields
+                let top_level = fields
                     .iter()
                     .filter_map(|(key, value)| Self::from_field(key, value));
-                own.chain(fields.values().flat_map(Self::all_in)).collect()
+                top_level
+                    .chain(fields.values().flat_map(Self::all_in))
+                    .collect()
             }
             _ => Vec::new(),
         }
     }
 
-    /// The first correlation id, else the first trace id.
+    /// Picks the first correlation id, or the first trace id if there is none.
     pub fn best(correlations: impl IntoIterator<Item = Self>) -> Option<Self> {
         correlations
             .into_iter()
@@ -76,7 +82,13 @@ impl Correlation {
             .collect();
         let (id, is_trace) = match key.as_str() {
             "correlationid" | "xcorrelationid" => (text.as_str(), false),
-            "traceparent" => (text.split('-').nth(1).filter(|id| id.len() == 32)?, true),
+            // The format is `version-traceid-parentid-flags`.
+            "traceparent" => (
+                text.split('-')
+                    .nth(1)
+                    .filter(|id| id.len() == TRACE_ID_LENGTH)?,
+                true,
+            ),
             _ => return None,
         };
 

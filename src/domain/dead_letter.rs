@@ -19,17 +19,17 @@ pub struct DeadLetter {
     pub dead_letter_id: Uuid,
     /// The text as stored, usually `wh_outbox`, `wh_inbox`, `wh_perspective_events` or `broker`.
     pub source_table: String,
-    /// The message id; event_work_id for a perspective event.
+    /// The message id, or `event_work_id` for a projection item.
     pub source_id: Uuid,
     pub stream_id: Option<Uuid>,
-    /// The message type; the words `perspective_event` for a projection.
+    /// The message type, or the literal `perspective_event` for a projection item.
     pub message_type: String,
-    /// Only for outbox rows.
+    /// The destination of an outbox message.
     pub destination: Option<String>,
-    /// Only for projections.
+    /// The projection of a projection item.
     pub perspective_name: Option<String>,
     pub failure_reason: FailureReason,
-    /// Truncated to a few kilobytes.
+    /// The error text, truncated to a few kilobytes.
     pub error_text: Option<String>,
     /// The number of attempts when the message was dead-lettered.
     pub attempts: i32,
@@ -38,7 +38,7 @@ pub struct DeadLetter {
     pub dead_lettered_by: Option<Uuid>,
     pub recovery_status: RecoveryStatus,
     pub recovery_attempts: i32,
-    /// When the service will recover it. `None` means immediately.
+    /// When the service will recover the message. `None` means immediately.
     pub next_recovery_at: Option<Instant>,
     pub recovered_at: Option<Instant>,
     /// The build of the service that was running when the message was dead-lettered.
@@ -48,21 +48,21 @@ pub struct DeadLetter {
     pub error_fingerprint: Option<String>,
 }
 
-/// How the service recovers dead letters by itself, which changed over time (facts §3.1).
+/// The rules of the service's automatic recovery, which depend on its version (facts §3.1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RecoveryRules {
     /// Whether the sweep for a new generation skips held dead letters, as it has since
     /// September 2026. Older services skip only disposition 2 and status 4.
     pub sweep_keeps_held: bool,
-    /// A recovered message keeps the id of its dead letter, which stays at status 1 until the
-    /// message was handled.
+    /// Whether a dead letter tracks its requeued message: the message keeps the dead letter's id,
+    /// and the dead letter stays at status 1 until the message has been handled.
     pub follows_message: bool,
 }
 
-/// What happens to a dead letter next.
+/// The next step in a dead letter's recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NextRecovery {
-    /// The service recovers it by itself: at its next scan, or at this time.
+    /// The service recovers the message automatically, at this time or else at its next scan.
     Service(Option<Instant>),
     /// Held until an operator acts.
     Held,
@@ -70,9 +70,9 @@ pub enum NextRecovery {
     HeldUntilDeploy,
     /// Held across deploys, until an operator or a canary campaign acts.
     HeldUntilCampaign,
-    /// Its recovery started but never finished, and the service only recovers pending dead letters.
+    /// A recovery started but never finished, and the service only recovers pending dead letters.
     Interrupted,
-    /// Its message was requeued and waits in its queue, or is being handled.
+    /// The message was requeued and waits in its queue, or is being handled.
     InQueue,
     GivenUp,
     Done,
@@ -86,12 +86,12 @@ impl DeadLetter {
         self.stream_id.filter(|stream| !stream.is_nil())
     }
 
-    /// Sorts dead letters from the oldest to the newest.
+    /// The key that sorts dead letters from oldest to newest.
     pub fn chronological_key(&self) -> (Instant, Uuid) {
         (self.dead_lettered_at, self.dead_letter_id)
     }
 
-    /// What happens to it next, by the rules of its service.
+    /// Predicts the next step in this dead letter's recovery, under its service's rules.
     pub fn next(&self, rules: RecoveryRules) -> NextRecovery {
         NextRecovery::from_columns(
             self.recovery_status,
@@ -109,12 +109,12 @@ impl NextRecovery {
     pub fn from_columns(
         status: RecoveryStatus,
         disposition: Disposition,
-        recovered: bool,
+        is_recovered: bool,
         source_table: &str,
         next_recovery_at: Option<Instant>,
         rules: RecoveryRules,
     ) -> Self {
-        if recovered || status == RecoveryStatus::RECOVERED {
+        if is_recovered || status == RecoveryStatus::RECOVERED {
             return Self::Done;
         }
 
@@ -154,7 +154,7 @@ impl NextRecovery {
         }
     }
 
-    /// The name for scripts.
+    /// The name used in machine-readable output.
     pub fn name(self) -> &'static str {
         match self {
             Self::Service(_) => "service",
@@ -169,7 +169,7 @@ impl NextRecovery {
         }
     }
 
-    /// The name for people.
+    /// The name used in human-readable output.
     pub fn label(self) -> &'static str {
         match self {
             Self::HeldUntilDeploy => "held until deploy",

@@ -2,8 +2,8 @@
 
 use super::named_codes::{CodeNames, numbered};
 
-/// A `failure_reason`. Numbers without a name (9, and whatever a newer service adds) are kept as
-/// they are.
+/// The value of a `failure_reason` column. Numbers without a name (9, and whatever a newer service
+/// adds) are preserved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FailureReason(i32);
 
@@ -16,7 +16,7 @@ impl<'de> serde::Deserialize<'de> for FailureReason {
 }
 
 static NAMES: CodeNames = CodeNames {
-    what: "failure reason",
+    noun: "failure reason",
     prefix: "reason",
     entries: &[
         (0, "none"),
@@ -78,7 +78,7 @@ impl FailureReason {
     pub const THROTTLED: Self = Self(8);
     /// 11: the stream id is all zeros.
     pub const EMPTY_STREAM_ID: Self = Self(11);
-    /// 12: the body is larger than the transport takes.
+    /// 12: the body is larger than the transport accepts.
     pub const MESSAGE_BODY_TOO_LARGE: Self = Self(12);
     /// 14: the body that was fetched is not the one that was stored.
     pub const BODY_CLAIM_INTEGRITY_FAILURE: Self = Self(14);
@@ -88,19 +88,19 @@ impl FailureReason {
     pub const COMPOSITE_EXPANSION_FAILURE: Self = Self(16);
     /// 17: imported from the broker's dead-letter queue.
     pub const BROKER_DEAD_LETTER: Self = Self(17);
-    /// 18: the broker delivered the message again and again.
+    /// 18: the broker kept redelivering the message.
     pub const POISON_REDELIVERY_LOOP: Self = Self(18);
     /// 22: an event and a command of one stream were stored together.
     pub const MIXED_STREAM_REFUSED: Self = Self(22);
-    /// 23: the outbox did not take the message.
+    /// 23: the message could not be stored in the outbox.
     pub const OUTBOX_STORE_FAILED: Self = Self(23);
-    /// 24: the inbox did not take the message.
+    /// 24: the message could not be stored in the inbox.
     pub const INBOX_STORE_FAILED: Self = Self(24);
-    /// 25: its stream takes no more events.
+    /// 25: the message's stream accepts no more events.
     pub const STREAM_SEALED: Self = Self(25);
-    /// 26: its stream is in the archive.
+    /// 26: the message's stream is archived.
     pub const STREAM_ARCHIVED: Self = Self(26);
-    /// 27: its stream is to be restored from the archive first.
+    /// 27: the message's stream has to be restored from the archive first.
     pub const AWAITING_RESTORE: Self = Self(27);
     /// 28: a permission check denied this message.
     pub const RECEPTOR_DENIED: Self = Self(28);
@@ -109,7 +109,7 @@ impl FailureReason {
     pub const RECEPTOR_QUARANTINED: Self = Self(29);
     /// 30: no failure. A received event waits for an earlier one of its stream.
     pub const AWAITING_STREAM_HEAD: Self = Self(30);
-    /// 99: the default of the column, so mostly "never failed".
+    /// 99: the column's default, which usually means that the message never failed.
     pub const UNKNOWN: Self = Self(99);
 }
 

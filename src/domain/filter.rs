@@ -1,5 +1,5 @@
-//! Which dead letters or work rows a command is about. One filter type drives list, count and
-//! change, so that the three cannot disagree.
+//! Filters that select dead letters or work rows. Listing, counting and changing all use the same
+//! filter, so that they can't disagree.
 
 use std::str::FromStr;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use crate::base::time_bound::TimeBound;
 #[derive(Clone, Debug, Default)]
 pub struct MessageFilter {
     pub failure_reasons: Vec<FailureReason>,
-    /// A perspective event has no type in its work table, so its perspective's name is matched
+    /// A projection item has no type in its work table, so its projection's name is matched
     /// instead.
     pub message_types: Vec<Glob>,
     pub destinations: Vec<Glob>,
@@ -30,6 +30,7 @@ pub struct MessageFilter {
     pub signatures: Vec<ErrorGroupKey>,
     /// Also checked on the client.
     pub verdicts: Vec<Verdict>,
+    /// The rules that assign verdicts.
     pub judge: Arc<Judge>,
     pub error_contains: Vec<String>,
     /// PostgreSQL regular expressions.
@@ -42,7 +43,7 @@ pub struct MessageFilter {
     pub older_than: Option<TimeBound>,
     /// Compared with the same time as `older_than`.
     pub newer_than: Option<TimeBound>,
-    /// Conditions on metadata, scope or body. For a perspective event they apply to its event.
+    /// Conditions on metadata, scope or body. For a projection item they apply to its event.
     pub conditions: Vec<WhereClause>,
 }
 
@@ -52,8 +53,8 @@ impl MessageFilter {
         self.signatures.is_empty() || self.admits_signature(error.and_then(signature))
     }
 
-    /// Whether a message with this error and verdict passes the conditions that the database cannot
-    /// judge.
+    /// Whether a message with this error and verdict passes the conditions that are checked on the
+    /// client.
     pub fn admits(&self, error: Option<&str>, judgement: Option<&Judgement>) -> bool {
         self.admits_error(error)
             && self.admits_verdict(judgement.map(|judgement| judgement.verdict))
@@ -67,7 +68,7 @@ impl MessageFilter {
         self.verdicts.is_empty() || verdict.is_some_and(|verdict| self.verdicts.contains(&verdict))
     }
 
-    /// Whether there is a condition that the database cannot judge.
+    /// Whether there is a condition that the database can't check.
     pub fn has_client_side_conditions(&self) -> bool {
         !self.signatures.is_empty() || !self.verdicts.is_empty()
     }
@@ -100,7 +101,7 @@ impl MessageFilter {
         }
     }
 
-    /// Says how local times were interpreted. Empty until the bounds are resolved.
+    /// Describes how local times were interpreted. Empty until the bounds are resolved.
     pub fn local_time_notes(&self) -> Vec<String> {
         [&self.older_than, &self.newer_than]
             .into_iter()
@@ -128,6 +129,7 @@ impl MessageFilter {
     }
 }
 
+/// Conditions on dead letters.
 #[derive(Clone, Debug, Default)]
 pub struct DeadLetterFilter {
     pub messages: MessageFilter,
@@ -138,7 +140,7 @@ pub struct DeadLetterFilter {
 }
 
 impl DeadLetterFilter {
-    /// As [`MessageFilter::narrows`].
+    /// Whether there is a condition that the database can check.
     pub fn narrows(&self) -> bool {
         !self.tables.is_empty()
             || !self.statuses.is_empty()
@@ -168,7 +170,7 @@ pub struct AttemptBounds {
 impl FromStr for AttemptBounds {
     type Err = String;
 
-    /// `10`, `=10`, `>=10`, `>10`, `<=10` or `<10`.
+    /// Parses `10`, `=10`, `>=10`, `>10`, `<=10` or `<10`.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let digits = text.trim_start_matches(['<', '>', '=']);
 

@@ -6,8 +6,8 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 
-/// A finding is open if the last conclusive check saw it, and closed if not. It is resolved if a
-/// person settled it and its details have not changed since.
+/// The states of a finding. It is open if the last conclusive check saw it, and closed if not. It
+/// is resolved if an operator settled it and its details have not changed since.
 pub const STATES: [&str; 3] = ["open", "closed", "resolved"];
 
 #[derive(Clone, Debug)]
@@ -20,7 +20,7 @@ pub struct InvariantFinding {
     pub key: String,
     pub saga: Option<String>,
     pub saga_id: Option<String>,
-    /// The name of a [`Severity`](super::invariant::Severity).
+    /// The name of an [`InvariantSeverity`](super::invariant::InvariantSeverity).
     pub severity: String,
     /// The name of a [`RepairPolicy`](super::invariant::RepairPolicy).
     pub repair: String,
@@ -30,8 +30,9 @@ pub struct InvariantFinding {
     pub digest: String,
     /// One of [`STATES`].
     pub state: String,
-    /// How many checks saw it.
+    /// How many checks saw the violation.
     pub occurrences: i64,
+    /// How often the finding was reopened.
     pub reopened: i32,
     pub first_seen_at: Instant,
     pub last_seen_at: Instant,
@@ -39,9 +40,9 @@ pub struct InvariantFinding {
     pub checked_at: Instant,
     /// When the state last changed.
     pub changed_at: Instant,
-    /// The evidence given when it was resolved.
+    /// The evidence given when the finding was resolved.
     pub evidence: Option<String>,
-    /// The operation that resolved it.
+    /// The operation that resolved the finding.
     pub operation_id: Option<Uuid>,
     /// Whether resolving it needs approval because money is at risk. The `whizbang_operator` schema
     /// decides and enforces this.
@@ -49,7 +50,7 @@ pub struct InvariantFinding {
 }
 
 impl InvariantFinding {
-    /// Whether the last conclusive check saw it and nobody has resolved it.
+    /// Whether the last conclusive check saw the violation and it has not been resolved.
     pub fn is_open(&self) -> bool {
         self.state == STATES[0]
     }

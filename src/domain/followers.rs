@@ -1,5 +1,5 @@
-//! The followers of a work row (facts §4): how many rows a park would freeze, and a promote or
-//! retry would free.
+//! Counts the followers of a work row (facts §4): the rows that parking it would block, and that
+//! promoting or retrying it would free.
 
 use std::collections::BTreeSet;
 
@@ -7,15 +7,15 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 
-/// A row in its stream's queue. Projections have one queue per stream and perspective.
+/// A row in its stream's queue. Projection items have one queue per stream and projection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueuedRow {
-    /// The message id; event_work_id for a perspective event.
+    /// The message id, or `event_work_id` for a projection item.
     pub message_id: Uuid,
     pub stream_id: Uuid,
-    /// Rows of different perspectives do not wait for each other.
+    /// Rows of different projections do not wait for each other.
     pub perspective_name: Option<String>,
-    /// Its place in the queue. Rows that share one do not wait for each other.
+    /// The row's position in the queue. Rows at the same position do not wait for each other.
     pub place: i64,
     /// The row is not finished.
     pub waiting: bool,
@@ -23,7 +23,7 @@ pub struct QueuedRow {
     pub blocks: bool,
     /// When the row stops blocking, going by its schedule and lease.
     pub until: Option<Instant>,
-    /// Its own schedule and lease would let it be claimed.
+    /// The row's own schedule and lease would let it be claimed.
     pub due: bool,
 }
 
@@ -33,41 +33,42 @@ impl QueuedRow {
     }
 }
 
+/// How one row, the target, blocks and is blocked by the other rows in its queue.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RowsBehind {
-    /// Unfinished rows behind it.
+    /// Unfinished rows behind the target.
     pub rows: u64,
-    /// Rows that can be claimed as soon as it no longer blocks.
+    /// Followers that can be claimed as soon as the target stops blocking.
     pub freed: u64,
-    /// Whether it keeps them waiting now.
+    /// Whether the target is blocking now.
     pub blocks: bool,
-    /// Earlier rows that block this one.
+    /// Earlier rows that block the target.
     pub blockers: u64,
-    /// What keeps the other rows waiting, if anything does.
+    /// The rows that keep the remaining followers waiting, if there are any.
     pub rest: Option<RemainingRows>,
 }
 
-/// The rows that still block the queue, or wait for their own schedule, once another row has left
+/// The rows that still block the queue, or wait for their own schedule, once the target has left
 /// it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RemainingRows {
     pub rows: u64,
     pub first: Uuid,
-    /// When the wait of `first` ends.
+    /// When the first of these rows stops blocking.
     pub until: Option<Instant>,
 }
 
-/// The waiting rows behind row `id`, nearest first, without those in `removed`.
+/// Returns the ids of the waiting rows behind row `id`, nearest first, except those in `removed`.
 pub fn next_waiting(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> Vec<Uuid> {
-    let Some(own) = queue.iter().find(|row| row.message_id == id) else {
+    let Some(target) = queue.iter().find(|row| row.message_id == id) else {
         return Vec::new();
     };
 
-    // Rows that share a place are claimed in the order of their ids.
+    // Rows at the same position are claimed in the order of their ids.
     let order = |row: &QueuedRow| (row.place, row.message_id);
     let mut rows: Vec<_> = queue
         .iter()
-        .filter(|row| row.shares_queue_with(own) && row.waiting && order(row) > order(own))
+        .filter(|row| row.shares_queue_with(target) && row.waiting && order(row) > order(target))
         .filter(|row| !removed.contains(&row.message_id))
         .map(order)
         .collect();
@@ -80,34 +81,35 @@ pub fn next_waiting(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> 
 ///
 /// `queue` holds every row of the stream. `removed` holds the rows that the same change removes.
 pub fn count_behind(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> Option<RowsBehind> {
-    let own = queue.iter().find(|row| row.message_id == id)?;
+    let target = queue.iter().find(|row| row.message_id == id)?;
     let others: Vec<&QueuedRow> = queue
         .iter()
         .filter(|row| row.message_id != id && !removed.contains(&row.message_id))
-        .filter(|row| row.shares_queue_with(own))
+        .filter(|row| row.shares_queue_with(target))
         .collect();
     let followers: Vec<&QueuedRow> = others
         .iter()
         .copied()
-        .filter(|row| row.waiting && row.place > own.place)
+        .filter(|row| row.waiting && row.place > target.place)
         .collect();
     let earlier_blockers = others
         .iter()
-        .filter(|row| row.blocks && row.place < own.place)
+        .filter(|row| row.blocks && row.place < target.place)
         .count();
 
-    // Another blocker only matters if it delays a follower, which may be the blocker itself.
-    let last_follower = followers.iter().map(|row| row.place).max();
+    // A blocker counts as delaying itself if it is the last follower.
+    let last_follower_position = followers.iter().map(|row| row.place).max();
+    let delays_a_follower = |row: &QueuedRow| {
+        last_follower_position
+            .is_some_and(|last| row.place < last || (row.waiting && row.place == last))
+    };
     let other_blockers: Vec<&QueuedRow> = others
         .iter()
         .copied()
-        .filter(|row| row.blocks)
-        .filter(|row| {
-            last_follower.is_some_and(|last| row.place < last || (row.waiting && row.place == last))
-        })
+        .filter(|row| row.blocks && delays_a_follower(row))
         .collect();
 
-    // Whatever is behind the first other blocker keeps waiting for that one.
+    // Followers behind the next blocker keep waiting for it.
     let next_blocker = other_blockers
         .iter()
         .min_by_key(|row| (row.place, row.message_id));
@@ -119,8 +121,8 @@ pub fn count_behind(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> 
 
     Some(RowsBehind {
         rows: followers.len() as u64,
-        freed: if own.blocks { freed as u64 } else { 0 },
-        blocks: own.blocks,
+        freed: if target.blocks { freed as u64 } else { 0 },
+        blocks: target.blocks,
         blockers: earlier_blockers as u64,
         rest: next_blocker.map(|blocker| RemainingRows {
             rows: other_blockers.len() as u64,
@@ -147,7 +149,15 @@ mod tests {
         }
     }
 
-    fn rest(rows: u64, first: u128) -> Option<RemainingRows> {
+    fn blocker(number: u128) -> QueuedRow {
+        row(number, true)
+    }
+
+    fn due_row(number: u128) -> QueuedRow {
+        row(number, false)
+    }
+
+    fn other_blockers(rows: u64, first: u128) -> Option<RemainingRows> {
         Some(RemainingRows {
             rows,
             first: Uuid::from_u128(first),
@@ -155,15 +165,15 @@ mod tests {
         })
     }
 
-    fn rows_behind(queue: &[QueuedRow], number: u128) -> RowsBehind {
+    fn impact_of(queue: &[QueuedRow], number: u128) -> RowsBehind {
         count_behind(queue, Uuid::from_u128(number), &BTreeSet::new()).unwrap()
     }
 
     #[test]
     fn the_only_blocker_frees_all_that_wait() {
-        let queue = [row(1, true), row(2, false), row(3, false)];
+        let queue = [blocker(1), due_row(2), due_row(3)];
         assert_eq!(
-            rows_behind(&queue, 1),
+            impact_of(&queue, 1),
             RowsBehind {
                 rows: 2,
                 freed: 2,
@@ -172,7 +182,7 @@ mod tests {
             }
         );
         assert_eq!(
-            rows_behind(&queue, 3),
+            impact_of(&queue, 3),
             RowsBehind {
                 blockers: 1,
                 ..RowsBehind::default()
@@ -182,37 +192,37 @@ mod tests {
 
     #[test]
     fn rows_behind_another_blocker_stay_blocked() {
-        let queue = [row(1, true), row(2, false), row(3, true), row(4, false)];
+        let queue = [blocker(1), due_row(2), blocker(3), due_row(4)];
         let first = RowsBehind {
             rows: 3,
             freed: 1,
             blocks: true,
             blockers: 0,
-            rest: rest(1, 3),
+            rest: other_blockers(1, 3),
         };
-        assert_eq!(rows_behind(&queue, 1), first);
+        assert_eq!(impact_of(&queue, 1), first);
         assert_eq!(
-            rows_behind(&queue, 3),
+            impact_of(&queue, 3),
             RowsBehind {
                 rows: 1,
                 freed: 0,
                 blocks: true,
                 blockers: 1,
-                rest: rest(1, 1)
+                rest: other_blockers(1, 1)
             }
         );
 
-        let queue = [row(1, true), row(2, true), row(3, true)];
+        let queue = [blocker(1), blocker(2), blocker(3)];
         assert_eq!(
-            rows_behind(&queue, 1).rest,
-            rest(2, 2),
+            impact_of(&queue, 1).rest,
+            other_blockers(2, 2),
             "the last one waits for its own time"
         );
     }
 
     #[test]
     fn rows_removed_by_the_same_change_do_not_block() {
-        let queue = [row(1, true), row(2, true), row(3, false)];
+        let queue = [blocker(1), blocker(2), due_row(3)];
         let removed = [1, 2].map(Uuid::from_u128).into();
         let free = RowsBehind {
             rows: 1,
@@ -229,7 +239,7 @@ mod tests {
     #[test]
     fn a_row_that_blocks_nothing_frees_nothing() {
         assert_eq!(
-            rows_behind(&[row(1, false), row(2, false)], 1),
+            impact_of(&[due_row(1), due_row(2)], 1),
             RowsBehind {
                 rows: 1,
                 ..RowsBehind::default()
@@ -239,20 +249,20 @@ mod tests {
 
     #[test]
     fn rows_at_the_same_position_or_in_other_queues_do_not_wait() {
-        let twin = QueuedRow {
+        let same_position = QueuedRow {
             place: 1,
-            ..row(2, false)
+            ..due_row(2)
         };
-        let elsewhere = QueuedRow {
+        let other_projection = QueuedRow {
             perspective_name: Some("Other".to_owned()),
-            ..row(3, false)
+            ..due_row(3)
         };
         let finished = QueuedRow {
             waiting: false,
-            ..row(4, false)
+            ..due_row(4)
         };
         assert_eq!(
-            rows_behind(&[row(1, true), twin, elsewhere, finished], 1).rows,
+            impact_of(&[blocker(1), same_position, other_projection, finished], 1).rows,
             0
         );
         assert_eq!(count_behind(&[], Uuid::nil(), &BTreeSet::new()), None);

@@ -1,4 +1,4 @@
-//! The text that stands for a group of items in a summary.
+//! An example text that represents a group of items in a summary.
 
 use std::fmt;
 

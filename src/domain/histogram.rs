@@ -20,7 +20,7 @@ pub struct HistogramGroup {
     pub newest: Option<Instant>,
 }
 
-/// The groups of one service, all of them or the first ones.
+/// The groups of one service, possibly truncated to a limit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RowHistogram {
     /// The groups, in the order in which they are shown.
@@ -48,7 +48,7 @@ pub struct HistogramBuilder {
 }
 
 impl HistogramBuilder {
-    /// Adds a group to the one with the same key.
+    /// Adds a group, merging it with an existing one that has the same key.
     pub fn add(&mut self, group: HistogramGroup) {
         let Some(existing) = self.groups.get_mut(&group.key) else {
             self.groups.insert(group.key.clone(), group);
@@ -57,7 +57,7 @@ impl HistogramBuilder {
 
         existing.count += group.count;
         existing.needs_decision = match (existing.needs_decision, group.needs_decision) {
-            (Some(so_far), Some(more)) => Some(so_far + more),
+            (Some(so_far), Some(added)) => Some(so_far + added),
             _ => None,
         };
         existing.oldest = [existing.oldest, group.oldest].into_iter().flatten().min();
@@ -68,12 +68,12 @@ impl HistogramBuilder {
     /// Sorts the groups and keeps the first `limit`.
     pub fn build(self, order: HistogramOrder, limit: usize) -> RowHistogram {
         let mut groups: Vec<HistogramGroup> = self.groups.into_values().collect();
-        let number =
+        let numeric_key =
             |group: &HistogramGroup| group.key.as_deref().and_then(|key| key.parse::<i64>().ok());
         match order {
             HistogramOrder::MostFirst => groups.sort_by_key(|group| Reverse(group.count)),
-            HistogramOrder::Ascending => groups.sort_by_key(number),
-            HistogramOrder::Descending => groups.sort_by_key(|group| Reverse(number(group))),
+            HistogramOrder::Ascending => groups.sort_by_key(numeric_key),
+            HistogramOrder::Descending => groups.sort_by_key(|group| Reverse(numeric_key(group))),
         }
 
         let total = groups.iter().map(|group| group.count).sum();
@@ -96,7 +96,7 @@ impl Extend<HistogramGroup> for HistogramBuilder {
     }
 }
 
-/// The bounds of the age buckets in seconds, youngest first.
+/// The upper bound in seconds and the name of each age bucket, youngest first.
 const AGE_BUCKETS: [(u64, &str); 7] = [
     (60, "under 1m"),
     (300, "1m to 5m"),
@@ -106,7 +106,7 @@ const AGE_BUCKETS: [(u64, &str); 7] = [
     (86_400, "6h to 1d"),
     (604_800, "1d to 7d"),
 ];
-const LAST_BUCKET: &str = "7d and more";
+const LAST_BUCKET_NAME: &str = "7d and more";
 
 /// The bounds of the age buckets, ascending as `width_bucket` requires.
 pub fn age_bounds(now: Instant) -> Vec<Instant> {
@@ -126,7 +126,7 @@ pub fn age_name(bucket: usize) -> &'static str {
         .len()
         .checked_sub(bucket)
         .and_then(|index| AGE_BUCKETS.get(index))
-        .map_or(LAST_BUCKET, |(_, name)| name)
+        .map_or(LAST_BUCKET_NAME, |(_, name)| name)
 }
 
 /// Like [`age_bounds`], for future times.
@@ -141,7 +141,7 @@ pub fn ahead_bounds(now: Instant) -> Vec<Instant> {
 pub fn ahead_name(bucket: usize) -> &'static str {
     AGE_BUCKETS
         .get(bucket)
-        .map_or(LAST_BUCKET, |(_, name)| name)
+        .map_or(LAST_BUCKET_NAME, |(_, name)| name)
 }
 
 #[cfg(test)]
@@ -161,19 +161,19 @@ mod tests {
         }
     }
 
-    /// What PostgreSQL's function of this name computes.
+    /// Mirrors PostgreSQL's function of the same name.
     fn width_bucket(time: Instant, bounds: &[Instant]) -> usize {
         bounds.iter().filter(|bound| **bound <= time).count()
     }
 
     #[test]
     fn groups_with_the_same_key_are_merged() {
-        let mut tally = HistogramBuilder::default();
-        tally.add(group("a", 2, 10));
-        tally.add(group("b", 4, 5));
-        tally.add(group("a", 1, 99));
+        let mut builder = HistogramBuilder::default();
+        builder.add(group("a", 2, 10));
+        builder.add(group("b", 4, 5));
+        builder.add(group("a", 1, 99));
 
-        let histogram = tally.build(HistogramOrder::MostFirst, 1);
+        let histogram = builder.build(HistogramOrder::MostFirst, 1);
         assert_eq!(histogram.total, 7);
         assert_eq!(histogram.group_count, 2);
         assert_eq!(histogram.groups.len(), 1);
@@ -182,11 +182,11 @@ mod tests {
 
     #[test]
     fn merging_keeps_the_oldest_and_the_newest() {
-        let mut tally = HistogramBuilder::default();
-        tally.add(group("a", 2, 10));
-        tally.add(group("a", 1, 99));
+        let mut builder = HistogramBuilder::default();
+        builder.add(group("a", 2, 10));
+        builder.add(group("a", 1, 99));
 
-        let group = &tally.build(HistogramOrder::MostFirst, 9).groups[0];
+        let group = &builder.build(HistogramOrder::MostFirst, 9).groups[0];
         assert_eq!(
             group.newest.unwrap().since(group.oldest.unwrap()),
             Some(Duration::from_secs(89))
@@ -196,12 +196,12 @@ mod tests {
     #[test]
     fn numeric_keys_sort_numerically() {
         let keys = |order| {
-            let mut tally = HistogramBuilder::default();
+            let mut builder = HistogramBuilder::default();
             for key in ["10", "9", "2"] {
-                tally.add(group(key, 1, 0));
+                builder.add(group(key, 1, 0));
             }
 
-            let groups = tally.build(order, 9).groups;
+            let groups = builder.build(order, 9).groups;
             groups
                 .into_iter()
                 .filter_map(|group| group.key)
@@ -218,13 +218,13 @@ mod tests {
             age_name(width_bucket(time, &age_bounds(NOW)))
         };
         let names = [0, 61, 400, 1_000, 7_000, 80_000, 200_000, 900_000].map(name);
-        let all: Vec<_> = AGE_BUCKETS
+        let expected: Vec<_> = AGE_BUCKETS
             .iter()
             .map(|(_, name)| *name)
-            .chain([LAST_BUCKET])
+            .chain([LAST_BUCKET_NAME])
             .collect();
-        assert_eq!(names.to_vec(), all);
-        assert_eq!(age_name(99), LAST_BUCKET);
+        assert_eq!(names.to_vec(), expected);
+        assert_eq!(age_name(99), LAST_BUCKET_NAME);
     }
 
     #[test]
@@ -235,7 +235,7 @@ mod tests {
         };
         assert_eq!(
             [5, 120, 9_000_000].map(name),
-            ["under 1m", "1m to 5m", LAST_BUCKET]
+            ["under 1m", "1m to 5m", LAST_BUCKET_NAME]
         );
     }
 }

@@ -10,36 +10,36 @@ use crate::base::duration::exact;
 use crate::base::instant::Instant;
 use crate::invocation::suggest::command;
 
-/// Everything about a dead letter but its body.
+/// A dead letter with all its details except the body.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Incarnation {
     pub letter: DeadLetter,
     /// The untruncated error text, if requested.
     pub whole_error: Option<String>,
-    /// When its last recovery began.
+    /// When the last recovery began.
     pub last_recovery_at: Option<Instant>,
-    /// Builds of the service under which it was retried.
+    /// The builds of the service under which the message was retried.
     pub retried_on_generations: Vec<String>,
     pub operator_notes: Option<String>,
-    /// Which operator acted last.
+    /// The operator who acted last.
     pub operator_actor: Option<String>,
     /// The event that a projection's dead letter is about.
     pub event_id: Option<Uuid>,
     /// The schedule's id, if this is a scheduled message that must run only once (facts §1.13).
     pub at_most_once: Option<String>,
-    /// The size of its envelope on disk.
+    /// The size of the envelope on disk.
     pub body_bytes: i64,
-    /// The id of its stack, where the schema keeps stacks (facts §1.11).
+    /// The id of the error's stack trace, if the schema stores them (facts §1.11).
     pub stack_id: Option<String>,
 }
 
-/// What happened to a dead letter for which [`Incarnation::never_ran`] is true.
+/// The explanation for a dead letter for which [`Incarnation::never_ran`] is true.
 pub const NEVER_RAN: &str =
     "it never ran: maintenance closed it because its stream has no stored events";
 
 impl Incarnation {
-    /// Whether maintenance marked it as recovered without running it. Only the note shows that
-    /// (facts §1.17).
+    /// Whether maintenance marked the dead letter as recovered without running the message. Only
+    /// the operator notes show that (facts §1.17).
     pub fn never_ran(&self) -> bool {
         let notes = self.operator_notes.as_deref().unwrap_or_default();
         self.letter.recovered_at.is_some()
@@ -52,7 +52,8 @@ impl Incarnation {
 impl DeadLetter {
     /// Describes what the service will do with this dead letter.
     ///
-    /// `next` comes from [`DeadLetter::next`]. Commands name `service` if the read covers several.
+    /// `next` comes from [`DeadLetter::next`]. Suggested commands name `service`, which is set if
+    /// several services were read.
     pub fn outlook(&self, next: NextRecovery, service: Option<&str>) -> String {
         match next {
             NextRecovery::Done => "nothing; it was recovered".to_owned(),
@@ -62,7 +63,7 @@ impl DeadLetter {
             }
             NextRecovery::HeldUntilDeploy => format!(
                 "held until the next deploy makes it due again; then {}",
-                self.policy_sentence()
+                self.describe_policy()
             ),
             NextRecovery::HeldUntilCampaign => {
                 "held until an operator or a canary campaign acts, even after a deploy".to_owned()
@@ -77,11 +78,11 @@ impl DeadLetter {
                  service has handled it"
                     .to_owned()
             }
-            NextRecovery::Service(_) => self.policy_sentence(),
+            NextRecovery::Service(_) => self.describe_policy(),
             NextRecovery::Unknown if SourceTable::from_wh_name(&self.source_table).is_none() => {
                 format!(
-                    "unknown: whizbang doesn't recognize the source table '{}'; if the service doesn't \
-                 either, the dead letter stays in the recovering state",
+                    "unknown: whizbang doesn't recognize the source table '{}'; if the service \
+                     doesn't either, the dead letter stays in the recovering state",
                     self.source_table
                 )
             }
@@ -91,14 +92,14 @@ impl DeadLetter {
         }
     }
 
-    fn policy_sentence(&self) -> String {
+    fn describe_policy(&self) -> String {
         next_step(self.failure_reason, self.recovery_attempts).sentence(self.failure_reason)
     }
 }
 
 /// A note on the service's automatic recovery, shown with a list of dead letters (facts §2, §6.1).
 pub fn scan_note(rules: RecoveryRules) -> String {
-    let every = exact(SCAN_INTERVAL);
+    let interval = exact(SCAN_INTERVAL);
     // Services with campaigns take a larger batch after each successful scan.
     let batch_size = if rules.sweep_keeps_held {
         "50 per batch at first, up to 2000 if they succeed, or 20 while the service is busy"
@@ -117,7 +118,7 @@ pub fn scan_note(rules: RecoveryRules) -> String {
     };
 
     format!(
-        "the service requeues due dead letters every {every} ({batch_size}){pause}. A message \
+        "the service requeues due dead letters every {interval} ({batch_size}){pause}. A message \
          requeued this way loses {loses}, which `replay` preserves{except}"
     )
 }

@@ -1,10 +1,11 @@
 //! The indexes that our queries need, and whether existing indexes cover them.
 
+/// An index that exists in the database.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExistingIndex {
-    /// Its table, without the schema.
+    /// The table's name, without the schema.
     pub table: String,
-    /// Its key columns, in their order.
+    /// The key columns, in order.
     pub columns: Vec<String>,
     /// The condition of a partial index.
     pub predicate: Option<String>,
@@ -22,15 +23,15 @@ impl ExistingIndex {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecommendedIndex {
-    /// Its table, without the schema.
+    /// The table's name, without the schema.
     pub table: &'static str,
-    /// Its leading columns.
+    /// The columns that the index has to start with.
     pub columns: &'static [&'static str],
     /// Alternative leading columns.
     pub alternative_columns: &'static [&'static str],
     /// The queries read only unprocessed rows, so a partial index is enough.
     pub unprocessed_only: bool,
-    /// Which commands are slow without it.
+    /// The commands that are slow without the index.
     pub commands: &'static str,
 }
 
@@ -89,6 +90,7 @@ pub const RECOMMENDED_INDEXES: [RecommendedIndex; 7] = [
 ];
 
 impl RecommendedIndex {
+    /// Whether an existing index makes this one unnecessary.
     pub fn served_by(&self, index: &ExistingIndex) -> bool {
         let has_columns =
             index.starts_with(self.columns) || index.starts_with(self.alternative_columns);
@@ -102,8 +104,8 @@ impl RecommendedIndex {
         index.table == self.table && has_columns && has_rows
     }
 
-    /// The statement that creates the index without stopping the service. `relation` is the quoted,
-    /// schema-qualified table name.
+    /// Builds the statement that creates the index without blocking the service. `relation` is the
+    /// quoted, schema-qualified table name.
     pub fn statement(&self, relation: &str) -> String {
         let condition = if self.unprocessed_only {
             " WHERE processed_at IS NULL"

@@ -12,6 +12,8 @@ use crate::invocation::suggest::command;
 
 /// The maximum length of a violation's key in bytes, so that it fits in an index.
 const MAX_KEY_BYTES: usize = 1_000;
+/// The maximum length of a configured invariant's name.
+const MAX_NAME_LENGTH: usize = 100;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
@@ -50,6 +52,8 @@ impl RepairPolicy {
     }
 }
 
+/// Implements `Display` and `FromStr` from a type's `name` and `ALL`. Unlike strum's derive, this
+/// gives a parse error that lists the valid names.
 macro_rules! impl_display_and_from_str {
     ($($type:ty),+) => {$(
         impl fmt::Display for $type {
@@ -61,8 +65,8 @@ macro_rules! impl_display_and_from_str {
         impl FromStr for $type {
             type Err = String;
 
-            fn from_str(word: &str) -> Result<Self, String> {
-                Self::ALL.into_iter().find(|value| value.name() == word).ok_or_else(|| {
+            fn from_str(name: &str) -> Result<Self, String> {
+                Self::ALL.into_iter().find(|value| value.name() == name).ok_or_else(|| {
                     format!("expected one of {}", Self::ALL.map(Self::name).join(", "))
                 })
             }
@@ -74,7 +78,7 @@ impl_display_and_from_str!(InvariantSeverity, RepairPolicy);
 /// A rule that holds when its query returns no rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invariant {
-    /// Used in findings, flags and locks.
+    /// The name used in findings, flags and locks.
     pub name: String,
     pub query: InvariantQuery,
     pub severity: InvariantSeverity,
@@ -93,7 +97,7 @@ pub enum InvariantQuery {
 }
 
 impl Invariant {
-    /// A stable word for where the invariant is defined.
+    /// Where the invariant is defined: `built-in` or `configuration`. Scripts may rely on these.
     pub fn origin(&self) -> &'static str {
         match self.query {
             InvariantQuery::BuiltIn(_) => "built-in",
@@ -117,8 +121,12 @@ impl From<BuiltInInvariant> for Invariant {
 
 /// Explains why a configured name is invalid, or returns `None` if it is valid.
 pub fn name_error(name: &str) -> Option<&'static str> {
-    let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
-    if name.is_empty() || name.len() > 100 || name.starts_with('-') || !name.chars().all(plain) {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
+    if name.is_empty()
+        || name.len() > MAX_NAME_LENGTH
+        || name.starts_with('-')
+        || !name.chars().all(is_allowed)
+    {
         return Some(
             "invalid name; use up to 100 letters, digits, `-`, `_` and `.`, and don't start with \
              `-`",
@@ -145,7 +153,7 @@ pub enum BuiltInInvariant {
     DeadLetterInTwoPlaces,
     /// A row is leased by an instance that is gone.
     LeaseOfGoneInstance,
-    /// The event of a waiting perspective event is not in the event store (facts §4).
+    /// The event of a waiting projection item is not in the event store (facts §4).
     PerspectiveEventWithoutEvent,
     /// A row's timed park has ended, but nothing claims it.
     ParkedPastUntil,
@@ -155,13 +163,12 @@ pub enum BuiltInInvariant {
     PastCapWithoutError,
     /// An at-most-once occurrence that failed blocks its stream indefinitely (facts §3.2, §4).
     StreamBlockedForEver,
-    /// The next maintenance, or one within a day, deletes an inbox row that nobody has run
-    /// (facts §6.11).
+    /// The service's maintenance will delete an unprocessed inbox row within a day (facts §6.11).
     InboxAboutToBeDeleted,
 }
 
 impl BuiltInInvariant {
-    /// In display order.
+    /// All built-in invariants, in display order.
     pub const ALL: [Self; 10] = [
         Self::InboxWithoutState,
         Self::RecoveredButNowhere,
@@ -260,16 +267,17 @@ impl BuiltInInvariant {
     }
 }
 
+/// The result of checking an invariant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum InvariantVerdict {
-    /// Its query returned nothing.
+    /// The query returned no rows.
     Holds,
-    /// Its query returned something.
+    /// The query returned rows.
     Violated,
-    /// Its query did not finish.
+    /// The query did not finish.
     Unknown,
-    /// The schema has nothing that could violate it.
+    /// The schema has nothing that could violate the invariant.
     NotApplicable,
 }
 
@@ -301,7 +309,7 @@ impl Violation {
 pub fn violations(
     rows: impl IntoIterator<Item = BTreeMap<String, Option<String>>>,
 ) -> Result<Vec<Violation>, String> {
-    let mut found = Vec::new();
+    let mut unmerged = Vec::new();
     for mut row in rows {
         let saga_id = row.remove("saga_id").flatten();
         let key = row.remove("key").flatten().or_else(|| saga_id.clone());
@@ -309,13 +317,13 @@ pub fn violations(
             return Err("its query returned a row with no saga_id or key".to_owned());
         };
 
-        found.push(Violation {
+        unmerged.push(Violation {
             key,
             saga_id,
             details: json!(row),
         });
     }
-    merge_by_key(found)
+    merge_by_key(unmerged)
 }
 
 /// Merges violations with the same key. The error is a sentence fragment about an invalid key.
@@ -342,8 +350,8 @@ pub fn merge_by_key(violations: Vec<Violation>) -> Result<Vec<Violation>, String
 fn merge(key: String, parts: Vec<Violation>) -> Violation {
     let saga_id = parts.iter().find_map(|part| part.saga_id.clone());
 
-    // Sorted, because a query may give its rows in any order.
     let mut details: Vec<Value> = parts.into_iter().map(|part| part.details).collect();
+    // A query may return its rows in any order, which must not change the digest.
     details.sort_by_cached_key(Value::to_string);
     let details = if details.len() == 1 {
         details.remove(0)
@@ -371,7 +379,7 @@ mod tests {
 
     #[test]
     fn a_row_is_identified_by_its_key_or_else_by_its_saga() {
-        let found = violations([
+        let merged = violations([
             row(&[
                 ("saga_id", Some("7")),
                 ("key", Some("capture 1")),
@@ -381,13 +389,13 @@ mod tests {
         ])
         .unwrap();
 
-        let keys: Vec<_> = found
+        let keys: Vec<_> = merged
             .iter()
             .map(|violation| (violation.key.as_str(), violation.saga_id.as_deref()))
             .collect();
         assert_eq!(keys, [("7", Some("7")), ("capture 1", Some("7"))]);
-        assert_eq!(found[1].details, json!({"amount": "12.50"}));
-        assert_eq!(found[0].details, json!({"state": null}));
+        assert_eq!(merged[1].details, json!({"amount": "12.50"}));
+        assert_eq!(merged[0].details, json!({"state": null}));
     }
 
     #[test]
@@ -411,14 +419,14 @@ mod tests {
             row(&[("key", Some("1")), ("at", Some("b"))]),
             row(&[("key", Some("1")), ("at", Some("a"))]),
         ];
-        let found = violations(rows.clone()).unwrap();
-        assert_eq!(found.len(), 1);
-        assert_eq!(found[0].details, json!([{"at": "a"}, {"at": "b"}]));
+        let merged = violations(rows.clone()).unwrap();
+        assert_eq!(merged.len(), 1);
+        assert_eq!(merged[0].details, json!([{"at": "a"}, {"at": "b"}]));
 
         let reversed = violations(rows.into_iter().rev()).unwrap();
-        assert_eq!(found[0].digest(), reversed[0].digest());
+        assert_eq!(merged[0].digest(), reversed[0].digest());
         assert_ne!(
-            found[0].digest(),
+            merged[0].digest(),
             violations([row(&[("key", Some("1"))])]).unwrap()[0].digest()
         );
     }

@@ -1,4 +1,4 @@
-//! Traces messages through several services, claiming only what their rows prove.
+//! Traces messages through several services, reporting only what their rows prove.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,29 +14,31 @@ use crate::base::text::first_line;
 /// How long a service remembers a receipt by default (facts §1.12).
 const RECEIPT_RETENTION: Duration = Duration::from_secs(30 * 86_400);
 
+/// An event in a service's event store.
 pub struct JourneyEvent {
     pub event_id: Uuid,
     pub event_type: String,
     pub created_at: Instant,
-    /// The work rows of its projections.
+    /// The ids of the event's projection items.
     pub projections: Vec<Uuid>,
 }
 
 /// The rows that one service has for the messages.
 pub struct JourneyEvidence {
     pub service: String,
+    /// The schema that holds the service's dead letters.
     pub dead_letter_home: String,
     pub now: Instant,
     pub events: Vec<JourneyEvent>,
-    /// When deduplication first saw each message; `None` where the service keeps no such record.
+    /// When deduplication first saw each message, or `None` if the service keeps no such record.
     pub receipts: Option<Vec<(Uuid, Instant)>>,
     pub work: Vec<WorkRow>,
     pub dead: Vec<Incarnation>,
-    /// Rows that could not be read, as sentences.
+    /// A sentence for each row that could not be read.
     pub unread: Vec<String>,
 }
 
-/// What happened. Steps of the same time are shown in this order.
+/// The stages of a message's journey. Steps with the same time are shown in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum JourneyStage {
     Made,
@@ -76,10 +78,10 @@ pub struct JourneyStep {
     pub message_type: Option<String>,
     pub dead_letter_id: Option<Uuid>,
     pub detail: Option<String>,
-    /// `None` where no row records it.
+    /// When the step happened, or `None` if no row records that.
     pub time: Option<Instant>,
     /// The sort key. It is set even if `time` is unknown.
-    position: Instant,
+    sort_time: Instant,
 }
 
 impl JourneyStep {
@@ -90,7 +92,7 @@ impl JourneyStep {
         }
     }
 
-    fn untimed(self) -> Self {
+    fn without_time(self) -> Self {
         Self { time: None, ..self }
     }
 }
@@ -102,40 +104,43 @@ pub fn is_failing(row: &WorkRow) -> bool {
         && (row.status.is_failed() || row.error.is_some())
 }
 
-/// The steps of the messages, oldest first. Each service comes with the name of its profile.
+/// Builds the steps of the messages, oldest first. Each service comes with the name of its profile.
 pub fn steps(
     services: &[(String, JourneyEvidence)],
-    messages: &[Uuid],
-    requested: Uuid,
+    message_ids: &[Uuid],
+    requested_id: Uuid,
 ) -> Vec<JourneyStep> {
-    let types: BTreeMap<Uuid, &str> = services.iter().flat_map(|(_, rows)| rows.types()).collect();
+    let message_types: BTreeMap<Uuid, &str> = services
+        .iter()
+        .flat_map(|(_, evidence)| evidence.message_types())
+        .collect();
     let mut steps = Vec::new();
     let mut shared_steps = BTreeSet::new();
 
-    for &id in messages {
+    for &id in message_ids {
         let visits: Vec<ServiceVisit<'_>> = services
             .iter()
-            .map(|(profile, rows)| ServiceVisit {
+            .map(|(profile, evidence)| ServiceVisit {
                 profile,
-                rows,
+                evidence,
                 id,
-                is_requested: id == requested,
-                message_type: types.get(&id).copied(),
+                is_requested: id == requested_id,
+                message_type: message_types.get(&id).copied(),
             })
             .collect();
-        let only_one_sender = visits.iter().filter(|visit| visit.may_have_sent()).count() == 1;
+        let has_one_sender = visits.iter().filter(|visit| visit.may_have_sent()).count() == 1;
 
         for (index, visit) in visits.iter().enumerate() {
-            let is_sender = only_one_sender && visit.may_have_sent();
+            let is_sender = has_one_sender && visit.may_have_sent();
             let arrival = if is_sender {
                 first_arrival_elsewhere(&visits, index)
             } else {
                 None
             };
-            steps.extend(visit.origin(is_sender));
-            steps.extend(visit.publication(arrival));
-            steps.extend(visit.receipt());
-            steps.extend(visit.pending());
+            steps.extend(visit.origin_step(is_sender));
+            steps.extend(visit.publication_step(arrival));
+            steps.extend(visit.receipt_step());
+            steps.extend(visit.pending_steps());
 
             // Services of era B share their dead letters, so each of them finds the same ones.
             for step in visit.dead_letter_steps() {
@@ -148,7 +153,7 @@ pub fn steps(
         }
     }
 
-    steps.sort_by_key(|step| (step.position, step.stage));
+    steps.sort_by_key(|step| (step.sort_time, step.stage));
     steps
 }
 
@@ -170,7 +175,7 @@ fn earliest<const N: usize>(times: [Option<Instant>; N]) -> Option<Instant> {
 }
 
 impl JourneyEvidence {
-    fn types(&self) -> impl Iterator<Item = (Uuid, &str)> {
+    fn message_types(&self) -> impl Iterator<Item = (Uuid, &str)> {
         let dead = self
             .dead
             .iter()
@@ -193,7 +198,7 @@ impl JourneyEvidence {
 /// One message in one service.
 struct ServiceVisit<'a> {
     profile: &'a str,
-    rows: &'a JourneyEvidence,
+    evidence: &'a JourneyEvidence,
     id: Uuid,
     is_requested: bool,
     message_type: Option<&'a str>,
@@ -203,7 +208,7 @@ impl ServiceVisit<'_> {
     fn step(&self, stage: JourneyStage, time: Instant) -> JourneyStep {
         JourneyStep {
             profile: self.profile.to_owned(),
-            service: self.rows.service.clone(),
+            service: self.evidence.service.clone(),
             stage,
             message_id: self.id,
             is_requested: self.is_requested,
@@ -211,19 +216,19 @@ impl ServiceVisit<'_> {
             dead_letter_id: None,
             detail: None,
             time: Some(time),
-            position: time,
+            sort_time: time,
         }
     }
 
     fn row(&self, table: WorkTable) -> Option<&WorkRow> {
-        self.rows
+        self.evidence
             .work
             .iter()
             .find(|row| row.table == table && row.message_id == self.id)
     }
 
     fn stored_at(&self) -> Option<Instant> {
-        self.rows
+        self.evidence
             .events
             .iter()
             .find(|event| event.event_id == self.id)
@@ -231,7 +236,7 @@ impl ServiceVisit<'_> {
     }
 
     fn owns_dead_letters(&self) -> bool {
-        self.rows.dead_letter_home == self.rows.service
+        self.evidence.dead_letter_home == self.evidence.service
     }
 
     /// When the message was first dead-lettered from `table`. Shared dead letters do not name their
@@ -241,7 +246,7 @@ impl ServiceVisit<'_> {
             return None;
         }
 
-        self.rows
+        self.evidence
             .dead
             .iter()
             .map(|row| &row.letter)
@@ -251,7 +256,7 @@ impl ServiceVisit<'_> {
     }
 
     fn received_at(&self) -> Option<Instant> {
-        let receipts = self.rows.receipts.as_deref().unwrap_or_default();
+        let receipts = self.evidence.receipts.as_deref().unwrap_or_default();
         let first_receipt = receipts
             .iter()
             .filter(|(id, _)| *id == self.id)
@@ -273,7 +278,7 @@ impl ServiceVisit<'_> {
         ])
     }
 
-    /// The earliest sign that it was in the outbox.
+    /// The earliest sign that the message was in the outbox.
     fn queued_by(&self) -> Option<Instant> {
         earliest([
             self.row(WorkTable::Outbox).map(|row| row.created_at),
@@ -284,77 +289,83 @@ impl ServiceVisit<'_> {
     /// Whether this service may be the sender. Receivers store the event too, so a stored event
     /// only counts if the service has no receipt although it would still remember one.
     fn may_have_sent(&self) -> bool {
-        let recent = self
+        let is_recent = self
             .stored_at()
-            .is_some_and(|time| time > self.rows.now.saturating_sub(RECEIPT_RETENTION));
+            .is_some_and(|time| time > self.evidence.now.saturating_sub(RECEIPT_RETENTION));
         self.queued_by().is_some()
-            || (recent && self.rows.receipts.is_some() && self.arrived_by().is_none())
+            || (is_recent && self.evidence.receipts.is_some() && self.arrived_by().is_none())
     }
 
-    fn origin(&self, is_sender: bool) -> Option<JourneyStep> {
-        let first = earliest([self.stored_at(), self.queued_by()])?;
-        if self.arrived_by().is_some_and(|arrived| arrived <= first) {
+    /// The step in which the message first appears in this service, unless it came from elsewhere.
+    fn origin_step(&self, is_sender: bool) -> Option<JourneyStep> {
+        let first_seen_at = earliest([self.stored_at(), self.queued_by()])?;
+        if self
+            .arrived_by()
+            .is_some_and(|arrived| arrived <= first_seen_at)
+        {
             return None;
         }
 
-        if self.first_dead_lettered_from("wh_outbox") == Some(first) {
+        if self.first_dead_lettered_from("wh_outbox") == Some(first_seen_at) {
             // A dead letter does not record when its work row was created.
-            return Some(self.step(JourneyStage::Made, first).untimed());
+            return Some(self.step(JourneyStage::Made, first_seen_at).without_time());
         }
 
         Some(if is_sender || self.queued_by().is_some() {
-            self.step(JourneyStage::Made, first)
+            self.step(JourneyStage::Made, first_seen_at)
         } else {
-            self.step(JourneyStage::Stored, first)
+            self.step(JourneyStage::Stored, first_seen_at)
                 .with_detail("can't tell whether it originated here")
         })
     }
 
-    /// A published row is deleted, except in debug mode. Then only its arrival elsewhere shows that
-    /// it was published.
-    fn publication(&self, arrival: Option<(Instant, &str)>) -> Option<JourneyStep> {
-        let kept = self
+    /// The step in which this service published the message.
+    ///
+    /// A published row is deleted, except in debug mode. Without the row, only the message's
+    /// arrival in another service shows that it was published.
+    fn publication_step(&self, arrival: Option<(Instant, &str)>) -> Option<JourneyStep> {
+        let outbox_row = self
             .row(WorkTable::Outbox)
             .filter(|row| row.coalesce_group.is_none());
-        if let Some(time) = kept.and_then(|row| row.processed_at) {
+        if let Some(time) = outbox_row.and_then(|row| row.processed_at) {
             return Some(self.step(JourneyStage::Published, time));
         }
 
         let (time, profile) = arrival?;
         Some(
             self.step(JourneyStage::Published, time)
-                .untimed()
+                .without_time()
                 .with_detail(format!("it reached {profile}")),
         )
     }
 
-    fn receipt(&self) -> Option<JourneyStep> {
-        let first = earliest([
+    fn receipt_step(&self) -> Option<JourneyStep> {
+        let first_seen_at = earliest([
             self.received_at(),
             self.first_dead_lettered_from("wh_inbox"),
         ])?;
 
         Some(JourneyStep {
-            time: self.received_at().filter(|time| *time == first),
+            time: self.received_at().filter(|time| *time == first_seen_at),
             detail: self
                 .row(WorkTable::Inbox)
-                .map(|row| format!("in the inbox: {}", row.state(self.rows.now).name())),
-            ..self.step(JourneyStage::Received, first)
+                .map(|row| format!("in the inbox: {}", row.state(self.evidence.now).name())),
+            ..self.step(JourneyStage::Received, first_seen_at)
         })
     }
 
     /// The steps for the message's current state. No row says when that state began, so they come
     /// last.
-    fn pending(&self) -> Vec<JourneyStep> {
+    fn pending_steps(&self) -> Vec<JourneyStep> {
         let mut steps = Vec::new();
-        for row in &self.rows.work {
+        for row in &self.evidence.work {
             if row.event_id.unwrap_or(row.message_id) != self.id {
                 continue;
             }
 
-            let step = |stage: JourneyStage| self.step(stage, Instant::Infinity).untimed();
+            let step = |stage: JourneyStage| self.step(stage, Instant::Infinity).without_time();
             let queue = row.perspective_name.as_deref().unwrap_or(row.table.name());
-            let state = row.state(self.rows.now).name();
+            let state = row.state(self.evidence.now).name();
             if is_failing(row) {
                 let error = summarize_error(row.error.as_deref());
                 steps.push(
@@ -370,14 +381,14 @@ impl ServiceVisit<'_> {
 
     fn dead_letter_steps(&self) -> Vec<JourneyStep> {
         let mut steps = Vec::new();
-        for row in &self.rows.dead {
+        for row in &self.evidence.dead {
             let letter = &row.letter;
             if row.event_id.unwrap_or(letter.source_id) != self.id {
                 continue;
             }
 
             let step = |stage: JourneyStage, time: Instant| JourneyStep {
-                service: self.rows.dead_letter_home.clone(),
+                service: self.evidence.dead_letter_home.clone(),
                 dead_letter_id: Some(letter.dead_letter_id),
                 ..self.step(stage, time)
             };

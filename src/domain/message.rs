@@ -9,19 +9,19 @@ use serde_json::Value;
 /// Matching ignores case and dashes. A false match only costs the operator a flag, while a miss
 /// breaks the guarantee.
 pub fn at_most_once(metadata: &Value) -> Option<String> {
-    if !is_at_most_once(field(metadata, "deliveryGuarantee")?) {
+    if !is_at_most_once(find_field(metadata, "deliveryGuarantee")?) {
         return None;
     }
 
-    match field(metadata, "scheduleId")? {
+    match find_field(metadata, "scheduleId")? {
         Value::Null => None,
         Value::String(id) => Some(id.clone()),
         other => Some(other.to_string()),
     }
 }
 
-/// The first field with this name, ignoring case, in an object or in an array of objects.
-fn field<'a>(metadata: &'a Value, name: &str) -> Option<&'a Value> {
+/// Finds the first field with this name, ignoring case, in an object or in an array of objects.
+fn find_field<'a>(metadata: &'a Value, name: &str) -> Option<&'a Value> {
     let documents = match metadata {
         Value::Array(documents) => documents.as_slice(),
         document => std::slice::from_ref(document),

@@ -7,8 +7,8 @@ use std::fmt;
 /// The names of one integer column.
 #[derive(Debug)]
 pub(super) struct CodeNames {
-    /// What a value is called in an error: `failure reason`.
-    pub(super) what: &'static str,
+    /// The name for a value of this column in error messages, such as `failure reason`.
+    pub(super) noun: &'static str,
     /// The prefix for unnamed numbers: `reason` gives `reason-42`.
     pub(super) prefix: &'static str,
     /// Each number with its name in kebab-case.
@@ -30,7 +30,7 @@ impl CodeNames {
         }
     }
 
-    /// Reads a name in any case and with any separators, `prefix-N`, or a bare number.
+    /// Parses a name in any case and with any separators, `prefix-N`, or a bare number.
     pub(super) fn parse(&self, text: &str) -> Result<i32, UnknownName> {
         let text = text.trim();
         let wanted = normalize(text);
@@ -49,7 +49,7 @@ impl CodeNames {
             .unwrap_or(&lower);
 
         digits.parse().map_err(|_| UnknownName {
-            what: self.what,
+            noun: self.noun,
             names: self.entries.iter().map(|(_, name)| *name).collect(),
         })
     }
@@ -62,11 +62,11 @@ fn normalize(name: &str) -> String {
         .collect()
 }
 
-/// A word that names none of the allowed values; the text lists them.
+/// The error for a name that matches none of a column's values.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not a {what}; allowed: {}, or a number", names.join(", "))]
+#[error("not a {noun}; allowed: {}, or a number", names.join(", "))]
 pub struct UnknownName {
-    what: &'static str,
+    noun: &'static str,
     names: Vec<&'static str>,
 }
 
@@ -74,7 +74,7 @@ pub struct UnknownName {
 macro_rules! numbered {
     ($type:ident, $names:expr) => {
         impl $type {
-            /// Takes any number, known or not.
+            /// Wraps any number, whether or not it has a name.
             pub const fn from_i32(number: i32) -> Self {
                 Self(number)
             }

@@ -36,13 +36,13 @@ impl NoOp {
         }
     }
 
-    /// Its name in SQL.
+    /// The name that the SQL queries use.
     pub fn name(self) -> &'static str {
         self.into()
     }
 
-    /// Whether `--status` asks for exactly these dead letters. The operator is then told why each
-    /// one is refused.
+    /// Whether `--status` explicitly selects dead letters in this state. They are then kept, so
+    /// that the operator is told why each one is refused.
     pub fn is_asked_for(self, statuses: &[RecoveryStatus]) -> bool {
         match self {
             Self::Recovered => statuses.contains(&RecoveryStatus::RECOVERED),
@@ -77,7 +77,7 @@ impl NoOpCounts {
         self.0.iter().map(|(_, count)| count).sum()
     }
 
-    /// One sentence for each state.
+    /// Describes the ignored matches, in one sentence for each state.
     pub fn sentences(&self) -> impl Iterator<Item = String> {
         self.0.iter().map(|&(state, count)| {
             let matches = if count == 1 {

@@ -6,10 +6,10 @@ use super::tables::WorkTable;
 use crate::base::instant::Instant;
 use crate::invocation::suggest::{SuggestedCommand, command};
 
-/// What an id can refer to, other than a dead letter.
+/// The kinds of object that an id can refer to, other than a dead letter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OtherId {
-    /// A work row; one id may be in two tables.
+    /// A work row. One id may be in two tables.
     Message {
         tables: Vec<WorkTable>,
     },
@@ -17,7 +17,7 @@ pub enum OtherId {
     /// A whizbang operation.
     Operation,
     Schedule {
-        /// The stream of its occurrences, where it has one.
+        /// The stream of the schedule's occurrences, if it has one.
         stream: Option<Uuid>,
     },
     /// An instance of the service.
@@ -28,7 +28,7 @@ pub enum OtherId {
     },
     /// An event without a work row of its own. Projections may have rows for it.
     Event {
-        /// The perspective and `event_work_id` of each projection row.
+        /// The projection name and `event_work_id` of each projection item.
         items: Vec<(String, Uuid)>,
     },
     /// A dead letter or message known from the audit log. The service's rows are deleted once they
@@ -60,7 +60,8 @@ impl OtherId {
         }
     }
 
-    /// The commands that accept this id. Empty if [`sentence`](Self::sentence) has to explain more.
+    /// Suggests the commands that accept this id. Empty if there are none, in which case
+    /// [`sentence`](Self::sentence) explains what to do.
     pub fn commands(&self, id: Uuid) -> Vec<SuggestedCommand> {
         match self {
             Self::Message { .. } | Self::Event { .. } => vec![command!("message show {id}")],
@@ -77,7 +78,7 @@ impl OtherId {
         }
     }
 
-    /// Says in one sentence what `id` refers to in `service`, and what to do instead.
+    /// Explains in one sentence what `id` refers to in `service`, and what to do instead.
     pub fn sentence(&self, id: Uuid, service: &str) -> String {
         let in_service = |command: SuggestedCommand| command.for_service(service);
         match self {
@@ -116,9 +117,9 @@ impl OtherId {
                 last_heartbeat_at,
                 live,
             } => {
-                let live = if *live { "alive" } else { "presumed gone" };
+                let liveness = if *live { "alive" } else { "presumed gone" };
                 format!(
-                    "{id} is a service instance ({live}) on host {host_name}, last seen at {}. \
+                    "{id} is a service instance ({liveness}) on host {host_name}, last seen at {}. \
                      Commands don't accept instance ids, but {} shows how many instances are \
                      running",
                     last_heartbeat_at.rfc3339(),
@@ -126,14 +127,14 @@ impl OtherId {
                 )
             }
             Self::Recorded { message } => {
-                let what = if *message == id {
+                let kind = if *message == id {
                     "a message that appears in the audit log".to_owned()
                 } else {
                     format!("listed in the audit log as a dead letter of message {message}")
                 };
 
                 format!(
-                    "{id} is {what}; run {} to see what happened to it",
+                    "{id} is {kind}; run {} to see what happened to it",
                     in_service(command!("message show {message}"))
                 )
             }

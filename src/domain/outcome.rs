@@ -1,30 +1,32 @@
-//! What happened to a message after an operation let it run, and what proves it.
+//! Determines what happened to a message after an operation let it run, and the evidence for that.
 
 use std::fmt;
 
+/// The outcome for a message that an operation let run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum MessageFate {
-    /// It was dead-lettered again, and nobody has replayed the new dead letter.
+    /// The message was dead-lettered again, and the new dead letter has not been replayed.
     DeadAgain,
-    /// The service declined to recover it: its dead letter is held, given up, or was closed by
-    /// maintenance.
+    /// The service declined to recover the message: its dead letter is held, given up, or was
+    /// closed by maintenance.
     Refused,
-    /// It is in its work table, and failed since.
+    /// The message is in its work table, and has failed since the operation.
     Failing,
-    /// It is in its work table and not finished, or the service has not taken it yet.
+    /// The message is unfinished in its work table, or the service has not recovered it yet.
     Waiting,
-    /// There is evidence that it ran.
+    /// There is evidence that the message ran.
     Processed,
-    /// Its row is gone and it has no new dead letter, as after a success.
+    /// The work row is gone and there is no new dead letter, as after a success.
     Settled,
-    /// It is gone and may have been deleted unhandled: its type has no handler, it outlived the
-    /// inbox's retention, or the service never closed the dead letter that it was recovered from.
+    /// The work row is gone and may have been deleted unhandled: its type has no handler, it
+    /// outlived the inbox's retention, or the service never closed the dead letter that it was
+    /// recovered from.
     MaybeDeleted,
 }
 
 impl MessageFate {
-    /// Worst first.
+    /// All outcomes, worst first.
     pub const ALL: [Self; 7] = [
         Self::DeadAgain,
         Self::Refused,
@@ -40,7 +42,6 @@ impl MessageFate {
         matches!(self, Self::Waiting | Self::Failing)
     }
 
-    /// Whether it failed again.
     pub const fn failed_again(self) -> bool {
         matches!(self, Self::DeadAgain | Self::Refused | Self::Failing)
     }
@@ -49,7 +50,7 @@ impl MessageFate {
         self.into()
     }
 
-    /// The wording for people.
+    /// The wording in human-readable output.
     pub const fn label(self) -> &'static str {
         match self {
             Self::DeadAgain => "dead-lettered again",
@@ -69,25 +70,25 @@ impl fmt::Display for MessageFate {
     }
 }
 
-/// What is known of a message after an operation let it run.
+/// The observations from which a [`MessageFate`] is decided.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct OutcomeEvidence {
-    /// It has a new dead letter that nobody has replayed.
+    /// The message has a new dead letter that has not been replayed.
     pub dead: bool,
-    /// Set if a recovery was requested and has not happened yet. The value says whether it still
-    /// can.
+    /// Set if a recovery was requested and has not happened yet. The value is whether it still can
+    /// happen.
     pub requested_recovery: Option<bool>,
-    /// Its row is in the work table.
+    /// The message has a row in its work table.
     pub has_work_row: bool,
-    /// That row is not finished.
+    /// The work row is not finished.
     pub waits: bool,
-    /// That row has failed since.
+    /// The work row has failed since the operation.
     pub failed: bool,
-    /// What proves that it ran, besides the row.
+    /// Evidence that the message ran, other than its work row.
     pub evidence: Option<FateEvidence>,
-    /// The service has settled the dead letter that it came back from.
+    /// The service has settled the dead letter that the message was requeued from.
     pub settled: bool,
-    /// It may have been deleted unhandled.
+    /// The message may have been deleted unhandled.
     pub may_be_deleted: bool,
 }
 
@@ -136,13 +137,13 @@ impl OutcomeEvidence {
 pub enum FateEvidence {
     /// A new dead letter, or the one that was replayed.
     DeadLetter,
-    /// Its row in the work table.
+    /// The message's row in its work table.
     Row,
-    /// The event that it left.
+    /// The message's event in the event store.
     Event,
-    /// What a receptor recorded.
+    /// A receptor's record of handling the message.
     Receptor,
-    /// The cursor of the projection, which has passed it.
+    /// The projection's cursor, which has passed the message.
     Cursor,
 }
 
@@ -158,7 +159,7 @@ mod tests {
 
     #[test]
     fn the_latest_evidence_wins() {
-        let all = OutcomeEvidence {
+        let everything = OutcomeEvidence {
             dead: true,
             requested_recovery: None,
             has_work_row: true,
@@ -169,11 +170,14 @@ mod tests {
             may_be_deleted: true,
         };
         assert_eq!(
-            all.fate(),
+            everything.fate(),
             (MessageFate::DeadAgain, Some(FateEvidence::DeadLetter))
         );
 
-        let observed = OutcomeEvidence { dead: false, ..all };
+        let observed = OutcomeEvidence {
+            dead: false,
+            ..everything
+        };
         assert_eq!(
             observed.fate(),
             (MessageFate::Failing, Some(FateEvidence::Row))
@@ -224,7 +228,10 @@ mod tests {
             OutcomeEvidence::default().fate(),
             (MessageFate::Settled, None)
         );
+    }
 
+    #[test]
+    fn a_requested_recovery_waits_only_while_it_is_possible() {
         let requested = |can_be_recovered| OutcomeEvidence {
             requested_recovery: Some(can_be_recovered),
             ..OutcomeEvidence::default()

@@ -1,17 +1,19 @@
 //! Infers a service's partition count from streams whose partition is known.
 
-/// The service's default.
+/// The service's default partition count.
 const DEFAULT_COUNT: i32 = 10_000;
+/// The number of streams needed to infer any other count.
+const MIN_STREAMS: usize = 5;
 
-/// Finds a partition count that fits all `(hash, partition)` pairs. The default wins if it fits.
-/// Any other count needs at least five pairs.
+/// Finds a partition count that is consistent with all `(hash, partition)` pairs, preferring the
+/// default.
 pub fn infer_count(streams: &[(i32, i32)]) -> Option<i32> {
-    let fits = |count: i32| {
+    let is_consistent = |count: i32| {
         streams
             .iter()
             .all(|(hash, partition)| hash % count == *partition)
     };
-    if fits(DEFAULT_COUNT) {
+    if is_consistent(DEFAULT_COUNT) {
         return Some(DEFAULT_COUNT);
     }
 
@@ -19,8 +21,9 @@ pub fn infer_count(streams: &[(i32, i32)]) -> Option<i32> {
     let divisor = streams.iter().fold(0, |divisor, (hash, partition)| {
         gcd(divisor, hash - partition)
     });
-    let largest = streams.iter().map(|(_, partition)| *partition).max()?;
-    (divisor > largest && streams.len() > 4 && fits(divisor)).then_some(divisor)
+    let largest_partition = streams.iter().map(|(_, partition)| *partition).max()?;
+    (divisor > largest_partition && streams.len() >= MIN_STREAMS && is_consistent(divisor))
+        .then_some(divisor)
 }
 
 fn gcd(a: i32, b: i32) -> i32 {
@@ -61,8 +64,8 @@ mod tests {
 
     #[test]
     fn inconsistent_partitions_give_no_count() {
-        let mut odd = partitioned(64);
-        odd[0].1 += 1;
-        assert_eq!(infer_count(&odd), None);
+        let mut streams = partitioned(64);
+        streams[0].1 += 1;
+        assert_eq!(infer_count(&streams), None);
     }
 }

@@ -14,20 +14,20 @@ use crate::base::duration::exact;
 pub const SCAN_INTERVAL: Duration = Duration::from_secs(600);
 
 /// The batch size of the service's first scan.
-const FIRST_SCAN: u64 = 50;
+const FIRST_BATCH_SIZE: u64 = 50;
 /// How much the batch size grows with each scan.
-const SCAN_GROWTH: u64 = 200;
+const BATCH_SIZE_GROWTH: u64 = 200;
 /// The maximum batch size.
-const LARGEST_SCAN: u64 = 2_000;
+const MAX_BATCH_SIZE: u64 = 2_000;
 
 /// How long an idle service needs to reach the last of `count` due dead letters.
 pub fn longest_wait(count: u64) -> Duration {
-    let mut left = count;
-    let mut scan = FIRST_SCAN;
+    let mut remaining = count;
+    let mut batch_size = FIRST_BATCH_SIZE;
     let mut wait = SCAN_INTERVAL;
-    while left > scan {
-        left -= scan;
-        scan = (scan + SCAN_GROWTH).min(LARGEST_SCAN);
+    while remaining > batch_size {
+        remaining -= batch_size;
+        batch_size = (batch_size + BATCH_SIZE_GROWTH).min(MAX_BATCH_SIZE);
         wait += SCAN_INTERVAL;
     }
     wait
@@ -36,7 +36,7 @@ pub fn longest_wait(count: u64) -> Duration {
 const MINUTE: u64 = 60;
 const HOUR: u64 = 60 * MINUTE;
 
-/// What becomes of a dead letter whose recoveries are used up.
+/// The state of a dead letter whose recoveries are used up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RecoveryEndState {
@@ -46,7 +46,7 @@ pub enum RecoveryEndState {
 }
 
 impl RecoveryEndState {
-    /// What the service does, as the rest of a sentence.
+    /// Describes what the service does, as the rest of a sentence that begins with `the service`.
     const fn phrase(self) -> &'static str {
         match self {
             Self::Held => "holds it for review",
@@ -66,7 +66,7 @@ pub struct RecoveryPolicy {
     pub end: RecoveryEndState,
 }
 
-/// The policy for `reason`; numbers without a name have that of `FailureReason::UNKNOWN`.
+/// Returns the policy for `reason`. Numbers without a name get that of [`FailureReason::UNKNOWN`].
 pub fn policy(reason: FailureReason) -> RecoveryPolicy {
     let (max_attempts, cooldown, end) = match reason {
         FailureReason::THROTTLED | FailureReason::TRANSPORT_NOT_READY => {
@@ -106,26 +106,26 @@ pub fn max_attempts_by_reason() -> Vec<i32> {
         .collect()
 }
 
-/// What the service does next with a dead letter that is due.
+/// The service's next action on a dead letter that is due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PolicyStep {
     /// Requeues the message in its work table, without the columns that recovery loses.
     Recover {
-        /// Which recovery this is, from 1.
+        /// The number of this recovery, starting at 1.
         attempt: i32,
         policy: RecoveryPolicy,
     },
-    /// Moves it to the end state.
+    /// Moves the dead letter to the policy's end state.
     End { policy: RecoveryPolicy },
 }
 
 /// The step that follows `recovery_attempts` recoveries of a dead letter with this reason.
 pub fn next_step(reason: FailureReason, recovery_attempts: i32) -> PolicyStep {
     let policy = policy(reason);
-    let done = recovery_attempts.max(0);
-    if done < policy.max_attempts {
+    let attempts_used = recovery_attempts.max(0);
+    if attempts_used < policy.max_attempts {
         PolicyStep::Recover {
-            attempt: done + 1,
+            attempt: attempts_used + 1,
             policy,
         }
     } else {
@@ -145,7 +145,7 @@ impl PolicyStep {
         }
     }
 
-    /// One sentence without a full stop about what the service does by itself.
+    /// Describes the step in one sentence without a full stop.
     pub fn sentence(self, reason: FailureReason) -> String {
         match self {
             Self::Recover { attempt, policy } => {

@@ -1,5 +1,4 @@
-//! What a requester sends to a runner, and what comes back. The runner trusts none of what it
-//! receives.
+//! The messages between a requester and a runner. The runner trusts nothing that it receives.
 
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -10,23 +9,24 @@ use crate::invocation::suggest::Connection;
 /// A command line in parts, without the flags that all commands share.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommandParts {
-    /// Such as `dlq hold`.
+    /// The subcommand, such as `dlq hold`.
     pub path: String,
-    /// Each as `--name` or `--name=value`.
+    /// The options, each as `--name` or `--name=value`.
     pub options: Vec<String>,
     pub positionals: Vec<String>,
 }
 
 impl CommandParts {
-    /// The command line without the program's name. A positional can't be mistaken for an option.
+    /// Joins the parts into arguments, without the program's name. A `--` keeps positionals from
+    /// being mistaken for options.
     pub fn words(&self) -> Vec<String> {
-        let mut words: Vec<String> = self.path.split(' ').map(str::to_owned).collect();
-        words.extend_from_slice(&self.options);
+        let mut args: Vec<String> = self.path.split(' ').map(str::to_owned).collect();
+        args.extend_from_slice(&self.options);
         if !self.positionals.is_empty() {
-            words.push("--".to_owned());
-            words.extend_from_slice(&self.positionals);
+            args.push("--".to_owned());
+            args.extend_from_slice(&self.positionals);
         }
-        words
+        args
     }
 
     pub fn has(&self, flag: &str) -> bool {
@@ -36,26 +36,27 @@ impl CommandParts {
     }
 }
 
+/// A command that a requester asks a runner to run.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
 pub struct RunnerSubmission {
-    /// See [`CommandParts::words`].
+    /// The command's arguments, from [`CommandParts::words`].
     pub words: Vec<String>,
     /// The command's standard input.
     pub input: String,
     /// The name that the requester claims. Only their database role is known for certain.
     pub actor: Option<String>,
-    /// `None` if there was no prompt.
+    /// The preview that the requester confirmed, or `None` if there was no prompt.
     pub confirmed: Option<ConfirmedPreview>,
     pub presentation: ReplyPresentation,
 }
 
-/// What the requester saw before saying yes. It can only narrow the change.
+/// The preview that the requester confirmed. It can only narrow the change.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub struct ConfirmedPreview {
     /// Each id with its work table, if a filter selected it there. An id can be in two tables.
     pub shown: Vec<(Option<WorkTable>, Uuid)>,
-    /// Those of `shown` that would not have been changed.
+    /// The ids in `shown` that would not have been changed.
     pub refused: Vec<Uuid>,
     /// The revision of the saga to repair.
     pub revision: Option<String>,
@@ -72,11 +73,11 @@ pub struct ReplyPresentation {
     pub exact: bool,
     pub absolute: bool,
     pub fail_if_empty: bool,
-    /// For the commands that the result suggests.
+    /// The connection flags to include in suggested commands.
     pub connection: Connection,
 }
 
-/// What the command printed on the runner, and how it ended.
+/// The output and exit code of a command that ran on the runner.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
 pub struct RunnerReply {
@@ -84,7 +85,7 @@ pub struct RunnerReply {
     pub output: String,
     pub warnings: Vec<String>,
     pub notes: Vec<String>,
-    /// The operation, if it changed anything.
+    /// The operation that the command recorded, if it changed anything.
     pub made: Option<Uuid>,
     pub error: Option<String>,
     pub hints: Vec<String>,

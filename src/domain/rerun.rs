@@ -1,4 +1,5 @@
-//! Whether a message may run again. Every change that makes a message runnable applies these rules.
+//! Decides whether a message may run again. Every change that makes a message runnable applies
+//! these rules.
 
 use uuid::Uuid;
 
@@ -8,39 +9,39 @@ use super::tables::WorkTable;
 use crate::base::instant::Instant;
 use crate::invocation::suggest::command;
 
-/// Allows a message that may have run before.
+/// The flag that allows a message that may have run before.
 pub const AGAIN: &str = "--again";
-/// Allows a message to run after newer ones of its stream.
+/// The flag that allows a message to run after newer ones of its stream.
 pub const ALLOW_OUT_OF_ORDER: &str = "--allow-out-of-order";
 
 /// How the message becomes runnable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RerunRoute {
-    /// whizbang replays it.
+    /// whizbang replays the message.
     Replay,
-    /// The service recovers it and appends it to its stream.
+    /// The service recovers the message and appends it to its stream.
     Recovery,
-    /// Its row is restored or rescheduled, and keeps its position.
+    /// The work row is restored or rescheduled, and keeps its position.
     InPlace,
 }
 
-/// What the service's tables say about a message and its stream. The default is that they say
-/// nothing.
+/// The evidence in the service's tables about a message and its stream. The default value has no
+/// evidence.
 #[derive(Clone, Debug, Default)]
 pub struct RerunEvidence {
-    /// `None` if the dead letter's source table is unknown.
+    /// The message's work table, or `None` if the dead letter's source table is unknown.
     pub table: Option<WorkTable>,
     pub is_event: bool,
-    /// Its event is in the event store.
+    /// The message's event is in the event store.
     pub is_stored: bool,
     pub stream: StreamLifecycle,
     /// Whether the service has completed the message. `None` if it keeps no record that would tell
     /// (facts §1.18).
     pub completed: Option<bool>,
     pub successor: Option<SupersedingEvent>,
-    /// It is a projection item whose event has lost its body (facts §6.37).
+    /// The message is a projection item whose event has lost its body (facts §6.37).
     pub body_gone: bool,
-    /// It was dead-lettered to wait for its stream to be restored from the archive.
+    /// The message was dead-lettered to wait for its stream to be restored from the archive.
     pub awaits_restore: bool,
 }
 
@@ -49,12 +50,13 @@ pub struct RerunEvidence {
 pub struct StreamLifecycle {
     pub purge: Option<StreamPurge>,
     pub sealed_at: Option<Instant>,
-    /// `None` if the schema or the role's grants don't tell.
+    /// Whether the stream is archived, or `None` if the schema or the role's grants don't reveal
+    /// that.
     pub archived: Option<bool>,
     pub restore: Option<StreamRestore>,
 }
 
-/// An operator has erased the stream with the library's own tool.
+/// The record that an operator erased a stream with the library's own tool.
 #[derive(Clone, Copy, Debug)]
 pub struct StreamPurge {
     pub stream_id: Uuid,
@@ -72,11 +74,11 @@ pub enum StreamRestore {
 #[derive(Clone, Copy, Debug)]
 pub struct SupersedingEvent {
     pub event_id: Uuid,
-    /// It is still waiting in the message's work table.
+    /// The event is still waiting in the message's work table.
     pub waits: bool,
 }
 
-/// The reasons not to run the message, most serious first.
+/// Collects the reasons not to run the message, most serious first.
 pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection> {
     if let Some(purge) = evidence.stream.purge {
         return vec![purged(purge)];
@@ -84,19 +86,23 @@ pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection>
 
     // A row that is restored in place doesn't pass through the service's store, and fails no worse
     // than it did before.
-    let futile = if route == RerunRoute::InPlace {
+    let futility = if route == RerunRoute::InPlace {
         None
     } else {
-        closed_stream(evidence).or_else(|| body_gone(evidence))
+        closed_stream_objection(evidence).or_else(|| missing_body_objection(evidence))
     };
 
-    [futile, completed(evidence), superseded(evidence, route)]
-        .into_iter()
-        .flatten()
-        .collect()
+    [
+        futility,
+        completed_objection(evidence),
+        superseded_objection(evidence, route),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
 }
 
-/// Objects to bringing back anything of a purged stream, even as a dead letter.
+/// Objects to restoring any data of a purged stream, even as a dead letter.
 pub fn purged(StreamPurge { stream_id, at }: StreamPurge) -> Objection {
     let message = format!(
         "its stream was purged at {}; run {} to delete the remaining data",
@@ -142,7 +148,7 @@ pub fn refused_row_remains() -> Objection {
 
 /// Objects if the service would dead-letter the message again, because its stream is sealed or
 /// archived.
-fn closed_stream(evidence: &RerunEvidence) -> Option<Objection> {
+fn closed_stream_objection(evidence: &RerunEvidence) -> Option<Objection> {
     let stream = &evidence.stream;
     let is_appended = match evidence.table? {
         WorkTable::Outbox => evidence.is_event || evidence.awaits_restore,
@@ -164,11 +170,11 @@ fn closed_stream(evidence: &RerunEvidence) -> Option<Objection> {
         return None;
     }
 
-    Some(archived_stream(stream))
+    Some(archived_stream_objection(stream))
 }
 
-fn archived_stream(stream: &StreamLifecycle) -> Objection {
-    let restore_it = "restore the stream from the service's C# code first";
+fn archived_stream_objection(stream: &StreamLifecycle) -> Objection {
+    let advice = "restore the stream from the service's C# code first";
     match &stream.restore {
         Some(StreamRestore::Running) => Objection::new(
             "awaits-restore",
@@ -178,7 +184,7 @@ fn archived_stream(stream: &StreamLifecycle) -> Objection {
         Some(StreamRestore::Failed { error }) => {
             let error = error.as_deref().unwrap_or("no error was recorded");
             let message =
-                format!("restoring its stream from the archive failed ({error}); {restore_it}");
+                format!("restoring its stream from the archive failed ({error}); {advice}");
             Objection::new("restore-failed", message)
         }
         None if stream.archived.is_none() => Objection::new(
@@ -187,12 +193,12 @@ fn archived_stream(stream: &StreamLifecycle) -> Objection {
         ),
         None => Objection::new(
             "stream-archived",
-            format!("its stream is archived; {restore_it}"),
+            format!("its stream is archived; {advice}"),
         ),
     }
 }
 
-fn body_gone(evidence: &RerunEvidence) -> Option<Objection> {
+fn missing_body_objection(evidence: &RerunEvidence) -> Option<Objection> {
     if !evidence.body_gone {
         return None;
     }
@@ -202,7 +208,7 @@ fn body_gone(evidence: &RerunEvidence) -> Option<Objection> {
     Some(Objection::new("event-body-missing", message))
 }
 
-fn completed(evidence: &RerunEvidence) -> Option<Objection> {
+fn completed_objection(evidence: &RerunEvidence) -> Option<Objection> {
     if evidence.completed != Some(true) {
         return None;
     }
@@ -214,7 +220,7 @@ fn completed(evidence: &RerunEvidence) -> Option<Objection> {
     Some(Objection::unless(AGAIN, "already-handled", message))
 }
 
-fn superseded(evidence: &RerunEvidence, route: RerunRoute) -> Option<Objection> {
+fn superseded_objection(evidence: &RerunEvidence, route: RerunRoute) -> Option<Objection> {
     let SupersedingEvent { event_id, waits } = evidence.successor?;
     let keeps_position = match route {
         RerunRoute::InPlace => true,

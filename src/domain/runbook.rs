@@ -13,11 +13,11 @@ use crate::error::ExitStatus;
 /// A list of commands for one database, read from a file.
 #[derive(Clone, Debug)]
 pub struct Runbook {
-    /// Used for the lock and in the audit log.
+    /// The name used for the lock and in the audit log.
     pub name: String,
     pub reason: Option<String>,
     pub ticket: Option<String>,
-    /// Whether its changes are made without asking.
+    /// Whether the runbook makes its changes without prompting.
     pub yes: bool,
     /// The steps in order. There is at least one, and their names are unique.
     pub steps: Vec<RunbookStep>,
@@ -25,9 +25,9 @@ pub struct Runbook {
 
 #[derive(Clone, Debug)]
 pub struct RunbookStep {
-    /// Used in conditions and reports.
+    /// The name used in conditions and reports.
     pub name: String,
-    /// The words of the command, without whizbang's name.
+    /// The command's arguments, without the program's name.
     pub run: Vec<String>,
     pub access: StepAccess,
     /// The step runs only if all of these hold.
@@ -41,14 +41,14 @@ pub struct RunbookStep {
     pub reports: bool,
 }
 
-/// What a step's command may write, as the parser of the command line understands it.
+/// Describes what a step's command may write, according to the command-line parser.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StepAccess {
-    /// Whether it makes a change, which the runbook's audit record then covers.
+    /// Whether the command makes a change, which the runbook's audit record then covers.
     pub changes: bool,
-    /// The flag that it still needs in order to write nothing.
+    /// The flag that must be added for the command to write nothing.
     pub dry_run_flag: Option<&'static str>,
-    /// Whether it asks for approval unless it is given `--yes`.
+    /// Whether the command would prompt for confirmation, because it has no `--yes`.
     pub lacks_yes: bool,
 }
 
@@ -64,25 +64,28 @@ impl RunbookStep {
 /// A condition on the result of an earlier step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StepCondition {
+    /// The name of the earlier step.
     pub step: String,
     /// The accepted exit codes. Empty accepts any.
     pub exit: BTreeSet<u8>,
-    /// How many rows it reported.
+    /// A comparison with the number of rows that the step reported.
     pub rows: Option<ConditionComparison>,
     /// Comparisons with numbers in the step's summary, by key.
     pub summary: BTreeMap<String, ConditionComparison>,
 }
 
+/// The result of a step's command.
 #[derive(Clone, Debug, Default)]
 pub struct StepOutput {
     pub exit: u8,
-    /// The rows of its report; `None` where it made none.
+    /// The number of rows in the step's report, or `None` if it made no report.
     pub rows: Option<i64>,
     pub summary: Map<String, Value>,
 }
 
 impl StepOutput {
-    /// Whether the only problem is that it skipped items: all of them (exit code 6) or some (3).
+    /// Whether the step's only problem is that it skipped items: all of them (exit code 6) or some
+    /// (3).
     pub fn only_skipped(&self) -> bool {
         let number = |key: &str| self.summary.get(key).and_then(Value::as_i64);
         let is_zero = |key: &str| number(key).is_none_or(|count| count == 0);
@@ -171,7 +174,7 @@ impl StepCondition {
 /// A comparison with a whole number: `>0`, `<=10`, `!=3`, `=5` or `5`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ConditionComparison {
-    /// How a value may compare with `number`.
+    /// The orderings of a value relative to `number` that satisfy the comparison.
     accepted: &'static [Ordering],
     number: i64,
 }
@@ -226,7 +229,7 @@ impl FromStr for ConditionComparison {
 pub enum StepResult {
     /// The step ran and ended with an allowed exit code.
     Done,
-    /// One of its conditions did not hold.
+    /// One of the step's conditions did not hold.
     Skipped,
     Failed,
     /// An earlier step failed.
@@ -247,13 +250,13 @@ impl fmt::Display for StepResult {
 
 /// Maps a step's exit code to the runbook's. An allowed code becomes 0.
 ///
-/// The codes of `check` have other meanings, and foreign codes (a signal) have none, so both become
-/// a general failure.
+/// The codes of `check` have other meanings, and codes that whizbang doesn't define (such as those
+/// of signals) have none, so both become a general failure.
 pub fn step_exit_status(step: &RunbookStep, output: &StepOutput) -> ExitStatus {
     if step.allows(output) {
         return ExitStatus::Ok;
     }
-    if step.run.first().is_some_and(|word| word == "check") {
+    if step.run.first().is_some_and(|arg| arg == "check") {
         return ExitStatus::Failed;
     }
 
@@ -285,7 +288,7 @@ const WORST_FIRST: [ExitStatus; 17] = [
     ExitStatus::Ok,
 ];
 
-/// The worst of the exit codes, or 0 if there are none.
+/// Returns the worst of the exit codes, or 0 if there are none.
 pub fn worst(statuses: impl IntoIterator<Item = ExitStatus>) -> ExitStatus {
     let rank = |status: &ExitStatus| WORST_FIRST.iter().position(|ranked| ranked == status);
     statuses
@@ -303,7 +306,7 @@ mod tests {
     fn step(run: &[&str], allow: &[u8]) -> RunbookStep {
         RunbookStep {
             name: "a".to_owned(),
-            run: run.iter().map(|word| (*word).to_owned()).collect(),
+            run: run.iter().map(|arg| (*arg).to_owned()).collect(),
             access: StepAccess::default(),
             when: Vec::new(),
             allow: allow.iter().copied().collect(),

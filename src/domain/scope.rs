@@ -1,4 +1,4 @@
-//! Which services of a database a command is about.
+//! Selects the services of a database that a command applies to.
 
 use crate::error::{Error, Result};
 
@@ -25,7 +25,7 @@ impl ServiceScope {
         }
     }
 
-    /// A text that is the same for equal scopes, and stays so in later versions.
+    /// Returns a key that identifies the scope, and is stable across versions.
     pub fn key(&self) -> String {
         match self {
             Self::Only => String::new(),
@@ -34,8 +34,8 @@ impl ServiceScope {
         }
     }
 
-    /// The one schema that a change is about, or `None` for the only one there is. Naming several
-    /// is a usage error.
+    /// Returns the one schema that a change applies to, or `None` for the database's only service.
+    /// Naming several is a usage error.
     pub fn single(&self) -> Result<Option<&str>> {
         match self {
             Self::Only => Ok(None),

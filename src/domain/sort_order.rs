@@ -60,25 +60,25 @@ impl<K> TimePosition<K> {
     }
 }
 
-/// For "oldest first", a marker precedes the parts of the key.
+/// An oldest-first position is encoded with a marker before the parts of its key.
 impl<K: CursorKey> CursorKey for TimePosition<K> {
     fn parts(&self) -> Vec<String> {
         let mut parts = self.key().parts();
         if self.order() == TimeOrder::Oldest {
-            parts.insert(0, OLDEST.to_owned());
+            parts.insert(0, OLDEST_MARKER.to_owned());
         }
         parts
     }
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
         match parts {
-            [OLDEST, key @ ..] => Some(Self::Oldest(K::from_parts(key)?)),
+            [OLDEST_MARKER, key @ ..] => Some(Self::Oldest(K::from_parts(key)?)),
             key => Some(Self::Newest(Reverse(K::from_parts(key)?))),
         }
     }
 }
 
-const OLDEST: &str = "oldest";
+const OLDEST_MARKER: &str = "oldest";
 
 impl CursorKey for Uuid {
     fn parts(&self) -> Vec<String> {

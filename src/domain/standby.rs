@@ -1,4 +1,4 @@
-//! How far a standby is behind its primary.
+//! Describes how far a standby is behind its primary.
 
 use std::fmt;
 use std::time::Duration;
@@ -11,6 +11,7 @@ pub const MAX_LAG_SECONDS: &str = "30";
 pub struct StandbyLag {
     /// An upper bound, or `None` if the standby has replayed no transaction since it started.
     pub lag_seconds: Option<i64>,
+    /// Whether WAL replay is paused.
     pub paused: bool,
 }
 

@@ -11,7 +11,7 @@ use super::named_codes::{CodeNames, numbered};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MessageStatus(i32);
 
-const BITS: [(i32, &str); 4] = [
+const BIT_NAMES: [(i32, &str); 4] = [
     (1, "stored"),
     (2, "event-stored"),
     (4, "published"),
@@ -22,7 +22,7 @@ impl MessageStatus {
     /// A failure was reported. This bit alone does not stop a claim.
     pub const FAILED: Self = Self(32_768);
 
-    /// Takes any bits, known or not.
+    /// Wraps any bits, whether or not they have names.
     pub const fn from_bits(bits: i32) -> Self {
         Self(bits)
     }
@@ -43,23 +43,23 @@ impl MessageStatus {
     /// Names of the set bits in ascending order; bits unknown here come last, as `bits-0x..`.
     pub fn names(self) -> Vec<String> {
         let mut names = Vec::new();
-        let mut unknown = self.0;
-        for (bit, name) in BITS {
+        let mut unknown_bits = self.0;
+        for (bit, name) in BIT_NAMES {
             if self.0 & bit != 0 {
                 names.push(name.to_owned());
-                unknown &= !bit;
+                unknown_bits &= !bit;
             }
         }
 
-        if unknown != 0 {
-            names.push(format!("bits-{unknown:#x}"));
+        if unknown_bits != 0 {
+            names.push(format!("bits-{unknown_bits:#x}"));
         }
         names
     }
 }
 
 impl fmt::Display for MessageStatus {
-    /// `stored, failed`; `none` where no bit is set.
+    /// Writes a list such as `stored, failed`, or `none` if no bit is set.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.0 == 0 {
             f.pad("none")
@@ -70,7 +70,7 @@ impl fmt::Display for MessageStatus {
 }
 
 impl Serialize for MessageStatus {
-    /// A list of names.
+    /// Serializes the bits as a list of names.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.names().serialize(serializer)
     }
@@ -80,8 +80,8 @@ impl Serialize for MessageStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RecoveryStatus(i32);
 
-static RECOVERY_NAMES: CodeNames = CodeNames {
-    what: "recovery status",
+static RECOVERY_STATUS_NAMES: CodeNames = CodeNames {
+    noun: "recovery status",
     prefix: "status",
     entries: &[
         (0, "pending"),
@@ -89,14 +89,14 @@ static RECOVERY_NAMES: CodeNames = CodeNames {
         (2, "held"),
         (3, "recovered"),
         (4, "given-up"),
-        // Only for filters. The SQL fragment `PASSING` defines these.
+        // Only for filters. The SQL fragment that filters dead letters defines these.
         (-1, "undecided"),
         (-2, "needs-decision"),
         (-3, "held-by-operator"),
     ],
 };
 
-numbered!(RecoveryStatus, RECOVERY_NAMES);
+numbered!(RecoveryStatus, RECOVERY_STATUS_NAMES);
 
 impl RecoveryStatus {
     /// 0: waits for the service's recovery.
@@ -110,7 +110,7 @@ impl RecoveryStatus {
     pub const RECOVERED: Self = Self(3);
     /// 4: given up permanently.
     pub const GIVEN_UP: Self = Self(4);
-    /// Only for filters.
+    /// Only for filters, never stored: held by an operator rather than by the service.
     pub const HELD_BY_OPERATOR: Self = Self(-3);
     /// Only for filters, never stored: not recovered, not given up, and not held by an operator.
     pub const UNDECIDED: Self = Self(-1);
@@ -121,7 +121,7 @@ impl RecoveryStatus {
 pub struct Disposition(i32);
 
 static DISPOSITION_NAMES: CodeNames = CodeNames {
-    what: "disposition",
+    noun: "disposition",
     prefix: "disposition",
     entries: &[
         (0, "none"),

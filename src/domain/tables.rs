@@ -23,7 +23,7 @@ pub enum WorkTable {
 }
 
 impl WorkTable {
-    /// All of them, in the lock order of the service (facts §5).
+    /// All work tables, in the service's lock order (facts §5).
     pub const ALL: [Self; 3] = [Self::Outbox, Self::Inbox, Self::Perspective];
 
     /// The short name, as in JSON and flags: `outbox`.

@@ -8,16 +8,17 @@ use uuid::Uuid;
 use crate::base::json_path::path_text;
 use crate::base::time_input::TypedTime;
 
+/// A text to search for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SearchText {
     text: String,
-    lower: String,
+    lowercase: String,
 }
 
-/// What `find` searches for.
+/// The query of the `find` command.
 #[derive(Clone, Debug)]
 pub struct ContentSearch {
-    /// All words together.
+    /// All search words, joined by spaces.
     pub phrase: SearchText,
     /// A message that lacks the phrase still matches if it has all of these. Never empty.
     pub words: Vec<SearchText>,
@@ -25,7 +26,8 @@ pub struct ContentSearch {
 }
 
 impl ContentSearch {
-    /// Returns `None` if there is nothing to search for.
+    /// Creates a search for `words`, or for the tenant's name if there are none. Returns `None` if
+    /// there is nothing to search for.
     pub fn new(words: &[String], tenant: Option<String>) -> Option<Self> {
         let words = if words.is_empty() {
             tenant.as_slice()
@@ -50,9 +52,11 @@ impl ContentSearch {
     }
 }
 
-/// The tenant in a message's saved scope, or else in the last current hop of its envelope
+/// Finds the tenant in a message's saved scope, or else in the last current hop of its envelope
 /// (facts §3.6).
 pub fn tenant(scope: Option<&Value>, envelope: Option<&Value>) -> Option<String> {
+    // The envelope's keys are abbreviated: `h` is the hops, `ty` a hop's type (1 is a causation
+    // hop, which isn't current), `sc` its scope, and `t` the tenant.
     let scope = match scope {
         Some(scope) if !scope.is_null() => scope,
         _ => envelope?["h"]
@@ -66,18 +70,19 @@ pub fn tenant(scope: Option<&Value>, envelope: Option<&Value>) -> Option<String>
     scope["t"].as_str().map(str::to_owned)
 }
 
+/// The location of a match in a message.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TextMatch {
-    /// The place, as `--where` takes it: `payload.orderNumber`.
+    /// The path in `--where` syntax, such as `payload.orderNumber`.
     pub path: String,
     /// The value at that path, if it matches in full and `--where` can find it.
     pub value: Option<String>,
 }
 
 /// The key that holds a projection's event in place of an envelope.
-const EVENT: &str = "event";
+const EVENT_KEY: &str = "event";
 
-/// A document of a message.
+/// One of the JSON documents that make up a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageDocument {
     /// The envelope, whose `p` is the payload.
@@ -99,7 +104,7 @@ impl SearchText {
 
         Some(Self {
             text: text.to_owned(),
-            lower: text.to_lowercase(),
+            lowercase: text.to_lowercase(),
         })
     }
 
@@ -112,15 +117,16 @@ impl SearchText {
         Uuid::try_parse(&self.text).ok()
     }
 
-    /// The pattern for `~*`.
+    /// Builds the pattern for PostgreSQL's `~*` operator.
     pub fn pattern(&self) -> String {
         self.pattern_for(&self.text)
     }
 
-    /// The pattern for `~*` on serialized JSON.
+    /// Builds the pattern for `~*` on serialized JSON.
     pub fn pattern_in_json(&self) -> String {
-        let written = Value::from(self.text.as_str()).to_string();
-        self.pattern_for(&written[1..written.len() - 1])
+        // Escape the text as JSON does, and drop the quotes.
+        let quoted = Value::from(self.text.as_str()).to_string();
+        self.pattern_for(&quoted[1..quoted.len() - 1])
     }
 
     /// The longest part that every match contains, in JSON or not, once its ASCII letters are in
@@ -152,15 +158,17 @@ impl SearchText {
         pattern
     }
 
+    /// Whether `text` contains the search text.
     pub fn is_in(&self, text: &str) -> bool {
         let text = text.to_lowercase();
-        text.match_indices(&self.lower).any(|(at, matched)| {
-            let before = &text[..at];
-            let after = &text[at + matched.len()..];
-            let is_inside_number = (starts_with_digit(matched) && ends_with_digit(before))
-                || (ends_with_digit(matched) && starts_with_digit(after));
-            !is_inside_number
-        })
+        text.match_indices(&self.lowercase)
+            .any(|(offset, matched)| {
+                let before = &text[..offset];
+                let after = &text[offset + matched.len()..];
+                let is_inside_number = (starts_with_digit(matched) && ends_with_digit(before))
+                    || (ends_with_digit(matched) && starts_with_digit(after));
+                !is_inside_number
+            })
     }
 
     /// Finds the first match in a document, preferring values that match in full.
@@ -203,7 +211,7 @@ impl SearchText {
     }
 
     fn match_leaf(&self, path: &[String], text: &str) -> Option<MatchingLeaf> {
-        let full_value = if text.to_lowercase() == self.lower {
+        let full_value = if text.to_lowercase() == self.lowercase {
             Some(text.to_owned())
         } else if self.is_in(text) && !is_id_or_time(text) {
             // A short number may occur inside an id or a time by chance.
@@ -230,7 +238,7 @@ impl MatchingLeaf {
     fn into_match(self, document: MessageDocument) -> Option<TextMatch> {
         // A dead letter's event is in the event store, which `--where` does not search.
         let is_in_event = document == MessageDocument::Envelope
-            && self.path.first().is_some_and(|key| key == EVENT);
+            && self.path.first().is_some_and(|key| key == EVENT_KEY);
 
         Some(TextMatch {
             path: path_text(&where_path(document, self.path)?),
@@ -252,7 +260,7 @@ fn is_id_or_time(text: &str) -> bool {
         || (text.len() >= "2026-12-22T22:00:00".len() && text.parse::<TypedTime>().is_ok())
 }
 
-/// The path in `--where` syntax, or `None` if it only duplicates another place.
+/// Converts a path to `--where` syntax. Returns `None` for a value that is not worth reporting.
 fn where_path(document: MessageDocument, path: Vec<String>) -> Option<Vec<String>> {
     let keys: Vec<&str> = path.iter().map(String::as_str).collect();
     let (root, rest) = match (document, keys.as_slice()) {
@@ -260,7 +268,7 @@ fn where_path(document: MessageDocument, path: Vec<String>) -> Option<Vec<String
         (MessageDocument::Envelope, ["h", _, "sc", "v", "Sc", ..]) => ("scope", &path[5..]),
         // The message, stream and service ids are either columns already or not useful.
         (MessageDocument::Envelope, ["id" | "sid", ..]) => return None,
-        (MessageDocument::Envelope, [EVENT, ..]) => return Some(path),
+        (MessageDocument::Envelope, [EVENT_KEY, ..]) => return Some(path),
         (MessageDocument::Envelope, _) => ("body", &path[..]),
         (MessageDocument::Payload, _) => ("payload", &path[..]),
         (MessageDocument::Metadata, _) => ("metadata", &path[..]),
@@ -281,7 +289,7 @@ mod tests {
 
     #[test]
     fn a_number_is_found_as_a_whole_and_a_word_also_as_a_part() {
-        for (text, inside, found) in [
+        for (text, haystack, expected) in [
             ("4711", "order 4711 failed", true),
             ("4711", "SO-4711", true),
             ("4711", "14711", false),
@@ -291,7 +299,11 @@ mod tests {
             ("CARD DECL", "402 card declined", true),
             ("é", "É", true),
         ] {
-            assert_eq!(search_text(text).is_in(inside), found, "{text} in {inside}");
+            assert_eq!(
+                search_text(text).is_in(haystack),
+                expected,
+                "{text} in {haystack}"
+            );
         }
     }
 
@@ -302,23 +314,29 @@ mod tests {
             "h": [{"ts": "2026-12-22T22:00:00.4711Z", "sc": {"v": {"Sc": {"t": "acme"}}}}],
             "p": {"note": "for order 4711", "orderNumber": 4711, "items": [{"sku": "A-1"}]},
         });
-        let place = |text: &str| {
-            let found = search_text(text).find_match(MessageDocument::Envelope, &envelope)?;
-            Some((found.path, found.value))
+        let locate = |text: &str| {
+            let text_match = search_text(text).find_match(MessageDocument::Envelope, &envelope)?;
+            Some((text_match.path, text_match.value))
         };
-        let found =
+        let match_at =
             |path: &str, value: Option<&str>| Some((path.to_owned(), value.map(str::to_owned)));
-        assert_eq!(place("4711"), found("payload.orderNumber", Some("4711")));
-        assert_eq!(place("order 4711"), found("payload.note", None));
-        assert_eq!(place("ACME"), found("scope.t", Some("acme")));
-        assert_eq!(place("a-1"), found("payload.items.0.sku", Some("A-1")));
-        assert_eq!(place("7000"), None);
+        assert_eq!(
+            locate("4711"),
+            match_at("payload.orderNumber", Some("4711"))
+        );
+        assert_eq!(locate("order 4711"), match_at("payload.note", None));
+        assert_eq!(locate("ACME"), match_at("scope.t", Some("acme")));
+        assert_eq!(locate("a-1"), match_at("payload.items.0.sku", Some("A-1")));
+        assert_eq!(locate("7000"), None);
 
         let of_projection = json!({"event": {"orderNumber": 4711}});
-        let at = search_text("4711")
+        let text_match = search_text("4711")
             .find_match(MessageDocument::Envelope, &of_projection)
             .unwrap();
-        assert_eq!((at.path.as_str(), at.value), ("event.orderNumber", None));
+        assert_eq!(
+            (text_match.path.as_str(), text_match.value),
+            ("event.orderNumber", None)
+        );
     }
 
     #[test]

@@ -11,46 +11,47 @@ use crate::base::instant::Instant;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkRow {
     pub table: WorkTable,
-    /// The message id; event_work_id for a perspective event.
+    /// The message id, or `event_work_id` for a projection item.
     pub message_id: Uuid,
     pub stream_id: Option<Uuid>,
-    /// The message type; `None` for a perspective event, which has none.
+    /// The message type. A projection item has none.
     pub message_type: Option<String>,
-    /// Where an outbox row goes.
+    /// The destination of an outbox row.
     pub destination: Option<String>,
-    /// Which handler an inbox row is for.
+    /// The handler of an inbox row.
     pub handler_name: Option<String>,
-    /// Which perspective a perspective event is for.
+    /// The projection of a projection item.
     pub perspective_name: Option<String>,
-    /// The event a perspective event is about.
+    /// The event that a projection item applies.
     pub event_id: Option<Uuid>,
     pub status: MessageStatus,
-    /// Claims so far (facts §3.3).
+    /// The number of claims so far (facts §3.3).
     pub attempts: i32,
-    /// Reported failures of a perspective event, where the schema counts them (facts §1.4).
+    /// The number of reported failures of a projection item, if the schema counts them
+    /// (facts §1.4).
     pub failures: Option<i32>,
     /// The last error, truncated to a few kilobytes.
     pub error: Option<String>,
-    /// `None` if the row stores no reason.
+    /// The reason for the last failure, if the row stores one.
     pub failure_reason: Option<FailureReason>,
     /// The lease holder.
     pub instance_id: Option<Uuid>,
     pub lease_expiry: Option<Instant>,
     /// The earliest time for a claim. Infinity when parked.
     pub scheduled_for: Option<Instant>,
-    /// created_at, or received_at of an inbox row.
+    /// The row's `created_at`, or `received_at` for an inbox row.
     pub created_at: Instant,
-    /// Only set in debug mode, which keeps finished rows.
+    /// When the row was processed. Only set in debug mode, which keeps finished rows.
     pub processed_at: Option<Instant>,
     pub partition_number: Option<i32>,
     /// Set while the row waits to be grouped with others (facts §1.1).
     pub coalesce_group: Option<String>,
     /// The schedule's id, if this is a scheduled message that must run only once (facts §6.10).
     pub at_most_once: Option<String>,
-    /// Era D: an inbox row whose wh_inbox_state row is missing (facts §1.3).
+    /// Whether this is an inbox row whose `wh_inbox_state` row is missing (facts §1.3, era D).
     pub state_missing: bool,
-    /// A received event that is not in the event store, so that the later events of its stream wait
-    /// for it (facts §4). This is looked up only for rows that are read by id.
+    /// Whether this is a received event that is not in the event store, so that the later events of
+    /// its stream wait for it (facts §4). This is looked up only for rows that are read by id.
     pub is_unstored: bool,
 }
 
@@ -89,7 +90,7 @@ impl WorkRow {
         self.failures.unwrap_or(self.attempts)
     }
 
-    /// Which column [`tries`](Self::tries) is.
+    /// The column that [`tries`](Self::tries) comes from.
     pub fn counter(&self) -> RetryCounter {
         if self.failures.is_some() {
             RetryCounter::Failures

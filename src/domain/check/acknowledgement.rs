@@ -1,4 +1,4 @@
-//! Silencing a check: until a time, and only while it does not get worse.
+//! Acknowledgements, which silence a check until they expire or the check gets worse.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::base::instant::Instant;
 #[derive(Clone, Debug, PartialEq)]
 pub struct AcknowledgedCheck {
     pub state: CheckState,
-    /// Its known numbers at that time, by label.
+    /// The values that were measured at that time, by label.
     pub numbers: BTreeMap<String, f64>,
     pub at: Instant,
     pub until: Instant,
@@ -17,33 +17,36 @@ pub struct AcknowledgedCheck {
 
 impl AcknowledgedCheck {
     /// Whether the acknowledgement still silences the check.
-    pub fn holds(&self, now: Instant, state: CheckState, measured: &[Measurement]) -> bool {
+    pub fn holds(&self, now: Instant, state: CheckState, measurements: &[Measurement]) -> bool {
         now < self.until
             && state <= self.state
-            && !measured
+            && !measurements
                 .iter()
-                .any(|measurement| self.got_worse(now, measurement))
+                .any(|measurement| self.has_worsened(now, measurement))
     }
 
     /// Whether a value is further out of range than when it was acknowledged.
     ///
     /// Ages grow anyway, so an age is only worse if it has grown by more than the elapsed time.
-    fn got_worse(&self, now: Instant, measured: &Measurement) -> bool {
-        let Some(number) = measured.value.number() else {
+    fn has_worsened(&self, now: Instant, measurement: &Measurement) -> bool {
+        let Some(number) = measurement.value.number() else {
             return false;
         };
 
         let elapsed = now.since(self.at).unwrap_or_default().as_secs_f64();
-        let baseline = self.numbers.get(&measured.label);
+        let baseline = self.numbers.get(&measurement.label);
 
         // Ages are whole seconds, so allow one second for rounding.
-        if measured.unit == MeasurementUnit::Age
+        if measurement.unit == MeasurementUnit::Age
             && baseline.is_some_and(|baseline| number <= baseline + elapsed + 1.0)
         {
             return false;
         }
 
-        let ranges = [&measured.thresholds.warning, &measured.thresholds.critical];
+        let ranges = [
+            &measurement.thresholds.warning,
+            &measurement.thresholds.critical,
+        ];
         ranges.into_iter().flatten().any(|range| {
             range.distance(number) > baseline.and_then(|baseline| range.distance(*baseline))
         })
@@ -57,7 +60,7 @@ mod tests {
     use super::*;
     use crate::domain::check::{MeasuredValue, Thresholds, numbers_by_label};
 
-    fn measured(unit: MeasurementUnit, number: f64) -> Vec<Measurement> {
+    fn measurements(unit: MeasurementUnit, number: f64) -> Vec<Measurement> {
         let thresholds = Thresholds {
             warning: "5".parse().ok(),
             critical: "100".parse().ok(),
@@ -72,18 +75,18 @@ mod tests {
     }
 
     fn holds(unit: MeasurementUnit, before: f64, now: f64, elapsed_seconds: u64) -> bool {
-        let state = |number| measured(unit, number)[0].state();
+        let state = |number| measurements(unit, number)[0].state();
         let at = Instant::from_unix_micros(0);
         let until = at.saturating_add(Duration::from_secs(3600));
         let acknowledged = AcknowledgedCheck {
             state: state(before),
-            numbers: numbers_by_label(&measured(unit, before)),
+            numbers: numbers_by_label(&measurements(unit, before)),
             at,
             until,
         };
 
         let later = at.saturating_add(Duration::from_secs(elapsed_seconds));
-        acknowledged.holds(later, state(now), &measured(unit, now))
+        acknowledged.holds(later, state(now), &measurements(unit, now))
     }
 
     #[test]

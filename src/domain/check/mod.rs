@@ -29,7 +29,7 @@ impl CheckState {
     /// Every state, from least to most severe.
     pub const ALL: [Self; 4] = [Self::Ok, Self::Warning, Self::Unknown, Self::Critical];
 
-    /// The spelling of the guidelines: `WARNING`.
+    /// The name as the Monitoring Plugins guidelines spell it, such as `WARNING`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Ok => "OK",
@@ -39,12 +39,12 @@ impl CheckState {
         }
     }
 
-    /// The spelling in JSON: `warning`.
+    /// The name used in JSON, such as `warning`.
     pub fn word(self) -> &'static str {
         self.into()
     }
 
-    /// The inverse of [`word`](Self::word).
+    /// Parses the name used in JSON.
     pub fn from_word(word: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|state| state.word() == word)
     }
@@ -108,14 +108,14 @@ pub struct Thresholds {
 }
 
 impl Thresholds {
-    /// Returns the state of a value. Without ranges it is OK.
+    /// Returns the state of a value, which is OK if there are no ranges.
     ///
     /// A lower bound is UNKNOWN unless all greater values have the same state.
     pub fn judge(&self, value: &MeasuredValue) -> CheckState {
-        let warns = alerts(self.warning.as_ref(), value);
-        let alarms = alerts(self.critical.as_ref(), value);
+        let is_warning = is_alerting(self.warning.as_ref(), value);
+        let is_critical = is_alerting(self.critical.as_ref(), value);
 
-        match (alarms, warns) {
+        match (is_critical, is_warning) {
             (Some(true), _) => CheckState::Critical,
             (Some(false), Some(true)) => CheckState::Warning,
             (Some(false), Some(false)) => CheckState::Ok,
@@ -125,7 +125,7 @@ impl Thresholds {
 }
 
 /// Whether `value` alerts, or `None` if too little is known about it. A missing range never alerts.
-fn alerts(range: Option<&ThresholdRange>, value: &MeasuredValue) -> Option<bool> {
+fn is_alerting(range: Option<&ThresholdRange>, value: &MeasuredValue) -> Option<bool> {
     let Some(range) = range else {
         return Some(false);
     };
@@ -140,7 +140,7 @@ fn alerts(range: Option<&ThresholdRange>, value: &MeasuredValue) -> Option<bool>
 /// A measured value and its thresholds.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measurement {
-    /// Its label in performance data.
+    /// The label in performance data.
     pub label: String,
     pub unit: MeasurementUnit,
     pub value: MeasuredValue,
@@ -153,9 +153,9 @@ impl Measurement {
     }
 }
 
-/// The numbers by label, for the audit log of an acknowledgement.
-pub fn numbers_by_label(measured: &[Measurement]) -> BTreeMap<String, f64> {
-    measured
+/// Collects the measured numbers by label, to be recorded with an acknowledgement.
+pub fn numbers_by_label(measurements: &[Measurement]) -> BTreeMap<String, f64> {
+    measurements
         .iter()
         .filter_map(|measurement| Some((measurement.label.clone(), measurement.value.number()?)))
         .collect()

@@ -1,26 +1,28 @@
-//! Performance data, `'label'=value[UOM];[warn];[crit];[min];[max]`, and the text before it.
+//! Formats a monitoring plugin's output, including its performance data:
+//! `'label'=value[UOM];[warn];[crit];[min];[max]`.
 
 use super::{Measurement, ThresholdRange};
 use crate::base::text::escape_terminal;
 
 /// Formats measurements as performance data. An unknown value is `U`, and the minimum is always 0.
-pub fn perfdata(measured: &[Measurement]) -> String {
-    let entries: Vec<String> = measured.iter().map(format_measurement).collect();
+pub fn perfdata(measurements: &[Measurement]) -> String {
+    let entries: Vec<String> = measurements.iter().map(format_measurement).collect();
     entries.join(" ")
 }
 
-fn format_measurement(measured: &Measurement) -> String {
-    let label = escape_plugin_output(&measured.label)
+fn format_measurement(measurement: &Measurement) -> String {
+    let label = escape_plugin_output(&measurement.label)
         .replace('=', "-")
         .replace('\'', "''");
 
-    // No exponent and no thousands separator.
-    let value = match measured.value.number() {
-        Some(number) => format!("{number}{}", measured.unit.uom()),
+    // `Display` for `f64` writes neither an exponent nor a thousands separator, as the format
+    // requires.
+    let value = match measurement.value.number() {
+        Some(number) => format!("{number}{}", measurement.unit.uom()),
         None => "U".to_owned(),
     };
-    let warning = format_range(measured.thresholds.warning.as_ref());
-    let critical = format_range(measured.thresholds.critical.as_ref());
+    let warning = format_range(measurement.thresholds.warning.as_ref());
+    let critical = format_range(measurement.thresholds.critical.as_ref());
 
     format!("'{label}'={value};{warning};{critical};0")
 }
@@ -45,7 +47,7 @@ mod tests {
             warning: "5:".parse().ok(),
             critical: "@1:2".parse().ok(),
         };
-        let measured = |label: &str, unit, value| Measurement {
+        let measurement = |label: &str, unit, value| Measurement {
             label: label.to_owned(),
             unit,
             value,
@@ -53,15 +55,15 @@ mod tests {
         };
         assert_eq!(
             perfdata(&[
-                measured("oldest", MeasurementUnit::Age, MeasuredValue::Known(90.0)),
-                measured(
+                measurement("oldest", MeasurementUnit::Age, MeasuredValue::Known(90.0)),
+                measurement(
                     "o'b=c|d\n",
                     MeasurementUnit::Count,
                     MeasuredValue::AtLeast(12_000_000.0)
                 ),
                 Measurement {
                     thresholds: Thresholds::default(),
-                    ..measured("x", MeasurementUnit::Age, MeasuredValue::Unknown)
+                    ..measurement("x", MeasurementUnit::Age, MeasuredValue::Unknown)
                 },
             ]),
             "'oldest'=90s;5:;@1:2;0 'o''b-c¦d\\n'=12000000;5:;@1:2;0 'x'=U;;;0"

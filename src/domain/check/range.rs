@@ -8,21 +8,22 @@ use std::str::FromStr;
 pub struct ThresholdRange {
     start: f64,
     end: f64,
-    inside: bool,
+    /// Whether values inside the range alert, rather than those outside it.
+    alerts_inside: bool,
     text_as_written: String,
 }
 
 impl ThresholdRange {
     pub fn alerts(&self, value: f64) -> bool {
-        self.inside == (value >= self.start && value <= self.end)
+        self.alerts_inside == (value >= self.start && value <= self.end)
     }
 
     /// Whether this value and all greater ones alert. Returns `None` if only some of them do.
     pub fn alerts_from(&self, value: f64) -> Option<bool> {
         if value > self.end {
-            Some(!self.inside)
+            Some(!self.alerts_inside)
         } else if value >= self.start && self.end == f64::INFINITY {
-            Some(self.inside)
+            Some(self.alerts_inside)
         } else {
             None
         }
@@ -34,7 +35,7 @@ impl ThresholdRange {
             return None;
         }
 
-        if self.inside {
+        if self.alerts_inside {
             // Deeper inside is worse. The distance is measured from the nearest finite end.
             Some((value - self.start).min(self.end - value))
         } else {
@@ -48,7 +49,7 @@ impl FromStr for ThresholdRange {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let text_as_written = text.trim();
-        let (inside, range) = match text_as_written.strip_prefix('@') {
+        let (alerts_inside, range) = match text_as_written.strip_prefix('@') {
             Some(range) => (true, range),
             None => (false, text_as_written),
         };
@@ -69,7 +70,7 @@ impl FromStr for ThresholdRange {
         Ok(Self {
             start,
             end,
-            inside,
+            alerts_inside,
             text_as_written: text_as_written.to_owned(),
         })
     }

@@ -1,4 +1,4 @@
-//! Why one row does not move.
+//! Diagnoses why a work row is not being processed.
 
 use std::time::Duration;
 
@@ -11,24 +11,23 @@ use crate::domain::work_row::WorkRow;
 
 /// How long a row may wait for a claim, or for its event's stamp, before that needs an explanation.
 const USUAL_WAIT: Duration = Duration::from_secs(60);
-/// The perspective name for collective events, whose items have no event of their own (facts §1.4).
-const COLLECTIVE: &str = "__collective__";
+/// The projection name for collective events, whose items have no event of their own (facts §1.4).
+const COLLECTIVE_PROJECTION: &str = "__collective__";
 
+/// The reason why a work row has not been processed yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WaitCause {
-    /// The row waits for a back-off or for a schedule that somebody set.
+    /// The row waits for a back-off, or for a time that the application or an operator set.
     RetryScheduled(Instant),
+    /// The row is scheduled for infinity.
     Parked,
-    /// An at-most-once occurrence of this schedule, parked by the service when it failed
-    /// (facts §3.2).
-    AtMostOnce(String),
+    /// The service parked this at-most-once occurrence when it failed (facts §3.2).
+    AtMostOnce { schedule: String },
     /// A live instance is working on the row.
-    LiveLease {
-        instance_id: Uuid,
-        expires: Instant,
-    },
+    LiveLease { instance_id: Uuid, expires: Instant },
+    /// The row's lease has expired, or its instance is gone.
     DeadLease(DeadLease),
-    /// The row is claimable, but nobody claims it.
+    /// The row is claimable, but no instance claims it.
     Unclaimed(UnclaimedReason),
     /// The stream's owner stopped recently. The service will remove that instance, which frees the
     /// stream.
@@ -46,30 +45,30 @@ pub enum WaitCause {
     /// A live instance holds the received event, but can't run it until an earlier event is stored.
     AwaitsStreamHead,
     /// The row waits to be grouped with others, which is normal.
-    Coalescing(String),
+    Coalescing { group: String },
     /// No claim can take or finish the row. This is permanent, unless the reason is a locked or
     /// rewinding cursor.
     NeverClaimable(ClaimObstacle),
     /// The row is finished but still scheduled for later, so it blocks its projection (facts §4).
     FinishedButScheduled(Instant),
-    /// Nothing is wrong: it is next.
+    /// Nothing is wrong, and the row is next to run.
     NotBlocked,
-    /// No rule explains it.
+    /// No rule explains the wait.
     Unknown,
 }
 
-/// A lease that nobody will finish.
+/// A lease that has expired, or whose instance is gone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeadLease {
-    /// The instance is gone, and nobody may claim the row until the lease expires.
+    /// The instance is gone, and no other may claim the row until the lease expires.
     InstanceGone { instance_id: Uuid, expires: Instant },
-    /// The lease expired and its instance is gone, but nobody has claimed the row.
+    /// The lease expired and its instance is gone, but no other has claimed the row.
     NotReclaimed { instance_id: Uuid, expired: Instant },
     /// The lease expired although its instance is alive: the work is too slow, or hangs.
     InstanceAlive { instance_id: Uuid, expired: Instant },
 }
 
-/// Why a row that is free and due is not taken.
+/// The reason why no instance claims a row that is due and unleased.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UnclaimedReason {
     /// No instance of the service is alive.
@@ -80,29 +79,30 @@ pub enum UnclaimedReason {
     OwnerIdle { instance_id: Uuid },
     /// The service needs a partition map and has no valid one.
     NoValidMap,
-    /// Only the owner of the stream may take it.
+    /// Only the owner of the row's stream may claim it.
     Owned {
         instance_id: Uuid,
         /// If false, the owner is dead but has stayed registered or connected for too long, which
         /// keeps others from the row.
-        live: bool,
+        is_live: bool,
     },
-    /// No live instance owns its partition.
+    /// No live instance owns the row's partition.
     NoPartitionOwner {
         /// The last owner.
         instance_id: Option<Uuid>,
-        /// The last owner stopped just now, so another instance may still take over.
-        lately: bool,
+        /// If true, another instance may still take over.
+        owner_stopped_recently: bool,
     },
-    /// Another instance should have taken its partition over by now.
+    /// Another instance should have taken over the row's partition by now.
     HandoverOverdue {
         instance_id: Option<Uuid>,
         deadline: Instant,
     },
-    /// These instances may take it and do not.
+    /// These instances may claim the row, but haven't.
     NotTaken(Vec<Uuid>),
 }
 
+/// Something that keeps every instance from claiming or finishing a row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClaimObstacle {
     /// In a split inbox, the row has no stream while another instance owns some stream (facts §4).
@@ -131,11 +131,12 @@ pub enum ClaimObstacle {
 }
 
 impl WaitCause {
+    /// The name used in machine-readable output.
     pub fn name(&self) -> &'static str {
         match self {
             Self::RetryScheduled(_) => "retry-scheduled",
             Self::Parked => "parked",
-            Self::AtMostOnce(_) => "at-most-once",
+            Self::AtMostOnce { .. } => "at-most-once",
             Self::LiveLease { .. } => "live-lease",
             Self::DeadLease(DeadLease::InstanceGone { .. }) => "dead-lease-instance-gone",
             Self::DeadLease(DeadLease::NotReclaimed { .. }) => "dead-lease-not-reclaimed",
@@ -154,7 +155,7 @@ impl WaitCause {
             Self::AwaitsSequence { .. } => "awaits-commit-sequence",
             Self::AwaitsStreamHead => "awaits-stream-head",
             Self::InstanceStopped { .. } => "instance-stopped",
-            Self::Coalescing(_) => "coalescing",
+            Self::Coalescing { .. } => "coalescing",
             Self::NeverClaimable(ClaimObstacle::NoStream) => "never-no-stream",
             Self::NeverClaimable(ClaimObstacle::StateMissing) => "never-state-missing",
             Self::NeverClaimable(ClaimObstacle::NoPartition) => "never-no-partition",
@@ -174,17 +175,20 @@ impl WaitCause {
         }
     }
 
-    /// Whether the row will never move by itself, and so stalls its followers.
+    /// Whether the row will never be processed without an operator's help.
     pub fn stalls(&self) -> bool {
         match self {
-            Self::Parked | Self::AtMostOnce(_) | Self::Unknown => true,
+            Self::Parked | Self::AtMostOnce { .. } | Self::Unknown => true,
             Self::FinishedButScheduled(at) => *at == Instant::Infinity,
-            Self::NeverClaimable(never) => !matches!(
-                never,
+            Self::NeverClaimable(obstacle) => !matches!(
+                obstacle,
                 ClaimObstacle::CursorLocked { .. } | ClaimObstacle::CursorRewinding
             ),
-            Self::Unclaimed(UnclaimedReason::Owned { live, .. }) => !live,
-            Self::Unclaimed(UnclaimedReason::NoPartitionOwner { lately, .. }) => !lately,
+            Self::Unclaimed(UnclaimedReason::Owned { is_live, .. }) => !is_live,
+            Self::Unclaimed(UnclaimedReason::NoPartitionOwner {
+                owner_stopped_recently,
+                ..
+            }) => !owner_stopped_recently,
             Self::Unclaimed(
                 UnclaimedReason::HandoverOverdue { .. }
                 | UnclaimedReason::AllIdle
@@ -201,7 +205,7 @@ impl WaitCause {
     pub(super) fn is_claimable(&self) -> bool {
         match self {
             Self::NotBlocked | Self::DeadLease(DeadLease::NotReclaimed { .. }) => true,
-            Self::Unclaimed(UnclaimedReason::Owned { live, .. }) => *live,
+            Self::Unclaimed(UnclaimedReason::Owned { is_live, .. }) => *is_live,
             Self::Unclaimed(UnclaimedReason::NotTaken(claimers)) => !claimers.is_empty(),
             _ => false,
         }
@@ -211,7 +215,7 @@ impl WaitCause {
     pub fn needs_attention(&self) -> bool {
         !matches!(
             self,
-            Self::NotBlocked | Self::LiveLease { .. } | Self::Coalescing(_)
+            Self::NotBlocked | Self::LiveLease { .. } | Self::Coalescing { .. }
         )
     }
 
@@ -220,11 +224,11 @@ impl WaitCause {
         self.stalls() || matches!(self, Self::RetryScheduled(_))
     }
 
-    /// When something happens next by itself, as far as that is known.
+    /// When the row's state will next change without an operator's help, if that is known.
     pub fn next_at(&self) -> Option<Instant> {
         match self {
             Self::RetryScheduled(at) | Self::FinishedButScheduled(at) => Some(*at),
-            Self::Parked | Self::AtMostOnce(_) => Some(Instant::Infinity),
+            Self::Parked | Self::AtMostOnce { .. } => Some(Instant::Infinity),
             Self::LiveLease { expires, .. }
             | Self::DeadLease(DeadLease::InstanceGone { expires, .. }) => Some(*expires),
             Self::NeverClaimable(ClaimObstacle::CursorLocked { until }) => Some(*until),
@@ -235,7 +239,7 @@ impl WaitCause {
     }
 }
 
-/// Why the row does not move, by the rules of its table (facts §4).
+/// Diagnoses why the row is not being processed, by the rules of its table (facts §4).
 pub fn cause(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCause {
     let row = &facts.row;
     let future_schedule = row.scheduled_for.filter(|time| *time > circumstances.now());
@@ -246,15 +250,17 @@ pub fn cause(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCaus
     if row.processed_at.is_some() {
         return match future_schedule {
             Some(at) if row.table == WorkTable::Perspective => WaitCause::FinishedButScheduled(at),
-            _ => lease_cause(row, circumstances).unwrap_or(WaitCause::NotBlocked),
+            _ => diagnose_lease(row, circumstances).unwrap_or(WaitCause::NotBlocked),
         };
     }
 
     if let Some(group) = &row.coalesce_group {
-        return WaitCause::Coalescing(group.clone());
+        return WaitCause::Coalescing {
+            group: group.clone(),
+        };
     }
     if let Some(at) = future_schedule {
-        return schedule_cause(facts, at);
+        return diagnose_schedule(facts, at);
     }
 
     // Stamping follows shortly after the event is stored. Until then the row is leased repeatedly.
@@ -266,13 +272,13 @@ pub fn cause(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCaus
         return WaitCause::AwaitsSequence { until };
     }
 
-    if let Some(obstacle) = projection_obstacle(facts, circumstances) {
+    if let Some(obstacle) = find_projection_obstacle(facts, circumstances) {
         return WaitCause::NeverClaimable(obstacle);
     }
 
-    match lease_cause(row, circumstances) {
+    match diagnose_lease(row, circumstances) {
         Some(lease) if !is_only_a_symptom(&lease, facts, circumstances) => lease,
-        _ => unclaimed_cause(facts, circumstances),
+        _ => diagnose_unclaimed(facts, circumstances),
     }
 }
 
@@ -288,27 +294,29 @@ fn is_only_a_symptom(
             !circumstances.any_instance_alive() && *expires != Instant::Infinity
         }
         WaitCause::DeadLease(DeadLease::NotReclaimed { .. }) => {
-            let owned = facts.owner.is_some() || facts.partition.is_some();
+            let has_owner = facts.owner.is_some() || facts.partition.is_some();
             circumstances.standstill().is_some()
-                || owned && circumstances.claimers(facts).is_empty()
+                || (has_owner && circumstances.claimers(facts).is_empty())
         }
         _ => false,
     }
 }
 
-fn schedule_cause(facts: &RowFacts, at: Instant) -> WaitCause {
+fn diagnose_schedule(facts: &RowFacts, at: Instant) -> WaitCause {
     // The service parks an occurrence when it fails; one that an operator parked may never have
     // run.
-    let failed = facts.row.status.is_failed() && facts.parked_by.is_none();
+    let has_failed = facts.row.status.is_failed() && facts.parked_by.is_none();
     match (&facts.row.at_most_once, at) {
-        (Some(schedule), Instant::Infinity) if failed => WaitCause::AtMostOnce(schedule.clone()),
+        (Some(schedule), Instant::Infinity) if has_failed => WaitCause::AtMostOnce {
+            schedule: schedule.clone(),
+        },
         (_, Instant::Infinity) => WaitCause::Parked,
         (_, at) => WaitCause::RetryScheduled(at),
     }
 }
 
-/// What keeps a projection item from being claimed or finished, whoever holds it.
-fn projection_obstacle(
+/// Finds an obstacle that keeps any instance from claiming or finishing a projection item.
+fn find_projection_obstacle(
     facts: &RowFacts,
     circumstances: &ServiceCircumstances,
 ) -> Option<ClaimObstacle> {
@@ -323,7 +331,7 @@ fn projection_obstacle(
         return Some(ClaimObstacle::NoPartition);
     }
 
-    if row.perspective_name.as_deref() != Some(COLLECTIVE) {
+    if row.perspective_name.as_deref() != Some(COLLECTIVE_PROJECTION) {
         match facts.event {
             EventState::Missing => return Some(ClaimObstacle::EventMissing),
             EventState::BodyMissing => return Some(ClaimObstacle::EventBodyMissing),
@@ -350,7 +358,8 @@ fn projection_obstacle(
     }
 }
 
-fn lease_cause(row: &WorkRow, circumstances: &ServiceCircumstances) -> Option<WaitCause> {
+/// Diagnoses the row's lease, or returns `None` if it has none.
+fn diagnose_lease(row: &WorkRow, circumstances: &ServiceCircumstances) -> Option<WaitCause> {
     let instance_id = row.instance_id?;
     let Some(expiry) = row.lease_expiry else {
         return Some(WaitCause::NeverClaimable(ClaimObstacle::LeaseWithoutEnd {
@@ -360,39 +369,37 @@ fn lease_cause(row: &WorkRow, circumstances: &ServiceCircumstances) -> Option<Wa
 
     let is_live = circumstances.is_live(instance_id);
     if expiry < circumstances.now() {
-        let expired = expiry;
         let lease = if is_live {
             DeadLease::InstanceAlive {
                 instance_id,
-                expired,
+                expired: expiry,
             }
         } else {
             DeadLease::NotReclaimed {
                 instance_id,
-                expired,
+                expired: expiry,
             }
         };
         return Some(WaitCause::DeadLease(lease));
     }
 
-    let expires = expiry;
     if !is_live {
         Some(WaitCause::DeadLease(DeadLease::InstanceGone {
             instance_id,
-            expires,
+            expires: expiry,
         }))
     } else if row.awaits_stream_head() {
         Some(WaitCause::AwaitsStreamHead)
     } else {
         Some(WaitCause::LiveLease {
             instance_id,
-            expires,
+            expires: expiry,
         })
     }
 }
 
-/// Why a row that is free and due is not taken.
-fn unclaimed_cause(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCause {
+/// Diagnoses a row that is due and unleased.
+fn diagnose_unclaimed(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCause {
     if !circumstances.any_instance_alive() {
         return WaitCause::Unclaimed(UnclaimedReason::NoInstance);
     }
@@ -417,32 +424,28 @@ fn unclaimed_cause(facts: &RowFacts, circumstances: &ServiceCircumstances) -> Wa
     }
 
     if facts.partition.is_none() && claimers.is_empty() {
-        return cause_without_claimers(facts, circumstances);
+        return diagnose_without_claimers(facts, circumstances);
     }
     if !has_waited_too_long(&facts.row, circumstances.now()) {
         return WaitCause::NotBlocked;
     }
     if let Some(partition) = facts.partition {
-        return WaitCause::Unclaimed(unclaimed_by_partition_map(
-            partition,
-            claimers,
-            circumstances,
-        ));
+        return WaitCause::Unclaimed(diagnose_partition(partition, claimers, circumstances));
     }
 
     match facts.owner {
         Some(owner) if claimers == [owner.instance_id] => {
             WaitCause::Unclaimed(UnclaimedReason::Owned {
                 instance_id: owner.instance_id,
-                live: true,
+                is_live: true,
             })
         }
         _ => WaitCause::Unclaimed(UnclaimedReason::NotTaken(claimers)),
     }
 }
 
-/// Why no instance may claim a row, in a service without a partition map.
-fn cause_without_claimers(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCause {
+/// Diagnoses a row that no instance may claim, in a service without a partition map.
+fn diagnose_without_claimers(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCause {
     let Some(owner) = facts.owner else {
         return if facts.row.table == WorkTable::Inbox && facts.row.stream_id.is_none() {
             WaitCause::NeverClaimable(ClaimObstacle::NoStream)
@@ -459,13 +462,13 @@ fn cause_without_claimers(facts: &RowFacts, circumstances: &ServiceCircumstances
         },
         None => WaitCause::Unclaimed(UnclaimedReason::Owned {
             instance_id,
-            live: circumstances.is_live(instance_id),
+            is_live: circumstances.is_live(instance_id),
         }),
     }
 }
 
-/// Why a row is unclaimed when the partition map decides its owner.
-fn unclaimed_by_partition_map(
+/// Diagnoses an unclaimed row whose owner is decided by the partition map.
+fn diagnose_partition(
     partition: PartitionOwner,
     claimers: Vec<Uuid>,
     circumstances: &ServiceCircumstances,
@@ -479,10 +482,11 @@ fn unclaimed_by_partition_map(
             deadline,
         }
     } else if claimers.is_empty() {
-        let lately = instance_id.is_some_and(|owner| circumstances.freed_by(owner).is_some());
+        let owner_stopped_recently =
+            instance_id.is_some_and(|owner| circumstances.freed_by(owner).is_some());
         UnclaimedReason::NoPartitionOwner {
             instance_id,
-            lately,
+            owner_stopped_recently,
         }
     } else {
         UnclaimedReason::NotTaken(claimers)
@@ -491,8 +495,8 @@ fn unclaimed_by_partition_map(
 
 /// Whether the row has been due for longer than usual.
 fn has_waited_too_long(row: &WorkRow, now: Instant) -> bool {
-    let due = row
+    let due_at = row
         .scheduled_for
         .map_or(row.created_at, |time| time.max(row.created_at));
-    now.since(due).is_some_and(|waited| waited > USUAL_WAIT)
+    now.since(due_at).is_some_and(|waited| waited > USUAL_WAIT)
 }

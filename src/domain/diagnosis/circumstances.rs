@@ -15,7 +15,7 @@ const MAX_SILENCE: Duration = Duration::from_secs(300);
 /// The interval of the service's maintenance, which removes stopped instances (facts §6.11).
 const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(600);
 
-/// A rewind that has been pending for this long won't finish by itself. The searches in SQL use the
+/// A rewind that has been pending for this long won't finish without help. The SQL queries use the
 /// same value.
 const REWIND_GRACE_PERIOD: Duration = Duration::from_secs(3600);
 
@@ -32,8 +32,8 @@ pub struct ServiceCircumstances {
     /// Live instances that hold an unexpired stream lease. Only fetched for a split inbox, where
     /// they affect rows without a stream.
     pub stream_holders: BTreeSet<Uuid>,
-    /// The earliest few interactive inbox rows without a stream. Nobody claims them, and while one
-    /// waits no ordinary row is claimed either (facts §4).
+    /// The earliest few interactive inbox rows without a stream. No instance claims them, and while
+    /// one waits no ordinary row is claimed either (facts §4).
     pub starving_rows: Vec<Uuid>,
     /// Outbox messages whose events have no commit sequence yet. Their followers wait too
     /// (facts §4).
@@ -43,7 +43,7 @@ pub struct ServiceCircumstances {
     pub grouped: HeldBackMessages,
     /// The owners of the partitions. Empty if the service has no partition map.
     pub partitions: Vec<OwnedPartitions>,
-    /// Whether an outbox row that waits to be grouped with others blocks what is behind it
+    /// Whether an outbox row that waits to be grouped with others blocks its followers
     /// (facts §6.16).
     pub grouped_rows_block: bool,
     /// Whether the inbox is split, which changes its ownership test (facts §4).
@@ -57,23 +57,23 @@ pub struct ServiceCircumstances {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HeldBackMessages {
     pub count: i64,
-    /// The one that has waited longest.
+    /// The id of the message that has waited longest.
     pub first: Option<Uuid>,
 }
 
-/// The partitions that one instance owns by the service's map of partitions (facts §4).
+/// The partitions that the service's partition map assigns to one instance (facts §4).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OwnedPartitions {
-    /// The instance; `None` for those that nobody owns.
+    /// The owner, or `None` for the partitions without one.
     pub instance_id: Option<Uuid>,
     pub count: i64,
     /// The lowest partition number.
     pub first: i32,
-    /// How many of them another instance should have taken over by now.
+    /// How many of these partitions another instance should have taken over by now.
     pub overdue: i64,
 }
 
-/// Who owns the partition of one row by the service's map of partitions.
+/// The owner of a row's partition, according to the service's partition map.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PartitionOwner {
     pub instance_id: Option<Uuid>,
@@ -81,14 +81,14 @@ pub struct PartitionOwner {
     pub handover_deadline: Option<Instant>,
 }
 
-/// What a promotion needs besides its reason.
+/// Whether the service's schema allows promoting a row to the dead letters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum PromotionSupport {
     #[default]
     Ready,
     /// The operator has to give the generation, because the schema does not reveal it.
     NeedsGeneration,
-    /// It is impossible: the service keeps no dead letters (facts §0, era A).
+    /// The service keeps no dead letters (facts §0, era A).
     Impossible,
 }
 
@@ -97,7 +97,7 @@ pub enum PromotionSupport {
 pub struct InstanceFacts {
     pub instance_id: Uuid,
     pub host_name: String,
-    /// Alive, as the service itself judges (facts §1.7).
+    /// Whether the instance is alive, by the service's own criteria (facts §1.7).
     pub live: bool,
     pub started_at: Instant,
     pub last_heartbeat_at: Instant,
@@ -113,11 +113,11 @@ pub struct IdleInstance {
     pub stage: Option<i32>,
 }
 
-/// Who owns a stream (facts §1.6).
+/// The instance that owns a stream (facts §1.6).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StreamOwner {
     pub instance_id: Uuid,
-    /// Never set before September 2026.
+    /// The end of the stream lease. Versions before September 2026 never set it.
     pub lease_expiry: Option<Instant>,
     /// Whether the instance has a database session, even if it is not registered.
     pub connected: bool,
@@ -183,8 +183,8 @@ pub struct ParkedBy {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RowFacts {
     pub row: WorkRow,
-    /// Whether its id is in another work table as well (facts §6.24), so that a command has to name
-    /// the table.
+    /// Whether the row's id is in another work table as well (facts §6.24), so that a command has
+    /// to name the table.
     pub in_several_tables: bool,
     /// When a projection item was leased. The other tables do not record this.
     pub claimed_at: Option<Instant>,
@@ -195,9 +195,9 @@ pub struct RowFacts {
     pub held_until: Option<Instant>,
     pub event: EventState,
     pub cursor: Option<ProjectionCursorState>,
-    /// Its schedule, for an at-most-once occurrence.
+    /// The row's schedule, if it is an at-most-once occurrence.
     pub occurrence: Option<ScheduleOccurrence>,
-    /// Who parked it, if whizbang did.
+    /// The operation that parked the row, if whizbang did.
     pub parked_by: Option<ParkedBy>,
 }
 
@@ -239,22 +239,23 @@ impl ServiceCircumstances {
     /// Returns `None` if the instance is alive or unregistered, or if none is alive to remove it.
     pub fn removal_deadline(&self, id: Uuid) -> Option<Instant> {
         let stopped = self.instance(id).filter(|instance| !instance.live)?;
-        let others_since = self
+        let first_live_started_at = self
             .live_instances()
             .map(|instance| instance.started_at)
             .min()?;
-        let window = u64::try_from(stopped.liveness_window_seconds).unwrap_or_default();
-        let silent = MAX_SILENCE.max(Duration::from_secs(window.saturating_mul(2)));
+        let window_seconds = u64::try_from(stopped.liveness_window_seconds).unwrap_or_default();
+        let allowed_silence =
+            MAX_SILENCE.max(Duration::from_secs(window_seconds.saturating_mul(2)));
 
-        let counts_as_dead_at = stopped.last_heartbeat_at.saturating_add(silent);
+        let counts_as_dead_at = stopped.last_heartbeat_at.saturating_add(allowed_silence);
         Some(
             counts_as_dead_at
-                .max(others_since)
+                .max(first_live_started_at)
                 .saturating_add(MAINTENANCE_INTERVAL),
         )
     }
 
-    /// The [`removal_deadline`](Self::removal_deadline) time, if it is in the future.
+    /// The [`removal_deadline`](Self::removal_deadline), if it is still in the future.
     pub fn freed_by(&self, id: Uuid) -> Option<Instant> {
         self.removal_deadline(id)
             .filter(|removal| *removal > self.now())
@@ -288,31 +289,35 @@ impl ServiceCircumstances {
         }
 
         let ranked = self.ranked_claimers();
-        let count = i32::try_from(ranked.len()).unwrap_or(i32::MAX).max(1);
+        let claimer_count = i32::try_from(ranked.len()).unwrap_or(i32::MAX).max(1);
         let owner = facts.owner.map(|owner| owner.instance_id);
 
         let mut claimers = Vec::new();
         for (rank, instance) in ranked.into_iter().enumerate() {
             let is_its_share = match facts.row.partition_number {
                 None => facts.row.table != WorkTable::Perspective || !self.perspective_partitions,
-                Some(partition) => i32::try_from(rank).is_ok_and(|rank| partition % count == rank),
+                Some(partition) => {
+                    i32::try_from(rank).is_ok_and(|rank| partition % claimer_count == rank)
+                }
             };
-            if owner == Some(instance) || (is_its_share && !self.kept_from(facts, instance)) {
+            if owner == Some(instance)
+                || (is_its_share && !self.is_excluded_by_owner(facts, instance))
+            {
                 claimers.push(instance);
             }
         }
         claimers
     }
 
-    /// The number of instances that claim work.
+    /// The number of instances that may claim work.
     pub fn claimer_count(&self) -> i32 {
         i32::try_from(self.ranked_claimers().len()).unwrap_or(i32::MAX)
     }
 
-    /// Returns `Some` if inbox rows without a stream cannot be claimed (facts §4, era D).
+    /// Checks whether claims of inbox rows without a stream are restricted (facts §4, era D).
     ///
-    /// If only one instance owns streams, it still claims its share, and the inner value is its
-    /// rank.
+    /// Returns `None` if they are not, and `Some(None)` if no instance can claim such rows. If only
+    /// one instance owns streams, it still claims its share, and the result is `Some(Some(rank))`.
     pub fn streamless_claim_limit(&self) -> Option<Option<usize>> {
         if !self.split_inbox || self.stream_holders.is_empty() {
             return None;
@@ -330,7 +335,7 @@ impl ServiceCircumstances {
         self.instances.iter().filter(|instance| instance.live)
     }
 
-    /// The instances that claim work, by rank.
+    /// The instances that may claim work, ordered by rank.
     fn ranked_claimers(&self) -> Vec<Uuid> {
         let mut claimers: Vec<Uuid> = self
             .live_instances()
@@ -341,8 +346,8 @@ impl ServiceCircumstances {
         claimers
     }
 
-    /// Whether another owner keeps `instance` from the row.
-    fn kept_from(&self, facts: &RowFacts, instance: Uuid) -> bool {
+    /// Whether another instance's stream ownership keeps `instance` from claiming the row.
+    fn is_excluded_by_owner(&self, facts: &RowFacts, instance: Uuid) -> bool {
         let Some(owner) = facts.owner else {
             // The ownership test uses NOT IN, which for a NULL stream is true only if the list is
             // empty (facts §4, era D).

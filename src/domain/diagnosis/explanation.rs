@@ -11,7 +11,7 @@ use crate::base::duration::coarse;
 use crate::base::instant::Instant;
 use crate::domain::backoff;
 
-/// Explains why the message does not run, and names the culprit.
+/// Explains why the message does not run, naming the responsible instance, lock or operator.
 pub(super) fn why(
     facts: &RowFacts,
     cause: &WaitCause,
@@ -30,22 +30,22 @@ pub(super) fn why(
         }
         WaitCause::Parked => describe_parking(facts, now)
             .unwrap_or_else(|| "scheduled_for is infinity, but whizbang didn't park it".to_owned()),
-        WaitCause::AtMostOnce(schedule) => at_most_once_reason(facts, schedule, now),
+        WaitCause::AtMostOnce { schedule } => explain_at_most_once(facts, schedule, now),
         WaitCause::LiveLease {
             instance_id,
             expires,
         } => {
-            let since = facts
+            let claimed_note = facts
                 .claimed_at
                 .map_or_else(String::new, |at| format!(" (claimed {})", at.ago(now)));
             format!(
-                "instance {instance_id}{} is processing it{since}; the lease {}",
-                at_host(circumstances, *instance_id),
+                "instance {instance_id}{} is processing it{claimed_note}; the lease {}",
+                host_suffix(circumstances, *instance_id),
                 describe_expiry(*expires, now)
             )
         }
-        WaitCause::DeadLease(dead) => dead_lease_reason(facts, dead, circumstances),
-        WaitCause::Unclaimed(unclaimed) => unclaimed_reason(facts, unclaimed, circumstances),
+        WaitCause::DeadLease(lease) => explain_dead_lease(facts, lease, circumstances),
+        WaitCause::Unclaimed(unclaimed) => explain_unclaimed(facts, unclaimed, circumstances),
         WaitCause::InstanceStopped {
             instance_id,
             freed_by,
@@ -60,22 +60,24 @@ pub(super) fn why(
              stream order, and only once they have a commit sequence"
                 .to_owned()
         }
-        WaitCause::Coalescing(group) => {
-            let behind = if blocks(row, circumstances) {
+        WaitCause::Coalescing { group } => {
+            let effect_on_followers = if blocks(row, circumstances) {
                 "in this Whizbang version it blocks later messages in the stream until the group \
                  is sent"
             } else {
                 "it isn't blocking other messages"
             };
 
-            let late = if is_overdue_for_grouping(row, now) {
+            let overdue_note = if is_overdue_for_grouping(row, now) {
                 format!("; it should have been sent by now, so {LATE_GROUPING}")
             } else {
                 String::new()
             };
-            format!("it belongs to coalescing group '{group}', and {behind}{late}")
+            format!(
+                "it belongs to coalescing group '{group}', and {effect_on_followers}{overdue_note}"
+            )
         }
-        WaitCause::NeverClaimable(never) => never_reason(facts, never, circumstances),
+        WaitCause::NeverClaimable(obstacle) => explain_obstacle(facts, obstacle, circumstances),
         WaitCause::FinishedButScheduled(_) => {
             "a projection item that is scheduled for later blocks the items behind it, even if it \
              is finished"
@@ -86,7 +88,7 @@ pub(super) fn why(
     }
 }
 
-/// Who parked the row, when and why, if whizbang did.
+/// Describes who parked the row, when and why. Returns `None` unless whizbang parked it.
 fn describe_parking(facts: &RowFacts, now: Instant) -> Option<String> {
     let parked_by = facts.parked_by.as_ref()?;
     Some(format!(
@@ -97,17 +99,18 @@ fn describe_parking(facts: &RowFacts, now: Instant) -> Option<String> {
     ))
 }
 
-fn at_host(circumstances: &ServiceCircumstances, instance: Uuid) -> String {
-    match circumstances.instance(instance) {
+/// Returns ` at HOST`, or an empty string if the instance is not registered.
+fn host_suffix(circumstances: &ServiceCircumstances, instance_id: Uuid) -> String {
+    match circumstances.instance(instance_id) {
         Some(instance) => format!(" at {}", instance.host_name),
         None => String::new(),
     }
 }
 
-/// `instance 0198.. at orders-7d9c has sent no heartbeat for 40s`.
-fn describe_silence(instance: Uuid, circumstances: &ServiceCircumstances) -> String {
+/// Describes a dead instance: `instance 0198.. at orders-7d9c has sent no heartbeat for 40s`.
+fn describe_silence(instance_id: Uuid, circumstances: &ServiceCircumstances) -> String {
     let silence = circumstances
-        .instance(instance)
+        .instance(instance_id)
         .and_then(|registered| circumstances.now().since(registered.last_heartbeat_at));
     let state = match silence {
         Some(silence) => format!("has sent no heartbeat for {}", coarse(silence)),
@@ -115,25 +118,25 @@ fn describe_silence(instance: Uuid, circumstances: &ServiceCircumstances) -> Str
     };
 
     format!(
-        "instance {instance}{} {state}",
-        at_host(circumstances, instance)
+        "instance {instance_id}{} {state}",
+        host_suffix(circumstances, instance_id)
     )
 }
 
-/// What becomes of the work of an instance that stopped.
+/// Describes when another instance will take over the work of one that stopped.
 pub(super) fn takeover(
-    instance: Uuid,
+    instance_id: Uuid,
     freed_by: Instant,
     circumstances: &ServiceCircumstances,
 ) -> String {
     let latest = freed_by.relative_to(circumstances.now());
     format!(
         "{}; another instance will take over its streams {latest} at the latest",
-        describe_silence(instance, circumstances)
+        describe_silence(instance_id, circumstances)
     )
 }
 
-fn at_most_once_reason(facts: &RowFacts, schedule: &str, now: Instant) -> String {
+fn explain_at_most_once(facts: &RowFacts, schedule: &str, now: Instant) -> String {
     let mut text = format!(
         "the service parked it after a failure because it is an at-most-once message from schedule \
          {schedule}"
@@ -145,44 +148,47 @@ fn at_most_once_reason(facts: &RowFacts, schedule: &str, now: Instant) -> String
     if let Some(key) = &occurrence.schedule_key {
         text.push_str(&format!(" ('{key}')"));
     }
-    if let Some(fired) = occurrence.fired_at {
-        text.push_str(&format!(", fired {}", fired.ago(now)));
+    if let Some(fired_at) = occurrence.fired_at {
+        text.push_str(&format!(", fired {}", fired_at.ago(now)));
     }
-    if let Some(next) = occurrence.next_fire_at {
-        let fires = if next > now {
+    if let Some(next_fire_at) = occurrence.next_fire_at {
+        let fires = if next_fire_at > now {
             "next due"
         } else {
             "was due to fire again"
         };
-        text.push_str(&format!(", {fires} {}", next.relative_to(now)));
+        text.push_str(&format!(", {fires} {}", next_fire_at.relative_to(now)));
     }
-    if let Some(later) = occurrence.later_occurrences.filter(|later| *later > 0) {
-        let (noun, verb) = if later == 1 {
+    if let Some(later_count) = occurrence
+        .later_occurrences
+        .filter(|later_count| *later_count > 0)
+    {
+        let (noun, verb) = if later_count == 1 {
             ("message", "is waiting")
         } else {
             ("messages", "are waiting")
         };
 
         text.push_str(&format!(
-            "; {later} later {noun} from this schedule {verb} behind it"
+            "; {later_count} later {noun} from this schedule {verb} behind it"
         ));
     }
 
     text
 }
 
-fn dead_lease_reason(
+fn explain_dead_lease(
     facts: &RowFacts,
-    dead: &DeadLease,
+    lease: &DeadLease,
     circumstances: &ServiceCircumstances,
 ) -> String {
     let now = circumstances.now();
-    match dead {
+    match lease {
         DeadLease::InstanceGone {
             instance_id,
             expires,
         } => {
-            let until = match circumstances.freed_by(*instance_id) {
+            let lease_end = match circumstances.freed_by(*instance_id) {
                 Some(freed_by) if freed_by < *expires => {
                     format!("which happens {} at the latest", freed_by.relative_to(now))
                 }
@@ -190,7 +196,7 @@ fn dead_lease_reason(
             };
 
             format!(
-                "{}; no other instance can claim the message until the lease ends, {until}",
+                "{}; no other instance can claim the message until the lease ends, {lease_end}",
                 describe_silence(*instance_id, circumstances)
             )
         }
@@ -213,12 +219,12 @@ fn dead_lease_reason(
         DeadLease::InstanceAlive { instance_id, .. } => format!(
             "instance {instance_id}{} is live but didn't finish in time, so it is either slow or \
              hung",
-            at_host(circumstances, *instance_id)
+            host_suffix(circumstances, *instance_id)
         ),
     }
 }
 
-fn unclaimed_reason(
+fn explain_unclaimed(
     facts: &RowFacts,
     unclaimed: &UnclaimedReason,
     circumstances: &ServiceCircumstances,
@@ -240,17 +246,17 @@ fn unclaimed_reason(
         }
         UnclaimedReason::Owned {
             instance_id,
-            live: true,
+            is_live: true,
         } => {
             format!(
                 "instance {instance_id}{} owns the stream and is live, so it is either busy or \
                  hung; check its log",
-                at_host(circumstances, *instance_id)
+                host_suffix(circumstances, *instance_id)
             )
         }
         UnclaimedReason::Owned {
             instance_id,
-            live: false,
+            is_live: false,
         } => match circumstances.removal_deadline(*instance_id) {
             Some(removal) => format!(
                 "{} and still owns the stream; another instance should have removed it {}",
@@ -288,13 +294,13 @@ fn unclaimed_reason(
     }
 }
 
-fn never_reason(
+fn explain_obstacle(
     facts: &RowFacts,
-    never: &ClaimObstacle,
+    obstacle: &ClaimObstacle,
     circumstances: &ServiceCircumstances,
 ) -> String {
     let row = &facts.row;
-    match never {
+    match obstacle {
         ClaimObstacle::NoStream => {
             let holders: Vec<Uuid> = circumstances.stream_holders.iter().copied().collect();
             format!("streams are owned by {}", join_ids(&holders))
@@ -335,7 +341,7 @@ fn never_reason(
     }
 }
 
-/// Says who has locked a cursor and why, and whether a rewind is pending.
+/// Describes who has locked a cursor and why, and whether a rewind is pending.
 fn describe_cursor(cursor: &ProjectionCursorState, now: Instant) -> String {
     let mut clauses = Vec::new();
     match (cursor.lock_instance_id, &cursor.lock_reason) {

@@ -29,7 +29,8 @@ pub enum HealthTopic {
     Maintenance,
 }
 
-/// What the database shows about a topic. The details describe the oldest case.
+/// The evidence in the database for a problem with one topic. Apart from `count` and `partial`, the
+/// fields describe the oldest case.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HealthSymptoms {
     pub count: i64,
@@ -50,7 +51,7 @@ pub struct HealthProblem {
     /// A few words for the overview.
     pub summary: String,
     pub detail: String,
-    /// Sentences without the last full stop.
+    /// The advice for the operator, without a final full stop.
     pub remedy: String,
     /// The command to start with, without the program name.
     pub command: String,
@@ -91,7 +92,7 @@ impl HealthTopic {
         }
     }
 
-    /// What to say if there is no problem.
+    /// The message to show if there is no problem.
     pub const fn all_clear(self) -> &'static str {
         match self {
             Self::PartitionMap => "no live instance is waiting for a partition map",
@@ -103,7 +104,7 @@ impl HealthTopic {
         }
     }
 
-    /// The problem that the symptoms show, if any.
+    /// Describes the problem that the symptoms show, if there is one.
     pub fn diagnose(
         self,
         symptoms: &HealthSymptoms,
@@ -111,7 +112,7 @@ impl HealthTopic {
     ) -> Option<HealthProblem> {
         // A stopped service has no map, roles or maintenance. The `instances` check reports that.
         let needs_instance = matches!(self, Self::PartitionMap | Self::Roles | Self::Maintenance);
-        if symptoms.count == 0 || needs_instance && !circumstances.any_instance_alive() {
+        if symptoms.count == 0 || (needs_instance && !circumstances.any_instance_alive()) {
             return None;
         }
 
@@ -127,13 +128,17 @@ impl HealthTopic {
     fn summary(self, symptoms: &HealthSymptoms) -> String {
         match self {
             Self::PartitionMap => "there is no valid partition map".to_owned(),
-            Self::Roles => symptoms.counted("required role is vacant", "required roles are vacant"),
-            Self::Schedules => symptoms.counted("schedule is overdue", "schedules are overdue"),
-            Self::EventBodies => symptoms.counted(
+            Self::Roles => {
+                symptoms.format_count("required role is vacant", "required roles are vacant")
+            }
+            Self::Schedules => {
+                symptoms.format_count("schedule is overdue", "schedules are overdue")
+            }
+            Self::EventBodies => symptoms.format_count(
                 "projection item has no event body",
                 "projection items have no event body",
             ),
-            Self::Rewinds => symptoms.counted("rewind is overdue", "rewinds are overdue"),
+            Self::Rewinds => symptoms.format_count("rewind is overdue", "rewinds are overdue"),
             Self::Maintenance => "maintenance has stopped or is behind".to_owned(),
         }
     }
@@ -202,7 +207,7 @@ impl HealthTopic {
 }
 
 impl HealthSymptoms {
-    fn counted(&self, singular: &str, plural: &str) -> String {
+    fn format_count(&self, singular: &str, plural: &str) -> String {
         let at_least = if self.partial { "at least " } else { "" };
         let phrase = if self.count == 1 { singular } else { plural };
         format!("{at_least}{} {phrase}", self.count)
@@ -213,7 +218,7 @@ fn doctor_command() -> String {
     "doctor".to_owned()
 }
 
-/// The consequence of a vacant role (facts §1.19).
+/// Describes the consequence of a vacant role (facts §1.19).
 fn describe_vacancy(role: &str) -> String {
     let consequence = match role {
         "maintainer" => "maintenance doesn't run",
@@ -224,7 +229,7 @@ fn describe_vacancy(role: &str) -> String {
 }
 
 impl ServiceCircumstances {
-    /// Why no message is claimed at all, if that is so.
+    /// Returns the reason why the service claims no messages at all, or `None` if it does.
     pub fn standstill(&self) -> Option<&'static str> {
         if !self.any_instance_alive() {
             Some("no instance is running")

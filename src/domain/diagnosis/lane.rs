@@ -12,24 +12,25 @@ use crate::domain::judgement::Verdict;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 
-/// A work table and, for projections, a perspective.
+/// Identifies a lane within its stream: a work table and, for projection items, the projection.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct StreamLane {
     pub table: WorkTable,
     pub perspective: Option<String>,
 }
 
+/// The rows and counts from which a lane is diagnosed.
 #[derive(Clone, Debug)]
 pub struct LaneFacts {
     pub lane: StreamLane,
-    /// Its earliest rows and its earliest blocking rows, in any order.
+    /// The lane's earliest rows and its earliest blocking rows, in any order.
     pub rows: Vec<RowFacts>,
     pub counts: LaneCounts,
     /// The row that the operator asked about.
     pub requested_id: Option<Uuid>,
 }
 
-/// How many rows a lane has; `None` where not counted.
+/// The numbers of rows in a lane. A number is `None` if it was not counted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LaneCounts {
     /// Unprocessed rows.
@@ -49,9 +50,9 @@ pub struct LaneCounts {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum LaneStatus {
-    /// Its head keeps rows behind it from being claimed.
+    /// The head keeps its followers from being claimed.
     Blocked,
-    /// Nothing blocks, but its first troubled row never moves by itself.
+    /// No row blocks the lane, but one will never be processed without an operator's help.
     Stalled,
     /// Nothing blocks, but a row is scheduled for later or has waited longer than usual.
     Waiting,
@@ -71,8 +72,8 @@ impl LaneStatus {
 pub struct LaneDiagnosis {
     pub lane: StreamLane,
     pub status: LaneStatus,
-    /// The row that explains the lane's state, and its cause: the head, else the first troubled
-    /// row, else the first row.
+    /// The row that explains the lane's state, and its cause. This is the head, else the first row
+    /// that needs attention, else the first row.
     pub subject: Option<(RowFacts, WaitCause)>,
     /// Whether the subject is a head, so that rows behind it cannot be claimed.
     pub blocks: bool,
@@ -81,7 +82,7 @@ pub struct LaneDiagnosis {
     pub counts: LaneCounts,
     /// A one-sentence summary.
     pub verdict: String,
-    /// Why the subject does not move, in one sentence.
+    /// Why the subject is not being processed, in one sentence.
     pub why: Option<String>,
     /// The state of the requested row, if it is not the subject.
     pub requested_row_state: Option<String>,
@@ -90,7 +91,7 @@ pub struct LaneDiagnosis {
 }
 
 impl LaneDiagnosis {
-    /// Rows behind the head: the number, and whether that is exact rather than a lower bound.
+    /// Returns `(count, is_exact)` for the rows behind the head. An inexact count is a lower bound.
     pub fn followers(&self) -> (i64, bool) {
         match self.counts.followers {
             Some(count) => (count, true),
@@ -129,12 +130,13 @@ pub fn blocks(row: &WorkRow, circumstances: &ServiceCircumstances) -> bool {
         }
         WorkTable::Perspective => {
             is_scheduled_later
-                || row.instance_id.is_some() && row.lease_expiry.is_some_and(|expiry| expiry > now)
+                || (row.instance_id.is_some()
+                    && row.lease_expiry.is_some_and(|expiry| expiry > now))
         }
     }
 }
 
-/// Explains a lane. Suggested commands name `service` if the read covers several.
+/// Diagnoses a lane. Suggested commands name `service`, which is set if several services were read.
 pub fn diagnose(
     facts: LaneFacts,
     circumstances: &ServiceCircumstances,
@@ -144,29 +146,35 @@ pub fn diagnose(
         lane,
         rows,
         mut counts,
-        requested_id: asked,
+        requested_id,
     } = facts;
 
-    let mut explained = explain_in_claim_order(rows, circumstances);
-    let head = explained
+    let mut diagnosed_rows = diagnose_in_claim_order(rows, circumstances);
+    let head = diagnosed_rows
         .iter()
         .position(|(facts, cause)| blocks_followers(facts, cause, circumstances));
     if let Some(head) = head {
-        count_head(&mut counts, &explained, head);
+        include_head_in_counts(&mut counts, &diagnosed_rows, head);
     }
 
-    let requested = asked.and_then(|id| RequestedRow::find(id, &explained, head));
-    let mut further = match head {
-        Some(head) => explained.split_off(head + 1),
+    let requested = requested_id.and_then(|id| RequestedRow::find(id, &diagnosed_rows, head));
+    let mut later_blockers = match head {
+        Some(head) => diagnosed_rows.split_off(head + 1),
         None => Vec::new(),
     };
-    further.retain(|(facts, cause)| blocks_followers(facts, cause, circumstances));
-    let notes = notes(&explained, head, &further, &counts, circumstances);
+    later_blockers.retain(|(facts, cause)| blocks_followers(facts, cause, circumstances));
+    let notes = notes(
+        &diagnosed_rows,
+        head,
+        &later_blockers,
+        &counts,
+        circumstances,
+    );
 
     let subject = head
-        .or_else(|| subject_without_head(&explained))
-        .map(|index| explained.swap_remove(index));
-    let standing = match &subject {
+        .or_else(|| subject_without_head(&diagnosed_rows))
+        .map(|index| diagnosed_rows.swap_remove(index));
+    let status = match &subject {
         Some(_) if head.is_some() => LaneStatus::Blocked,
         Some((_, cause)) if cause.stalls() => LaneStatus::Stalled,
         Some((_, cause)) if cause.needs_attention() => LaneStatus::Waiting,
@@ -176,34 +184,34 @@ pub fn diagnose(
     let why = subject
         .as_ref()
         .map(|(facts, cause)| explanation::why(facts, cause, circumstances));
-    let asked = match (requested, &subject) {
+    let requested_row_state = match (requested, &subject) {
         (Some(requested), Some((subject, _))) => {
             requested.describe(&subject.row, circumstances.now())
         }
         _ => None,
     };
 
-    let mut diagnosed = LaneDiagnosis {
+    let mut diagnosis = LaneDiagnosis {
         lane,
-        status: standing,
+        status,
         subject,
         blocks: head.is_some(),
-        later_blockers: further,
+        later_blockers,
         counts,
         verdict: String::new(),
         why,
-        requested_row_state: asked,
+        requested_row_state,
         notes,
         remedies: Vec::new(),
     };
-    diagnosed.verdict = wording::verdict(&diagnosed, circumstances);
-    diagnosed.remedies = remedies(&diagnosed, circumstances, service);
-    diagnosed.rank_remedies(None);
-    diagnosed
+    diagnosis.verdict = wording::verdict(&diagnosis, circumstances);
+    diagnosis.remedies = remedies(&diagnosis, circumstances, service);
+    diagnosis.rank_remedies(None);
+    diagnosis
 }
 
 /// Sorts the rows as claims do, drops duplicates, and pairs each row with its cause.
-fn explain_in_claim_order(
+fn diagnose_in_claim_order(
     mut rows: Vec<RowFacts>,
     circumstances: &ServiceCircumstances,
 ) -> Vec<(RowFacts, WaitCause)> {
@@ -223,13 +231,17 @@ fn blocks_followers(
     cause: &WaitCause,
     circumstances: &ServiceCircumstances,
 ) -> bool {
-    blocks(&facts.row, circumstances) || (facts.row.stream_id.is_some() && holds_back(cause))
+    blocks(&facts.row, circumstances) || (facts.row.stream_id.is_some() && delays_publishing(cause))
 }
 
-/// Makes sure that the counts include the head, which is `explained[head]`.
-fn count_head(counts: &mut LaneCounts, explained: &[(RowFacts, WaitCause)], head: usize) {
-    let (_, cause) = &explained[head];
-    if holds_back(cause) {
+/// Makes sure that the counts include the head, which is `diagnosed_rows[head]`.
+fn include_head_in_counts(
+    counts: &mut LaneCounts,
+    diagnosed_rows: &[(RowFacts, WaitCause)],
+    head: usize,
+) {
+    let (_, cause) = &diagnosed_rows[head];
+    if delays_publishing(cause) {
         // The counts do not cover this head. It is among the earliest rows, so its index is its
         // position in the stream.
         let ahead = i64::try_from(head).unwrap_or(i64::MAX);
@@ -239,7 +251,7 @@ fn count_head(counts: &mut LaneCounts, explained: &[(RowFacts, WaitCause)], head
         } else {
             None
         };
-        counts.oldest_follower_at = explained
+        counts.oldest_follower_at = diagnosed_rows
             .get(head + 1)
             .map(|(facts, _)| facts.row.created_at);
         counts.ahead = Some(ahead);
@@ -257,11 +269,15 @@ struct RequestedRow {
 }
 
 impl RequestedRow {
-    fn find(id: Uuid, explained: &[(RowFacts, WaitCause)], head: Option<usize>) -> Option<Self> {
-        let index = explained
+    fn find(
+        id: Uuid,
+        diagnosed_rows: &[(RowFacts, WaitCause)],
+        head: Option<usize>,
+    ) -> Option<Self> {
+        let index = diagnosed_rows
             .iter()
             .position(|(facts, _)| facts.row.message_id == id)?;
-        let (facts, cause) = explained[index].clone();
+        let (facts, cause) = diagnosed_rows[index].clone();
 
         Some(Self {
             facts,
@@ -295,19 +311,22 @@ impl RequestedRow {
 }
 
 /// Whether this cause keeps followers from being published, even though they can be claimed.
-fn holds_back(cause: &WaitCause) -> bool {
+fn delays_publishing(cause: &WaitCause) -> bool {
     matches!(cause, WaitCause::AwaitsSequence { .. })
 }
 
 /// Picks the subject of a lane without a head: the first stalled row, else the first that needs
 /// attention, else the first row.
-fn subject_without_head(explained: &[(RowFacts, WaitCause)]) -> Option<usize> {
-    if explained.is_empty() {
+fn subject_without_head(diagnosed_rows: &[(RowFacts, WaitCause)]) -> Option<usize> {
+    if diagnosed_rows.is_empty() {
         return None;
     }
 
-    let first_where =
-        |test: fn(&WaitCause) -> bool| explained.iter().position(|(_, cause)| test(cause));
+    let first_where = |predicate: fn(&WaitCause) -> bool| {
+        diagnosed_rows
+            .iter()
+            .position(|(_, cause)| predicate(cause))
+    };
     first_where(WaitCause::stalls)
         .or_else(|| first_where(WaitCause::needs_attention))
         .or(Some(0))

@@ -1,8 +1,9 @@
-//! Why a stream does or does not move: the ordering rules of each work table (facts §4) as pure
-//! functions.
+//! Diagnoses why a stream is or isn't being processed, using the ordering rules of each work table
+//! (facts §4).
 //!
 //! A *lane* is one ordered sequence of rows: a stream's outbox, its inbox, or its items for one
-//! perspective.
+//! projection. Its *head* is the first row that blocks later ones, its *followers*. The *subject*
+//! of a diagnosis is the row that best explains the lane's state.
 
 pub mod cause;
 mod circumstances;

@@ -9,27 +9,27 @@ use crate::base::instant::Instant;
 use crate::domain::backoff;
 use crate::domain::work_row::WorkRow;
 
-/// Additional notes on a lane. `explained` holds its messages up to the head.
+/// Builds the notes on a lane. `diagnosed_rows` holds its rows up to and including the head.
 pub(super) fn notes(
-    explained: &[(RowFacts, WaitCause)],
+    diagnosed_rows: &[(RowFacts, WaitCause)],
     head: Option<usize>,
-    further: &[(RowFacts, WaitCause)],
+    later_blockers: &[(RowFacts, WaitCause)],
     counts: &LaneCounts,
     circumstances: &ServiceCircumstances,
 ) -> Vec<String> {
     let Some(head) = head else {
         return Vec::new();
     };
-    let (head_facts, head_cause) = &explained[head];
+    let (head_facts, head_cause) = &diagnosed_rows[head];
     let now = circumstances.now();
     let mut notes = Vec::new();
 
     if let Some(count) = counts.ahead.filter(|count| *count > 0) {
-        notes.push(rows_ahead_note(count, &explained[..head], now));
+        notes.push(describe_rows_ahead(count, &diagnosed_rows[..head], now));
     }
 
     if !head_cause.stalls()
-        && let Some((facts, cause)) = further.iter().find(|(_, cause)| cause.stalls())
+        && let Some((facts, cause)) = later_blockers.iter().find(|(_, cause)| cause.stalls())
     {
         notes.push(format!(
             "later in the stream, {} {}; that message needs attention",
@@ -41,14 +41,14 @@ pub(super) fn notes(
     if circumstances.promotion != PromotionSupport::Impossible
         && matches!(head_cause, WaitCause::RetryScheduled(_))
     {
-        notes.extend(dead_letter_forecast(&head_facts.row, now));
+        notes.extend(forecast_dead_lettering(&head_facts.row, now));
     }
 
     notes
 }
 
 /// Describes the `count` messages before the head, of which `ahead` are the ones that were read.
-fn rows_ahead_note(count: i64, ahead: &[(RowFacts, WaitCause)], now: Instant) -> String {
+fn describe_rows_ahead(count: i64, ahead: &[(RowFacts, WaitCause)], now: Instant) -> String {
     let (verb, which) = if count == 1 {
         ("is", "it")
     } else {
@@ -67,8 +67,8 @@ fn rows_ahead_note(count: i64, ahead: &[(RowFacts, WaitCause)], now: Instant) ->
     note
 }
 
-/// Says when the service dead-letters a retrying row at the earliest.
-fn dead_letter_forecast(row: &WorkRow, now: Instant) -> Option<String> {
+/// Describes the earliest time at which the service will dead-letter a retrying row.
+fn forecast_dead_lettering(row: &WorkRow, now: Instant) -> Option<String> {
     let cap = backoff::DEFAULT_MAX_ATTEMPTS;
     let time_left = backoff::time_until_dead_lettered(
         row.table,

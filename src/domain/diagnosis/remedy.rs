@@ -1,4 +1,5 @@
-//! What each remedy would do to the message and to those behind it, and the command that does it.
+//! Suggests remedies for a lane, each with its command and its effect on the message and its
+//! followers.
 
 use std::cmp::Reverse;
 
@@ -13,23 +14,23 @@ use crate::domain::judgement::Verdict;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::SuggestedCommand;
 
-/// One thing an operator can do.
+/// An action that an operator can take.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LaneRemedy {
     /// One of `wait`, `retry`, `release`, `park` and `promote`.
     pub name: &'static str,
     /// The effect on the message and its followers.
     pub effect: String,
-    /// Rows that become claimable; `None` where that is not known.
+    /// How many rows become claimable, or `None` if that is not known.
     pub claimable: Option<i64>,
-    /// Rows that still block.
+    /// How many rows still block the lane afterwards.
     pub still_blocked_by: i64,
-    /// The command; `None` for waiting and where no command helps.
+    /// The command to run. `None` for waiting, or if no command helps.
     pub command: Option<String>,
 }
 
 impl LaneRemedy {
-    /// Whether its command makes the row itself claimable earlier than waiting does.
+    /// Whether the command makes the row itself claimable sooner than waiting does.
     pub fn hastens(&self) -> bool {
         self.command.is_some() && self.claimable.is_none_or(|rows| rows > 0)
     }
@@ -61,7 +62,7 @@ pub(super) fn remedies(
         circumstances,
         service,
     };
-    if facts.row.processed_at.is_some() || inputs.only_service_at_fault() {
+    if facts.row.processed_at.is_some() || inputs.is_only_service_at_fault() {
         return vec![inputs.wait()];
     }
 
@@ -104,15 +105,15 @@ fn best_remedy(cause: &WaitCause, verdict: Option<Verdict>) -> &'static str {
             ClaimObstacle::EventMissing | ClaimObstacle::EventBodyMissing | ClaimObstacle::NoStream,
         ) => "promote",
         WaitCause::Parked
-        | WaitCause::AtMostOnce(_)
+        | WaitCause::AtMostOnce { .. }
         | WaitCause::RetryScheduled(_)
         | WaitCause::Unknown => {
             match verdict {
-                // The message would fail again, or nobody knows whether it took effect.
+                // The message would fail again, or it is unknown whether it took effect.
                 Some(Verdict::Quarantine | Verdict::Compensate | Verdict::Probe) => "promote",
                 _ if !cause.stalls() => "wait",
                 Some(Verdict::Page) => "promote",
-                _ if matches!(cause, WaitCause::AtMostOnce(_)) => "promote",
+                _ if matches!(cause, WaitCause::AtMostOnce { .. }) => "promote",
                 _ => "retry",
             }
         }
@@ -120,7 +121,7 @@ fn best_remedy(cause: &WaitCause, verdict: Option<Verdict>) -> &'static str {
     }
 }
 
-/// What the remedies are worked out from.
+/// The data from which a lane's remedies are derived.
 struct RemedyInputs<'a> {
     lane: &'a LaneDiagnosis,
     facts: &'a RowFacts,
@@ -133,9 +134,9 @@ impl RemedyInputs<'_> {
     /// Whether only the service is at fault: the message never failed and was tried at most once.
     ///
     /// A message with more attempts may be what crashes the instances.
-    fn only_service_at_fault(&self) -> bool {
+    fn is_only_service_at_fault(&self) -> bool {
         let row = &self.facts.row;
-        let instance_at_fault = match self.cause {
+        let is_instance_at_fault = match self.cause {
             // Attempts mean nothing here: the row is leased repeatedly until its event is stamped.
             WaitCause::AwaitsSequence { .. } => return !row.status.is_failed(),
             WaitCause::AwaitsStreamHead => return true,
@@ -145,7 +146,7 @@ impl RemedyInputs<'_> {
                 | UnclaimedReason::AllIdle
                 | UnclaimedReason::OwnerIdle { .. }
                 | UnclaimedReason::NoValidMap
-                | UnclaimedReason::Owned { live: false, .. }
+                | UnclaimedReason::Owned { is_live: false, .. }
                 | UnclaimedReason::NoPartitionOwner { .. }
                 | UnclaimedReason::HandoverOverdue { .. },
             ) => true,
@@ -155,11 +156,11 @@ impl RemedyInputs<'_> {
             _ => false,
         };
 
-        instance_at_fault && row.attempts <= 1 && !row.status.is_failed()
+        is_instance_at_fault && row.attempts <= 1 && !row.status.is_failed()
     }
 
-    /// Blocking rows that stay when the head is gone.
-    fn remaining_blockers(&self) -> i64 {
+    /// Counts the blocking rows that remain once the head is gone.
+    fn remaining_blocker_count(&self) -> i64 {
         if self.lane.blocks {
             (self.lane.counts.blockers - 1).max(0)
         } else {
@@ -167,7 +168,7 @@ impl RemedyInputs<'_> {
         }
     }
 
-    /// Followers that become claimable once the head stops blocking.
+    /// Counts the followers that become claimable once the head stops blocking.
     fn freed(&self) -> Option<i64> {
         if self.lane.blocks {
             self.lane.counts.freed
@@ -176,8 +177,8 @@ impl RemedyInputs<'_> {
         }
     }
 
-    /// Like [`freed`](Self::freed), if the head becomes claimable too.
-    fn freed_with_head(&self) -> Option<i64> {
+    /// Counts the rows that become claimable if the head does too.
+    fn freed_count_with_head(&self) -> Option<i64> {
         self.freed().map(|followers| followers + 1)
     }
 
@@ -197,26 +198,29 @@ impl RemedyInputs<'_> {
             Some(count) => format!("{} behind it can run", count_messages(count)),
         };
 
-        match self.remaining_blockers() {
+        match self.remaining_blocker_count() {
             0 => freed,
-            more => format!("{freed}, but {} still blocking", more_with_verb(more)),
+            remaining => format!(
+                "{freed}, but {} still blocking",
+                format_more_with_verb(remaining)
+            ),
         }
     }
 
-    /// Whether changing the row's lease or schedule cannot help, because something else holds it
-    /// up.
-    fn held_up_by_something_else(&self) -> bool {
+    /// Whether the row is delayed by something other than its lease or schedule, so that changing
+    /// those can't help.
+    fn has_other_obstacle(&self) -> bool {
         match self.cause {
-            WaitCause::NeverClaimable(never) => !matches!(
-                never,
+            WaitCause::NeverClaimable(obstacle) => !matches!(
+                obstacle,
                 ClaimObstacle::StateMissing | ClaimObstacle::LeaseWithoutEnd { .. }
             ),
             WaitCause::InstanceStopped { .. }
             | WaitCause::AwaitsSequence { .. }
             | WaitCause::AwaitsStreamHead
-            | WaitCause::Coalescing(_)
+            | WaitCause::Coalescing { .. }
             | WaitCause::Unclaimed(
-                UnclaimedReason::Owned { live: false, .. }
+                UnclaimedReason::Owned { is_live: false, .. }
                 | UnclaimedReason::AllIdle
                 | UnclaimedReason::OwnerIdle { .. }
                 | UnclaimedReason::NoValidMap
@@ -228,13 +232,13 @@ impl RemedyInputs<'_> {
     }
 
     /// Whether the next claim dead-letters the row without running it, assuming the default cap.
-    fn out_of_attempts(&self) -> bool {
+    fn is_out_of_attempts(&self) -> bool {
         let row = &self.facts.row;
         self.circumstances.promotion != PromotionSupport::Impossible
             && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
     }
 
-    /// What the service does next with a message that has no attempts left.
+    /// Describes what the service does next with a message that has no attempts left.
     fn describe_last_claim(&self) -> String {
         format!(
             "the service dead-letters it without running it (after {DEFAULT_MAX_ATTEMPTS} attempts \
@@ -244,7 +248,7 @@ impl RemedyInputs<'_> {
     }
 
     /// Whether the row's lease and schedule allow a claim now.
-    fn claimable_already(&self) -> bool {
+    fn is_already_claimable(&self) -> bool {
         matches!(
             self.cause,
             WaitCause::Unclaimed(_)
@@ -254,7 +258,8 @@ impl RemedyInputs<'_> {
         )
     }
 
-    /// Whether a live instance holds the row. Every verb then needs `--steal`, whatever the cause.
+    /// Whether a live instance holds the row. Every command then needs `--steal`, whatever the
+    /// cause.
     fn is_leased_to_live_instance(&self) -> bool {
         let row = &self.facts.row;
         row.is_leased(self.circumstances.now())
@@ -282,8 +287,8 @@ impl RemedyInputs<'_> {
             .line()
     }
 
-    /// A remedy that makes no row claimable.
-    fn ineffective(&self, name: &'static str, effect: impl Into<String>) -> LaneRemedy {
+    /// Builds a remedy that makes no row claimable.
+    fn ineffective_remedy(&self, name: &'static str, effect: impl Into<String>) -> LaneRemedy {
         let still_blocked_by = if self.lane.blocks {
             self.lane.counts.blockers
         } else {
@@ -300,15 +305,15 @@ impl RemedyInputs<'_> {
     }
 
     fn wait(&self) -> LaneRemedy {
-        let Some(effect) = self.effect_of_waiting() else {
-            return self.ineffective("wait", self.why_waiting_frees_nothing());
+        let Some(effect) = self.describe_effect_of_waiting() else {
+            return self.ineffective_remedy("wait", self.explain_futile_wait());
         };
 
         // A row that is finished or out of attempts never becomes claimable for another run.
-        let runs_again = self.facts.row.processed_at.is_none() && !self.out_of_attempts();
+        let runs_again = self.facts.row.processed_at.is_none() && !self.is_out_of_attempts();
         let claimable = match self.cause {
             WaitCause::InstanceStopped { .. } => self.lane.counts.waiting,
-            _ if runs_again => self.freed_with_head(),
+            _ if runs_again => self.freed_count_with_head(),
             _ => self.freed(),
         };
 
@@ -316,18 +321,18 @@ impl RemedyInputs<'_> {
             name: "wait",
             effect,
             claimable,
-            still_blocked_by: self.remaining_blockers(),
+            still_blocked_by: self.remaining_blocker_count(),
             command: None,
         }
     }
 
-    /// Describes how the row gets out of the way by itself, or returns `None` if it doesn't.
-    fn effect_of_waiting(&self) -> Option<String> {
+    /// Describes how waiting resolves the cause, or returns `None` if it doesn't.
+    fn describe_effect_of_waiting(&self) -> Option<String> {
         let now = self.circumstances.now();
         let followers = self.followers();
 
         let effect = match self.cause {
-            WaitCause::RetryScheduled(at) if self.out_of_attempts() => {
+            WaitCause::RetryScheduled(at) if self.is_out_of_attempts() => {
                 format!("{} {}", at.relative_to(now), self.describe_last_claim())
             }
             WaitCause::RetryScheduled(at) if !self.facts.row.status.is_failed() => {
@@ -352,7 +357,7 @@ impl RemedyInputs<'_> {
                 ..
             }) => return None,
             WaitCause::DeadLease(DeadLease::InstanceGone { expires, .. })
-                if self.out_of_attempts() =>
+                if self.is_out_of_attempts() =>
             {
                 format!(
                     "its lease {}; then {}",
@@ -370,21 +375,23 @@ impl RemedyInputs<'_> {
                  Check the service's log to see why the commit stamper is late",
                 until.relative_to(now)
             ),
-            WaitCause::Coalescing(_) => format!(
+            WaitCause::Coalescing { .. } => format!(
                 "the service groups it with other messages and sends them; then {followers}"
             ),
             WaitCause::InstanceStopped { freed_by, .. } => format!(
                 "another instance takes over the stream {} at the latest",
                 freed_by.relative_to(now)
             ),
-            cause if cause.is_claimable() && self.out_of_attempts() => self.describe_last_claim(),
+            cause if cause.is_claimable() && self.is_out_of_attempts() => {
+                self.describe_last_claim()
+            }
             _ => return None,
         };
         Some(effect)
     }
 
-    /// What to expect or do where [`effect_of_waiting`](Self::effect_of_waiting) has no answer.
-    fn why_waiting_frees_nothing(&self) -> String {
+    /// Describes what to expect or do if waiting doesn't resolve the cause.
+    fn explain_futile_wait(&self) -> String {
         let reason = match self.cause {
             WaitCause::FinishedButScheduled(_) => {
                 "it has finished and can't be changed; service maintenance deletes it within 10 \
@@ -409,7 +416,7 @@ impl RemedyInputs<'_> {
             WaitCause::Unclaimed(UnclaimedReason::NoInstance) => {
                 "no effect until you start an instance of the service"
             }
-            WaitCause::Unclaimed(UnclaimedReason::Owned { live: false, .. }) => {
+            WaitCause::Unclaimed(UnclaimedReason::Owned { is_live: false, .. }) => {
                 "no effect: stop the owner's process, or check the other instances' logs to see \
                  why they haven't removed it"
             }
@@ -430,14 +437,14 @@ impl RemedyInputs<'_> {
     }
 
     fn retry(&self) -> LaneRemedy {
-        if self.held_up_by_something_else() {
-            return self.ineffective(
+        if self.has_other_obstacle() {
+            return self.ineffective_remedy(
                 "retry",
                 "no effect: it isn't blocked by its schedule or its lease",
             );
         }
-        if self.claimable_already() && !self.out_of_attempts() {
-            return self.ineffective("retry", "no effect: it is already ready to run");
+        if self.is_already_claimable() && !self.is_out_of_attempts() {
+            return self.ineffective_remedy("retry", "no effect: it is already ready to run");
         }
 
         let row = &self.facts.row;
@@ -449,7 +456,7 @@ impl RemedyInputs<'_> {
             flags.push("--break-at-most-once");
         }
 
-        let runs = match (self.cause, &row.at_most_once) {
+        let effect = match (self.cause, &row.at_most_once) {
             (WaitCause::NeverClaimable(ClaimObstacle::StateMissing), _) => {
                 "its missing row is created and it runs now"
             }
@@ -459,19 +466,19 @@ impl RemedyInputs<'_> {
             (_, Some(_)) => "it runs now, which may break its at-most-once guarantee",
             (_, None) => "it runs now",
         };
-        let runs = match self.circumstances.standstill() {
-            None => runs.to_owned(),
+        let effect = match self.circumstances.standstill() {
+            None => effect.to_owned(),
             Some(_) if self.circumstances.any_instance_alive() => {
-                runs.replace(" now", " once the service claims work")
+                effect.replace(" now", " once the service claims work")
             }
-            Some(_) => runs.replace(" now", " once an instance is running"),
+            Some(_) => effect.replace(" now", " once an instance is running"),
         };
 
         LaneRemedy {
             name: "retry",
-            effect: format!("{runs}; {}", self.followers()),
-            claimable: self.freed_with_head(),
-            still_blocked_by: self.remaining_blockers(),
+            effect: format!("{effect}; {}", self.followers()),
+            claimable: self.freed_count_with_head(),
+            still_blocked_by: self.remaining_blocker_count(),
             command: Some(self.command("retry", &flags)),
         }
     }
@@ -479,35 +486,35 @@ impl RemedyInputs<'_> {
     fn release(&self) -> LaneRemedy {
         let row = &self.facts.row;
         if row.instance_id.is_none() {
-            return self.ineffective("release", "no effect: it has no lease");
+            return self.ineffective_remedy("release", "no effect: it has no lease");
         }
         if self.is_leased_to_live_instance() && row.lease_expiry.is_some() {
-            return self.ineffective("release", "refused: it is leased to a live instance");
+            return self.ineffective_remedy("release", "refused: it is leased to a live instance");
         }
 
         let is_scheduled_later = row
             .scheduled_for
             .is_some_and(|time| time > self.circumstances.now());
-        if is_scheduled_later || self.held_up_by_something_else() {
-            return self.ineffective(
+        if is_scheduled_later || self.has_other_obstacle() {
+            return self.ineffective_remedy(
                 "release",
                 "its lease would be cleared, but that isn't what blocks it",
             );
         }
 
-        if self.claimable_already() {
-            return self.ineffective(
+        if self.is_already_claimable() {
+            return self.ineffective_remedy(
                 "release",
                 "no effect: its lease has expired, so it is already ready to run",
             );
         }
 
-        let (next, claimable) = if self.out_of_attempts() {
+        let (next, claimable) = if self.is_out_of_attempts() {
             (self.describe_last_claim(), self.freed())
         } else {
             (
                 format!("it can run now; {}", self.followers()),
-                self.freed_with_head(),
+                self.freed_count_with_head(),
             )
         };
 
@@ -515,18 +522,18 @@ impl RemedyInputs<'_> {
             name: "release",
             effect: format!("its lease is cleared and {next}"),
             claimable,
-            still_blocked_by: self.remaining_blockers(),
+            still_blocked_by: self.remaining_blocker_count(),
             command: Some(self.command("release-lease", &[])),
         }
     }
 
     fn park(&self) -> LaneRemedy {
         let row = &self.facts.row;
-        if matches!(self.cause, WaitCause::Coalescing(_)) {
-            return self.ineffective("park", "refused: it is scheduled as part of a group");
+        if matches!(self.cause, WaitCause::Coalescing { .. }) {
+            return self.ineffective_remedy("park", "refused: it is scheduled as part of a group");
         }
         if row.is_parked() {
-            return self.ineffective("park", "no effect: it is already parked");
+            return self.ineffective_remedy("park", "no effect: it is already parked");
         }
 
         let effect = if row.table == WorkTable::Inbox && !row.is_unstored {
@@ -550,7 +557,7 @@ impl RemedyInputs<'_> {
 
         LaneRemedy {
             command: Some(self.command("park", &[])),
-            ..self.ineffective("park", effect)
+            ..self.ineffective_remedy("park", effect)
         }
     }
 
@@ -559,7 +566,7 @@ impl RemedyInputs<'_> {
             self.cause,
             WaitCause::NeverClaimable(ClaimObstacle::StateMissing)
         ) {
-            return self.ineffective(
+            return self.ineffective_remedy(
                 "promote",
                 "refused: the service's dead-letter function would destroy it; retry it first",
             );
@@ -567,7 +574,7 @@ impl RemedyInputs<'_> {
 
         let mut flags = match self.circumstances.promotion {
             PromotionSupport::Impossible => {
-                return self.ineffective(
+                return self.ineffective_remedy(
                     "promote",
                     "not available: the service doesn't store dead letters",
                 );
@@ -592,14 +599,14 @@ impl RemedyInputs<'_> {
                 self.followers()
             ),
             claimable: self.freed(),
-            still_blocked_by: self.remaining_blockers(),
+            still_blocked_by: self.remaining_blocker_count(),
             command: Some(self.command("promote", &flags)),
         }
     }
 }
 
-/// `1 more is`, `3 more are`.
-fn more_with_verb(count: i64) -> String {
+/// Formats a count as `1 more is` or `3 more are`.
+fn format_more_with_verb(count: i64) -> String {
     if count == 1 {
         "1 more is".to_owned()
     } else {

@@ -13,7 +13,7 @@ use crate::base::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
 
-/// Where to look for why messages are not grouped.
+/// The advice for messages that are overdue for grouping.
 pub(super) const LATE_GROUPING: &str =
     "check the service's log to see why the coalesce worker is late";
 
@@ -24,11 +24,11 @@ const GROUPING_GRACE_PERIOD: Duration = Duration::from_secs(300);
 /// Whether the service should have grouped the message by now. An unscheduled message is due once
 /// it is stored.
 pub(super) fn is_overdue_for_grouping(row: &WorkRow, now: Instant) -> bool {
-    let ready = row.scheduled_for.unwrap_or(row.created_at);
+    let due_at = row.scheduled_for.unwrap_or(row.created_at);
     row.coalesce_group.is_some()
         && now
-            .since(ready)
-            .is_some_and(|late| late > GROUPING_GRACE_PERIOD)
+            .since(due_at)
+            .is_some_and(|delay| delay > GROUPING_GRACE_PERIOD)
 }
 
 impl ServiceCircumstances {
@@ -51,8 +51,8 @@ impl ServiceCircumstances {
             .collect()
     }
 
-    /// Problems that need an operator although no stream shows them. Commands name `service` if the
-    /// read covers several.
+    /// Describes the problems that need an operator although no stream shows them. Suggested
+    /// commands name `service`, which is set if several services were read.
     pub fn service_problems(&self, service: Option<&str>) -> Vec<String> {
         let problems = [
             self.starved_inbox_note(service),
@@ -73,7 +73,7 @@ impl ServiceCircumstances {
         let is_hidden = matches!(
             cause,
             WaitCause::AwaitsSequence { .. }
-                | WaitCause::Coalescing(_)
+                | WaitCause::Coalescing { .. }
                 | WaitCause::Unclaimed(
                     UnclaimedReason::AllIdle
                         | UnclaimedReason::OwnerIdle { .. }
@@ -131,7 +131,7 @@ impl ServiceCircumstances {
         let HeldBackMessages { count, first } = self.grouped;
         let first = first?;
 
-        let (messages, they) = match count {
+        let (messages, subject) = match count {
             1 => (format!("outbox message {first}"), "the message is"),
             count => (
                 format!("{count} outbox messages (starting with {first})"),
@@ -140,11 +140,12 @@ impl ServiceCircumstances {
         };
 
         Some(format!(
-            "{messages} should have been grouped and sent by now; {they} fine, so {LATE_GROUPING}"
+            "{messages} should have been grouped and sent by now; {subject} fine, so \
+             {LATE_GROUPING}"
         ))
     }
 
-    /// Reports partitions whose messages nobody claims.
+    /// Reports partitions that have no live owner to claim their messages.
     pub fn orphaned_partitions_note(&self) -> Option<String> {
         // If no instance is alive, that is the problem to report.
         if !self.any_instance_alive() {

@@ -1,21 +1,22 @@
-//! Counts the streams that do not move, and those that need an operator.
+//! Counts the streams that are not being processed, and those that need an operator.
 //!
-//! Output for people counts streams. Output for programs counts heads: a stream has one per table
-//! and perspective.
+//! A lane is *stalled* if it won't resume without an operator, and a stream is *stuck* if any of
+//! its lanes is stalled. Human-readable output counts streams, and machine-readable output counts
+//! lanes.
 
 use std::iter::Sum;
 
-/// How many lanes are blocked or stalled; each has one head. A row without stream is a lane of its
-/// own.
+/// Counts the lanes that are blocked or stalled. A row without a stream is a lane of its own.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LaneSurvey {
+    /// Lanes that are blocked, stalled or both.
     pub lanes: i64,
     /// Lanes in which a row keeps its followers from being claimed.
     pub blocked: i64,
-    /// Lanes that never move by themselves, whether or not they are blocked.
+    /// Lanes that won't resume without an operator, whether or not they are blocked.
     pub stalled: i64,
     pub streams: SurveyedStreams,
-    /// The search was incomplete, so there may be more.
+    /// Whether the search was cut short, so that there may be more lanes.
     pub partial: bool,
 }
 
@@ -24,21 +25,22 @@ pub struct LaneSurvey {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SurveyedStreams {
     pub all: i64,
-    /// Streams with at least one lane that needs an operator.
+    /// Streams with at least one stalled lane.
     pub stuck: i64,
-    /// The counts are lower bounds: there were too many streams to compare across tables.
+    /// Whether the counts are lower bounds, because there were too many streams to compare across
+    /// tables.
     pub more: bool,
 }
 
 impl SurveyedStreams {
-    /// Streams that resume without help, when a schedule is due, a lease expires or a cursor is
-    /// unlocked.
+    /// Counts the streams that resume automatically, when a schedule is due, a lease expires or a
+    /// cursor is unlocked.
     pub fn resuming(&self) -> i64 {
         self.all - self.stuck
     }
 }
 
-/// Which streams were surveyed.
+/// The set of streams that a survey covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SurveyScope {
     All,
@@ -47,21 +49,24 @@ pub enum SurveyScope {
 }
 
 impl LaneSurvey {
-    /// Lanes that resume without help.
+    /// Counts the lanes that resume automatically.
     pub fn resuming(&self) -> i64 {
         self.lanes - self.stalled
     }
 
-    /// `1 stream is stuck and needs attention, 8 will resume automatically`. `standstill` says why
-    /// nothing is claimed.
+    /// Summarizes the survey: `1 stream is stuck and needs attention, 8 will resume automatically`.
+    ///
+    /// `standstill` is the reason why the service claims nothing, if that is the case.
     pub fn sentence(&self, standstill: Option<&str>, scope: SurveyScope) -> String {
         let mut clauses = vec![self.describe_stuck(scope)];
 
-        let resuming = self.streams.resuming();
-        if resuming != 0 {
+        let resuming_count = self.streams.resuming();
+        if resuming_count != 0 {
             clauses.push(match standstill {
-                None => format!("{resuming} will resume automatically"),
-                Some(why) => format!("{resuming} would resume automatically, but {why}"),
+                None => format!("{resuming_count} will resume automatically"),
+                Some(reason) => {
+                    format!("{resuming_count} would resume automatically, but {reason}")
+                }
             });
         }
         if self.partial {
@@ -158,9 +163,9 @@ mod tests {
     #[test]
     fn a_filtered_survey_only_describes_matching_streams() {
         let sentence = LaneSurvey::default().sentence(None, SurveyScope::Filtered);
-        let moving = survey(1, 0).sentence(None, SurveyScope::Filtered);
+        let resuming = survey(1, 0).sentence(None, SurveyScope::Filtered);
         assert_eq!(
-            moving,
+            resuming,
             "no matching streams are stuck, 1 will resume automatically"
         );
         assert_eq!(sentence, "no stuck or waiting streams match");

@@ -10,15 +10,15 @@ use crate::base::instant::Instant;
 use crate::domain::backoff;
 use crate::domain::tables::WorkTable;
 
-/// `outbox`, `inbox`, `projection OrderSummary`.
-fn lane_name(lane: &StreamLane) -> String {
+/// Formats a lane's name: `outbox`, `inbox` or `projection OrderSummary`.
+fn format_lane_name(lane: &StreamLane) -> String {
     match &lane.perspective {
         Some(perspective) => format!("projection {perspective}"),
         None => lane.table.name().to_owned(),
     }
 }
 
-/// `1 message`, `12 messages`.
+/// Formats a count as `1 message` or `12 messages`.
 pub(super) fn count_messages(count: i64) -> String {
     if count == 1 {
         "1 message".to_owned()
@@ -35,7 +35,7 @@ pub(super) fn describe_expiry(expires: Instant, now: Instant) -> String {
     }
 }
 
-/// The id and the short type name: `0198.. (OrderPlaced)`.
+/// Formats a message's id and short type name: `0198.. (OrderPlaced)`.
 pub(super) fn id_with_type(facts: &RowFacts) -> String {
     let id = facts.row.message_id;
     let short_name = facts.row.message_type.as_deref().and_then(|qualified| {
@@ -49,9 +49,9 @@ pub(super) fn id_with_type(facts: &RowFacts) -> String {
     }
 }
 
-/// Says in one sentence whether an operator is needed, and what happens otherwise.
+/// Summarizes a lane in one sentence: whether an operator is needed, and what happens otherwise.
 pub(super) fn verdict(lane: &LaneDiagnosis, circumstances: &ServiceCircumstances) -> String {
-    let name = lane_name(&lane.lane);
+    let name = format_lane_name(&lane.lane);
     let now = circumstances.now();
     let Some((facts, cause)) = &lane.subject else {
         return match lane.status {
@@ -82,14 +82,16 @@ pub(super) fn verdict(lane: &LaneDiagnosis, circumstances: &ServiceCircumstances
         }
         _ if facts.row.table == WorkTable::Inbox
             && cause.is_skipped_by_claims()
-            && !stops_everything(cause) =>
+            && !is_service_wide(cause) =>
         {
-            let needs = if cause.stalls() {
+            let attention_note = if cause.stalls() {
                 "; that message needs attention"
             } else {
                 ""
             };
-            format!("{name} is not stuck: other messages bypass {id}, which {state}{needs}")
+            format!(
+                "{name} is not stuck: other messages bypass {id}, which {state}{attention_note}"
+            )
         }
         LaneStatus::Stalled => format!("{name} is stuck (needs attention): {id} {state}"),
         _ if matches!(cause, WaitCause::Unclaimed(_)) => {
@@ -111,14 +113,14 @@ pub(super) fn verdict(lane: &LaneDiagnosis, circumstances: &ServiceCircumstances
     }
 }
 
-fn stops_everything(cause: &WaitCause) -> bool {
+fn is_service_wide(cause: &WaitCause) -> bool {
     matches!(
         cause,
         WaitCause::Unclaimed(UnclaimedReason::AllIdle | UnclaimedReason::NoValidMap)
     )
 }
 
-/// `3 messages are waiting behind it, the oldest for 3h`.
+/// Describes the followers: `3 messages are waiting behind it, the oldest for 3h`.
 fn describe_followers(lane: &LaneDiagnosis, now: Instant) -> String {
     let oldest = match lane.counts.oldest_follower_at.and_then(|at| now.since(at)) {
         Some(waited) => format!(", the oldest for {}", coarse(waited)),
@@ -134,8 +136,8 @@ fn describe_followers(lane: &LaneDiagnosis, now: Instant) -> String {
     }
 }
 
-/// Describes the requested message when it is not the lane's subject. `blocker` is the subject, if
-/// that blocks it.
+/// Describes the requested message when it is not the lane's subject. `blocker` is the subject's
+/// id, if the subject blocks this message.
 pub(super) fn requested_row(
     facts: &RowFacts,
     cause: &WaitCause,
@@ -160,7 +162,7 @@ pub(super) fn requested_row(
     }
 }
 
-/// Whether the next instance that takes the message gives it up without running it.
+/// Whether the next instance that claims the message dead-letters it without running it.
 fn has_no_attempts_left(facts: &RowFacts) -> bool {
     facts.row.is_at_cap(backoff::DEFAULT_MAX_ATTEMPTS)
 }
@@ -193,7 +195,7 @@ pub(super) fn phrase(facts: &RowFacts, cause: &WaitCause, now: Instant) -> Strin
             format!("failed and will be retried {}", at.relative_to(now))
         }
         WaitCause::Parked => "is parked and won't run automatically".to_owned(),
-        WaitCause::AtMostOnce(_) => {
+        WaitCause::AtMostOnce { .. } => {
             "failed and won't be retried because it is an at-most-once message".to_owned()
         }
         WaitCause::LiveLease { .. } => "is running".to_owned(),
@@ -216,7 +218,7 @@ pub(super) fn phrase(facts: &RowFacts, cause: &WaitCause, now: Instant) -> Strin
                 expired.relative_to(now)
             )
         }
-        WaitCause::Unclaimed(unclaimed) => unclaimed_phrase(unclaimed, now),
+        WaitCause::Unclaimed(unclaimed) => describe_unclaimed(unclaimed, now),
         WaitCause::InstanceStopped { .. } => {
             "is waiting for another instance to take over its stream because the owner stopped"
                 .to_owned()
@@ -231,10 +233,10 @@ pub(super) fn phrase(facts: &RowFacts, cause: &WaitCause, now: Instant) -> Strin
                 until.relative_to(now)
             )
         }
-        WaitCause::Coalescing(_) => {
+        WaitCause::Coalescing { .. } => {
             "is waiting for the service to group it with other messages".to_owned()
         }
-        WaitCause::NeverClaimable(never) => never_phrase(never, now),
+        WaitCause::NeverClaimable(obstacle) => describe_obstacle(obstacle, now),
         WaitCause::FinishedButScheduled(at) if *at == Instant::Infinity => {
             "is finished but still queued, with scheduled_for set to infinity".to_owned()
         }
@@ -249,7 +251,7 @@ pub(super) fn phrase(facts: &RowFacts, cause: &WaitCause, now: Instant) -> Strin
     }
 }
 
-fn unclaimed_phrase(unclaimed: &UnclaimedReason, now: Instant) -> String {
+fn describe_unclaimed(unclaimed: &UnclaimedReason, now: Instant) -> String {
     match unclaimed {
         UnclaimedReason::NoInstance => "is waiting because no instance is running".to_owned(),
         UnclaimedReason::AllIdle => {
@@ -261,10 +263,10 @@ fn unclaimed_phrase(unclaimed: &UnclaimedReason, now: Instant) -> String {
         UnclaimedReason::NoValidMap => {
             "is waiting because there is no valid partition map".to_owned()
         }
-        UnclaimedReason::Owned { live: true, .. } => {
+        UnclaimedReason::Owned { is_live: true, .. } => {
             "is ready, but the instance that owns its stream hasn't claimed it yet".to_owned()
         }
-        UnclaimedReason::Owned { live: false, .. } => {
+        UnclaimedReason::Owned { is_live: false, .. } => {
             "can only run on the instance that owns its stream, which is not live".to_owned()
         }
         UnclaimedReason::NoPartitionOwner { .. } => {
@@ -288,8 +290,8 @@ pub(super) fn never_tried(facts: &RowFacts) -> bool {
     facts.row.attempts == 0 && facts.row.tries() == 0 && !facts.row.status.is_failed()
 }
 
-fn never_phrase(never: &ClaimObstacle, now: Instant) -> String {
-    match never {
+fn describe_obstacle(obstacle: &ClaimObstacle, now: Instant) -> String {
+    match obstacle {
         ClaimObstacle::NoStream => {
             "has no stream and can't run while another instance owns any stream".to_owned()
         }

@@ -1,4 +1,4 @@
-//! The input of a judgement.
+//! The facts about a failure that the rules classify.
 
 use std::rc::Rc;
 
@@ -18,10 +18,10 @@ pub enum CircuitBreaker {
     Open(Option<Instant>),
 }
 
-/// An error with its context. Unknown values are `None`, and decide nothing.
+/// An error with its context. Unknown values are `None`, and no rule matches on them.
 #[derive(Clone, Debug)]
 pub struct FailureCase<'a> {
-    /// The message type; the perspective of a projection.
+    /// The message type, or the projection's name for a projection item.
     pub message_type: Option<&'a str>,
     pub reason: Option<FailureReason>,
     /// How often the message was tried: a work row's claims, a projection's failures if they are
@@ -47,7 +47,7 @@ pub struct FailureCase<'a> {
 }
 
 impl<'a> FailureCase<'a> {
-    /// A case with only an error text.
+    /// Creates a case from an error text alone.
     pub fn from_error(error: Option<&'a str>, now: Instant) -> Self {
         let error = error.filter(|text| !text.trim().is_empty());
         let chain = error.map(signature::exceptions).unwrap_or_default();
@@ -58,12 +58,15 @@ impl<'a> FailureCase<'a> {
         let status = chain
             .iter()
             .zip(&*messages)
-            .find_map(|((kind, _), message)| status::status(*kind, message));
+            .find_map(|((exception_type, _), message)| status::status(*exception_type, message));
 
         let mut exceptions = Vec::new();
-        for kind in chain.into_iter().filter_map(|(kind, _)| kind) {
-            if !exceptions.contains(&kind) {
-                exceptions.push(kind);
+        for exception_type in chain
+            .into_iter()
+            .filter_map(|(exception_type, _)| exception_type)
+        {
+            if !exceptions.contains(&exception_type) {
+                exceptions.push(exception_type);
             }
         }
 
@@ -85,16 +88,17 @@ impl<'a> FailureCase<'a> {
         }
     }
 
-    /// This case as if the message had failed `more` more times with the same error.
-    pub(super) fn with_more_repeats(&self, more: i64) -> Self {
+    /// Returns this case as if the message had failed `extra_repeats` more times with the same
+    /// error.
+    pub(super) fn with_more_repeats(&self, extra_repeats: i64) -> Self {
         Self {
-            earlier_attempts: self.earlier_attempts + more,
+            earlier_attempts: self.earlier_attempts + extra_repeats,
             ..self.clone()
         }
     }
 
-    /// How often the message failed with this error, across incarnations. `None` if the error has
-    /// no signature.
+    /// Counts how often the message failed with this error, across incarnations. Returns `None` if
+    /// the error has no signature.
     ///
     /// A row keeps only its last error, so all its attempts count.
     pub fn same_error_count(&self) -> Option<i64> {
@@ -107,10 +111,13 @@ impl<'a> FailureCase<'a> {
     ///
     /// Reason 99 is the column's default and does not count.
     pub(super) fn has_failed(&self, limits: JudgementLimits) -> bool {
-        let reported = self
+        let has_reported_reason = self
             .reason
             .is_some_and(|reason| reason != FailureReason::UNKNOWN);
-        self.is_dead_lettered || self.error.is_some() || reported || self.attempts_used_up(limits)
+        self.is_dead_lettered
+            || self.error.is_some()
+            || has_reported_reason
+            || self.attempts_used_up(limits)
     }
 
     /// Whether the attempts allowed for a transient error are used up.
@@ -128,15 +135,17 @@ impl<'a> FailureCase<'a> {
 
     /// Finds an exception with one of these names. A name with a dot is fully qualified.
     pub(super) fn find_exception(&self, names: &[&str]) -> Option<&'a str> {
-        self.exceptions
-            .iter()
-            .copied()
-            .find(|kind| names.contains(kind) || names.contains(&simple_name(kind)))
+        self.exceptions.iter().copied().find(|exception_type| {
+            names.contains(exception_type) || names.contains(&simple_name(exception_type))
+        })
     }
 }
 
 /// The last part of a type's name, without generic parameters.
-pub(super) fn simple_name(kind: &str) -> &str {
-    let last = kind.rsplit(['.', '+']).next().unwrap_or(kind);
+pub(super) fn simple_name(exception_type: &str) -> &str {
+    let last = exception_type
+        .rsplit(['.', '+'])
+        .next()
+        .unwrap_or(exception_type);
     last.split('`').next().unwrap_or(last)
 }

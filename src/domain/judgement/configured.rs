@@ -1,5 +1,5 @@
-//! Configured rules. A rule matches if all its conditions do, and a condition if any of its values
-//! does.
+//! Classification rules from the configuration. A rule matches if all its conditions do, and a
+//! condition matches if any of its values does.
 
 use std::fmt;
 use std::str::FromStr;
@@ -16,7 +16,7 @@ use crate::domain::signature::ErrorSignature;
 pub struct ConfiguredRule {
     pub name: String,
     pub verdict: Verdict,
-    /// The message type, or the perspective of a projection.
+    /// Matched against the message type, or the projection's name for a projection item.
     pub message_types: Vec<Glob>,
     pub reasons: Vec<FailureReason>,
     /// The status in the error text.
@@ -50,7 +50,7 @@ impl FromStr for StatusCondition {
 }
 
 impl StatusCondition {
-    fn admits(self, status: u16) -> bool {
+    fn matches(self, status: u16) -> bool {
         match self {
             Self::One(expected) => expected == status,
             Self::Class(class) => status / 100 == class,
@@ -71,13 +71,13 @@ impl FromStr for ExceptionName {
 }
 
 impl ExceptionName {
-    fn admits(&self, kind: &str) -> bool {
-        self.0.matches(kind) || self.0.matches(simple_name(kind))
+    fn matches(&self, exception_type: &str) -> bool {
+        self.0.matches(exception_type) || self.0.matches(simple_name(exception_type))
     }
 }
 
-/// Matching time grows with the compiled size, and nested counts such as `(.{0,200}){0,200}`
-/// multiply that size.
+/// The size limit of a compiled pattern. Matching time grows with the compiled size, and nested
+/// counts such as `(.{0,200}){0,200}` multiply that size.
 const MAX_COMPILED_BYTES: usize = 256 * 1024;
 
 /// A regular expression that always runs in linear time.
@@ -109,6 +109,7 @@ impl fmt::Display for ErrorPattern {
 }
 
 impl ConfiguredRule {
+    /// Whether the rule has no conditions.
     pub fn is_empty(&self) -> bool {
         self.message_types.is_empty()
             && self.reasons.is_empty()
@@ -150,35 +151,39 @@ impl ConfiguredRule {
         }
     }
 
+    /// Whether `error` meets the `error_contains` condition.
     pub(super) fn is_contained_in(&self, error: &str) -> bool {
         self.error_contains
             .iter()
             .any(|part| error.contains(part.as_str()))
     }
 
+    /// Whether `error` meets the `error_matches` condition.
     pub(super) fn is_matched_by(&self, error: &str) -> bool {
         self.error_matches
             .iter()
             .any(|pattern| pattern.0.is_match(error))
     }
 
-    /// The key of the first condition that does not match.
+    /// Returns the configuration key of the first condition that does not match.
     fn first_mismatch(&self, case: &FailureCase<'_>) -> Option<&'static str> {
-        if none_matches(&self.message_types, |glob| {
+        if is_unmet(&self.message_types, |glob| {
             case.message_type.is_some_and(|name| glob.matches(name))
         }) {
             return Some("message_type");
         }
-        if none_matches(&self.reasons, |reason| case.reason == Some(*reason)) {
+        if is_unmet(&self.reasons, |reason| case.reason == Some(*reason)) {
             return Some("reason");
         }
-        if none_matches(&self.statuses, |condition| {
-            case.status.is_some_and(|status| condition.admits(status))
+        if is_unmet(&self.statuses, |condition| {
+            case.status.is_some_and(|status| condition.matches(status))
         }) {
             return Some("status");
         }
-        if none_matches(&self.exceptions, |name| {
-            case.exceptions.iter().any(|kind| name.admits(kind))
+        if is_unmet(&self.exceptions, |name| {
+            case.exceptions
+                .iter()
+                .any(|exception_type| name.matches(exception_type))
         }) {
             return Some("exception");
         }
@@ -192,7 +197,7 @@ impl ConfiguredRule {
         {
             return Some("error_matches");
         }
-        if none_matches(&self.signatures, |signature| {
+        if is_unmet(&self.signatures, |signature| {
             case.signature == Some(*signature)
         }) {
             return Some("signature");
@@ -202,6 +207,6 @@ impl ConfiguredRule {
 }
 
 /// Whether a condition fails: it has values, and none of them matches.
-fn none_matches<T>(values: &[T], matches: impl Fn(&T) -> bool) -> bool {
+fn is_unmet<T>(values: &[T], matches: impl Fn(&T) -> bool) -> bool {
     !values.is_empty() && !values.iter().any(matches)
 }

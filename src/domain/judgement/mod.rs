@@ -1,4 +1,4 @@
-//! Classifies an error: retry, compensate, quarantine, probe, or page somebody.
+//! Classifies an error into a verdict: retry, compensate, quarantine, probe or page.
 //!
 //! Configured rules come before the built-in ones (`rules`), and the first match decides. An
 //! unknown deadline, breaker state or error count never decides anything.
@@ -107,15 +107,15 @@ pub struct LimitsOverride {
     pub after_retries: Option<Verdict>,
 }
 
-/// What was decided, and by which rule.
+/// A verdict and the rule that decided it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Judgement {
     pub verdict: Verdict,
     pub rule: String,
     /// Why the rule matched, without a full stop.
     pub why: String,
-    /// Whether [`JudgementLimits::attempts`] is reached. This says nothing about the error, so it never
-    /// changes the verdict.
+    /// Whether [`JudgementLimits::attempts`] is reached. This says nothing about the error, so it
+    /// never changes the verdict.
     pub attempts_used_up: bool,
 }
 
@@ -123,14 +123,15 @@ pub struct Judgement {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TriedRule {
     pub rule: String,
-    /// False for a built-in rule.
+    /// Whether the rule comes from the configuration, rather than being built in.
     pub configured: bool,
-    /// `None` if the rule did not match.
+    /// The rule's judgement, or `None` if it did not match.
     pub judgement: Option<Judgement>,
     /// The rule's description or, for a configured rule that did not match, the failing condition.
     pub about: String,
 }
 
+/// Classifies errors with the configured and built-in rules.
 #[derive(Clone, Debug, Default)]
 pub struct Judge {
     /// The configured rules, in order.
@@ -144,11 +145,11 @@ impl Judge {
     pub fn limits_for(&self, message_type: Option<&str>) -> JudgementLimits {
         let mut limits = self.limits;
         // In reverse, so that the first matching override wins.
-        for entry in self.overrides.iter().rev() {
-            if message_type.is_some_and(|name| entry.message_type.matches(name)) {
-                limits.attempts = entry.attempts.unwrap_or(limits.attempts);
-                limits.same_error = entry.same_error.unwrap_or(limits.same_error);
-                limits.after_retries = entry.after_retries.unwrap_or(limits.after_retries);
+        for limit_override in self.overrides.iter().rev() {
+            if message_type.is_some_and(|name| limit_override.message_type.matches(name)) {
+                limits.attempts = limit_override.attempts.unwrap_or(limits.attempts);
+                limits.same_error = limit_override.same_error.unwrap_or(limits.same_error);
+                limits.after_retries = limit_override.after_retries.unwrap_or(limits.after_retries);
             }
         }
         limits
@@ -158,7 +159,7 @@ impl Judge {
     pub fn least_same_error(&self) -> i32 {
         self.overrides
             .iter()
-            .filter_map(|entry| entry.same_error)
+            .filter_map(|limit_override| limit_override.same_error)
             .fold(self.limits.same_error, i32::min)
     }
 
@@ -175,9 +176,9 @@ impl Judge {
 
         let mut tried = Vec::new();
         for rule in rules {
-            let decides = rule.judgement.is_some();
+            let is_decisive = rule.judgement.is_some();
             tried.push(rule);
-            if decides {
+            if is_decisive {
                 break;
             }
         }
@@ -199,12 +200,12 @@ impl Judge {
         Some(configured.chain(built_in))
     }
 
-    /// How many more repeats of the error would change the verdict. If `None`, callers need not
-    /// search for repeats.
+    /// Counts how many more repeats of the error would change the verdict. Returns `None` if no
+    /// number would, so that callers need not search for repeats.
     pub fn repeats_to_change_verdict(&self, case: &FailureCase<'_>) -> Option<i64> {
-        let more =
+        let missing_repeats =
             i64::from(self.limits_for(case.message_type).same_error) - case.same_error_count()?;
-        if more <= 0 {
+        if missing_repeats <= 0 {
             return None;
         }
 
@@ -212,13 +213,14 @@ impl Judge {
             self.judge(case)
                 .map(|judgement| (judgement.verdict, judgement.rule))
         };
-        (decision(case) != decision(&case.with_more_repeats(more))).then_some(more)
+        (decision(case) != decision(&case.with_more_repeats(missing_repeats)))
+            .then_some(missing_repeats)
     }
 
     /// Whether the error has repeated often enough to count as poison.
     pub fn repeats(&self, case: &FailureCase<'_>) -> bool {
         let threshold = i64::from(self.limits_for(case.message_type).same_error);
         case.same_error_count()
-            .is_some_and(|seen| seen >= threshold)
+            .is_some_and(|repeat_count| repeat_count >= threshold)
     }
 }

@@ -1,13 +1,14 @@
-//! The built-in rules. The first match decides.
+//! The built-in classification rules. The first match decides.
 
 use super::{CircuitBreaker, FailureCase, Judgement, JudgementLimits, TriedRule, Verdict, phrases};
 use crate::domain::failure_reason::FailureReason as Reason;
 
 pub struct BuiltInRule {
-    /// Its name, which scripts may rely on.
+    /// The rule's name, which scripts may rely on.
     pub name: &'static str,
     /// A one-sentence description without a full stop.
     pub doc: &'static str,
+    /// Returns the verdict and the reason for it if the rule matches.
     evaluate: fn(&FailureCase<'_>, JudgementLimits) -> Option<(Verdict, String)>,
 }
 
@@ -15,73 +16,73 @@ pub static RULES: &[BuiltInRule] = &[
     BuiltInRule {
         name: "duplicate",
         doc: "a duplicate isn't poison, because the data may already be stored",
-        evaluate: duplicate,
+        evaluate: check_duplicate,
     },
     BuiltInRule {
         name: "event-body-missing",
         doc: "a projection item can never run once its event body is deleted",
-        evaluate: event_body_missing,
+        evaluate: check_event_body_missing,
     },
     BuiltInRule {
         name: "unreadable",
         doc: "an unreadable or invalid message will fail on every retry",
-        evaluate: unreadable,
+        evaluate: check_unreadable,
     },
     BuiltInRule {
         name: "declined",
         doc: "a decline (status 402 or a decline message) is final, regardless of retries",
-        evaluate: declined,
+        evaluate: check_declined,
     },
     BuiltInRule {
         name: "needs-repair",
         doc: "a missing dependency or permission keeps failing until someone fixes it",
-        evaluate: needs_repair,
+        evaluate: check_needs_repair,
     },
     BuiltInRule {
         name: "at-most-once",
         doc: "an at-most-once message isn't retried, because it may have taken effect",
-        evaluate: at_most_once,
+        evaluate: check_at_most_once,
     },
     BuiltInRule {
         name: "past-deadline",
         doc: "a transient error after the deadline",
-        evaluate: past_deadline,
+        evaluate: check_past_deadline,
     },
     BuiltInRule {
         name: "breaker-open",
         doc: "a transient error while the circuit breaker is half-open or won't allow calls before \
               the deadline",
-        evaluate: breaker,
+        evaluate: check_breaker,
     },
     BuiltInRule {
         name: "out-of-attempts",
         doc: "a transient error stays transient when no attempts are left",
-        evaluate: out_of_attempts,
+        evaluate: check_out_of_attempts,
     },
     BuiltInRule {
         name: "transient",
         doc: "timeouts, 408, 429, 5xx and broker errors are transient",
-        evaluate: transient,
+        evaluate: check_transient,
     },
     BuiltInRule {
         name: "no-outcome",
         doc: "no outcome was reported, so it may have taken effect",
-        evaluate: no_outcome,
+        evaluate: check_no_outcome,
     },
     BuiltInRule {
         name: "repeated",
         doc: "a message that keeps failing with the same error is poison",
-        evaluate: repeated,
+        evaluate: check_repeated,
     },
     BuiltInRule {
         name: "rejected",
         doc: "any other 4xx is a business rejection",
-        evaluate: rejected,
+        evaluate: check_rejected,
     },
     BuiltInRule {
         name: "unknown",
         doc: "no other rule matches",
-        evaluate: unknown,
+        evaluate: check_unknown,
     },
 ];
 
@@ -104,7 +105,7 @@ impl BuiltInRule {
     }
 }
 
-/// Reasons of the service that say the message itself is at fault (facts §2).
+/// Failure reasons that blame the message itself (facts §2).
 const UNREADABLE_REASONS: [Reason; 8] = [
     Reason::SERIALIZATION_ERROR,
     Reason::VALIDATION_ERROR,
@@ -168,26 +169,29 @@ const DUPLICATE_EXCEPTIONS: [&str; 4] = [
 /// A duplicate key.
 const UNIQUE_VIOLATION: &str = "23505";
 /// Invalid data.
-const UNREADABLE_STATES: [&str; 3] = ["22", "23502", "23514"];
+const UNREADABLE_SQLSTATES: [&str; 3] = ["22", "23502", "23514"];
 /// Trouble with connections, load, concurrency, a restart or a failover.
-const TRANSIENT_STATES: [&str; 8] = [
+const TRANSIENT_SQLSTATES: [&str; 8] = [
     "08", "25006", "40001", "40P01", "53", "55P03", "57014", "57P0",
 ];
 /// A missing login, privilege or table.
-const MISSING_STATES: [&str; 4] = ["28", "3D", "3F", "42"];
+const MISSING_SQLSTATES: [&str; 4] = ["28", "3D", "3F", "42"];
 
-fn duplicate(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+fn check_duplicate(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let evidence = case
         .find_exception(&DUPLICATE_EXCEPTIONS)
-        .or_else(|| sqlstate(case, &[UNIQUE_VIOLATION]))?;
+        .or_else(|| find_sqlstate(case, &[UNIQUE_VIOLATION]))?;
     Some((
         Verdict::Probe,
         format!("{evidence}: the data may already be stored"),
     ))
 }
 
-/// The number of this failure reason is not known (facts §2), so only the error text decides.
-fn event_body_missing(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+/// This failure's reason code is not known (facts §2), so only the error text decides.
+fn check_event_body_missing(
+    case: &FailureCase<'_>,
+    _: JudgementLimits,
+) -> Option<(Verdict, String)> {
     if !case.error?.contains("EventBodyMissing")
         && case.find_phrase(phrases::BODY_MISSING).is_none()
     {
@@ -198,12 +202,12 @@ fn event_body_missing(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Ver
     Some((Verdict::Quarantine, why.to_owned()))
 }
 
-fn unreadable(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+fn check_unreadable(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let evidence = match case.reason {
         Some(reason) if UNREADABLE_REASONS.contains(&reason) => reason.to_string(),
         _ => case
             .find_exception(&UNREADABLE_EXCEPTIONS)
-            .or_else(|| sqlstate(case, &UNREADABLE_STATES))
+            .or_else(|| find_sqlstate(case, &UNREADABLE_SQLSTATES))
             .or_else(|| case.find_phrase(phrases::TOO_LARGE))?
             .to_owned(),
     };
@@ -214,7 +218,7 @@ fn unreadable(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, St
     ))
 }
 
-fn declined(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+fn check_declined(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let why = if case.status == Some(402) {
         "status 402".to_owned()
     } else {
@@ -224,7 +228,7 @@ fn declined(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, Stri
     Some((Verdict::Compensate, why))
 }
 
-fn needs_repair(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+fn check_needs_repair(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     if let Some(reason @ (Reason::RECEPTOR_DENIED | Reason::RECEPTOR_QUARANTINED)) = case.reason {
         let why = "a permission check denied this message, and will deny it again until the \
                    permission or rule changes";
@@ -235,7 +239,7 @@ fn needs_repair(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, 
         Some(status @ (401 | 403 | 407)) => format!("status {status}"),
         _ => case
             .find_phrase(phrases::BROKEN)
-            .or_else(|| sqlstate(case, &MISSING_STATES))?
+            .or_else(|| find_sqlstate(case, &MISSING_SQLSTATES))?
             .to_owned(),
     };
 
@@ -245,33 +249,36 @@ fn needs_repair(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, 
     ))
 }
 
-fn at_most_once(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+fn check_at_most_once(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     if !case.at_most_once {
         return None;
     }
 
-    let evidence = transient_evidence(case)?;
+    let evidence = find_transient_evidence(case)?;
     Some((
         Verdict::Probe,
         format!("{evidence}, but it is an at-most-once message"),
     ))
 }
 
-fn past_deadline(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
+fn check_past_deadline(
+    case: &FailureCase<'_>,
+    limits: JudgementLimits,
+) -> Option<(Verdict, String)> {
     if !is_past_deadline(case) {
         return None;
     }
 
-    let evidence = transient_evidence(case)?;
+    let evidence = find_transient_evidence(case)?;
     Some((
         limits.after_retries,
         format!("{evidence}, and the deadline has passed"),
     ))
 }
 
-fn breaker(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
+fn check_breaker(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
     let breaker = case.breaker?;
-    let evidence = transient_evidence(case)?;
+    let evidence = find_transient_evidence(case)?;
     match (breaker, case.deadline) {
         (CircuitBreaker::HalfOpen, _) => Some((
             Verdict::Probe,
@@ -285,15 +292,18 @@ fn breaker(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, 
     }
 }
 
-fn out_of_attempts(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
+fn check_out_of_attempts(
+    case: &FailureCase<'_>,
+    limits: JudgementLimits,
+) -> Option<(Verdict, String)> {
     if !case.attempts_used_up(limits) {
         return None;
     }
-    transient(case, limits)
+    check_transient(case, limits)
 }
 
-fn transient(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
-    let evidence = transient_evidence(case)?;
+fn check_transient(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
+    let evidence = find_transient_evidence(case)?;
     Some((
         Verdict::Retry,
         format!("{evidence}{}", describe_attempts(case, limits)),
@@ -313,28 +323,28 @@ fn describe_attempts(case: &FailureCase<'_>, limits: JudgementLimits) -> String 
     }
 }
 
-fn repeated(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
+fn check_repeated(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
     // These statuses describe the receiver's state, so repeats do not make the message poison.
     if matches!(case.status, Some(404 | 409 | 410)) {
         return None;
     }
 
-    let seen = case.same_error_count()?;
+    let repeat_count = case.same_error_count()?;
     let threshold = limits.same_error;
-    if seen < i64::from(threshold) {
+    if repeat_count < i64::from(threshold) {
         return None;
     }
 
-    let why = format!("attempts with this error: {seen} (poison threshold: {threshold})");
+    let why = format!("attempts with this error: {repeat_count} (poison threshold: {threshold})");
     Some((Verdict::Quarantine, why))
 }
 
-fn rejected(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+fn check_rejected(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let status = case.status.filter(|status| (400..500).contains(status))?;
     Some((Verdict::Compensate, format!("status {status}")))
 }
 
-fn no_outcome(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+fn check_no_outcome(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let reported_nothing = case.error.is_none()
         && case.reason.is_none_or(|reason| reason == Reason::UNKNOWN)
         && !case.is_dead_lettered;
@@ -349,10 +359,10 @@ fn no_outcome(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, St
     Some((Verdict::Probe, why.to_owned()))
 }
 
-fn unknown(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+fn check_unknown(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let evidence = match (case.error, case.exceptions.first()) {
         (None, _) => "there is no error text",
-        (_, Some(kind)) => kind,
+        (_, Some(exception_type)) => exception_type,
         _ => "the error text contains no known exception or status",
     };
     Some((Verdict::Page, evidence.to_owned()))
@@ -383,7 +393,7 @@ fn is_past_deadline(case: &FailureCase<'_>) -> bool {
 
 /// Finds evidence that the error is transient. The status outranks the exception, and both outrank
 /// the reason.
-fn transient_evidence(case: &FailureCase<'_>) -> Option<String> {
+fn find_transient_evidence(case: &FailureCase<'_>) -> Option<String> {
     match case.status {
         Some(status @ (408 | 429 | 500..)) => return Some(format!("status {status}")),
         Some(_) => return None,
@@ -392,7 +402,7 @@ fn transient_evidence(case: &FailureCase<'_>) -> Option<String> {
 
     let from_error_text = case
         .find_exception(&TRANSIENT_EXCEPTIONS)
-        .or_else(|| sqlstate(case, &TRANSIENT_STATES))
+        .or_else(|| find_sqlstate(case, &TRANSIENT_SQLSTATES))
         .or_else(|| case.find_phrase(phrases::TRANSIENT));
     if let Some(evidence) = from_error_text {
         return Some(evidence.to_owned());
@@ -403,14 +413,15 @@ fn transient_evidence(case: &FailureCase<'_>) -> Option<String> {
         .map(|reason| reason.to_string())
 }
 
-/// The SQLSTATE of a PostgreSQL error, if it matches one of these states or classes.
-fn sqlstate<'c>(case: &FailureCase<'c>, prefixes: &[&str]) -> Option<&'c str> {
+/// Finds the SQLSTATE of a PostgreSQL error, if it matches one of these states or classes.
+fn find_sqlstate<'c>(case: &FailureCase<'c>, prefixes: &[&str]) -> Option<&'c str> {
     case.find_exception(&["PostgresException"])?;
 
     let error = case.error?;
     let start = error.rfind("PostgresException")?;
     let (_, message) = error[start..].split_once(": ")?;
     message
+        // A SQLSTATE has five characters.
         .get(..5)
         .filter(|state| prefixes.iter().any(|prefix| state.starts_with(prefix)))
 }

@@ -1,4 +1,4 @@
-//! The HTTP-like status in an error text.
+//! Extracts an HTTP status, or the equivalent of a gRPC code, from an error text.
 
 use super::case::simple_name;
 
@@ -44,7 +44,7 @@ const INTRODUCTIONS: [&str; 11] = [
     "does not indicate success",
 ];
 
-/// What precedes the status in the messages of a trimmed build.
+/// The resource keys that precede the status in the messages of a trimmed .NET build.
 const RESOURCE_KEYS: [&str; 2] = [
     "net_http_message_not_success_statuscode, ",
     "net_http_message_not_success_statuscode_reason, ",
@@ -67,25 +67,25 @@ const GRPC_CODES: [(&str, u16); 13] = [
     ("internal", 500),
 ];
 
-/// How many characters before a number are examined.
-const LOOKBEHIND: usize = 40;
+/// How many bytes before a number are examined.
+const LOOKBEHIND_BYTES: usize = 40;
 
-/// Finds a status from 400 to 599 in the lower-case message of an exception of this type.
+/// Finds a status from 400 to 599 in an exception's `message`, which must be in lower case.
 ///
 /// A number only counts after words such as `status code`, before its reason phrase, or where .NET
 /// puts it.
-pub(super) fn status(kind: Option<&str>, lower: &str) -> Option<u16> {
-    lower
+pub(super) fn status(exception_type: Option<&str>, message: &str) -> Option<u16> {
+    message
         .bytes()
         .enumerate()
         .filter(|(_, byte)| matches!(byte, b'4' | b'5'))
-        .find_map(|(at, _)| http_status_at(kind, lower, at))
-        .or_else(|| grpc_status(lower))
+        .find_map(|(at, _)| http_status_at(exception_type, message, at))
+        .or_else(|| grpc_status(message))
 }
 
-/// The status that starts at byte `at`, if there is one.
-fn http_status_at(kind: Option<&str>, lower: &str, at: usize) -> Option<u16> {
-    let digits = lower.get(at..at + 3)?;
+/// Parses the status that starts at byte offset `at`, if there is one.
+fn http_status_at(exception_type: Option<&str>, message: &str, at: usize) -> Option<u16> {
+    let digits = message.get(at..at + 3)?;
     if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return None;
     }
@@ -94,15 +94,15 @@ fn http_status_at(kind: Option<&str>, lower: &str, at: usize) -> Option<u16> {
         .parse()
         .ok()
         .filter(|status| (400..600).contains(status))?;
-    let before = &lower[..at];
-    let after = &lower[at + 3..];
+    let before = &message[..at];
+    let after = &message[at + 3..];
     if extends_number(before.bytes().rev()) || extends_number(after.bytes()) {
         return None;
     }
 
-    let is_status = is_introduced(lower, at)
+    let is_status = is_introduced(message, at)
         || starts_with_reason_phrase(after)
-        || placed_by_dotnet(kind, before, status, after);
+        || is_placed_by_dotnet(exception_type, before, status, after);
     is_status.then_some(status)
 }
 
@@ -117,11 +117,12 @@ fn extends_number(mut neighbours: impl Iterator<Item = u8>) -> bool {
     }
 }
 
-fn is_introduced(lower: &str, at: usize) -> bool {
-    let from = (at.saturating_sub(LOOKBEHIND)..at)
-        .find(|from| lower.is_char_boundary(*from))
+/// Whether one of the [`INTRODUCTIONS`] precedes the number at byte offset `at`.
+fn is_introduced(message: &str, at: usize) -> bool {
+    let start = (at.saturating_sub(LOOKBEHIND_BYTES)..at)
+        .find(|start| message.is_char_boundary(*start))
         .unwrap_or(at);
-    let before = lower[from..at].trim_end_matches([' ', ':', '=', '(', '"', '\'', '[', '#']);
+    let before = message[start..at].trim_end_matches([' ', ':', '=', '(', '"', '\'', '[', '#']);
 
     // Allow a verb in between, as in `status code is 503`.
     let before = before
@@ -130,16 +131,22 @@ fn is_introduced(lower: &str, at: usize) -> bool {
         .unwrap_or(before)
         .trim_end();
 
-    INTRODUCTIONS.iter().any(|words| {
-        before.strip_suffix(words).is_some_and(|rest| {
-            !rest.ends_with(|c: char| c.is_ascii_alphanumeric() && *words == "http")
+    // `http` only counts as a whole word.
+    INTRODUCTIONS.iter().any(|introduction| {
+        before.strip_suffix(introduction).is_some_and(|rest| {
+            !rest.ends_with(|c: char| c.is_ascii_alphanumeric() && *introduction == "http")
         })
     })
 }
 
 /// Recognizes the messages of .NET's HTTP clients by their punctuation, which is the same in every
 /// language.
-fn placed_by_dotnet(kind: Option<&str>, before: &str, status: u16, after: &str) -> bool {
+fn is_placed_by_dotnet(
+    exception_type: Option<&str>,
+    before: &str,
+    status: u16,
+    after: &str,
+) -> bool {
     // Trimmed builds write the key of the message, followed by its arguments.
     if RESOURCE_KEYS.iter().any(|key| before.ends_with(key)) {
         return true;
@@ -152,12 +159,12 @@ fn placed_by_dotnet(kind: Option<&str>, before: &str, status: u16, after: &str) 
         return false;
     }
 
-    match kind.map(simple_name) {
+    match exception_type.map(simple_name) {
         Some("WebException") => before.ends_with(['(', '（']) && after.starts_with([')', '）']),
         Some("HttpRequestException") => {
-            let ends_there =
+            let is_followed_as_expected =
                 after.trim_start().starts_with(['(', '（']) || matches!(after, "." | "。");
-            before.trim_end().ends_with([':', '：']) && ends_there
+            before.trim_end().ends_with([':', '：']) && is_followed_as_expected
         }
         _ => false,
     }
@@ -171,8 +178,8 @@ fn starts_with_reason_phrase(after: &str) -> bool {
 }
 
 /// Maps a gRPC code such as `StatusCode="Unavailable"` to its HTTP status.
-fn grpc_status(lower: &str) -> Option<u16> {
-    let (_, after) = lower.split_once("statuscode=\"")?;
+fn grpc_status(message: &str) -> Option<u16> {
+    let (_, after) = message.split_once("statuscode=\"")?;
     let name = after.split('"').next()?;
     GRPC_CODES
         .iter()

@@ -1,4 +1,5 @@
-//! Which dead letter an id means, and which other dead letters the same message has.
+//! Resolves an id to the dead letter to replay, and finds the other dead letters of the same
+//! message.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -20,19 +21,19 @@ pub struct DeadLetterCandidate {
     pub evidence: String,
     /// Schemas that have the same dead letter, unrecovered.
     pub copies: Vec<String>,
-    /// The service no longer recovers it, because the message has a newer dead letter.
+    /// The service no longer recovers this dead letter, because the message has a newer one.
     pub superseded: bool,
 }
 
 impl DeadLetterCandidate {
-    /// Whether replaying it takes an override.
-    fn is_out_of_play(&self) -> bool {
+    /// Whether the dead letter is superseded or given up, so that replaying it takes an override.
+    fn is_closed(&self) -> bool {
         self.superseded || is_given_up(&self.letter)
     }
 
     /// Whether this is another dead letter of the same message that would return to the same table,
     /// and that is not known to belong to another service.
-    fn is_another_of(&self, letter: &DeadLetter) -> bool {
+    fn is_sibling_of(&self, letter: &DeadLetter) -> bool {
         self.letter.source_id == letter.source_id
             && self.letter.dead_letter_id != letter.dead_letter_id
             && self.owner != DeadLetterOwner::Foreign
@@ -40,7 +41,7 @@ impl DeadLetterCandidate {
     }
 }
 
-/// The dead letter that an id means.
+/// The dead letter that an id resolves to, and the other dead letters of its message.
 #[derive(Clone, Debug)]
 pub struct DeadLetterChoice {
     pub chosen: DeadLetterCandidate,
@@ -59,12 +60,12 @@ pub struct DeadLetterChoice {
     pub recovered_since: Option<Uuid>,
 }
 
-/// Whether the service or an operator could still bring it back.
+/// Whether the service or an operator could still requeue the dead letter.
 pub fn is_unrecovered(letter: &DeadLetter) -> bool {
     letter.recovered_at.is_none() && letter.recovery_status != RecoveryStatus::RECOVERED
 }
 
-/// Where a replay puts it; `None` for an unknown source table.
+/// The work table that a replay writes to, or `None` if the source table is unknown.
 pub fn replay_table(letter: &DeadLetter) -> Option<WorkTable> {
     SourceTable::from_wh_name(&letter.source_table).map(SourceTable::replay_table)
 }
@@ -74,7 +75,7 @@ pub fn only_by_service(rules: RecoveryRules, letter: &DeadLetter) -> bool {
     rules.follows_message && replay_table(letter) == Some(WorkTable::Inbox)
 }
 
-/// Why another dead letter of the same message conflicts with a replay.
+/// The way in which another dead letter of the same message conflicts with a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeadLetterConflict {
     /// The message could also run from the other dead letter.
@@ -85,23 +86,23 @@ pub enum DeadLetterConflict {
 
 /// Checks whether the message can also run from `other`, or has done so since `letter` failed.
 pub fn conflict(letter: &DeadLetter, other: &DeadLetterCandidate) -> Option<DeadLetterConflict> {
-    let rival = &other.letter;
-    if !other.is_another_of(letter) {
+    let sibling = &other.letter;
+    if !other.is_sibling_of(letter) {
         return None;
     }
 
-    if is_unrecovered(rival) {
-        return (!other.is_out_of_play()).then_some(DeadLetterConflict::Unrecovered);
+    if is_unrecovered(sibling) {
+        return (!other.is_closed()).then_some(DeadLetterConflict::Unrecovered);
     }
 
-    let is_newer = rival.chronological_key() > letter.chronological_key()
-        || rival
+    let is_newer = sibling.chronological_key() > letter.chronological_key()
+        || sibling
             .recovered_at
             .is_some_and(|at| at > letter.dead_lettered_at);
     is_newer.then_some(DeadLetterConflict::RecoveredSince)
 }
 
-/// Whether an operator or the service gave it up. Replaying it then takes an override.
+/// Whether an operator or the service gave up the dead letter. Replaying it then takes an override.
 fn is_given_up(letter: &DeadLetter) -> bool {
     letter.recovery_status == RecoveryStatus::GIVEN_UP
         || letter.disposition == Disposition::MARK_PERMANENTLY_FAILED
@@ -122,33 +123,33 @@ pub fn choose(
         .clone()
         .find(|candidate| candidate.letter.dead_letter_id == id)
     {
-        return Some(choice_with_rivals(exact, candidates, Vec::new()));
+        return Some(choice_with_siblings(exact, candidates, Vec::new()));
     }
 
     let of_message = in_table.filter(|candidate| candidate.letter.source_id == id);
-    let open = of_message
+    let unrecovered = of_message
         .clone()
         .filter(|candidate| is_unrecovered(&candidate.letter));
-    let open_here = open
+    let unrecovered_here = unrecovered
         .clone()
         .filter(|candidate| candidate.owner != DeadLetterOwner::Foreign);
-    let chosen = newest(open_here.clone())
-        .or_else(|| newest(open))
+    let chosen = newest(unrecovered_here.clone())
+        .or_else(|| newest(unrecovered))
         .or_else(|| newest(of_message))?;
 
-    let tables: BTreeSet<&str> = open_here
+    let tables: BTreeSet<&str> = unrecovered_here
         .clone()
         .map(|candidate| candidate.letter.source_table.as_str())
         .collect();
     let ambiguous = if tables.len() > 1 {
-        open_here
+        unrecovered_here
             .map(|candidate| candidate.letter.clone())
             .collect()
     } else {
         Vec::new()
     };
 
-    Some(choice_with_rivals(chosen, candidates, ambiguous))
+    Some(choice_with_siblings(chosen, candidates, ambiguous))
 }
 
 fn newest<'a>(
@@ -157,7 +158,7 @@ fn newest<'a>(
     candidates.max_by_key(|candidate| candidate.letter.chronological_key())
 }
 
-fn choice_with_rivals(
+fn choice_with_siblings(
     chosen: &DeadLetterCandidate,
     candidates: &[DeadLetterCandidate],
     ambiguous: Vec<Rc<DeadLetter>>,
@@ -165,27 +166,27 @@ fn choice_with_rivals(
     let letter = &chosen.letter;
     let is_newer =
         |other: &DeadLetterCandidate| other.letter.chronological_key() > letter.chronological_key();
-    let (rivals, recovered): (Vec<&DeadLetterCandidate>, Vec<&DeadLetterCandidate>) = candidates
+    let (siblings, recovered): (Vec<&DeadLetterCandidate>, Vec<&DeadLetterCandidate>) = candidates
         .iter()
-        .filter(|other| other.is_another_of(letter))
+        .filter(|other| other.is_sibling_of(letter))
         .partition(|other| is_unrecovered(&other.letter));
 
     let recovered_since = newest(recovered.into_iter().filter(|other| is_newer(other)))
         .map(|other| other.letter.dead_letter_id);
 
     let mut others = Vec::new();
-    let mut out_of_play = Vec::new();
+    let mut closed = Vec::new();
     let mut newer = None;
-    for rival in rivals {
+    for sibling in siblings {
         // A broker import that was requeued fails again as an inbox message.
-        let may_follow = rival.letter.source_table == letter.source_table
+        let may_be_successor = sibling.letter.source_table == letter.source_table
             || SourceTable::from_wh_name(&letter.source_table) == Some(SourceTable::Broker);
-        if may_follow && is_newer(rival) {
-            newer = Some(rival.letter.dead_letter_id);
-        } else if rival.is_out_of_play() {
-            out_of_play.push(rival.letter.clone());
+        if may_be_successor && is_newer(sibling) {
+            newer = Some(sibling.letter.dead_letter_id);
+        } else if sibling.is_closed() {
+            closed.push(sibling.letter.clone());
         } else {
-            others.push(rival.clone());
+            others.push(sibling.clone());
         }
     }
 
@@ -193,7 +194,7 @@ fn choice_with_rivals(
         chosen: chosen.clone(),
         ambiguous,
         others,
-        given_up: out_of_play,
+        given_up: closed,
         newer,
         recovered_since,
     }

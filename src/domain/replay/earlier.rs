@@ -1,5 +1,5 @@
-//! Whether earlier messages of the stream are still dead letters, which a message would overtake if
-//! it ran now.
+//! Checks whether a requeued message would overtake earlier messages of its stream that are still
+//! dead letters.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
 
-/// The messages that have an order among themselves (facts §4).
+/// Identifies a lane: the messages that have to run in order (facts §4).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LetterQueue {
     pub table: WorkTable,
@@ -26,20 +26,20 @@ pub struct StreamLetter {
     pub message_id: Uuid,
     pub queue: LetterQueue,
     pub message_type: String,
-    /// Its message has yet to run: it is not requeued, recovered or given up.
+    /// The message has yet to run: it is not requeued, recovered or given up.
     pub is_open: bool,
     /// The id of the message, or of a projection item's event.
     pub ordering_id: Uuid,
-    /// The version of its event in the event store.
+    /// The version of the message's event in the event store.
     pub version: Option<i32>,
     /// The service that sent a received message, and its commit sequence there.
     pub origin: Option<(String, i64)>,
     /// Whether a received message is an event, if that is known.
     pub is_event: Option<bool>,
-    /// The service has stored its event, which fixes its version.
+    /// The service has stored the message's event, which fixes its version.
     pub was_stored: bool,
     pub dead_lettered_at: Instant,
-    /// The service will requeue it at its next scan.
+    /// The service will requeue the message at its next scan.
     pub is_being_recovered: bool,
 }
 
@@ -55,12 +55,14 @@ impl StreamLetter {
     }
 
     /// Whether this message has to run before `later` can be requeued.
-    fn holds_back(&self, later: &Self, requeue: RequeueTime) -> bool {
-        let is_on_its_way =
+    fn must_precede(&self, later: &Self, requeue: RequeueTime) -> bool {
+        let will_be_recovered_first =
             self.is_being_recovered && requeue != RequeueTime::Now && self.failed_before(later);
-        self.is_open && self.message_id != later.message_id && !is_on_its_way
+        self.is_open && self.message_id != later.message_id && !will_be_recovered_first
     }
 
+    /// Whether this message was dead-lettered strictly before `other`.
+    ///
     /// The service recovers the oldest dead letter first. Those of one transaction have the same
     /// time, and no order.
     fn failed_before(&self, other: &Self) -> bool {
@@ -68,18 +70,18 @@ impl StreamLetter {
     }
 }
 
-/// When a change makes a message return to its queue.
+/// The time at which a change returns a message to its queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequeueTime {
     /// In the change's own transaction.
     Now,
     /// At a later scan of the service, together with the change's other messages.
     AtNextScan,
-    /// At a time that the service draws for each message.
+    /// At a random time that the service picks for each message.
     AtRandom,
 }
 
-/// The dead letters of a change.
+/// The ids of the dead letters in a change, each with the time at which it is requeued.
 pub type RequeueBatch = BTreeMap<Uuid, RequeueTime>;
 
 /// The dead letters of some streams, in the order of their messages.
@@ -91,8 +93,9 @@ pub struct DeadLetterQueues {
 }
 
 impl DeadLetterQueues {
-    /// `items_by_version` says that projections follow event versions rather than ids (facts §1.5).
-    pub fn new(letters: Vec<StreamLetter>, items_by_version: bool) -> Self {
+    /// Groups and sorts the dead letters. `projections_follow_versions` means that projections
+    /// apply events in the order of their versions rather than their ids (facts §1.5).
+    pub fn new(letters: Vec<StreamLetter>, projections_follow_versions: bool) -> Self {
         let mut by_queue: BTreeMap<LetterQueue, Vec<StreamLetter>> = BTreeMap::new();
         for letter in letters.into_iter().filter(StreamLetter::is_ordered) {
             by_queue
@@ -103,7 +106,8 @@ impl DeadLetterQueues {
 
         let mut sorted = Self::default();
         for (queue, mut letters) in by_queue {
-            let follows_versions = queue.table != WorkTable::Perspective || items_by_version;
+            let follows_versions =
+                queue.table != WorkTable::Perspective || projections_follow_versions;
             sort_queue(&mut letters, follows_versions);
 
             let queue_index = sorted.queues.len();
@@ -119,34 +123,34 @@ impl DeadLetterQueues {
     }
 
     /// Whether the dead letter shares its queue with another.
-    pub fn has_neighbours(&self, dead_letter: Uuid) -> bool {
+    pub fn has_neighbours(&self, dead_letter_id: Uuid) -> bool {
         self.locations
-            .get(&dead_letter)
+            .get(&dead_letter_id)
             .is_some_and(|&(queue, _)| self.queues[queue].len() > 1)
     }
 
     /// Objects if the message would overtake an earlier one.
     ///
-    /// The objection lapses if the change also requeues the nearest earlier message, which is
-    /// judged in the same way. It names the first one that is missing from `batch`, because the
-    /// operator has to decide about that one.
-    pub fn objection(&self, dead_letter: Uuid, batch: &RequeueBatch) -> Option<Objection> {
-        let requeue = *batch.get(&dead_letter)?;
-        let &(queue, index) = self.locations.get(&dead_letter)?;
+    /// The objection no longer applies if the change also requeues the nearest earlier message,
+    /// which is checked in the same way. It names the first earlier message that is missing from
+    /// `batch`, because the operator has to decide about that one.
+    pub fn objection(&self, dead_letter_id: Uuid, batch: &RequeueBatch) -> Option<Objection> {
+        let requeue = *batch.get(&dead_letter_id)?;
+        let &(queue, index) = self.locations.get(&dead_letter_id)?;
         let letter = &self.queues[queue][index];
         let mut earlier = self.queues[queue][..index]
             .iter()
-            .filter(|other| other.holds_back(letter, requeue));
+            .filter(|other| other.must_precede(letter, requeue));
         let nearest = earlier.clone().next_back()?;
 
-        let returns_first = match batch.get(&nearest.dead_letter_id) {
+        let is_requeued_first = match batch.get(&nearest.dead_letter_id) {
             None | Some(RequeueTime::Now) => true,
             Some(RequeueTime::AtNextScan) => {
                 requeue != RequeueTime::Now && nearest.failed_before(letter)
             }
             Some(RequeueTime::AtRandom) => false,
         };
-        if !returns_first {
+        if !is_requeued_first {
             let is_staggered = requeue == RequeueTime::AtRandom && nearest.failed_before(letter);
             let remedy = if is_staggered {
                 "pass `--stagger 0s`".to_owned()
@@ -156,18 +160,18 @@ impl DeadLetterQueues {
             };
             let advice =
                 format!("the service can't be relied on to requeue that one first; {remedy}");
-            return Some(would_overtake(nearest, &advice));
+            return Some(overtaking_objection(nearest, &advice));
         }
 
         let first_missing = earlier
             .find(|other| !batch.contains_key(&other.dead_letter_id))
             .unwrap_or(nearest);
-        let objection = would_overtake(first_missing, "requeue that one too, or give it up");
+        let objection = overtaking_objection(first_missing, "requeue that one too, or give it up");
         Some(objection.lapsing_with(nearest.dead_letter_id))
     }
 }
 
-fn would_overtake(earlier: &StreamLetter, advice: &str) -> Objection {
+fn overtaking_objection(earlier: &StreamLetter, advice: &str) -> Objection {
     let message = format!(
         "it could run before an earlier message of its stream, which is still dead letter {}; \
          {advice}",
@@ -176,15 +180,15 @@ fn would_overtake(earlier: &StreamLetter, advice: &str) -> Objection {
     Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message)
 }
 
-/// Sorts a queue by the best evidence that all of its messages have, and drops those whose place is
-/// unknown.
+/// Sorts a queue by the best evidence that all of its messages have, and drops those whose position
+/// is unknown.
 fn sort_queue(letters: &mut Vec<StreamLetter>, follows_versions: bool) {
     let has_one_origin = letters
         .iter()
         .all(|letter| letter.origin.is_some() && letter.sender() == letters[0].sender());
     let is_stored = |letter: &StreamLetter| letter.version.is_some();
     let versions_are_best =
-        letters.iter().all(is_stored) || (!has_one_origin && ids_mislead(letters));
+        letters.iter().all(is_stored) || (!has_one_origin && are_ids_misleading(letters));
 
     if follows_versions && versions_are_best {
         letters.retain(is_stored);
@@ -195,7 +199,8 @@ fn sort_queue(letters: &mut Vec<StreamLetter>, follows_versions: bool) {
             (commit_sequence, letter.ordering_id)
         });
     } else {
-        // Projections follow any id. Elsewhere an id stands for the time, which only a UUIDv7 has.
+        // Projections are ordered by event id, whatever its kind. The other tables are ordered by
+        // time, which only a UUIDv7 contains.
         letters.retain(|letter| {
             letter.queue.table == WorkTable::Perspective
                 || letter.ordering_id.get_version_num() == 7
@@ -205,7 +210,7 @@ fn sort_queue(letters: &mut Vec<StreamLetter>, follows_versions: bool) {
 }
 
 /// Whether the ids of the stored events would lose or contradict the order of their versions.
-fn ids_mislead(letters: &[StreamLetter]) -> bool {
+fn are_ids_misleading(letters: &[StreamLetter]) -> bool {
     let by_version: BTreeMap<i32, Uuid> = letters
         .iter()
         .filter_map(|letter| Some((letter.version?, letter.ordering_id)))
@@ -218,7 +223,7 @@ fn ids_mislead(letters: &[StreamLetter]) -> bool {
 mod tests {
     use super::*;
 
-    fn letter_id(number: u128) -> Uuid {
+    fn id_of(number: u128) -> Uuid {
         Uuid::from_u128(number)
     }
 
@@ -226,7 +231,7 @@ mod tests {
     fn letter(number: u128) -> StreamLetter {
         let message_id = Uuid::from_u128(0x0190_a000_0000_7000_8000_0000_0000_0000 + number);
         StreamLetter {
-            dead_letter_id: letter_id(number),
+            dead_letter_id: id_of(number),
             message_id,
             queue: LetterQueue {
                 table: WorkTable::Outbox,
@@ -259,8 +264,8 @@ mod tests {
         requeue: RequeueTime,
     ) -> Option<Uuid> {
         let queues = DeadLetterQueues::new(letters.to_vec(), true);
-        let batch = RequeueBatch::from([(letter_id(number), requeue)]);
-        queues.objection(letter_id(number), &batch)?.lapses_with
+        let batch = RequeueBatch::from([(id_of(number), requeue)]);
+        queues.objection(id_of(number), &batch)?.lapses_with
     }
 
     #[test]
@@ -274,21 +279,21 @@ mod tests {
         assert_eq!(waits_for(letters.clone(), 1, RequeueTime::Now), None);
         assert_eq!(
             waits_for(letters.clone(), 3, RequeueTime::Now),
-            Some(letter_id(1))
+            Some(id_of(1))
         );
-        assert_eq!(waits_for(letters, 4, RequeueTime::Now), Some(letter_id(3)));
+        assert_eq!(waits_for(letters, 4, RequeueTime::Now), Some(id_of(3)));
     }
 
     #[test]
     fn the_objection_names_the_first_dead_letter_that_was_not_selected() {
         let queues = DeadLetterQueues::new((1..=4).map(letter).collect(), true);
         let batch = [1, 3, 4]
-            .map(|number| (letter_id(number), RequeueTime::Now))
+            .map(|number| (id_of(number), RequeueTime::Now))
             .into();
 
-        let objection = queues.objection(letter_id(4), &batch).unwrap();
+        let objection = queues.objection(id_of(4), &batch).unwrap();
         assert!(
-            objection.message.contains(&letter_id(2).to_string()),
+            objection.message.contains(&id_of(2).to_string()),
             "{}",
             objection.message
         );
@@ -302,12 +307,12 @@ mod tests {
         };
         assert_eq!(
             waits_for([stored(1, 8), stored(2, 7)], 1, RequeueTime::Now),
-            Some(letter_id(2))
+            Some(id_of(2))
         );
 
         assert_eq!(
             waits_for([stored(1, 8), stored(2, 7), letter(3)], 1, RequeueTime::Now),
-            Some(letter_id(2))
+            Some(id_of(2))
         );
 
         let sent = |number, sequence| StreamLetter {
@@ -316,7 +321,7 @@ mod tests {
         };
         assert_eq!(
             waits_for([sent(1, 8), sent(2, 7)], 1, RequeueTime::Now),
-            Some(letter_id(2))
+            Some(id_of(2))
         );
     }
 
@@ -341,7 +346,7 @@ mod tests {
         );
         assert_eq!(
             waits_for([received(1, true), received(2, true)], 2, RequeueTime::Now),
-            Some(letter_id(1))
+            Some(id_of(1))
         );
     }
 
@@ -356,9 +361,9 @@ mod tests {
     #[test]
     fn a_message_that_is_left_to_the_service_may_return_too_late() {
         let may_follow = |first: StreamLetter, requeues: [RequeueTime; 2]| {
-            let batch = [1, 2].map(letter_id).into_iter().zip(requeues).collect();
+            let batch = [1, 2].map(id_of).into_iter().zip(requeues).collect();
             let objection =
-                DeadLetterQueues::new(vec![first, letter(2)], true).objection(letter_id(2), &batch);
+                DeadLetterQueues::new(vec![first, letter(2)], true).objection(id_of(2), &batch);
             objection.unwrap().lapses_with.is_some()
         };
 
@@ -385,6 +390,6 @@ mod tests {
         ];
 
         assert_eq!(waits_for(letters.clone(), 2, RequeueTime::AtNextScan), None);
-        assert_eq!(waits_for(letters, 2, RequeueTime::Now), Some(letter_id(1)));
+        assert_eq!(waits_for(letters, 2, RequeueTime::Now), Some(id_of(1)));
     }
 }

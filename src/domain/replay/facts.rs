@@ -1,4 +1,4 @@
-//! What is known about a dead letter that is to be replayed.
+//! The facts that are gathered about a dead letter before it is replayed.
 
 use uuid::Uuid;
 
@@ -19,19 +19,19 @@ pub struct ReplayFacts {
     /// The service does the replay, because only it can fully restore an inbox message
     /// (facts §3.6).
     pub handed_over: bool,
-    /// The all-zero id of old producers becomes `None` (facts §6.17).
+    /// The message's stream. The all-zero id of old producers becomes `None` (facts §6.17).
     pub stream_id: Option<Uuid>,
     pub details: ReplayDetails,
     pub evidence: RerunEvidence,
-    /// The fallback when there is no before-image.
+    /// The column values to fall back on when there is no before-image.
     pub typical_columns: TypicalColumns,
     /// Whether later messages ran, and by what evidence.
     pub later_ran: (LaterRan, String),
-    /// Where in its stream it goes.
+    /// The message's placement in its stream.
     pub place: StreamPlacement,
-    /// Its stored position, if the schema has positions and the row does not go last.
+    /// The position to store, if the schema has positions and the row does not go last.
     pub position: Option<i64>,
-    /// How often it was dead-lettered with the same signature in the same generation.
+    /// How often the message was dead-lettered with the same signature in the same generation.
     pub same_error_incarnations: usize,
     /// Another item of this operation that is the same message.
     pub duplicate_item: Option<Uuid>,
@@ -52,7 +52,7 @@ pub enum DeadLetterBody {
 /// Facts from the dead letter's row and related tables.
 #[derive(Clone, Debug)]
 pub struct ReplayDetails {
-    /// Its body; irrelevant for a projection.
+    /// The state of the stored body. Projection items don't need one.
     pub body: DeadLetterBody,
     /// The schedule's id, if this is a scheduled message that must run only once (facts §6.10).
     pub at_most_once: Option<String>,
@@ -60,22 +60,23 @@ pub struct ReplayDetails {
     pub too_long: Option<String>,
     /// The event that a projection item is about.
     pub event_id: Option<Uuid>,
+    /// The operator who holds the dead letter, if any.
     pub held: Option<DeadLetterHolder>,
     /// The message is in the work table already.
     pub present: bool,
-    /// Its row is present only because the service refused the event and has not deleted the row
+    /// The row is present only because the service refused the event and has not deleted the row
     /// yet (facts §4).
     pub refused_row_remains: bool,
-    /// The projection item that has the same stream, perspective and event.
+    /// The projection item that has the same stream, projection and event.
     pub unique_holder: Option<Uuid>,
-    /// The work row as it was when whizbang promoted it, unless the service had made up its
-    /// columns.
+    /// The work row as it was when whizbang promoted it. `None` if there is no such copy, or if the
+    /// service had made up the row's columns.
     pub before: Option<BeforeImage>,
-    /// Its schedule before it was dead-lettered, if known. Infinity if it was parked.
+    /// The row's schedule before it was dead-lettered, if known. Infinity if it was parked.
     pub scheduled_for: Option<Instant>,
     /// The message was waiting to be grouped when it was dead-lettered.
     pub coalescing: bool,
-    /// Its event in the event store.
+    /// The message's event in the event store.
     pub event: Option<EventFacts>,
     /// Set if the dead letter preserves `is_event` and the row's other columns (facts §1.9).
     pub saved_is_event: Option<bool>,
@@ -88,20 +89,20 @@ pub struct ReplayDetails {
     pub observations: Option<i32>,
     /// The position of the projection's cursor relative to the event.
     pub cursor: CursorPosition,
-    /// A message that waited behind it when it was promoted has run since.
+    /// A message that waited behind this one when it was promoted has run since.
     pub follower_ran: bool,
 }
 
 /// The audit log's copy of a row from before it was changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BeforeImage {
-    /// The operation that took it.
+    /// The operation that saved the copy.
     pub operation_id: Uuid,
-    /// The item of that operation.
+    /// The number of the row's item in that operation.
     pub ordinal: i32,
-    /// created_at or received_at.
+    /// The row's `created_at` or `received_at`.
     pub created_at: Option<Instant>,
-    /// Its position in the outbox, if the schema stored positions.
+    /// The row's position in the outbox, if the schema stored positions.
     pub position: Option<i64>,
     /// The row had come from an earlier dead letter.
     pub was_requeued: bool,
@@ -119,7 +120,7 @@ impl BeforeImage {
 /// The message's event in the event store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EventFacts {
-    /// Its version in the stream.
+    /// The event's version in its stream.
     pub version: i32,
     /// The event has a commit sequence, so projections can see it.
     pub stamped: bool,
@@ -130,11 +131,11 @@ pub struct EventFacts {
     pub created_at: Instant,
 }
 
-/// What live rows of a type usually carry.
+/// The column values that live rows of a message type usually have.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TypicalColumns {
-    /// Whether it is an event; `None` where no row of the type is known.
+    /// Whether the type is an event, or `None` if there is no row of the type.
     pub is_event: Option<bool>,
-    /// Its flags; `None` where no row of the type is known, or the rows differ.
+    /// The type's flags, or `None` if there is no row of the type or the rows differ.
     pub flags: Option<i32>,
 }

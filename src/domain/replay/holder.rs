@@ -1,31 +1,33 @@
 //! Reads who holds a dead letter from its notes. Each decision by an operator adds a line to them.
 
 // The markers between the actor and the reason in a note.
-const HOLD: &str = ": hold: ";
-const PROMOTE: &str = ": promote: ";
-const IMPORT: &str = ": import: ";
+const HOLD_MARKER: &str = ": hold: ";
+const PROMOTE_MARKER: &str = ": promote: ";
+const IMPORT_MARKER: &str = ": import: ";
 /// Marks a hold for a planned operation, which releases it automatically.
-const RESERVED: &str = ": reserved for operation ";
+const RESERVATION_MARKER: &str = ": reserved for operation ";
 
+/// An operator's hold on a dead letter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeadLetterHolder {
     /// A sentence saying who holds the dead letter, since when and why.
     pub sentence: String,
-    /// The message was only promoted out of the way, to be replayed with others once the cause is
-    /// fixed.
+    /// The message was only promoted to unblock its stream, and is to be replayed with others once
+    /// the cause is fixed.
     pub promoted: bool,
-    /// `dlq import` holds everything by default, so nobody has decided against this message.
+    /// The hold comes from `dlq import`, which holds everything by default, so it is no decision
+    /// against this message.
     pub imported: bool,
 }
 
 /// Reads the holder from the notes. A reservation by an operation does not count, because it ends
-/// by itself.
+/// automatically.
 pub fn from_notes(notes: &str) -> Option<DeadLetterHolder> {
     for line in notes.lines().rev() {
-        if line.contains(HOLD) || line.contains(PROMOTE) {
+        if line.contains(HOLD_MARKER) || line.contains(PROMOTE_MARKER) {
             return holder_from_decision(line);
         }
-        if line.contains(RESERVED) {
+        if line.contains(RESERVATION_MARKER) {
             return None;
         }
     }
@@ -41,13 +43,13 @@ pub fn from_notes(notes: &str) -> Option<DeadLetterHolder> {
     Some(DeadLetterHolder {
         sentence,
         promoted: false,
-        imported: last_note.is_some_and(|note| note.contains(IMPORT)),
+        imported: last_note.is_some_and(|note| note.contains(IMPORT_MARKER)),
     })
 }
 
 fn holder_from_decision(line: &str) -> Option<DeadLetterHolder> {
     let (time, actor, reason) = parse_decision(line)?;
-    let promoted = !line.contains(HOLD);
+    let promoted = !line.contains(HOLD_MARKER);
     let action = if promoted {
         "promoted it at"
     } else {
@@ -61,9 +63,11 @@ fn holder_from_decision(line: &str) -> Option<DeadLetterHolder> {
     })
 }
 
-/// Splits a line that holds a dead letter into its time, actor and reason.
+/// Splits a hold or promote note into `(time, actor, reason)`.
 pub fn parse_decision(line: &str) -> Option<(&str, &str, &str)> {
-    let (prefix, reason) = line.split_once(HOLD).or_else(|| line.split_once(PROMOTE))?;
+    let (prefix, reason) = line
+        .split_once(HOLD_MARKER)
+        .or_else(|| line.split_once(PROMOTE_MARKER))?;
     let (time, actor) = prefix.split_once(' ')?;
     Some((time, actor, reason))
 }
@@ -98,10 +102,10 @@ mod tests {
             holder("it is held by an operator: finance looks at it", false)
         );
 
-        let moved = "bob promoted it at 2026-12-03T08:00:00Z: never run this";
+        let promotion = "bob promoted it at 2026-12-03T08:00:00Z: never run this";
         assert_eq!(
             from_notes("2026-12-03T08:00:00Z bob: promote: never run this"),
-            holder(moved, true)
+            holder(promotion, true)
         );
     }
 }

@@ -1,4 +1,4 @@
-//! Objections to a replay.
+//! Finds the reasons not to replay a dead letter.
 
 use uuid::Uuid;
 
@@ -19,18 +19,19 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::invocation::suggest::command;
 
-/// Allows a dead letter that may belong to another service.
+/// The flag that allows a dead letter that may belong to another service.
 pub const ASSUME_OWN: &str = "--assume-own";
-/// Allows a dead letter that is held or was given up.
+/// The flag that allows a dead letter that is held or was given up.
 const OVERRIDE_DISPOSITION: &str = "--override-disposition";
 
-/// What the judgement depends on besides the facts.
+/// The options and service properties that the objections depend on, besides the [`ReplayFacts`].
 #[derive(Clone, Copy, Debug)]
 pub struct ReplayRules {
     /// The database has several services, so that an unknown owner may be another one.
     pub several_services: bool,
     /// This many dead letters with one signature in one generation make `--again` necessary.
     pub max_incarnations: usize,
+    /// Whether the replay resets the message's redelivery count.
     pub reset_observations: bool,
     /// The server's time.
     pub now: Instant,
@@ -38,11 +39,12 @@ pub struct ReplayRules {
     pub split_inbox: bool,
     /// The service's own recovery requeues messages, and stays linked to them (facts §3.1, era E).
     pub follows_message: bool,
-    /// The dead letter was selected by a filter that did not ask for held ones.
+    /// Whether to refuse a dead letter that an operator holds. This is set if a filter selected it
+    /// without asking for held ones.
     pub skip_held: bool,
 }
 
-/// All objections, the most serious first.
+/// Collects all objections to a replay, the most serious first.
 pub fn objections(
     facts: &ReplayFacts,
     restoration: &ColumnRestoration,
@@ -74,7 +76,7 @@ pub fn objections(
     objections
 }
 
-/// Objections about which dead letter is meant.
+/// Objects if another dead letter or item of the same message conflicts with this one.
 fn identity_objections(facts: &ReplayFacts) -> Vec<Objection> {
     let choice = &facts.choice;
     let letter = &choice.chosen.letter;
@@ -117,7 +119,7 @@ fn identity_objections(facts: &ReplayFacts) -> Vec<Objection> {
     objections
 }
 
-/// `ID (outbox, held)`.
+/// Formats a dead letter as `ID (outbox, held)`.
 pub(super) fn describe_letter(letter: &DeadLetter) -> String {
     let table = match SourceTable::from_wh_name(&letter.source_table) {
         Some(table) => table.name(),
@@ -129,14 +131,14 @@ pub(super) fn describe_letter(letter: &DeadLetter) -> String {
     )
 }
 
-/// The objection from the dead letter's own state.
+/// Objects if the dead letter's own state forbids a replay.
 fn state_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection> {
     let letter = &facts.choice.chosen.letter;
     if !is_unrecovered(letter) {
-        return Some(already_recovered(facts));
+        return Some(already_recovered_objection(facts));
     }
 
-    if let Some(newer) = recovered_instead(facts, rules) {
+    if let Some(newer) = recovered_successor(facts, rules) {
         let message = format!("the message was recovered from a newer dead letter, {newer}");
         return Some(Objection::new("recovered", message));
     }
@@ -172,7 +174,7 @@ fn state_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection>
     }
 }
 
-fn already_recovered(facts: &ReplayFacts) -> Objection {
+fn already_recovered_objection(facts: &ReplayFacts) -> Objection {
     let table = facts.table.map_or("work table", WorkTable::name);
     let when = match facts.choice.chosen.letter.recovered_at {
         Some(at) => format!("at {}", at.rfc3339()),
@@ -189,11 +191,11 @@ fn already_recovered(facts: &ReplayFacts) -> Objection {
     Objection::new("recovered", format!("it was recovered {when}; {outcome}"))
 }
 
-/// The newer dead letter that took over from this one and was recovered (facts §6.32).
+/// Finds the newer dead letter that superseded this one and was recovered (facts §6.32).
 ///
 /// Before era E, both would be marked as recovered. Giving the older one up later does not change
 /// what happened.
-fn recovered_instead(facts: &ReplayFacts, rules: ReplayRules) -> Option<Uuid> {
+fn recovered_successor(facts: &ReplayFacts, rules: ReplayRules) -> Option<Uuid> {
     if facts.choice.chosen.superseded || (rules.follows_message && facts.details.recovery_was_tried)
     {
         facts.choice.recovered_since
@@ -231,16 +233,16 @@ fn may_have_run(facts: &ReplayFacts) -> bool {
     !facts.details.present && facts.evidence.completed != Some(false)
 }
 
-/// Reasons of messages that were never stored, so that their events are not in the event store
-/// (facts §6.34).
-const NEVER_STORED: [FailureReason; 4] = [
+/// The failure reasons of messages that were never stored, so that their events are not in the
+/// event store (facts §6.34).
+const NEVER_STORED_REASONS: [FailureReason; 4] = [
     FailureReason::MIXED_STREAM_REFUSED,
     FailureReason::OUTBOX_STORE_FAILED,
     FailureReason::STREAM_SEALED,
     FailureReason::STREAM_ARCHIVED,
 ];
 
-/// Objections from the target table.
+/// Objects if the message can't be written to its work table.
 fn destination_objections(
     facts: &ReplayFacts,
     restoration: &ColumnRestoration,
@@ -270,8 +272,11 @@ fn destination_objections(
         && !facts.handed_over
         && restoration.lost.contains(&"is_event")
     {
-        objections.push(needs_the_service(reason));
-    } else if !rules.follows_message && NEVER_STORED.contains(&reason) && details.event.is_none() {
+        objections.push(service_only_objection(reason));
+    } else if !rules.follows_message
+        && NEVER_STORED_REASONS.contains(&reason)
+        && details.event.is_none()
+    {
         let message =
             "its event is not in the event store, and this version of the service would not add it";
         objections.push(Objection::new("never-stored", message));
@@ -292,8 +297,8 @@ fn destination_objections(
     objections
 }
 
-/// The objection to an inbox message that only the service could restore, when it won't.
-fn needs_the_service(reason: FailureReason) -> Objection {
+/// The objection to an inbox message that only the service could restore, when the service won't.
+fn service_only_objection(reason: FailureReason) -> Objection {
     let (why, remedy) = if policy(reason).max_attempts == 0 {
         (
             format!("the service never retries {reason} failures"),
@@ -322,8 +327,8 @@ fn projection_objections(facts: &ReplayFacts) -> Vec<Objection> {
         objections.push(Objection::new("no-stream", message));
     }
 
-    if let Some(holder) = details.unique_holder {
-        let message = format!("its projection already has this event as work row {holder}");
+    if let Some(item_id) = details.unique_holder {
+        let message = format!("its projection already has this event as work row {item_id}");
         objections.push(Objection::new("unique-conflict", message));
     }
 
@@ -373,7 +378,7 @@ pub fn ownership_objection(
     }
 }
 
-/// Objections about guarantees that another run may break.
+/// Objects if another run may break a guarantee, or lose a column.
 fn guarantee_objections(
     facts: &ReplayFacts,
     restoration: &ColumnRestoration,
@@ -393,7 +398,7 @@ fn guarantee_objections(
     let letter = &facts.choice.chosen.letter;
     if let (Some(newer), Some(table)) = (facts.choice.recovered_since, facts.table)
         && is_unrecovered(letter)
-        && recovered_instead(facts, rules).is_none()
+        && recovered_successor(facts, rules).is_none()
         && may_have_run(facts)
     {
         let message = format!(
@@ -413,12 +418,12 @@ fn guarantee_objections(
         objections.push(Objection::unless(AGAIN, "died-again", message));
     }
 
-    objections.extend(restoration.truly_lost().map(lost_column));
+    objections.extend(restoration.truly_lost().map(lost_column_objection));
     objections
 }
 
 /// The objection to a replay that can't restore `column`.
-fn lost_column(column: &str) -> Objection {
+fn lost_column_objection(column: &str) -> Objection {
     let (code, message) = match column {
         "scope" => (
             "scope-lost",
@@ -442,14 +447,14 @@ fn lost_column(column: &str) -> Objection {
 }
 
 /// Objects if the message can only go behind later messages that are still waiting.
-pub fn overtaken(place: StreamPlacement) -> Option<Objection> {
-    if !matches!(place, StreamPlacement::Tail(_, TailReason::NoGap)) {
+pub fn overtaken(placement: StreamPlacement) -> Option<Objection> {
+    if !matches!(placement, StreamPlacement::Tail(_, TailReason::NoGap)) {
         return None;
     }
 
     let message = format!(
         "newer messages are waiting, and it would be placed {}",
-        place.phrase()
+        placement.phrase()
     );
     Some(Objection::unless(
         ALLOW_OUT_OF_ORDER,

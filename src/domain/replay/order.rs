@@ -1,8 +1,9 @@
-//! Whether later messages of the stream ran while this one was dead-lettered. The answer is only
-//! yes or no if the evidence proves it.
+//! Determines whether later messages of the stream ran while a message was dead-lettered. The
+//! answer is only yes or no if the evidence proves it.
 
 use crate::domain::tables::WorkTable;
 
+/// Whether later messages of the stream have run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LaterRan {
     Yes,
@@ -14,7 +15,7 @@ pub enum LaterRan {
 }
 
 impl LaterRan {
-    /// Its name in records.
+    /// The name used in the audit log.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Yes => "yes",
@@ -25,10 +26,10 @@ impl LaterRan {
     }
 }
 
-/// What is known of the messages after this one.
+/// The evidence about the messages that follow a dead letter in its stream.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LaterMessages {
-    /// A live instance works on a later row now.
+    /// A live instance is working on a later row.
     pub leased: bool,
     /// A later row is leased by an instance that may be dead.
     pub held: bool,
@@ -38,9 +39,10 @@ pub struct LaterMessages {
     pub waits: bool,
     /// The version of this message's own event in the event store.
     pub version: Option<i32>,
-    /// The event store has a later version that neither waits nor is dead.
+    /// The event store has a later version that is neither waiting nor dead-lettered.
     pub version_gone: bool,
-    /// A message that waited behind this one when it was promoted neither waits nor is dead.
+    /// A message that waited behind this one when it was promoted is neither waiting nor
+    /// dead-lettered.
     pub follower_ran: bool,
     pub cursor: CursorPosition,
     /// Set for a received event that is not stored yet.
@@ -51,11 +53,12 @@ pub struct LaterMessages {
 /// stream.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LaterEvents {
-    /// One of them is in the event store.
+    /// A later event is in the event store.
     pub is_stored: bool,
-    /// One of them waits in the inbox.
+    /// A later event waits in the inbox.
     pub waits: bool,
-    /// One that waits would be stored first, because no commit sequence says that it is later.
+    /// A later event that waits would be stored first, because no commit sequence shows that it is
+    /// later.
     pub waits_unsequenced: bool,
     /// An earlier event was requeued, and its new arrival time is later than this one's original
     /// time.
@@ -72,23 +75,23 @@ pub enum CursorPosition {
     Past,
 }
 
-/// Whether later messages ran, and by what evidence.
+/// Decides whether later messages ran, and describes the evidence.
 pub fn later_ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterRan, String) {
     let (ran, evidence) = match table {
-        WorkTable::Inbox => ran_in_inbox(later),
+        WorkTable::Inbox => assess_inbox(later),
         _ if !has_stream => (LaterRan::Unordered, "it has no stream"),
         _ if later.leased => (
             LaterRan::Yes,
             "a live instance is working on a newer row in the stream",
         ),
-        WorkTable::Perspective => ran_in_projection(later.cursor),
-        WorkTable::Outbox => ran_in_outbox(later),
+        WorkTable::Perspective => assess_projection(later.cursor),
+        WorkTable::Outbox => assess_outbox(later),
     };
 
     (ran, evidence.to_owned())
 }
 
-fn ran_in_inbox(later: &LaterMessages) -> (LaterRan, &'static str) {
+fn assess_inbox(later: &LaterMessages) -> (LaterRan, &'static str) {
     match later.events {
         Some(events) if events.is_stored || later.follower_ran => (
             LaterRan::Yes,
@@ -106,7 +109,7 @@ fn ran_in_inbox(later: &LaterMessages) -> (LaterRan, &'static str) {
     }
 }
 
-fn ran_in_projection(cursor: CursorPosition) -> (LaterRan, &'static str) {
+fn assess_projection(cursor: CursorPosition) -> (LaterRan, &'static str) {
     match cursor {
         CursorPosition::Past => (LaterRan::Yes, "the projection's cursor is past its event"),
         CursorPosition::On => (LaterRan::No, "the projection's cursor is at its event"),
@@ -118,7 +121,7 @@ fn ran_in_projection(cursor: CursorPosition) -> (LaterRan, &'static str) {
     }
 }
 
-fn ran_in_outbox(later: &LaterMessages) -> (LaterRan, &'static str) {
+fn assess_outbox(later: &LaterMessages) -> (LaterRan, &'static str) {
     match later.version {
         Some(_) if later.version_gone => (
             LaterRan::Yes,

@@ -6,13 +6,14 @@
 /// The evidence of who owns a dead letter.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OwnershipEvidence {
-    /// The service whose operation promoted it.
+    /// The service in which whizbang promoted the message.
     pub promoted_in: Option<String>,
-    /// The instance that moved it is registered, or was evicted, here.
+    /// The instance that dead-lettered the message is registered in this service, or was evicted
+    /// from it.
     pub mover_here: bool,
     /// Another service where that instance is registered.
     pub mover_in: Option<String>,
-    /// Traces of the message here, each as a phrase.
+    /// Traces of the message in this service, each as a phrase.
     pub traces_here: Vec<&'static str>,
     /// Other services that have traces of the message.
     pub traces_in: Vec<String>,
@@ -29,7 +30,7 @@ pub enum DeadLetterOwner {
 }
 
 impl DeadLetterOwner {
-    /// Its name in records.
+    /// The name used in the audit log.
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -38,8 +39,8 @@ impl DeadLetterOwner {
 impl OwnershipEvidence {
     /// Returns the owner relative to `service`, and the reason.
     ///
-    /// Whoever dead-lettered the message decides. Traces only count if a single service has them,
-    /// because several services may know the same message.
+    /// The service that dead-lettered the message owns it. Traces only count if a single service
+    /// has them, because several services may know the same message.
     pub fn judge(&self, service: &str) -> (DeadLetterOwner, String) {
         if let Some(promoter) = &self.promoted_in {
             return if promoter == service {
@@ -68,21 +69,23 @@ impl OwnershipEvidence {
     }
 
     fn judge_by_traces(&self) -> (DeadLetterOwner, String) {
-        let here = self.traces_here.join(", ");
-        let there = self.traces_in.join(", ");
+        let local_traces = self.traces_here.join(", ");
+        let other_services = self.traces_in.join(", ");
         match (self.traces_here.as_slice(), self.traces_in.as_slice()) {
             ([], []) => (
                 DeadLetterOwner::Unknown,
                 "no instance, operation or trace identifies its owner".to_owned(),
             ),
-            (_, []) => (DeadLetterOwner::Own, here),
+            (_, []) => (DeadLetterOwner::Own, local_traces),
             ([], _) => (
                 DeadLetterOwner::Foreign,
-                format!("the message is known only to service {there}"),
+                format!("the message is known only to service {other_services}"),
             ),
             _ => (
                 DeadLetterOwner::Unknown,
-                format!("{here} here, but the message is also known to service {there}"),
+                format!(
+                    "{local_traces} here, but the message is also known to service {other_services}"
+                ),
             ),
         }
     }
@@ -128,24 +131,24 @@ mod tests {
 
     #[test]
     fn traces_decide_only_where_one_service_has_them() {
-        let here = OwnershipEvidence {
+        let local_traces = OwnershipEvidence {
             traces_here: vec!["event store"],
             ..OwnershipEvidence::default()
         };
-        assert_eq!(owner(&here), DeadLetterOwner::Own);
+        assert_eq!(owner(&local_traces), DeadLetterOwner::Own);
         assert_eq!(
             owner(&OwnershipEvidence {
                 traces_in: vec!["billing".to_owned()],
-                ..here
+                ..local_traces
             }),
             DeadLetterOwner::Unknown
         );
 
-        let there = OwnershipEvidence {
+        let foreign = OwnershipEvidence {
             traces_in: vec!["billing".to_owned()],
             ..OwnershipEvidence::default()
         };
-        assert_eq!(owner(&there), DeadLetterOwner::Foreign);
+        assert_eq!(owner(&foreign), DeadLetterOwner::Foreign);
         assert_eq!(
             owner(&OwnershipEvidence::default()),
             DeadLetterOwner::Unknown

@@ -9,14 +9,14 @@ use uuid::Uuid;
 use crate::base::ids::uuid_v7_millis;
 use crate::base::instant::Instant;
 
-/// The waiting rows of the stream, as seen from the message.
+/// The waiting rows of a stream, relative to the message that is being placed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct WaitingNeighbours {
     /// Latest time among rows with a smaller id.
     pub latest_before: Option<Instant>,
     /// Earliest time among rows with a greater id.
     pub earliest_after: Option<Instant>,
-    /// Latest time among all of them; `None` where nothing waits.
+    /// Latest time among all waiting rows, or `None` if there are none.
     pub last: Option<Instant>,
     /// A waiting row has an id that is not ordered by time.
     pub unordered: bool,
@@ -31,12 +31,13 @@ pub struct WaitingNeighbours {
     pub ties_by_id: bool,
 }
 
+/// A message that needs a place in its stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UnplacedMessage {
     pub message_id: Uuid,
-    /// Its place when it was promoted, if recorded.
+    /// The message's place when it was promoted, if recorded.
     pub saved: Option<FormerPlace>,
-    /// The best estimate of when it was first stored.
+    /// The best estimate of when the message was first stored.
     pub original: Option<Instant>,
     pub neighbours: WaitingNeighbours,
 }
@@ -46,35 +47,37 @@ pub struct UnplacedMessage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FormerPlace {
     pub at: Instant,
-    /// Its position, where the schema stored positions.
+    /// The row's position, if the schema stored positions.
     pub position: Option<i64>,
 }
 
 impl FormerPlace {
-    /// Whether its position is ahead of a row that is earlier by both id and time. Such a row was
+    /// Whether this position is ahead of a row that is earlier by both id and time. Such a row was
     /// requeued while its stream was empty, and got a new position.
-    pub fn overtakes(self, waiting: &WaitingNeighbours) -> bool {
+    pub fn overtakes(self, neighbours: &WaitingNeighbours) -> bool {
         self.position.is_some()
-            && waiting.position_before > self.position
-            && waiting.latest_before <= Some(self.at)
+            && neighbours.position_before > self.position
+            && neighbours.latest_before <= Some(self.at)
     }
 }
 
-/// Why a row goes to the tail of its stream.
+/// The reason why a row goes to the tail of its stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TailReason {
     /// `--at-tail`.
     Requested,
-    /// Its id, or that of a waiting row, is not ordered by time.
+    /// The id of the message or of a waiting row is not ordered by time.
     NoOrder,
-    /// Its neighbours leave no microsecond between them.
+    /// The neighbours leave no microsecond between them.
     NoGap,
 }
 
+/// Where a replayed row goes in its stream, with the `created_at` that puts it there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StreamPlacement {
-    /// Nothing else of its stream waits.
+    /// No other row of the stream is waiting.
     Alone(Instant),
+    /// Between the waiting rows, in its original order.
     Between(Instant),
     /// Among rows with the same time, which the service claims in any order.
     Among(Instant),
@@ -89,7 +92,7 @@ impl StreamPlacement {
         }
     }
 
-    /// Its name in records: `alone`, `between`, `tail`.
+    /// The name used in the audit log.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Alone(_) => "alone",
@@ -98,6 +101,7 @@ impl StreamPlacement {
         }
     }
 
+    /// Describes the placement, as the rest of a sentence that begins with `it will be placed`.
     pub const fn phrase(self) -> &'static str {
         match self {
             Self::Alone(_) => "with nothing else waiting in its stream",
@@ -116,39 +120,39 @@ impl StreamPlacement {
     }
 }
 
-/// A place and the position to store. The position is `None` if the schema has none or the
+/// A placement and the position to store. The position is `None` if the schema has none or the
 /// service's default is right.
 pub type PlacedMessage = (StreamPlacement, Option<i64>);
 
 /// Places the messages of one stream, which must be sorted by id. Each one leaves room for the
 /// later ones, and then counts as their waiting neighbour.
 pub fn place(items: &[UnplacedMessage], now: Instant, at_tail: bool) -> Vec<PlacedMessage> {
-    let mut places: Vec<PlacedMessage> = Vec::with_capacity(items.len());
+    let mut placements: Vec<PlacedMessage> = Vec::with_capacity(items.len());
     for (index, item) in items.iter().enumerate() {
-        let followers = items[index + 1..]
+        let follower_count = items[index + 1..]
             .iter()
             .filter(|later| later.neighbours.earliest_after == item.neighbours.earliest_after)
             .count();
-        let placed = place_after(item, &places, followers, now, at_tail);
-        places.push(placed);
+        let placed = place_after(item, &placements, follower_count, now, at_tail);
+        placements.push(placed);
     }
-    places
+    placements
 }
 
-/// Places one message after the `earlier` ones of the same change, leaving room for `followers`
-/// more in the same gap.
+/// Places one message after the `earlier` ones of the same change, leaving room for
+/// `follower_count` more in the same gap.
 fn place_after(
     item: &UnplacedMessage,
     earlier: &[PlacedMessage],
-    followers: usize,
+    follower_count: usize,
     now: Instant,
     at_tail: bool,
 ) -> PlacedMessage {
-    let waiting = &item.neighbours;
+    let neighbours = &item.neighbours;
     let latest_placed = earlier.iter().map(|(place, _)| place.at()).max();
-    let wanted = item.original.map_or(now, |original| original.min(now));
-    let Some(last) = waiting.last.max(latest_placed) else {
-        return (StreamPlacement::Alone(wanted), None);
+    let preferred_time = item.original.map_or(now, |original| original.min(now));
+    let Some(last) = neighbours.last.max(latest_placed) else {
+        return (StreamPlacement::Alone(preferred_time), None);
     };
 
     let tail = |reason| {
@@ -162,26 +166,29 @@ fn place_after(
     }
 
     let gap = TimeGap {
-        after: waiting.latest_before.max(latest_placed),
-        before: waiting.earliest_after,
-        followers,
-        ties_by_id: waiting.ties_by_id,
+        after: neighbours.latest_before.max(latest_placed),
+        before: neighbours.earliest_after,
+        follower_count,
+        ties_by_id: neighbours.ties_by_id,
     };
-    let has_positions = waiting.position_before.is_some() || waiting.position_after.is_some();
+    let has_positions = neighbours.position_before.is_some() || neighbours.position_after.is_some();
     if let Some(saved) = item.saved
         && (saved.position.is_some() || !has_positions)
-        && !saved.overtakes(waiting)
+        && !saved.overtakes(neighbours)
     {
         let position = if has_positions { saved.position } else { None };
         return (gap.at_former_time(saved.at), position);
     }
 
-    if uuid_v7_millis(item.message_id).is_none() || waiting.unordered {
+    if uuid_v7_millis(item.message_id).is_none() || neighbours.unordered {
         return tail(TailReason::NoOrder);
     }
 
-    let taken = earlier.iter().filter_map(|(_, position)| *position).max();
-    match (gap.nearest(wanted), free_position(waiting, taken)) {
+    let last_taken = earlier.iter().filter_map(|(_, position)| *position).max();
+    match (
+        gap.nearest(preferred_time),
+        free_position(neighbours, last_taken),
+    ) {
         (Some(place), Ok(position)) => (place, position),
         _ => tail(TailReason::NoGap),
     }
@@ -189,20 +196,20 @@ fn place_after(
 
 /// Finds a free position before the next waiting row, leaving room for the dead letters in between.
 ///
-/// `taken` is the highest position given to an earlier message.
+/// `last_taken` is the highest position given to an earlier message.
 fn free_position(
-    waiting: &WaitingNeighbours,
-    taken: Option<i64>,
+    neighbours: &WaitingNeighbours,
+    last_taken: Option<i64>,
 ) -> Result<Option<i64>, TailReason> {
-    let Some(next) = waiting.position_after else {
+    let Some(next) = neighbours.position_after else {
         return Ok(None);
     };
 
-    let own = next.saturating_sub(1).saturating_sub(waiting.dead_after);
-    let position = waiting
+    let preferred = next.saturating_sub(1).saturating_sub(neighbours.dead_after);
+    let position = neighbours
         .position_before
-        .max(taken)
-        .map_or(own, |before| own.max(before.saturating_add(1)));
+        .max(last_taken)
+        .map_or(preferred, |before| preferred.max(before.saturating_add(1)));
 
     if position < next {
         Ok(Some(position))
@@ -217,7 +224,7 @@ struct TimeGap {
     after: Option<Instant>,
     before: Option<Instant>,
     /// How many more messages have to fit into the gap after this one.
-    followers: usize,
+    follower_count: usize,
     /// A row may share a neighbour's time, because ids break ties.
     ties_by_id: bool,
 }
@@ -233,11 +240,11 @@ impl TimeGap {
         }
     }
 
-    /// Finds the microsecond in the gap that is nearest to `wanted`.
+    /// Finds the microsecond in the gap that is nearest to `preferred_time`.
     ///
     /// Rows with equal times do not wait for each other (facts §4), so a neighbour's time is only
     /// used if the message had it before or nothing else is left.
-    fn nearest(self, wanted: Instant) -> Option<StreamPlacement> {
+    fn nearest(self, preferred_time: Instant) -> Option<StreamPlacement> {
         // Nothing is later than infinity, and nothing earlier than minus infinity.
         if self.after == Some(Instant::Infinity) || self.before == Some(Instant::NegInfinity) {
             return None;
@@ -245,18 +252,19 @@ impl TimeGap {
 
         let first = self.after.map_or(Instant::NegInfinity, one_micro_later);
         let last = self.before.map_or(Instant::Infinity, |end| {
-            micros_earlier(end, 1 + self.followers)
+            micros_earlier(end, 1 + self.follower_count)
         });
-        let shares_a_time = Some(wanted) == self.after || Some(wanted) == self.before;
+        let shares_a_time =
+            Some(preferred_time) == self.after || Some(preferred_time) == self.before;
         if self.ties_by_id && (shares_a_time || first > last) {
             let after = self.after.unwrap_or(Instant::NegInfinity);
             let before = self.before.unwrap_or(Instant::Infinity);
             return (after <= before)
-                .then(|| StreamPlacement::Between(wanted.clamp(after, before)));
+                .then(|| StreamPlacement::Between(preferred_time.clamp(after, before)));
         }
 
         if first <= last {
-            return Some(StreamPlacement::Between(wanted.clamp(first, last)));
+            return Some(StreamPlacement::Between(preferred_time.clamp(first, last)));
         }
 
         // Rows stored by one call share a time, and this message was one of them.
@@ -543,30 +551,31 @@ mod tests {
                 item.neighbours.ties_by_id = ties_by_id;
                 items.push(item);
             }
-            let places: Vec<StreamPlacement> = place(&items, at(30), false)
+            let placements: Vec<StreamPlacement> = place(&items, at(30), false)
                 .into_iter()
                 .map(|(place, _)| place)
                 .collect();
 
             // The order of claims, in which the id may break a tie.
             let order = |time: Instant, id: Uuid| (time, ties_by_id.then_some(id));
-            for (index, (item, place)) in items.iter().zip(&places).enumerate() {
-                let own = order(place.at(), item.message_id);
+            for (index, (item, place)) in items.iter().zip(&placements).enumerate() {
+                let sort_key = order(place.at(), item.message_id);
                 for &(other, time) in &rows {
                     if *place == StreamPlacement::Among(time) {
                         continue;
                     }
+                    let other_key = order(time, other);
                     if other < item.message_id {
-                        prop_assert!(order(time, other) < own, "{place:?} jumps over {time:?}");
+                        prop_assert!(other_key < sort_key, "{place:?} jumps over {time:?}");
                     } else if !matches!(place, StreamPlacement::Tail(..)) {
-                        prop_assert!(own < order(time, other), "{place:?} is behind {time:?}");
+                        prop_assert!(sort_key < other_key, "{place:?} is behind {time:?}");
                     }
                 }
 
-                for (earlier, other) in places[..index].iter().zip(&items) {
+                for (earlier, other) in placements[..index].iter().zip(&items) {
                     let is_among = *place == StreamPlacement::Among(earlier.at());
-                    let is_behind = order(earlier.at(), other.message_id) < own;
-                    prop_assert!(is_among || is_behind, "{places:?}");
+                    let is_behind = order(earlier.at(), other.message_id) < sort_key;
+                    prop_assert!(is_among || is_behind, "{placements:?}");
                 }
             }
         }

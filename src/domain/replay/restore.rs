@@ -1,27 +1,30 @@
-//! Which columns dead-lettering lost (facts §1.9), and where a replay restores them from.
+//! Determines which columns dead-lettering lost (facts §1.9), and where a replay restores them
+//! from.
 
 use super::facts::ReplayFacts;
 use crate::domain::tables::WorkTable;
 
+/// How well a replay can restore a work row's columns.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ColumnRestoration {
     /// Where the columns come from: `before-image`, `event-store`, `dead-letter`, `service`.
     pub source: &'static str,
     /// Columns taken from live rows of the same type.
     pub inferred: Vec<&'static str>,
-    /// Columns that do not come back as they were.
+    /// Columns that can't be restored to their original values.
     pub lost: Vec<&'static str>,
 }
 
-/// The name in [`ColumnRestoration::lost`] for flags that decide how a received event is stored, for
-/// example as an ephemeral one (facts §4).
+/// The name in [`ColumnRestoration::lost`] for the flags that decide how a received event is
+/// stored, for example as an ephemeral one (facts §4).
 pub const EVENT_FLAGS: &str = "event_flags";
 
 /// Columns that get the values of a new message if they cannot be restored.
 pub const DEFAULTED_COLUMNS: [&str; 4] = ["status", "created_at", "flags", "priority"];
 
 impl ColumnRestoration {
-    /// The service derives every column from the message and its type.
+    /// The restoration when the service requeues the message, and derives every column from the
+    /// message and its type.
     pub fn by_service() -> Self {
         Self {
             source: "service",
@@ -29,7 +32,8 @@ impl ColumnRestoration {
         }
     }
 
-    /// The columns whose values cannot be recovered, which may change how the message is handled.
+    /// The lost columns that have no harmless default, so that the message may be handled
+    /// differently.
     pub fn truly_lost(&self) -> impl Iterator<Item = &'static str> {
         self.lost
             .iter()
@@ -52,10 +56,10 @@ pub fn restoration(facts: &ReplayFacts, has_column: impl Fn(&str) -> bool) -> Co
         };
     }
 
-    let saved = details.saved_is_event.is_some();
+    let has_saved_columns = details.saved_is_event.is_some();
     // The hops of a message tell its scope, source and priority (facts §3.6).
-    let saved_or_in_hops = saved || details.has_hops;
-    if has_column("priority") && !saved_or_in_hops {
+    let has_columns_or_hops = has_saved_columns || details.has_hops;
+    if has_column("priority") && !has_columns_or_hops {
         lost.push("priority");
     }
 
@@ -69,12 +73,13 @@ pub fn restoration(facts: &ReplayFacts, has_column: impl Fn(&str) -> bool) -> Co
     }
 
     let event = details.event;
-    if event.is_none() && !saved_or_in_hops {
+    if event.is_none() && !has_columns_or_hops {
         lost.push("scope");
     }
 
     // An outbox message that is an event is in the event store of its own service.
-    let is_unstored = !saved && event.is_none() && facts.table == Some(WorkTable::Inbox);
+    let is_unstored =
+        !has_saved_columns && event.is_none() && facts.table == Some(WorkTable::Inbox);
     let is_event = if facts.evidence.is_event {
         Some(true)
     } else {
@@ -85,7 +90,7 @@ pub fn restoration(facts: &ReplayFacts, has_column: impl Fn(&str) -> bool) -> Co
 
     if will_be_stored && facts.typical_columns.flags.is_some() {
         inferred.push("flags");
-    } else if !saved && !event.is_some_and(|event| event.flags) {
+    } else if !has_saved_columns && !event.is_some_and(|event| event.flags) {
         lost.push("flags");
         if will_be_stored {
             lost.push(EVENT_FLAGS);
@@ -104,7 +109,7 @@ pub fn restoration(facts: &ReplayFacts, has_column: impl Fn(&str) -> bool) -> Co
         lost.push("created_at");
     }
 
-    let source = if event.is_some() && !saved {
+    let source = if event.is_some() && !has_saved_columns {
         "event-store"
     } else {
         "dead-letter"

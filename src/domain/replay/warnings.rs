@@ -10,9 +10,9 @@ use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
 
 /// The number of redeliveries at which the service's poison detector may act (facts §1.12).
-const MANY_OBSERVATIONS: i32 = 3;
+const POISON_OBSERVATION_COUNT: i32 = 3;
 
-/// Warnings to show before the replay.
+/// Collects the warnings to show before the replay.
 pub fn warnings(
     facts: &ReplayFacts,
     restoration: &ColumnRestoration,
@@ -28,15 +28,15 @@ pub fn warnings(
         warnings.push(holder.sentence.clone());
     }
     if is_kind_assumed {
-        warnings.push(assumed_kind(facts));
+        warnings.push(assumed_kind_warning(facts));
     }
-    warnings.extend(closed_dead_letters(facts));
-    warnings.extend(changed_position(facts));
-    warnings.extend(former_delay(details, rules));
+    warnings.extend(closed_dead_letters_warning(facts));
+    warnings.extend(changed_position_warning(facts));
+    warnings.extend(former_delay_warning(details, rules));
 
     match facts.table {
-        Some(WorkTable::Outbox) => warnings.extend(unpublishable_id(facts)),
-        Some(WorkTable::Inbox) => warnings.extend(missing_stream(facts, rules)),
+        Some(WorkTable::Outbox) => warnings.extend(unpublishable_id_warning(facts)),
+        Some(WorkTable::Inbox) => warnings.extend(missing_stream_warning(facts, rules)),
         Some(WorkTable::Perspective) => warnings.extend(projection_warnings(details)),
         None => {}
     }
@@ -45,9 +45,9 @@ pub fn warnings(
         let warning = "its dead letter has no body, so the body comes from the event store";
         warnings.push(warning.to_owned());
     }
-    warnings.extend(many_observations(details, rules));
-    warnings.extend(unrecovered_copies(facts));
-    warnings.extend(appended_event(facts, rules));
+    warnings.extend(observations_warning(details, rules));
+    warnings.extend(unrecovered_copies_warning(facts));
+    warnings.extend(appended_event_warning(facts, rules));
     if restoration.inferred.contains(&"flags") && !is_kind_assumed {
         let warning = "assuming that it has the same flags as other events of its type";
         warnings.push(warning.to_owned());
@@ -56,7 +56,7 @@ pub fn warnings(
     warnings
 }
 
-fn assumed_kind(facts: &ReplayFacts) -> String {
+fn assumed_kind_warning(facts: &ReplayFacts) -> String {
     let kind = if facts.typical_columns.is_event == Some(true) {
         "an event"
     } else {
@@ -65,7 +65,7 @@ fn assumed_kind(facts: &ReplayFacts) -> String {
     format!("assuming that it is {kind}, like other messages of its type")
 }
 
-fn closed_dead_letters(facts: &ReplayFacts) -> Option<String> {
+fn closed_dead_letters_warning(facts: &ReplayFacts) -> Option<String> {
     let closed = &facts.choice.given_up;
     if closed.is_empty() {
         return None;
@@ -81,7 +81,7 @@ fn closed_dead_letters(facts: &ReplayFacts) -> Option<String> {
     ))
 }
 
-fn changed_position(facts: &ReplayFacts) -> Option<String> {
+fn changed_position_warning(facts: &ReplayFacts) -> Option<String> {
     match facts.place {
         StreamPlacement::Tail(..) | StreamPlacement::Among(_)
             if facts.table == Some(WorkTable::Outbox) =>
@@ -93,7 +93,7 @@ fn changed_position(facts: &ReplayFacts) -> Option<String> {
 }
 
 /// Describes what delayed the row before it was dead-lettered. A replay does not restore that.
-fn former_delay(details: &ReplayDetails, rules: ReplayRules) -> Option<String> {
+fn former_delay_warning(details: &ReplayDetails, rules: ReplayRules) -> Option<String> {
     let delay = match details.scheduled_for {
         _ if details.coalescing => "it was waiting to be grouped".to_owned(),
         Some(Instant::Infinity) => "it was parked".to_owned(),
@@ -106,7 +106,7 @@ fn former_delay(details: &ReplayDetails, rules: ReplayRules) -> Option<String> {
     ))
 }
 
-fn unpublishable_id(facts: &ReplayFacts) -> Option<String> {
+fn unpublishable_id_warning(facts: &ReplayFacts) -> Option<String> {
     let letter = &facts.choice.chosen.letter;
     if letter.source_id.get_version_num() == 7 {
         return None;
@@ -118,7 +118,7 @@ fn unpublishable_id(facts: &ReplayFacts) -> Option<String> {
     ))
 }
 
-fn missing_stream(facts: &ReplayFacts, rules: ReplayRules) -> Option<String> {
+fn missing_stream_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<String> {
     let may_starve = facts.stream_id.is_none()
         && rules.split_inbox
         && (facts.handed_over || !rules.follows_message);
@@ -147,9 +147,9 @@ fn projection_warnings(details: &ReplayDetails) -> Vec<String> {
     warnings.into_iter().map(str::to_owned).collect()
 }
 
-fn many_observations(details: &ReplayDetails, rules: ReplayRules) -> Option<String> {
+fn observations_warning(details: &ReplayDetails, rules: ReplayRules) -> Option<String> {
     let count = details.observations?;
-    if count < MANY_OBSERVATIONS || rules.reset_observations {
+    if count < POISON_OBSERVATION_COUNT || rules.reset_observations {
         return None;
     }
 
@@ -159,7 +159,7 @@ fn many_observations(details: &ReplayDetails, rules: ReplayRules) -> Option<Stri
     ))
 }
 
-fn unrecovered_copies(facts: &ReplayFacts) -> Option<String> {
+fn unrecovered_copies_warning(facts: &ReplayFacts) -> Option<String> {
     let schemas = &facts.choice.chosen.copies;
     if schemas.is_empty() {
         return None;
@@ -172,7 +172,7 @@ fn unrecovered_copies(facts: &ReplayFacts) -> Option<String> {
     ))
 }
 
-fn appended_event(facts: &ReplayFacts, rules: ReplayRules) -> Option<String> {
+fn appended_event_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<String> {
     let will_be_appended = rules.follows_message
         && facts.details.saved_is_event == Some(true)
         && facts.details.event.is_none()

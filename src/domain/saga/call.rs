@@ -23,22 +23,22 @@ pub struct SagaCall {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SagaCallee {
-    /// One statement; `$1` is the saga's id as text, `$2` the key of a repair, `$3` the saga's
+    /// A single statement. `$1` is the saga's id as text, `$2` the repair key and `$3` the saga's
     /// version.
     Sql(String),
     /// A program and its arguments, run without a shell.
     Command(Vec<String>),
 }
 
-/// A question to a participant.
+/// A call that asks a participant whether its step took effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SagaProbe {
-    /// Its name, unique in the saga.
+    /// The probe's name, unique within the saga.
     pub name: String,
     pub call: SagaCall,
 }
 
-/// Why a saga's id cannot be passed to a command.
+/// The reason why a saga's id cannot be passed to a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidSagaId {
     #[error("the saga id starts with a dash, so a command could mistake it for an option")]
@@ -47,14 +47,14 @@ pub enum InvalidSagaId {
     Nul,
 }
 
-/// Fills in a command's arguments for one saga. `more` holds further placeholders, such as
-/// [`REPAIR_KEY`].
+/// Fills in a command's arguments for one saga. `extra_placeholders` holds the values of further
+/// placeholders, such as [`REPAIR_KEY`].
 ///
 /// Fails if the command could misread the id.
 pub fn arguments(
     command: &[String],
     saga_id: &str,
-    more: &[(&str, &str)],
+    extra_placeholders: &[(&str, &str)],
 ) -> Result<Vec<String>, InvalidSagaId> {
     if saga_id.contains('\0') {
         return Err(InvalidSagaId::Nul);
@@ -63,28 +63,28 @@ pub fn arguments(
         return Err(InvalidSagaId::Option);
     }
 
-    let placeholders = [&[(SAGA_ID, saga_id)], more].concat();
+    let placeholders = [&[(SAGA_ID, saga_id)], extra_placeholders].concat();
     Ok(command
         .iter()
-        .map(|argument| fill(argument, &placeholders))
+        .map(|argument| fill_placeholders(argument, &placeholders))
         .collect())
 }
 
 /// Replaces the placeholders. Inserted values are not scanned again, because they may look like
 /// placeholders.
-fn fill(argument: &str, placeholders: &[(&str, &str)]) -> String {
+fn fill_placeholders(argument: &str, placeholders: &[(&str, &str)]) -> String {
     let Some(((placeholder, value), others)) = placeholders.split_first() else {
         return argument.to_owned();
     };
 
     argument
         .split(placeholder)
-        .map(|piece| fill(piece, others))
+        .map(|piece| fill_placeholders(piece, others))
         .collect::<Vec<_>>()
         .join(value)
 }
 
-/// What a participant says about a saga's effect.
+/// A participant's answer about whether a saga's effect exists.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProbeAnswer {
     /// The effect exists, with no sign of a duplicate.
@@ -100,7 +100,7 @@ pub enum ProbeAnswer {
 }
 
 impl ProbeAnswer {
-    /// The name in machine formats.
+    /// The name used in machine-readable output.
     pub const fn name(&self) -> &'static str {
         match self {
             Self::Durable { .. } => "durable",
@@ -110,6 +110,7 @@ impl ProbeAnswer {
         }
     }
 
+    /// The reason why the answer is unknown, if it is.
     pub fn why(&self) -> Option<&str> {
         match self {
             Self::Unknown(why) => Some(why),
@@ -193,13 +194,13 @@ mod tests {
     #[test]
     fn an_id_stays_one_argument_and_never_becomes_an_option() {
         let command = ["probe", "--saga={saga_id}", "{saga_id}"].map(str::to_owned);
-        let with = |id: &str| arguments(&command, id, &[]);
+        let expand = |id: &str| arguments(&command, id, &[]);
         assert_eq!(
-            with("a b; $(c)").unwrap(),
+            expand("a b; $(c)").unwrap(),
             ["probe", "--saga=a b; $(c)", "a b; $(c)"]
         );
-        assert_eq!(with("--delete"), Err(InvalidSagaId::Option));
-        assert_eq!(with("a\0b"), Err(InvalidSagaId::Nul));
+        assert_eq!(expand("--delete"), Err(InvalidSagaId::Option));
+        assert_eq!(expand("a\0b"), Err(InvalidSagaId::Nul));
         assert_eq!(
             arguments(&command[..2], "--delete", &[]).unwrap(),
             ["probe", "--saga=--delete"]

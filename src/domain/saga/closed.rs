@@ -1,5 +1,5 @@
-//! Guards against replaying messages of sagas that have ended or are compensating: nobody expects
-//! their effects any more.
+//! Guards against replaying messages of sagas that have ended or are compensating, whose effects
+//! are no longer expected.
 
 use super::SagaStatus;
 use crate::domain::change::{Objection, PlannedItem};
@@ -7,12 +7,13 @@ use crate::domain::change::{Objection, PlannedItem};
 /// The flag for messages of sagas that are closed, or may be.
 pub const INCLUDE_CLOSED_SAGAS: &str = "--include-closed-sagas";
 
+/// A saga that a message belongs to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageSaga {
     /// The kind of saga.
     pub saga: String,
     pub saga_id: String,
-    /// Its status, or why that could not be read.
+    /// The saga's status, or the reason why it could not be read.
     pub status: Result<SagaStatus, String>,
 }
 
@@ -25,6 +26,7 @@ pub struct MessageSagas {
 }
 
 impl MessageSagas {
+    /// Adds the sagas' objections and warnings to the message's item in a plan.
     pub fn add_to<F>(&self, item: &mut PlannedItem<F>) {
         item.objections
             .extend(self.configured.iter().filter_map(MessageSaga::objection));
@@ -49,8 +51,8 @@ impl MessageSaga {
             Ok(SagaStatus::Running) => return None,
             Ok(SagaStatus::Compensating) => closed("is being compensated"),
             Ok(SagaStatus::CompensationFailed) => closed("has a failed compensation"),
-            Ok(standing @ (SagaStatus::Succeeded | SagaStatus::Failed | SagaStatus::Ended)) => {
-                closed(&format!("has ended ({standing})"))
+            Ok(status @ (SagaStatus::Succeeded | SagaStatus::Failed | SagaStatus::Ended)) => {
+                closed(&format!("has ended ({status})"))
             }
             Ok(SagaStatus::Unknown) => {
                 unknown("neither `state` nor `terminal` says whether it has ended")
@@ -67,11 +69,11 @@ mod tests {
 
     #[test]
     fn only_messages_of_running_sagas_need_no_flag() {
-        let code = |standing| {
+        let objection_code = |status| {
             let saga = MessageSaga {
                 saga: "checkout".to_owned(),
                 saga_id: "7".to_owned(),
-                status: standing,
+                status,
             };
             let objection = saga.objection();
             assert!(
@@ -83,15 +85,15 @@ mod tests {
             objection.map(|objection| objection.code)
         };
 
-        for standing in SagaStatus::ALL {
-            let expected = match standing {
+        for status in SagaStatus::ALL {
+            let expected = match status {
                 SagaStatus::Running => None,
                 SagaStatus::Unknown => Some("saga-unknown"),
                 _ => Some("saga-closed"),
             };
-            assert_eq!(code(Ok(standing)), expected, "{standing}");
+            assert_eq!(objection_code(Ok(status)), expected, "{status}");
         }
 
-        assert_eq!(code(Err("no".to_owned())), Some("saga-unknown"));
+        assert_eq!(objection_code(Err("no".to_owned())), Some("saga-unknown"));
     }
 }

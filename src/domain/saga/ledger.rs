@@ -10,7 +10,7 @@ use crate::base::amount::Amount;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 
-/// What a report says about one saga.
+/// A report's payments for one saga.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReportEntry {
     /// The sum per currency, or `None` on overflow. Refunds are negative.
@@ -45,28 +45,31 @@ impl LedgerDifference {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SagaDifference {
     pub difference: LedgerDifference,
-    /// What the saga log says.
+    /// The amount according to the saga.
     pub expected: String,
-    /// What the report says.
+    /// The amount according to the report.
     pub reported: String,
 }
 
-/// A provider's report.
+/// A payment provider's report.
 #[derive(Clone, Debug)]
 pub struct ProviderLedger {
-    booked: BTreeMap<String, ReportEntry>,
+    /// The entries that have not been matched with a saga yet, by normalized saga id.
+    unmatched_entries: BTreeMap<String, ReportEntry>,
     /// The keys that matched a saga.
     matched_keys: BTreeSet<String>,
+    /// The time at which the report was made.
     as_of: Instant,
     pub name: String,
     /// Sagas that could not be compared because they lack an amount or a time, or share an id.
     pub uncompared: u64,
-    /// The number of entries. `total` is their sum across all currencies.
-    entries: u64,
+    /// The number of lines added.
+    line_count: u64,
+    /// The sum of all lines across currencies, or `None` on overflow.
     total: Option<Amount>,
 }
 
-/// Why a report cannot be compared with the sagas.
+/// The reason why a report cannot be compared with the sagas.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UnusableReport {
     #[error("line {line} is a total, not a payment (no saga has the id '{key}'); remove the line")]
@@ -81,29 +84,34 @@ pub enum UnusableReport {
 }
 
 impl ProviderLedger {
-    /// An empty report dated `as_of`.
+    /// Creates an empty report dated `as_of`.
     pub fn new(name: &str, as_of: Instant) -> Self {
         Self {
-            booked: BTreeMap::new(),
+            unmatched_entries: BTreeMap::new(),
             matched_keys: BTreeSet::new(),
             as_of,
             name: name.to_owned(),
             uncompared: 0,
-            entries: 0,
+            line_count: 0,
             total: Some(Amount::ZERO),
         }
     }
 
     /// Adds one line of the report.
     pub fn add(&mut self, line: u64, key: &str, amount: Amount, currency: Option<&str>) {
-        let is_total =
-            self.entries > 1 && self.total.is_some_and(|total| total.eq_by_value(amount));
-        let is_word = !key.contains(|c: char| c.is_ascii_digit());
-        self.entries += 1;
+        // A line may be a total if it equals the sum of the earlier lines, or if its key has no
+        // digits.
+        let equals_running_total =
+            self.line_count > 1 && self.total.is_some_and(|total| total.eq_by_value(amount));
+        let has_no_digits = !key.contains(|c: char| c.is_ascii_digit());
+        self.line_count += 1;
         self.total = self.total.and_then(|total| total.checked_add(amount));
 
-        let entry = self.booked.entry(normalized_key(key)).or_default();
-        if (is_total || is_word) && parse_uuid(key).is_err() {
+        let entry = self
+            .unmatched_entries
+            .entry(normalized_key(key))
+            .or_default();
+        if (equals_running_total || has_no_digits) && parse_uuid(key).is_err() {
             entry.total_line.get_or_insert(line);
         }
 
@@ -125,7 +133,7 @@ impl ProviderLedger {
             return None;
         }
 
-        let entry = match self.booked.remove(&key) {
+        let entry = match self.unmatched_entries.remove(&key) {
             Some(entry) => {
                 self.matched_keys.insert(key);
                 entry
@@ -134,11 +142,11 @@ impl ProviderLedger {
         };
         let is_unreported = entry.sums.is_empty();
 
-        let standing = definition.status(saga);
-        let expected = match (standing, saga.amount) {
+        let status = definition.status(saga);
+        let expected = match (status, saga.amount) {
             (SagaStatus::Failed, _) => Amount::ZERO,
             (_, Some(amount)) => amount,
-            (_, None) if is_unreported && standing != SagaStatus::Succeeded => return None,
+            (_, None) if is_unreported && status != SagaStatus::Succeeded => return None,
             (_, None) => {
                 self.uncompared += 1;
                 return None;
@@ -147,7 +155,7 @@ impl ProviderLedger {
 
         // A saga that is still running, or whose outcome is unknown, may or may not have captured
         // the money.
-        let may_be_unpaid = standing != SagaStatus::Succeeded;
+        let may_be_unpaid = status != SagaStatus::Succeeded;
         if entry.amounts_to(expected, saga)
             || (may_be_unpaid && entry.amounts_to(Amount::ZERO, saga))
         {
@@ -169,14 +177,14 @@ impl ProviderLedger {
         Some(SagaDifference {
             difference,
             expected: format_money(expected, saga.currency.as_deref()),
-            reported: entry.sentence(),
+            reported: entry.describe(),
         })
     }
 
-    /// The entries left over after all sagas were compared. Fails if they show that the report
-    /// itself is at fault.
+    /// Returns the entries left over after all sagas were compared. Fails if they show that the
+    /// report itself is at fault.
     pub fn orphans(self) -> Result<impl Iterator<Item = (String, SagaDifference)>, UnusableReport> {
-        for (key, entry) in &self.booked {
+        for (key, entry) in &self.unmatched_entries {
             if let Some(line) = entry.total_line {
                 let key = key.clone();
                 return Err(UnusableReport::TotalLine { line, key });
@@ -186,11 +194,11 @@ impl ProviderLedger {
             return Err(UnusableReport::NoMatchingSagas);
         }
 
-        Ok(self.booked.into_iter().map(|(key, entry)| {
+        Ok(self.unmatched_entries.into_iter().map(|(key, entry)| {
             let difference = SagaDifference {
                 difference: LedgerDifference::Orphan,
                 expected: "no saga".to_owned(),
-                reported: entry.sentence(),
+                reported: entry.describe(),
             };
             (key, difference)
         }))
@@ -201,12 +209,12 @@ impl ReportEntry {
     /// Whether the sum is `expected` in the saga's currency, and zero in all others.
     fn amounts_to(&self, expected: Amount, saga: &Saga) -> bool {
         let sums_agree = self.sums.iter().all(|(currency, sum)| {
-            let wanted = if currency_differs(currency, saga) {
+            let expected_sum = if currency_differs(currency, saga) {
                 Amount::ZERO
             } else {
                 expected
             };
-            sum.is_some_and(|sum| sum.eq_by_value(wanted))
+            sum.is_some_and(|sum| sum.eq_by_value(expected_sum))
         });
         let has_saga_currency = self
             .sums
@@ -220,20 +228,24 @@ impl ReportEntry {
     /// of the full amount.
     fn exceeds(&self, saga: &Saga) -> bool {
         let amount = saga.amount.unwrap_or(Amount::ZERO);
-        let mut own = Some(Amount::ZERO);
-        let mut has_other = false;
+        let mut own_currency_sum = Some(Amount::ZERO);
+        let mut has_other_currency = false;
         for (currency, sum) in &self.sums {
             if currency_differs(currency, saga) {
-                has_other |= sum.is_none_or(Amount::is_positive);
+                has_other_currency |= sum.is_none_or(Amount::is_positive);
             } else {
-                own = own.and_then(|own| own.checked_add((*sum)?));
+                own_currency_sum = own_currency_sum
+                    .and_then(|own_currency_sum| own_currency_sum.checked_add((*sum)?));
             }
         }
 
-        own.is_none_or(|own| own.exceeds(amount) || (has_other && own.eq_by_value(amount)))
+        own_currency_sum.is_none_or(|own_currency_sum| {
+            own_currency_sum.exceeds(amount)
+                || (has_other_currency && own_currency_sum.eq_by_value(amount))
+        })
     }
 
-    fn sentence(&self) -> String {
+    fn describe(&self) -> String {
         if self.sums.is_empty() {
             return "nothing".to_owned();
         }
@@ -253,7 +265,8 @@ impl ReportEntry {
     }
 }
 
-/// A currency that is missing on either side counts as equal.
+/// Whether the reported currency differs from the saga's. A currency that is missing on either side
+/// counts as equal.
 fn currency_differs(reported: &Option<String>, saga: &Saga) -> bool {
     match (reported, &saga.currency) {
         (Some(reported), Some(expected)) => !reported.eq_ignore_ascii_case(expected),
@@ -293,9 +306,9 @@ mod tests {
         }
     }
 
-    fn difference(saga: &Saga, booked: &[(&str, &str)]) -> Option<LedgerDifference> {
+    fn difference(saga: &Saga, payments: &[(&str, &str)]) -> Option<LedgerDifference> {
         let mut ledger = ProviderLedger::new("captures.csv", AS_OF);
-        for (line, (amount, currency)) in (2..).zip(booked) {
+        for (line, (amount, currency)) in (2..).zip(payments) {
             ledger.add(
                 line,
                 "7",
@@ -304,19 +317,19 @@ mod tests {
             );
         }
 
-        let found = ledger
+        let difference = ledger
             .compare(&checkout(), saga)
-            .map(|found| found.difference);
+            .map(|difference| difference.difference);
         assert_eq!(ledger.orphans().map_or(0, Iterator::count), 0);
-        found
+        difference
     }
 
     #[test]
     fn each_difference_has_its_name() {
         use LedgerDifference::{AmountDiffers, Double, Missing};
 
-        let done = saga("COMPLETED", "12.50");
-        for (booked, expected) in [
+        let completed = saga("COMPLETED", "12.50");
+        for (payments, expected) in [
             (&[("12.5", "EUR")][..], None),
             (&[("12.50", "")], None),
             (&[("10", "EUR"), ("2.50", "EUR")], None),
@@ -337,7 +350,7 @@ mod tests {
             (&[("12.50", "USD")], Some(AmountDiffers)),
             (&[("12.50", "EUR"), ("1", "USD")], Some(Double)),
         ] {
-            assert_eq!(difference(&done, booked), expected, "{booked:?}");
+            assert_eq!(difference(&completed, payments), expected, "{payments:?}");
         }
     }
 
@@ -368,19 +381,19 @@ mod tests {
 
     #[test]
     fn a_saga_that_changed_after_the_report_is_not_yet_reported() {
-        let young = Saga {
+        let recently_changed = Saga {
             updated_at: Some(AS_OF.saturating_add(Duration::from_secs(1))),
             ..saga("COMPLETED", "5")
         };
         assert_eq!(
-            difference(&young, &[]),
+            difference(&recently_changed, &[]),
             Some(LedgerDifference::NotYetReported)
         );
-        assert_eq!(difference(&young, &[("5", "EUR")]), None);
+        assert_eq!(difference(&recently_changed, &[("5", "EUR")]), None);
 
         let untimed = Saga {
             updated_at: None,
-            ..young
+            ..recently_changed
         };
         assert_eq!(
             difference(&untimed, &[]),
@@ -393,8 +406,8 @@ mod tests {
     fn a_second_saga_with_the_same_id_is_not_reported_missing() {
         let mut ledger = ProviderLedger::new("captures.csv", AS_OF);
         ledger.add(2, "7", "5".parse().unwrap(), None);
-        let found = [(); 2].map(|()| ledger.compare(&checkout(), &saga("COMPLETED", "5")));
-        assert_eq!((found, ledger.uncompared), ([None, None], 1));
+        let differences = [(); 2].map(|()| ledger.compare(&checkout(), &saga("COMPLETED", "5")));
+        assert_eq!((differences, ledger.uncompared), ([None, None], 1));
     }
 
     /// Compares saga 7 with a report that also has `others`.

@@ -1,7 +1,7 @@
 //! The built-in mapping for the library's own sagas (package Whizbang.Sagas, facts §1.15).
 //!
-//! Such a saga is a fan-out of items. A watchdog completes it, or gives up if its items stop
-//! moving.
+//! Such a saga is a fan-out of items. A *watchdog* completes it, or abandons it if its items stop
+//! making progress. The watchdog runs whenever one of its scheduled messages, a *tick*, arrives.
 
 use std::time::Duration;
 
@@ -10,15 +10,16 @@ use super::stuck::{SagaJudgement, StuckReason, StuckTest, elapsed_suffix};
 use super::{Saga, SagaDefinition, SagaMessageMatch};
 use crate::base::instant::Instant;
 
+/// The state of a saga that its watchdog gave up on.
 pub const ABANDONED: &str = "Abandoned";
 /// The end of the type name of a watchdog's messages. library/sagas.sql and blocked_outbox.sql
 /// repeat it.
 pub const TICK: &str = "SagaCompletionWatchdogTickEvent";
-/// A working watchdog ends a saga without progress sooner: its ticks are at most 30 minutes apart,
-/// and it gives up 7 minutes after the first that finds nothing new.
-const NO_PROGRESS: Duration = Duration::from_secs(45 * 60);
-/// A tick is in neither the outbox nor the inbox while the broker delivers it, so the library waits
-/// this long too.
+/// How long a saga may go without progress. A working watchdog ends such a saga sooner: its ticks
+/// are at most 30 minutes apart, and it gives up 7 minutes after the first that finds nothing new.
+const NO_PROGRESS_LIMIT: Duration = Duration::from_secs(45 * 60);
+/// How long a saga may go without a tick. A tick is in neither the outbox nor the inbox while the
+/// broker delivers it, so the library waits this long too.
 const TICK_GRACE_PERIOD: Duration = Duration::from_secs(5 * 60);
 
 impl SagaDefinition {
@@ -29,7 +30,7 @@ impl SagaDefinition {
             name,
             terminal: states(&["Completed", "CompletedWithFailures", "Failed"]),
             succeeded: states(&["Completed"]),
-            no_progress: Some(NO_PROGRESS),
+            no_progress: Some(NO_PROGRESS_LIMIT),
             messages: Some(SagaMessageMatch::Items),
             ..Self::default()
         }
@@ -40,10 +41,12 @@ impl SagaDefinition {
     }
 }
 
-/// Adds the tests that only the library's sagas have.
+/// Applies the additional criteria for the library's sagas.
 pub(super) fn judge(saga: &Saga, now: Instant, judgement: &mut SagaJudgement) {
     // The library has no deadlines, so nothing is missing without one.
-    judgement.unknown.retain(|test| *test != StuckTest::Age);
+    judgement
+        .unknown
+        .retain(|criterion| *criterion != StuckTest::Age);
 
     let unwatched_since = saga
         .updated_at
@@ -72,7 +75,7 @@ fn is_watched(saga: &Saga) -> bool {
     }
 }
 
-/// What to do about a stuck saga.
+/// Suggests what to do about a stuck saga.
 pub fn next_step(saga: &Saga) -> &'static str {
     if saga.state.as_deref() == Some(ABANDONED) {
         "Fix its failing messages, then call ReDriveAbandonedSagaAsync from the service's C# code; \
@@ -117,7 +120,8 @@ impl SagaItemCounts {
         }
     }
 
-    /// `37 of 40 done, 2 failed, 1 running for 3h`. Without `now`, the duration is left out.
+    /// Summarizes the counts: `37 of 40 done, 2 failed, 1 running for 3h`. Without `now`, the
+    /// duration is left out.
     pub fn sentence(&self, now: Option<Instant>) -> String {
         let Self {
             total,
@@ -134,7 +138,7 @@ impl SagaItemCounts {
         };
         let not_started = total.saturating_sub(done + failed + skipped + running);
 
-        let mut others = String::new();
+        let mut other_counts = String::new();
         for (count, state) in [
             (failed, "failed"),
             (skipped, "skipped"),
@@ -142,14 +146,14 @@ impl SagaItemCounts {
             (not_started, "not started"),
         ] {
             if count > 0 {
-                others.push_str(&format!(", {count} {state}"));
+                other_counts.push_str(&format!(", {count} {state}"));
             }
         }
 
         if total > 0 {
-            format!("{done} of {total} done{others}")
+            format!("{done} of {total} done{other_counts}")
         } else {
-            format!("{done} done{others}, total not known yet")
+            format!("{done} done{other_counts}, total not known yet")
         }
     }
 }

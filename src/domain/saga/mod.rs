@@ -41,17 +41,17 @@ pub struct SagaDefinition {
     pub compensating: Vec<String>,
     /// The states in which compensation failed. They are not terminal, because work remains.
     pub compensation_failed: Vec<String>,
-    /// Non-terminal states that a saga never leaves by itself.
+    /// Non-terminal states that a saga never leaves without an operator's help.
     pub dead_end: Vec<String>,
-    /// How long a saga may take from its start, where its row names no deadline.
+    /// How long a saga may take from its start, if its row has no deadline.
     pub sla: Option<Duration>,
     /// How long a saga may go without progress.
     pub no_progress: Option<Duration>,
     /// How to find a saga's messages, if that is possible.
     pub messages: Option<SagaMessageMatch>,
-    /// A query (`$1`: the saga's id) that yields its steps.
+    /// The query that returns a saga's steps. `$1` is the saga's id.
     pub steps: Option<String>,
-    /// The steps of a saga that goes well, in order.
+    /// The steps of a successful saga, in order.
     pub expected_steps: Vec<String>,
     /// The probes that ask each participant whether its effect exists.
     pub probes: Vec<SagaProbe>,
@@ -66,7 +66,7 @@ pub struct SagaDefinition {
     pub complete: Option<SagaCall>,
 }
 
-/// Which messages belong to a saga.
+/// The way to find the messages that belong to a saga.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SagaMessageMatch {
     /// Messages whose stream id is the saga's id.
@@ -80,7 +80,7 @@ pub enum SagaMessageMatch {
 impl FromStr for SagaMessageMatch {
     type Err = String;
 
-    /// `stream`, or a path that begins with `metadata`, written as for `--where`.
+    /// Parses `stream`, or a path that begins with `metadata`, written as for `--where`.
     fn from_str(text: &str) -> Result<Self, String> {
         if text == "stream" {
             return Ok(Self::Stream);
@@ -125,12 +125,12 @@ impl SagaStatus {
         Self::Unknown,
     ];
 
-    /// The name in machine formats and flags.
+    /// The name used in machine-readable output and flags.
     pub fn name(self) -> &'static str {
         self.into()
     }
 
-    /// Whether the saga has ended; `None` where that is not known.
+    /// Whether the saga has ended, or `None` if that is not known.
     pub const fn terminal(self) -> Option<bool> {
         match self {
             Self::Running | Self::Compensating | Self::CompensationFailed => Some(false),
@@ -176,6 +176,7 @@ impl SagaDefinition {
     }
 }
 
+/// An example definition for tests.
 #[cfg(test)]
 pub(super) fn checkout() -> SagaDefinition {
     let states = |names: &[&str]| names.iter().map(|&name| name.to_owned()).collect();
@@ -247,21 +248,21 @@ mod tests {
 
     #[test]
     fn without_terminal_states_an_end_is_not_guessed() {
-        let bare = SagaDefinition {
+        let without_terminal_states = SagaDefinition {
             terminal: Vec::new(),
             succeeded: Vec::new(),
             ..checkout()
         };
         assert_eq!(
-            bare.status(&saga(Some("COMPLETED"), None)),
+            without_terminal_states.status(&saga(Some("COMPLETED"), None)),
             SagaStatus::Unknown
         );
         assert_eq!(
-            bare.status(&saga(Some("COMPENSATING"), None)),
+            without_terminal_states.status(&saga(Some("COMPENSATING"), None)),
             SagaStatus::Compensating
         );
         assert_eq!(
-            bare.status(&saga(Some("COMPLETED"), Some(true))),
+            without_terminal_states.status(&saga(Some("COMPLETED"), Some(true))),
             SagaStatus::Ended
         );
     }
@@ -276,7 +277,7 @@ mod tests {
         assert_eq!("metadata.saga.id".parse(), Ok(path(&["saga", "id"])));
         assert_eq!("metadata.\"saga.id\"".parse(), Ok(path(&["saga.id"])));
 
-        for wrong in [
+        for invalid in [
             "",
             "metadata",
             "body.sagaId",
@@ -284,7 +285,7 @@ mod tests {
             "metadata.a=b",
             "Stream",
         ] {
-            assert!(wrong.parse::<SagaMessageMatch>().is_err(), "{wrong}");
+            assert!(invalid.parse::<SagaMessageMatch>().is_err(), "{invalid}");
         }
     }
 }

@@ -47,10 +47,10 @@ impl Default for MoneyAtRisk {
 
 impl SagaStatistics {
     pub fn add(&mut self, definition: &SagaDefinition, saga: &Saga, now: Instant) {
-        let standing = definition.status(saga);
-        *self.counts.entry(standing).or_default() += 1;
+        let status = definition.status(saga);
+        *self.counts.entry(status).or_default() += 1;
 
-        match standing.terminal() {
+        match status.terminal() {
             Some(true) => self.add_finished(saga),
             Some(false) => self.add_unfinished(definition, saga, now),
             None => {}
@@ -88,8 +88,9 @@ impl SagaStatistics {
         }
     }
 
-    pub fn count(&self, standing: SagaStatus) -> i64 {
-        self.counts.get(&standing).copied().unwrap_or(0)
+    /// The number of sagas with this status.
+    pub fn count(&self, status: SagaStatus) -> i64 {
+        self.counts.get(&status).copied().unwrap_or(0)
     }
 
     pub fn total(&self) -> i64 {
@@ -162,25 +163,25 @@ mod tests {
         }
     }
 
-    fn tally(sagas: &[Saga]) -> SagaStatistics {
-        let mut tally = SagaStatistics::default();
+    fn collect_statistics(sagas: &[Saga]) -> SagaStatistics {
+        let mut statistics = SagaStatistics::default();
         for saga in sagas {
-            tally.add(&checkout(), saga, NOW);
+            statistics.add(&checkout(), saga, NOW);
         }
-        tally
+        statistics
     }
 
     #[test]
     fn percentiles_are_times_that_were_measured() {
         let ended: Vec<Saga> = (1..=20).map(|minutes| saga("COMPLETED", minutes)).collect();
         let minutes = |minutes: u64| Some(Duration::from_secs(minutes * 60));
-        let mut all = tally(&ended);
+        let mut statistics = collect_statistics(&ended);
         assert_eq!(
-            (all.percentile(50), all.percentile(95)),
+            (statistics.percentile(50), statistics.percentile(95)),
             (minutes(10), minutes(19))
         );
 
-        let mut single = tally(&ended[..1]);
+        let mut single = collect_statistics(&ended[..1]);
         assert_eq!(
             (single.percentile(50), single.percentile(95)),
             (minutes(1), minutes(1))
@@ -196,8 +197,8 @@ mod tests {
             saga("FAILED", 3),
             saga("PAID", 4),
         ];
-        assert_eq!(tally(&sagas).success(), Some((2, 3)));
-        assert_eq!(tally(&sagas[3..]).success(), None);
+        assert_eq!(collect_statistics(&sagas).success(), Some((2, 3)));
+        assert_eq!(collect_statistics(&sagas[3..]).success(), None);
 
         let without_state = Saga {
             state: None,
@@ -205,49 +206,49 @@ mod tests {
             ..saga("", 1)
         };
         assert_eq!(
-            tally(&[saga("COMPLETED", 1), without_state]).success(),
+            collect_statistics(&[saga("COMPLETED", 1), without_state]).success(),
             None
         );
     }
 
     #[test]
     fn money_at_risk_is_summed_exactly_per_currency() {
-        let with = |state: &str, amount: &str, currency: &str| Saga {
+        let saga_with = |state: &str, amount: &str, currency: &str| Saga {
             amount: amount.parse().ok(),
             currency: Some(currency.to_owned()),
             ..saga(state, 1)
         };
-        let found = tally(&[
-            with("PAID", "0.1", "EUR"),
-            with("COMPENSATION_FAILED", "0.20", "EUR"),
-            with("PAID", "5", "JPY"),
-            with("PAID", "", "EUR"),
-            with("COMPLETED", "99", "EUR"),
+        let statistics = collect_statistics(&[
+            saga_with("PAID", "0.1", "EUR"),
+            saga_with("COMPENSATION_FAILED", "0.20", "EUR"),
+            saga_with("PAID", "5", "JPY"),
+            saga_with("PAID", "", "EUR"),
+            saga_with("COMPLETED", "99", "EUR"),
         ]);
-        let euro = &found.at_risk[&Some("EUR".to_owned())];
+        let euro = &statistics.at_risk[&Some("EUR".to_owned())];
         assert_eq!(
             euro.amount.map(|amount| amount.to_string()).as_deref(),
             Some("0.30")
         );
         assert_eq!((euro.sagas, euro.unknown), (2, 1));
-        assert_eq!(found.at_risk[&Some("JPY".to_owned())].sagas, 1);
+        assert_eq!(statistics.at_risk[&Some("JPY".to_owned())].sagas, 1);
     }
 
     #[test]
     fn a_period_begins_on_the_hour_the_day_and_on_monday() {
         // 2026-11-30 was a Monday.
         let time = |text: &str| crate::domain::saga::row::parse_time(text).unwrap();
-        let late = time("2026-12-06T23:59:59Z");
+        let sunday_night = time("2026-12-06T23:59:59Z");
         assert_eq!(
-            ReportPeriod::Hour.start_of(late),
+            ReportPeriod::Hour.start_of(sunday_night),
             Some(time("2026-12-06T23:00:00Z"))
         );
         assert_eq!(
-            ReportPeriod::Day.start_of(late),
+            ReportPeriod::Day.start_of(sunday_night),
             Some(time("2026-12-06T00:00:00Z"))
         );
         assert_eq!(
-            ReportPeriod::Week.start_of(late),
+            ReportPeriod::Week.start_of(sunday_night),
             Some(time("2026-11-30T00:00:00Z"))
         );
         assert_eq!(ReportPeriod::Week.start_of(Instant::Infinity), None);

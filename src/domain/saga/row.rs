@@ -1,4 +1,4 @@
-//! A saga as the row of a configured query, each column as text.
+//! Parses a saga from a row of its configured query.
 
 use std::collections::BTreeMap;
 
@@ -7,14 +7,14 @@ use chrono::DateTime;
 use crate::base::amount::Amount;
 use crate::base::instant::Instant;
 
-/// A row: its columns by name, each value as text.
+/// A query's row: its columns by name, each value as text.
 pub type SagaQueryRow = BTreeMap<String, Option<String>>;
 
-/// A saga. Missing and unreadable values are `None`, and `odd` reports the unreadable ones.
+/// A saga. Missing and unreadable values are `None`, and `problems` lists the unreadable ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Saga {
     pub saga_id: String,
-    /// Its state, in the service's words.
+    /// The state, as the service names it.
     pub state: Option<String>,
     /// The version for optimistic concurrency, as text.
     pub version: Option<String>,
@@ -22,7 +22,7 @@ pub struct Saga {
     pub updated_at: Option<Instant>,
     pub deadline: Option<Instant>,
     pub terminal: Option<bool>,
-    /// How far it has come, in the service's words.
+    /// The progress, as the service describes it.
     pub progress: Option<String>,
     /// The money at risk until the saga ends.
     pub amount: Option<Amount>,
@@ -34,12 +34,13 @@ pub struct Saga {
 }
 
 impl Saga {
-    /// Changes whenever the service works on the saga, even if its query returns no version.
+    /// Returns a token that changes whenever the service works on the saga, even if its query
+    /// returns no version.
     pub fn revision(&self) -> String {
         serde_json::json!([self.version, self.state, self.updated_at]).to_string()
     }
 
-    /// A saga of which only the id is known.
+    /// Creates a saga of which only the id is known.
     pub fn from_id(saga_id: impl Into<String>) -> Self {
         Self {
             saga_id: saga_id.into(),
@@ -150,9 +151,10 @@ mod tests {
             Some(Saga::from_id("7"))
         );
         assert_eq!(Saga::from_row(row(&[("state", "PAID")])), None);
-        let nameless = Saga::from_row(SagaQueryRow::from([("saga_id".to_owned(), None)])).unwrap();
+        let without_id =
+            Saga::from_row(SagaQueryRow::from([("saga_id".to_owned(), None)])).unwrap();
         assert_eq!(
-            (nameless.saga_id.as_str(), nameless.problems.len()),
+            (without_id.saga_id.as_str(), without_id.problems.len()),
             ("", 1)
         );
     }
@@ -184,16 +186,16 @@ mod tests {
             assert!(problems.contains(part), "{problems}");
         }
 
+        assert!(problems.contains("terminal 'maybe'"), "{problems}");
         assert!(
-            problems.contains("terminal 'maybe'")
-                && problems.contains("amount '1e3' is not a decimal"),
+            problems.contains("amount '1e3' is not a decimal"),
             "{problems}"
         );
     }
 
     #[test]
     fn progress_falls_back_to_the_update_time() {
-        let saga = |progress: &str| {
+        let last_progress = |progress: &str| {
             Saga::from_row(row(&[
                 ("saga_id", "7"),
                 ("updated_at", "2026-11-30T12:00:00Z"),
@@ -204,11 +206,11 @@ mod tests {
             .map(Instant::rfc3339)
         };
         assert_eq!(
-            saga("2026-11-30T11:00:00Z").as_deref(),
+            last_progress("2026-11-30T11:00:00Z").as_deref(),
             Some("2026-11-30T11:00:00.000000Z")
         );
         assert_eq!(
-            saga("2 of 4").as_deref(),
+            last_progress("2 of 4").as_deref(),
             Some("2026-11-30T12:00:00.000000Z")
         );
     }

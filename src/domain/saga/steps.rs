@@ -9,7 +9,7 @@ pub struct SagaStep {
     pub name: String,
     /// Whether the step is done, or `None` if that is unknown.
     pub done: Option<bool>,
-    /// Its state, in the service's words.
+    /// The state, as the service names it.
     pub state: Option<String>,
     /// When the step reached this state.
     pub at: Option<Instant>,
@@ -33,17 +33,18 @@ impl SagaStep {
         };
 
         if let Some(value) = row.remove("done") {
-            step.done = value.and_then(|text| step.value_or_note("done", parse_flag(&text)));
+            step.done =
+                value.and_then(|text| step.value_or_record_problem("done", parse_flag(&text)));
         }
         if let Some(text) = row.remove("at").flatten() {
-            step.at = step.value_or_note("at", parse_time(&text));
+            step.at = step.value_or_record_problem("at", parse_time(&text));
         }
 
         Some(step)
     }
 
     /// Returns a column's parsed value, or records why it is unreadable.
-    fn value_or_note<T>(&mut self, column: &str, parsed: Result<T, String>) -> Option<T> {
+    fn value_or_record_problem<T>(&mut self, column: &str, parsed: Result<T, String>) -> Option<T> {
         match parsed {
             Ok(value) => Some(value),
             Err(problem) => {
@@ -55,7 +56,7 @@ impl SagaStep {
     }
 }
 
-/// How far a saga has come.
+/// The names of a saga's steps, grouped by whether they are done.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SagaCompletion {
     pub done: Vec<String>,
@@ -77,8 +78,8 @@ impl SagaCompletion {
 
         let mut completion = Self::default();
         for name in names {
-            let last = steps.iter().rev().find(|step| step.name == *name);
-            let list = match last.map_or(Some(false), |step| step.done) {
+            let last_report = steps.iter().rev().find(|step| step.name == *name);
+            let list = match last_report.map_or(Some(false), |step| step.done) {
                 Some(true) => &mut completion.done,
                 Some(false) => &mut completion.open,
                 None => &mut completion.unknown,
@@ -89,7 +90,8 @@ impl SagaCompletion {
         completion
     }
 
-    /// `RESERVED, missing PAID, SHIPPED`; `None` where nothing is known of any step.
+    /// Summarizes the steps as `RESERVED, missing PAID, SHIPPED`. Returns `None` if there are no
+    /// steps.
     pub fn sentence(&self) -> Option<String> {
         let mut sentence = match &self.done[..] {
             [] if self.open.is_empty() && self.unknown.is_empty() => return None,
@@ -159,10 +161,10 @@ mod tests {
 
     #[test]
     fn a_step_without_a_done_column_is_done() {
-        let read =
+        let parsed =
             SagaStep::from_row(row(&[("step", Some("PAID")), ("at", Some("noon"))])).unwrap();
-        assert_eq!((read.done, read.at), (Some(true), None));
-        assert_eq!(read.problems, ["at of PAID 'noon' is not a time"]);
+        assert_eq!((parsed.done, parsed.at), (Some(true), None));
+        assert_eq!(parsed.problems, ["at of PAID 'noon' is not a time"]);
         assert_eq!(step("PAID", Some("perhaps")).done, None);
         assert_eq!(SagaStep::from_row(row(&[("name", Some("PAID"))])), None);
     }

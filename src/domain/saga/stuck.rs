@@ -1,7 +1,7 @@
-//! Detects stuck sagas with three independent tests.
+//! Detects stuck sagas by three independent criteria: age, progress and state.
 //!
-//! A lost event leaves no error behind, so the tests look for missing progress. A slow saga that
-//! moves is not stuck.
+//! A lost event leaves no error behind, so the criteria look for missing progress. A slow saga that
+//! makes progress is not stuck.
 
 use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::duration::coarse;
@@ -22,58 +22,58 @@ pub enum StuckTest {
 impl StuckTest {
     pub const ALL: [Self; 3] = [Self::Age, Self::Progress, Self::State];
 
-    /// The name in machine formats and flags.
+    /// The name used in machine-readable output and flags.
     pub fn name(self) -> &'static str {
         self.into()
     }
 }
 
-/// A test that says that a saga is stuck.
+/// A criterion by which a saga is stuck.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StuckReason {
     pub test: StuckTest,
-    /// What the test found, as a sentence without a full stop.
+    /// The finding, as a sentence without a full stop.
     pub why: String,
     pub since: Option<Instant>,
 }
 
-/// The test results for an unfinished saga.
+/// The results of the criteria for an unfinished saga.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SagaJudgement {
-    /// Empty if no test finds the saga stuck.
+    /// Empty if the saga is not stuck by any criterion.
     pub reasons: Vec<StuckReason>,
-    /// Past its SLA, but it still moves.
+    /// The saga is past its SLA, but still makes progress.
     pub slow: bool,
-    /// The tests for which the row lacks data.
+    /// The criteria for which the row lacks data.
     pub unknown: Vec<StuckTest>,
 }
 
 impl SagaJudgement {
-    /// Whether it is stuck past its deadline or its SLA.
+    /// Whether the saga is stuck past its deadline or its SLA.
     pub fn is_late(&self) -> bool {
         self.reasons
             .iter()
             .any(|reason| reason.test == StuckTest::Age)
     }
 
-    /// The earliest time from which any test considers the saga stuck.
+    /// The earliest time from which the saga is stuck by any criterion.
     pub fn since(&self) -> Option<Instant> {
         self.reasons.iter().filter_map(|reason| reason.since).min()
     }
 }
 
 impl SagaDefinition {
-    /// Runs the tests. Returns `None` unless the saga is known to be unfinished.
+    /// Applies the criteria. Returns `None` unless the saga is known to be unfinished.
     pub fn judge(&self, saga: &Saga, now: Instant) -> Option<SagaJudgement> {
-        let standing = self.status(saga);
-        if standing.terminal() != Some(false) {
+        let status = self.status(saga);
+        if status.terminal() != Some(false) {
             return None;
         }
 
         let mut judgement = SagaJudgement::default();
         self.judge_age(saga, now, &mut judgement);
         self.judge_progress(saga, now, &mut judgement);
-        self.judge_state(saga, standing, &mut judgement);
+        self.judge_state(saga, status, &mut judgement);
         if self.is_library_saga() {
             super::library::judge(saga, now, &mut judgement);
         }
@@ -97,13 +97,13 @@ impl SagaDefinition {
             judgement.unknown.push(StuckTest::Age);
             return;
         };
-        let end = started_at.saturating_add(sla);
-        if end >= now {
+        let sla_ends_at = started_at.saturating_add(sla);
+        if sla_ends_at >= now {
             return;
         }
 
-        if let (Some(limit), Some(moved_at)) = (self.no_progress, saga.moved_at())
-            && moved_at.saturating_add(limit) >= now
+        if let (Some(limit), Some(last_progress_at)) = (self.no_progress, saga.moved_at())
+            && last_progress_at.saturating_add(limit) >= now
         {
             judgement.slow = true;
         } else {
@@ -112,41 +112,41 @@ impl SagaDefinition {
                 why: format!(
                     "past the SLA of {}{}",
                     coarse(sla),
-                    elapsed_suffix(now, end)
+                    elapsed_suffix(now, sla_ends_at)
                 ),
-                since: Some(end),
+                since: Some(sla_ends_at),
             });
         }
     }
 
     fn judge_progress(&self, saga: &Saga, now: Instant, judgement: &mut SagaJudgement) {
-        let (Some(limit), Some(moved_at)) = (self.no_progress, saga.moved_at()) else {
+        let (Some(limit), Some(last_progress_at)) = (self.no_progress, saga.moved_at()) else {
             judgement.unknown.push(StuckTest::Progress);
             return;
         };
-        let end = moved_at.saturating_add(limit);
-        if end >= now {
+        let stuck_from = last_progress_at.saturating_add(limit);
+        if stuck_from >= now {
             return;
         }
 
-        let why = match now.since(moved_at) {
+        let why = match now.since(last_progress_at) {
             Some(idle) => format!("no progress for {}", coarse(idle)),
             None => "no progress recorded".to_owned(),
         };
         judgement.reasons.push(StuckReason {
             test: StuckTest::Progress,
             why,
-            since: Some(end),
+            since: Some(stuck_from),
         });
     }
 
-    fn judge_state(&self, saga: &Saga, standing: SagaStatus, judgement: &mut SagaJudgement) {
+    fn judge_state(&self, saga: &Saga, status: SagaStatus, judgement: &mut SagaJudgement) {
         let Some(state) = &saga.state else {
             judgement.unknown.push(StuckTest::State);
             return;
         };
 
-        let why = if standing == SagaStatus::CompensationFailed {
+        let why = if status == SagaStatus::CompensationFailed {
             format!("its compensation failed ({state}) and must be finished manually")
         } else if self.dead_end.contains(state) {
             format!("it won't leave {state} automatically")
@@ -162,7 +162,7 @@ impl SagaDefinition {
     }
 }
 
-/// ` for 2h`, or an empty string for an infinite time.
+/// Formats the time since `since` as ` for 2h`, or as an empty string if it is infinite.
 pub fn elapsed_suffix(now: Instant, since: Instant) -> String {
     match now.since(since) {
         Some(elapsed) => format!(" for {}", coarse(elapsed)),
@@ -192,7 +192,7 @@ mod tests {
         }
     }
 
-    fn failed_tests(saga: &Saga) -> Vec<&'static str> {
+    fn criteria_met(saga: &Saga) -> Vec<&'static str> {
         let judgement = checkout().judge(saga, NOW).unwrap();
         judgement
             .reasons
@@ -202,21 +202,21 @@ mod tests {
     }
 
     #[test]
-    fn the_three_tests_are_independent() {
+    fn the_three_criteria_are_independent() {
         // The SLA is 30 minutes, and 10 without progress are too many.
-        assert_eq!(failed_tests(&saga("PAID", ago(20), ago(1))), [""; 0]);
-        assert_eq!(failed_tests(&saga("PAID", ago(20), ago(11))), ["progress"]);
+        assert_eq!(criteria_met(&saga("PAID", ago(20), ago(1))), [""; 0]);
+        assert_eq!(criteria_met(&saga("PAID", ago(20), ago(11))), ["progress"]);
         assert_eq!(
-            failed_tests(&saga("PAID", ago(40), ago(11))),
+            criteria_met(&saga("PAID", ago(40), ago(11))),
             ["age", "progress"]
         );
-        assert_eq!(failed_tests(&saga("ON_HOLD", ago(20), ago(1))), ["state"]);
+        assert_eq!(criteria_met(&saga("ON_HOLD", ago(20), ago(1))), ["state"]);
         assert_eq!(
-            failed_tests(&saga("COMPENSATION_FAILED", ago(20), ago(1))),
+            criteria_met(&saga("COMPENSATION_FAILED", ago(20), ago(1))),
             ["state"]
         );
         assert_eq!(
-            failed_tests(&saga("ON_HOLD", ago(40), ago(20))),
+            criteria_met(&saga("ON_HOLD", ago(40), ago(20))),
             ["age", "progress", "state"]
         );
     }
@@ -231,11 +231,11 @@ mod tests {
         );
 
         // A time in `progress` overrides `updated_at`.
-        let still = Saga {
+        let idle = Saga {
             progress: ago(20).map(Instant::rfc3339),
             ..slow
         };
-        assert_eq!(failed_tests(&still), ["age", "progress"]);
+        assert_eq!(criteria_met(&idle), ["age", "progress"]);
     }
 
     #[test]
@@ -244,18 +244,18 @@ mod tests {
             deadline: ago(5),
             ..saga("PAID", ago(20), ago(1))
         };
-        assert_eq!(failed_tests(&late), ["age"]);
+        assert_eq!(criteria_met(&late), ["age"]);
         assert_eq!(checkout().judge(&late, NOW).unwrap().since(), ago(5));
 
-        let patient = Saga {
+        let without_end = Saga {
             deadline: Some(Instant::Infinity),
             ..saga("PAID", ago(300), ago(1))
         };
-        assert_eq!(failed_tests(&patient), [""; 0]);
+        assert_eq!(criteria_met(&without_end), [""; 0]);
     }
 
     #[test]
-    fn a_test_without_data_is_unknown() {
+    fn a_criterion_without_data_is_unknown() {
         let unknown = |saga: &Saga| checkout().judge(saga, NOW).unwrap().unknown;
         assert_eq!(
             unknown(&saga("PAID", None, None)),

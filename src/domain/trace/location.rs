@@ -1,4 +1,4 @@
-//! Describes where a message is and what happens to it next, claiming no more than the rows show.
+//! Describes where a message is and what happens to it next, reporting only what the rows show.
 
 use uuid::Uuid;
 
@@ -13,53 +13,53 @@ use crate::invocation::suggest::{SuggestedCommand, command};
 impl MessageTrace {
     /// Describes each place where the message is now.
     pub fn locations(&self) -> Vec<String> {
-        let mut places: Vec<String> = self.work.iter().map(describe_work_row).collect();
+        let mut locations: Vec<String> = self.work.iter().map(describe_work_row).collect();
 
-        let unrecovered = self.unrecovered_dead_letters().count();
+        let unrecovered_count = self.unrecovered_dead_letters().count();
         if !self.dead.is_empty() {
-            let dead_letters = count(self.dead.len(), "dead letter");
-            places.push(format!("{dead_letters} ({unrecovered} unrecovered)"));
+            let dead_letters = format_count(self.dead.len(), "dead letter");
+            locations.push(format!("{dead_letters} ({unrecovered_count} unrecovered)"));
         }
         if self.event.is_some() {
-            places.push("event store".to_owned());
+            locations.push("event store".to_owned());
         }
-        places.extend(self.unread().cloned());
-        if places.is_empty() {
-            places.push(
+        locations.extend(self.unread().cloned());
+        if locations.is_empty() {
+            locations.push(
                 "no longer in any table; queue rows are deleted once they are processed".to_owned(),
             );
         }
 
-        places
+        locations
     }
 
     /// Describes what happens next in `service`, for each place where the message can still move.
     pub fn outlooks(&self, now: Instant, service: &str) -> Vec<String> {
-        let mut next = Vec::new();
+        let mut outlooks = Vec::new();
         for row in &self.work {
             let outlook = self.work_row_outlook(row, now, service);
-            next.push(format!("{}: {outlook}", queue_name(row)));
+            outlooks.push(format!("{}: {outlook}", queue_name(row)));
         }
         for letter in self.unrecovered_dead_letters() {
             let outlook = letter.outlook(letter.next(self.recovery), Some(service));
-            next.push(format!("dead letter {}: {outlook}", letter.dead_letter_id));
+            outlooks.push(format!("dead letter {}: {outlook}", letter.dead_letter_id));
         }
-        next.extend(self.unread().map(|problem| format!("unknown: {problem}")));
+        outlooks.extend(self.unread().map(|problem| format!("unknown: {problem}")));
 
-        if next.is_empty() {
+        if outlooks.is_empty() {
             let why = if self.dead.iter().any(Incarnation::never_ran) {
                 NEVER_RAN
             } else {
                 "it is not in any queue"
             };
-            next.push(format!("nothing; {why}"));
+            outlooks.push(format!("nothing; {why}"));
         }
 
-        next
+        outlooks
     }
 
-    /// Suggests a command that frees the message or explains its wait. Returns `None` if it is in
-    /// no queue.
+    /// Suggests a command that frees the message or explains its wait. Returns `None` if the
+    /// message is in no queue.
     pub fn next_command(&self, service: &str) -> Option<String> {
         let row = self.work.iter().find(|row| row.processed_at.is_none())?;
         let (command, effect) = if row.state_missing {
@@ -109,8 +109,9 @@ impl MessageTrace {
         } else if row.coalesce_group.is_some() {
             "the service will group it with other messages".to_owned()
         } else if row.awaits_stream_head() {
-            let diagnose = command!("stream blocked {}", row.message_id).for_service(service);
-            format!("it runs after an earlier event of its stream (see {diagnose})")
+            let diagnose_command =
+                command!("stream blocked {}", row.message_id).for_service(service);
+            format!("it runs after an earlier event of its stream (see {diagnose_command})")
         } else if let Some(holder) = row.instance_id
             && row.is_leased(now)
         {
@@ -191,8 +192,11 @@ impl MessageTrace {
                     .for_service(service)
             )
         } else {
-            let diagnose = command!("stream blocked {}", row.message_id).for_service(service);
-            format!("an instance will run it unless its stream is stuck (check with {diagnose})")
+            let diagnose_command =
+                command!("stream blocked {}", row.message_id).for_service(service);
+            format!(
+                "an instance will run it unless its stream is stuck (check with {diagnose_command})"
+            )
         }
     }
 
@@ -228,13 +232,13 @@ fn describe_work_row(row: &WorkRow) -> String {
 
     let failures = row
         .failures
-        .map(|failures| format!(", {}", count(failures, "failure")))
+        .map(|failures| format!(", {}", format_count(failures, "failure")))
         .unwrap_or_default();
 
     format!(
         "{} ({state}, {}{failures})",
         queue_name(row),
-        count(row.attempts, "attempt")
+        format_count(row.attempts, "attempt")
     )
 }
 
@@ -245,7 +249,8 @@ fn queue_name(row: &WorkRow) -> String {
     }
 }
 
-fn count<N: TryInto<i64> + Copy + std::fmt::Display>(number: N, noun: &str) -> String {
+/// Formats a number with its noun, such as `1 attempt` or `2 attempts`.
+fn format_count<N: TryInto<i64> + Copy + std::fmt::Display>(number: N, noun: &str) -> String {
     let plural = if number.try_into().is_ok_and(|number| number == 1) {
         ""
     } else {

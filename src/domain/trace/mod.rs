@@ -14,6 +14,9 @@ use crate::base::instant::Instant;
 
 pub use timeline::TimelineEntry;
 
+/// The bit of the library's `EventFlags` that marks an ephemeral event.
+const EPHEMERAL_FLAG: i32 = 8;
+
 /// An event of the event store (facts §1.8).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredEvent {
@@ -21,20 +24,20 @@ pub struct StoredEvent {
     pub event_id: Uuid,
     pub stream_id: Uuid,
     pub event_type: String,
-    /// Its place in the stream.
+    /// The event's position in its stream.
     pub version: Option<i32>,
     pub created_at: Instant,
-    /// Its place among all events; without one, projections cannot see it.
+    /// The event's position among all events. Projections can't see the event until this is set.
     pub commit_sequence: Option<i64>,
-    /// EventFlags: 8 is ephemeral.
+    /// The library's `EventFlags`.
     pub flags: Option<i32>,
     pub has_body: bool,
 }
 
 impl StoredEvent {
-    /// Whether its body is thrown away after a while, so that a missing one is normal.
+    /// Whether the event's body is deleted after a while, so that a missing body is normal.
     pub fn ephemeral(&self) -> bool {
-        self.flags.is_some_and(|flags| flags & 8 != 0)
+        self.flags.is_some_and(|flags| flags & EPHEMERAL_FLAG != 0)
     }
 }
 
@@ -42,7 +45,7 @@ impl StoredEvent {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DeduplicationRecord {
     pub first_seen_at: Instant,
-    /// `None` if the schema does not count arrivals.
+    /// How often the message arrived, if the schema counts that.
     pub observation_count: Option<i32>,
 }
 
@@ -85,25 +88,25 @@ pub struct ReceptorRun {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TracedCursor {
     pub perspective_name: String,
-    /// The last event it applied.
+    /// The last event that the projection applied.
     pub last_event_id: Option<Uuid>,
     pub processed_at: Instant,
-    /// Its last error.
+    /// The projection's last error.
     pub error: Option<String>,
     /// The projection is flagged to rewind and apply the stream again.
     pub rewinding: bool,
 }
 
-/// What a whizbang operation did to the message.
+/// The effect of a whizbang operation on the message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OperationItem {
     pub operation_id: Uuid,
     pub ordinal: i64,
-    /// `park`, `promote`, ..
+    /// The operation's action, such as `park` or `promote`.
     pub action: String,
-    /// `done`, `skipped`, `failed`, `pending`.
+    /// One of `done`, `skipped`, `failed` and `pending`.
     pub result: String,
-    /// Why it was not done, or what was done.
+    /// A description of the change, or of why it was not made.
     pub message: Option<String>,
     pub actor: String,
     pub reason: String,
@@ -119,33 +122,34 @@ pub struct OperationItem {
 /// Everything that one service knows about a message.
 #[derive(Clone, Debug)]
 pub struct MessageTrace {
-    /// The message (event_work_id of a perspective event).
+    /// The message id, or `event_work_id` for a projection item.
     pub message_id: Uuid,
-    /// Its work rows, including those of projections if it is an event.
+    /// The message's work rows, including its projection items if it is an event.
     pub work: Vec<WorkRow>,
-    /// Its dead letters, newest first, including those of projections if it is an event.
+    /// The message's dead letters, newest first, including those of its projection items if it is
+    /// an event.
     pub dead: Vec<Incarnation>,
-    /// The message's own event, or the one that a perspective event refers to.
+    /// The message's own event, or the one that a projection item refers to.
     pub event: Option<StoredEvent>,
     pub deduplication: Option<DeduplicationRecord>,
-    /// The schedule runs that produced it.
+    /// The schedule runs that produced the message.
     pub runs: Vec<ScheduleRun>,
-    /// The schedule that it is an occurrence of.
+    /// The schedule that the message is an occurrence of.
     pub schedule: Option<TracedSchedule>,
-    /// Receptors that worked on it.
+    /// The receptors that handled the message.
     pub receptors: Vec<ReceptorRun>,
-    /// Projections of its stream.
+    /// The cursors of the projections on the message's stream.
     pub cursors: Vec<TracedCursor>,
-    /// whizbang's operations on it, oldest first.
+    /// whizbang's operations on the message, oldest first.
     pub operations: Vec<OperationItem>,
     /// The live instances. They are only fetched if a work row is leased.
     pub live_instances: BTreeSet<Uuid>,
     pub recovery: RecoveryRules,
-    /// Its work rows that could not be read, and why, as sentences.
+    /// A sentence for each work row that could not be read.
     pub unread_work: Vec<String>,
-    /// Its dead letters that could not be read, and why, as sentences.
+    /// A sentence for each dead letter that could not be read.
     pub unread_dead: Vec<String>,
-    /// What was not searched, and why.
+    /// A sentence for each place that was not searched, with the reason.
     pub not_searched: Vec<String>,
 }
 
@@ -165,36 +169,36 @@ impl MessageTrace {
             || self.operations.iter().any(|item| !item.only_named)
     }
 
-    /// What could not be read, as sentences.
+    /// Describes the work rows and dead letters that could not be read.
     pub fn unread(&self) -> impl Iterator<Item = &String> {
         self.unread_work.iter().chain(&self.unread_dead)
     }
 
-    /// Its type, from the first place that knows it.
+    /// The message's type, from the first source that has it.
     pub fn message_type(&self) -> Option<&str> {
-        let work = self.work.iter().find_map(|row| row.message_type.as_deref());
-        let event = self.event.as_ref().map(|event| event.event_type.as_str());
-        let dead = self
+        let from_work_row = self.work.iter().find_map(|row| row.message_type.as_deref());
+        let from_event = self.event.as_ref().map(|event| event.event_type.as_str());
+        let from_dead_letter = self
             .dead
             .iter()
             .map(|row| row.letter.message_type.as_str())
             .find(|name| *name != "perspective_event");
-        work.or(event).or(dead)
+        from_work_row.or(from_event).or(from_dead_letter)
     }
 
-    /// Its stream, from the first place that knows it.
+    /// The message's stream, from the first source that has it.
     pub fn stream_id(&self) -> Option<Uuid> {
-        let work = self.work.iter().find_map(|row| row.stream_id);
-        let dead = self.dead.iter().find_map(|row| row.letter.stream_id);
-        let event = self.event.as_ref().map(|event| event.stream_id);
-        work.or(dead).or(event)
+        let from_work_row = self.work.iter().find_map(|row| row.stream_id);
+        let from_dead_letter = self.dead.iter().find_map(|row| row.letter.stream_id);
+        let from_event = self.event.as_ref().map(|event| event.stream_id);
+        from_work_row.or(from_dead_letter).or(from_event)
     }
 
     /// The id of the message's own event, or of the one that it refers to.
     pub fn event_id(&self) -> Option<Uuid> {
-        let work = self.work.iter().find_map(|row| row.event_id);
-        let dead = self.dead.iter().find_map(|row| row.event_id);
-        let event = self.event.as_ref().map(|event| event.event_id);
-        work.or(dead).or(event)
+        let from_work_row = self.work.iter().find_map(|row| row.event_id);
+        let from_dead_letter = self.dead.iter().find_map(|row| row.event_id);
+        let from_event = self.event.as_ref().map(|event| event.event_id);
+        from_work_row.or(from_dead_letter).or(from_event)
     }
 }

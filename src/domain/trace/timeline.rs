@@ -1,4 +1,4 @@
-//! The trace of a message as one timeline, oldest first.
+//! Arranges the trace of a message as a timeline, oldest first.
 
 use uuid::Uuid;
 
@@ -13,15 +13,18 @@ use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::tables::{WorkTable, table_name};
 use crate::domain::work_row::WorkRow;
 
-/// One thing that happened, or will.
+/// The `status` of a paused schedule (facts §1.13).
+const SCHEDULE_PAUSED: i32 = 1;
+
+/// A past or planned step in a message's history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TimelineEntry {
-    /// In the future for planned entries, and infinity for an endless wait.
+    /// The time of the step: in the future if it is planned, and infinity for an endless wait.
     pub time: Option<Instant>,
     /// A label of one or two words.
     pub label: &'static str,
     pub detail: String,
-    /// The dead letter, operation, instance or other id that it is about.
+    /// The id of the dead letter, operation, instance or other object involved.
     pub id: Option<Uuid>,
 }
 
@@ -39,7 +42,7 @@ impl TimelineEntry {
         }
     }
 
-    fn about(self, id: impl Into<Option<Uuid>>) -> Self {
+    fn with_id(self, id: impl Into<Option<Uuid>>) -> Self {
         Self {
             id: id.into(),
             ..self
@@ -94,7 +97,7 @@ impl MessageTrace {
             && row.last_recovery_at != letter.recovered_at
         {
             let detail = format!("attempt {}", letter.recovery_attempts);
-            entries.push(TimelineEntry::new(time, "recovery began", detail).about(id));
+            entries.push(TimelineEntry::new(time, "recovery began", detail).with_id(id));
         }
 
         if let Some(time) = letter.recovered_at {
@@ -103,13 +106,13 @@ impl MessageTrace {
             } else {
                 format!("requeued by recovery attempt {}", letter.recovery_attempts)
             };
-            entries.push(TimelineEntry::new(time, "recovered", detail).about(id));
+            entries.push(TimelineEntry::new(time, "recovered", detail).with_id(id));
         }
 
         let next = letter.next(self.recovery);
         if let NextRecovery::Service(at) = next {
             let time = at.unwrap_or(letter.dead_lettered_at);
-            entries.push(TimelineEntry::new(time, "due", letter.outlook(next, None)).about(id));
+            entries.push(TimelineEntry::new(time, "due", letter.outlook(next, None)).with_id(id));
         }
     }
 }
@@ -132,7 +135,7 @@ fn event_entry(event: &StoredEvent) -> TimelineEntry {
     };
 
     let detail = format!("{position}{stamp}, {body}");
-    TimelineEntry::new(event.created_at, "event stored", detail).about(event.event_id)
+    TimelineEntry::new(event.created_at, "event stored", detail).with_id(event.event_id)
 }
 
 fn dead_lettered_entry(letter: &DeadLetter) -> TimelineEntry {
@@ -155,7 +158,7 @@ fn dead_lettered_entry(letter: &DeadLetter) -> TimelineEntry {
         letter.failure_reason, letter.attempts, letter.generation
     );
     TimelineEntry::new(letter.dead_lettered_at, "dead-lettered", detail)
-        .about(letter.dead_letter_id)
+        .with_id(letter.dead_letter_id)
 }
 
 fn schedule_run_entry(run: &ScheduleRun) -> TimelineEntry {
@@ -169,18 +172,19 @@ fn schedule_run_entry(run: &ScheduleRun) -> TimelineEntry {
     let error = error_suffix(run.error.as_deref());
 
     let detail = format!("run {} of the schedule {status}{error}", run.run_id);
-    TimelineEntry::new(run.fired_at, "schedule fired", detail).about(run.schedule_id)
+    TimelineEntry::new(run.fired_at, "schedule fired", detail).with_id(run.schedule_id)
 }
 
 fn schedule_entry(schedule: &TracedSchedule) -> TimelineEntry {
-    let paused = if schedule.status == 1 {
+    let paused = if schedule.status == SCHEDULE_PAUSED {
         ", but it is paused"
     } else {
         ""
     };
 
     let detail = format!("schedule '{}'{paused}", schedule.schedule_key);
-    TimelineEntry::new(schedule.next_fire_at, "schedule fires", detail).about(schedule.schedule_id)
+    TimelineEntry::new(schedule.next_fire_at, "schedule fires", detail)
+        .with_id(schedule.schedule_id)
 }
 
 fn add_receptor(receptor: &ReceptorRun, entries: &mut Vec<TimelineEntry>) {
@@ -217,7 +221,8 @@ fn cursor_entry(cursor: &TracedCursor, event_id: Option<Uuid>) -> TimelineEntry 
     let error = error_suffix(cursor.error.as_deref());
 
     let detail = format!("{} {position}{rewinding}{error}", cursor.perspective_name);
-    TimelineEntry::new(cursor.processed_at, "projection moved", detail).about(cursor.last_event_id)
+    TimelineEntry::new(cursor.processed_at, "projection moved", detail)
+        .with_id(cursor.last_event_id)
 }
 
 fn operation_entry(item: &OperationItem) -> TimelineEntry {
@@ -232,10 +237,10 @@ fn operation_entry(item: &OperationItem) -> TimelineEntry {
         detail.push_str(&format!(" ({message})"));
     }
 
-    TimelineEntry::new(item.started_at, "operator", detail).about(item.operation_id)
+    TimelineEntry::new(item.started_at, "operator", detail).with_id(item.operation_id)
 }
 
-/// A colon and the first line of the error, or nothing if there is none.
+/// Formats a colon and the first line of the error, or an empty string if there is no error.
 fn error_suffix(error: Option<&str>) -> String {
     match error {
         Some(error) => format!(": {}", first_line(error)),
@@ -256,10 +261,11 @@ fn add_work_row(row: &WorkRow, entries: &mut Vec<TimelineEntry>) {
     } else {
         "queued"
     };
-    entries.push(TimelineEntry::new(row.created_at, label, queue.clone()).about(row.message_id));
+    entries.push(TimelineEntry::new(row.created_at, label, queue.clone()).with_id(row.message_id));
 
     if let Some(time) = row.lease_expiry {
-        entries.push(TimelineEntry::new(time, "lease ends", queue.clone()).about(row.instance_id));
+        entries
+            .push(TimelineEntry::new(time, "lease ends", queue.clone()).with_id(row.instance_id));
     }
 
     if let Some(time) = row.scheduled_for {
@@ -268,7 +274,7 @@ fn add_work_row(row: &WorkRow, entries: &mut Vec<TimelineEntry>) {
         } else {
             "not before"
         };
-        entries.push(TimelineEntry::new(time, label, queue.clone()).about(row.message_id));
+        entries.push(TimelineEntry::new(time, label, queue.clone()).with_id(row.message_id));
     }
 
     if let Some(time) = row.processed_at {
@@ -277,6 +283,6 @@ fn add_work_row(row: &WorkRow, entries: &mut Vec<TimelineEntry>) {
         } else {
             "processed"
         };
-        entries.push(TimelineEntry::new(time, label, queue).about(row.message_id));
+        entries.push(TimelineEntry::new(time, label, queue).with_id(row.message_id));
     }
 }

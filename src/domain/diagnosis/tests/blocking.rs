@@ -1,57 +1,63 @@
-//! Which rows block their lane, and which of them is the head.
+//! Tests which rows block their lane, and which of them is the head.
 
 use super::*;
 
 #[test]
 fn an_outbox_row_without_stream_blocks_nothing() {
-    let alone = with(row(Outbox, 5), |f| {
-        f.row.stream_id = None;
-        f.row.scheduled_for = Some(Instant::Infinity);
+    let streamless = with(row(Outbox, 5), |facts| {
+        facts.row.stream_id = None;
+        facts.row.scheduled_for = Some(Instant::Infinity);
     });
-    assert!(!blocks(&alone.row, &circumstances()));
+    assert!(!blocks(&streamless.row, &circumstances()));
     assert_eq!(
-        diagnose_lane(Outbox, vec![alone], LaneCounts::default()).status,
+        diagnose_lane(Outbox, vec![streamless], LaneCounts::default()).status,
         LaneStatus::Stalled
     );
 }
 
 #[test]
 fn outbox_blocks_by_schedule_alone() {
-    let blocking =
+    let is_blocking_with =
         |change: fn(&mut RowFacts)| blocks(&with(row(Outbox, 5), change).row, &circumstances());
-    assert!(blocking(|f| f.row.scheduled_for = Some(ahead(1))));
-    assert!(blocking(|f| f.row.scheduled_for = Some(Instant::Infinity)));
-    assert!(!blocking(|f| f.row.scheduled_for = Some(ago(1))));
-    assert!(!blocking(|f| {
-        f.row.instance_id = Some(OWN);
-        f.row.lease_expiry = Some(ahead(1));
+    assert!(is_blocking_with(
+        |facts| facts.row.scheduled_for = Some(ahead(1))
+    ));
+    assert!(is_blocking_with(
+        |facts| facts.row.scheduled_for = Some(Instant::Infinity)
+    ));
+    assert!(!is_blocking_with(
+        |facts| facts.row.scheduled_for = Some(ago(1))
+    ));
+    assert!(!is_blocking_with(|facts| {
+        facts.row.instance_id = Some(OWN);
+        facts.row.lease_expiry = Some(ahead(1));
     }));
-    assert!(!blocking(|f| {
-        f.row.scheduled_for = Some(ahead(1));
-        f.row.coalesce_group = Some("g".to_owned());
+    assert!(!is_blocking_with(|facts| {
+        facts.row.scheduled_for = Some(ahead(1));
+        facts.row.coalesce_group = Some("g".to_owned());
     }));
-    assert!(!blocking(|f| {
-        f.row.scheduled_for = Some(ahead(1));
-        f.row.processed_at = Some(ago(1));
+    assert!(!is_blocking_with(|facts| {
+        facts.row.scheduled_for = Some(ahead(1));
+        facts.row.processed_at = Some(ago(1));
     }));
 }
 
 #[test]
 fn perspective_blocks_by_lease_or_schedule_even_when_finished() {
-    let blocking = |change: fn(&mut RowFacts)| {
+    let is_blocking_with = |change: fn(&mut RowFacts)| {
         blocks(&with(row(Perspective, 5), change).row, &circumstances())
     };
-    assert!(blocking(|f| {
-        f.row.instance_id = Some(OWN);
-        f.row.lease_expiry = Some(ahead(1));
+    assert!(is_blocking_with(|facts| {
+        facts.row.instance_id = Some(OWN);
+        facts.row.lease_expiry = Some(ahead(1));
     }));
-    assert!(!blocking(|f| {
-        f.row.instance_id = Some(OWN);
-        f.row.lease_expiry = Some(ago(1));
+    assert!(!is_blocking_with(|facts| {
+        facts.row.instance_id = Some(OWN);
+        facts.row.lease_expiry = Some(ago(1));
     }));
-    assert!(blocking(|f| {
-        f.row.scheduled_for = Some(ahead(1));
-        f.row.processed_at = Some(ago(1));
+    assert!(is_blocking_with(|facts| {
+        facts.row.scheduled_for = Some(ahead(1));
+        facts.row.processed_at = Some(ago(1));
     }));
 }
 
@@ -133,8 +139,10 @@ fn the_head_is_the_earliest_row_that_blocks() {
 #[test]
 fn projection_items_are_ordered_by_event_and_not_by_time() {
     // This row was stored earlier, but its event is later.
-    let late = with(row(Perspective, 9), |f| f.row.event_id = Some(Uuid::max()));
-    let late = with(late, |f| f.row.scheduled_for = Some(ahead(1)));
+    let late = with(row(Perspective, 9), |facts| {
+        facts.row.event_id = Some(Uuid::max())
+    });
+    let late = with(late, |facts| facts.row.scheduled_for = Some(ahead(1)));
     let head = scheduled(Perspective, 5, ahead(1));
     let lane = diagnose_lane(Perspective, vec![late, head.clone()], LaneCounts::default());
     assert_eq!(lane.subject.unwrap().0, head);
@@ -163,9 +171,9 @@ fn a_lane_that_could_not_be_searched_has_an_unknown_status() {
 
 #[test]
 fn a_row_that_waits_to_be_grouped_only_blocks_in_some_eras() {
-    let head = with(row(Outbox, 8), |f| {
-        f.row.coalesce_group = Some("daily".to_owned());
-        f.row.scheduled_for = Some(ahead(4));
+    let head = with(row(Outbox, 8), |facts| {
+        facts.row.coalesce_group = Some("daily".to_owned());
+        facts.row.scheduled_for = Some(ahead(4));
     });
 
     for grouped_rows_block in [true, false] {
@@ -183,12 +191,16 @@ fn a_row_that_waits_to_be_grouped_only_blocks_in_some_eras() {
             lane.verdict
         );
 
-        // The schedule belongs to the group, so the row needs no parking and resumes by itself.
-        let parks = lane
+        // The schedule belongs to the group, so the row needs no parking and resumes automatically.
+        let offers_parking = lane
             .remedies
             .iter()
             .any(|remedy| remedy.name == "park" && remedy.command.is_some());
-        assert!(!grouped_rows_block || !parks, "{:?}", lane.remedies);
+        assert!(
+            !grouped_rows_block || !offers_parking,
+            "{:?}",
+            lane.remedies
+        );
         assert!(
             !lane.verdict.contains("needs attention"),
             "{}",
@@ -199,17 +211,17 @@ fn a_row_that_waits_to_be_grouped_only_blocks_in_some_eras() {
 
 #[test]
 fn an_event_without_a_commit_sequence_delays_its_followers() {
-    let held = with(row(Outbox, 8), |f| {
-        // A worker takes it again and again meanwhile.
-        f.row.instance_id = Some(OWN);
-        f.row.lease_expiry = Some(ahead(1));
-        f.row.attempts = 7;
-        f.held_until = Some(ahead(30));
+    let unstamped = with(row(Outbox, 8), |facts| {
+        // Workers keep claiming the row while it waits.
+        facts.row.instance_id = Some(OWN);
+        facts.row.lease_expiry = Some(ahead(1));
+        facts.row.attempts = 7;
+        facts.held_until = Some(ahead(30));
     });
 
     let lane = diagnose_lane(
         Outbox,
-        vec![row(Outbox, 9), held, row(Outbox, 5), row(Outbox, 4)],
+        vec![row(Outbox, 9), unstamped, row(Outbox, 5), row(Outbox, 4)],
         waiting(4),
     );
     assert_eq!(
@@ -231,9 +243,9 @@ fn an_event_without_a_commit_sequence_delays_its_followers() {
         lane.remedies
     );
 
-    let young = with(row(Outbox, 0), |f| f.held_until = Some(ahead(30)));
+    let just_stored = with(row(Outbox, 0), |facts| facts.held_until = Some(ahead(30)));
     assert_eq!(
-        cause_name(&young, &circumstances()),
+        cause_name(&just_stored, &circumstances()),
         "not-blocked",
         "a stamp takes a moment"
     );

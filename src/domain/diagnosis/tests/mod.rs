@@ -1,4 +1,4 @@
-//! Fixtures for the tests of every cause and every table's rule, which need no database.
+//! Fixtures for the diagnosis tests.
 #![allow(clippy::unwrap_used)]
 
 mod blocking;
@@ -45,7 +45,7 @@ fn instance(id: Uuid, live: bool) -> InstanceFacts {
     }
 }
 
-/// One instance that is alive, one that is not.
+/// A service with one live instance and one dead one.
 fn circumstances() -> ServiceCircumstances {
     ServiceCircumstances {
         now: Some(now()),
@@ -58,18 +58,18 @@ fn circumstances() -> ServiceCircumstances {
 /// An unleased row stored `minutes` ago. Newer rows have greater ids.
 fn row(table: WorkTable, minutes: u64) -> RowFacts {
     let id = Uuid::from_u128(0x1000 - u128::from(minutes));
-    let perspective = table == WorkTable::Perspective;
+    let is_projection = table == WorkTable::Perspective;
     RowFacts {
         in_several_tables: false,
         row: WorkRow {
             table,
             message_id: id,
             stream_id: Some(Uuid::from_u128(0xf1)),
-            message_type: (!perspective).then(|| "Shop.OrderPlaced, Shop".to_owned()),
+            message_type: (!is_projection).then(|| "Shop.OrderPlaced, Shop".to_owned()),
             destination: None,
             handler_name: None,
-            perspective_name: perspective.then(|| "Orders".to_owned()),
-            event_id: perspective.then_some(id),
+            perspective_name: is_projection.then(|| "Orders".to_owned()),
+            event_id: is_projection.then_some(id),
             status: MessageStatus::from_bits(1),
             attempts: 0,
             failures: None,
@@ -90,7 +90,7 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
         owner: None,
         partition: None,
         held_until: None,
-        event: if perspective {
+        event: if is_projection {
             EventState::Present
         } else {
             EventState::None
@@ -119,7 +119,9 @@ fn cause_name(facts: &RowFacts, circumstances: &ServiceCircumstances) -> &'stati
 }
 
 fn scheduled(table: WorkTable, minutes: u64, at: Instant) -> RowFacts {
-    with(row(table, minutes), |f| f.row.scheduled_for = Some(at))
+    with(row(table, minutes), |facts| {
+        facts.row.scheduled_for = Some(at)
+    })
 }
 
 fn blockers(blockers: i64) -> LaneCounts {

@@ -1,10 +1,10 @@
-//! Which instances may claim a row, and what happens when its owner stops.
+//! Tests which instances may claim a row, and what happens when its owner stops.
 
 use super::*;
 
 #[test]
 fn a_split_inbox_row_without_stream_waits_for_the_owners_of_other_streams() {
-    let facts = with(row(Inbox, 5), |f| f.row.stream_id = None);
+    let facts = with(row(Inbox, 5), |facts| facts.row.stream_id = None);
     let mut circumstances = ServiceCircumstances {
         split_inbox: true,
         ..circumstances()
@@ -29,8 +29,11 @@ fn a_split_inbox_row_without_stream_waits_for_the_owners_of_other_streams() {
 fn a_stream_lease_excludes_others_from_outbox_and_inbox_until_it_expires() {
     let mut circumstances = circumstances();
     circumstances.instances.push(instance(OTHER, true));
-    let claimers =
-        |lease| circumstances.claimers(&with(row(Outbox, 5), |f| f.owner = owned_by(OTHER, lease)));
+    let claimers = |lease| {
+        circumstances.claimers(&with(row(Outbox, 5), |facts| {
+            facts.owner = owned_by(OTHER, lease)
+        }))
+    };
     assert_eq!(claimers(Some(ahead(1))), [OTHER]);
     assert_eq!(
         claimers(Some(ago(1))),
@@ -43,7 +46,9 @@ fn a_stream_lease_excludes_others_from_outbox_and_inbox_until_it_expires() {
         "no lease is written before September 2026"
     );
 
-    let perspective = with(row(Perspective, 5), |f| f.owner = owned_by(OTHER, None));
+    let perspective = with(row(Perspective, 5), |facts| {
+        facts.owner = owned_by(OTHER, None)
+    });
     assert_eq!(
         circumstances.claimers(&perspective),
         [OTHER],
@@ -63,14 +68,16 @@ fn lane_owned_by_gone(
     circumstances: &ServiceCircumstances,
     change: impl FnOnce(&mut RowFacts),
 ) -> LaneDiagnosis {
-    let facts = with(row(Perspective, 5), |f| f.owner = owned_by(GONE, None));
+    let facts = with(row(Perspective, 5), |facts| {
+        facts.owner = owned_by(GONE, None)
+    });
     let facts = lane_facts(Perspective, vec![with(facts, change)], waiting(3));
     diagnose(facts, circumstances, None)
 }
 
 #[test]
 fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
-    let at = |heartbeat, window| {
+    let circumstances_with = |heartbeat, window| {
         let gone = InstanceFacts {
             liveness_window_seconds: window,
             ..stopped_instance(GONE, heartbeat)
@@ -84,23 +91,23 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
 
     // After 5 silent minutes an instance always counts as stopped, and maintenance runs within
     // another 10.
-    for (heartbeat, window, freed) in [
+    for (heartbeat, window, freed_by) in [
         (ago(1), 30, Some(ahead(14))),
         (ago(14), 150, Some(ahead(1))),
         (ago(16), 150, None),
         (ago(16), 300, Some(ahead(4))),
     ] {
-        let circumstances = at(heartbeat, window);
+        let circumstances = circumstances_with(heartbeat, window);
         let lane = lane_owned_by_gone(&circumstances, |_| {});
         let (_, cause) = lane.subject.as_ref().unwrap();
         assert_eq!(
             (cause.next_at(), cause.stalls()),
-            (freed, freed.is_none()),
+            (freed_by, freed_by.is_none()),
             "{heartbeat:?} {window}"
         );
         assert_eq!(
             cause.name(),
-            if freed.is_some() {
+            if freed_by.is_some() {
                 "instance-stopped"
             } else {
                 "unclaimed-owned-by-another"
@@ -115,11 +122,11 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
             circumstances
                 .instances_needing_no_operator()
                 .contains(&GONE),
-            freed.is_some()
+            freed_by.is_some()
         );
     }
 
-    let lane = lane_owned_by_gone(&at(ago(1), 30), |_| {});
+    let lane = lane_owned_by_gone(&circumstances_with(ago(1), 30), |_| {});
     assert_eq!(
         lane.why.unwrap(),
         format!(
@@ -130,21 +137,21 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
     assert_eq!(lane.remedies[0].claimable, Some(3));
 
     // Removing the instance frees its leases.
-    let lane = lane_owned_by_gone(&at(ago(6), 30), |f| {
-        f.row.instance_id = Some(GONE);
-        f.row.lease_expiry = Some(ago(1));
+    let lane = lane_owned_by_gone(&circumstances_with(ago(6), 30), |facts| {
+        facts.row.instance_id = Some(GONE);
+        facts.row.lease_expiry = Some(ago(1));
     });
     assert_eq!(lane.subject.unwrap().1.name(), "instance-stopped");
 }
 
 #[test]
 fn a_new_instance_gets_time_to_remove_the_stopped_ones() {
-    let young = InstanceFacts {
+    let just_started = InstanceFacts {
         started_at: ago(2),
         ..instance(OWN, true)
     };
     let circumstances = ServiceCircumstances {
-        instances: vec![young, stopped_instance(GONE, ago(600))],
+        instances: vec![just_started, stopped_instance(GONE, ago(600))],
         ..circumstances()
     };
     assert_eq!(circumstances.freed_by(GONE), Some(ahead(8)));
@@ -154,19 +161,19 @@ fn a_new_instance_gets_time_to_remove_the_stopped_ones() {
 
 #[test]
 fn without_live_instances_the_advice_is_to_start_the_service() {
-    let nobody = ServiceCircumstances {
+    let no_live_instances = ServiceCircumstances {
         instances: vec![stopped_instance(GONE, ago(600))],
         ..circumstances()
     };
-    let leased = |f: &mut RowFacts| {
-        f.row.instance_id = Some(GONE);
-        f.row.lease_expiry = Some(ahead(1));
-        f.row.attempts = 1;
+    let leased = |facts: &mut RowFacts| {
+        facts.row.instance_id = Some(GONE);
+        facts.row.lease_expiry = Some(ahead(1));
+        facts.row.attempts = 1;
     };
 
     for lane in [
-        lane_owned_by_gone(&nobody, |_| {}),
-        lane_owned_by_gone(&nobody, leased),
+        lane_owned_by_gone(&no_live_instances, |_| {}),
+        lane_owned_by_gone(&no_live_instances, leased),
     ] {
         let (_, cause) = lane.subject.as_ref().unwrap();
         assert_eq!(
@@ -181,12 +188,12 @@ fn without_live_instances_the_advice_is_to_start_the_service() {
         );
     }
 
-    assert_eq!(nobody.instances_needing_no_operator(), [GONE]);
-    assert!(nobody.stopped_instance_notes().is_empty());
+    assert_eq!(no_live_instances.instances_needing_no_operator(), [GONE]);
+    assert!(no_live_instances.stopped_instance_notes().is_empty());
 
-    let suspect = lane_owned_by_gone(&nobody, |f| {
-        leased(f);
-        f.row.attempts = 5;
+    let suspect = lane_owned_by_gone(&no_live_instances, |facts| {
+        leased(facts);
+        facts.row.attempts = 5;
     });
     assert!(
         remedy_names(&suspect).contains(&"promote"),
@@ -197,9 +204,9 @@ fn without_live_instances_the_advice_is_to_start_the_service() {
 #[test]
 fn the_partition_map_overrides_other_ownership() {
     let cause_with = |instance_id, handover_deadline| {
-        let facts = with(row(Outbox, 5), |f| {
-            f.owner = owned_by(OWN, Some(ahead(5)));
-            f.partition = Some(PartitionOwner {
+        let facts = with(row(Outbox, 5), |facts| {
+            facts.owner = owned_by(OWN, Some(ahead(5)));
+            facts.partition = Some(PartitionOwner {
                 instance_id,
                 handover_deadline,
             });
@@ -226,17 +233,17 @@ fn the_partition_map_overrides_other_ownership() {
         overdue,
     };
 
-    let hindrances = |partitions| {
+    let problems = |partitions| {
         ServiceCircumstances {
             partitions,
             ..circumstances()
         }
         .service_problems(None)
     };
-    assert!(hindrances(vec![owned(Some(OWN), 0)]).is_empty());
+    assert!(problems(vec![owned(Some(OWN), 0)]).is_empty());
     assert!(
-        hindrances(vec![owned(None, 0), owned(Some(OWN), 0)])[0]
+        problems(vec![owned(None, 0), owned(Some(OWN), 0)])[0]
             .starts_with("3 partitions (starting with 7) have no live owner")
     );
-    assert!(hindrances(vec![owned(Some(OWN), 1)])[0].contains("is late handing over 1 partition"));
+    assert!(problems(vec![owned(Some(OWN), 1)])[0].contains("is late handing over 1 partition"));
 }

@@ -1,13 +1,13 @@
-//! Which remedies are offered, and in which order.
+//! Tests which remedies are offered, and in which order.
 
 use super::*;
 
 #[test]
 fn remedies_are_complete_commands() {
-    let head = with(row(Outbox, 8), |f| {
-        f.row.scheduled_for = Some(Instant::Infinity);
-        f.row.at_most_once = Some("s".to_owned());
-        f.row.attempts = 10;
+    let head = with(row(Outbox, 8), |facts| {
+        facts.row.scheduled_for = Some(Instant::Infinity);
+        facts.row.at_most_once = Some("s".to_owned());
+        facts.row.attempts = 10;
     });
     let id = head.row.message_id;
 
@@ -39,10 +39,10 @@ fn remedies_are_complete_commands() {
 #[test]
 fn a_live_lease_needs_the_steal_flag_whatever_the_cause() {
     let lane_with = |schedule, expiry| {
-        let head = with(row(Outbox, 8), |f| {
-            f.row.scheduled_for = schedule;
-            f.row.instance_id = Some(OWN);
-            f.row.lease_expiry = expiry;
+        let head = with(row(Outbox, 8), |facts| {
+            facts.row.scheduled_for = schedule;
+            facts.row.instance_id = Some(OWN);
+            facts.row.lease_expiry = expiry;
         });
 
         diagnose_lane(Outbox, vec![head], blockers(1))
@@ -81,9 +81,9 @@ fn a_live_lease_needs_the_steal_flag_whatever_the_cause() {
 
 #[test]
 fn parking_a_row_without_a_stream_freezes_nothing() {
-    let head = with(row(Outbox, 8), |f| {
-        f.row.stream_id = None;
-        f.row.scheduled_for = Some(ahead(9));
+    let head = with(row(Outbox, 8), |facts| {
+        facts.row.stream_id = None;
+        facts.row.scheduled_for = Some(ahead(9));
     });
     let lane = diagnose_lane(Outbox, vec![head], blockers(1));
 
@@ -96,7 +96,9 @@ fn parking_a_row_without_a_stream_freezes_nothing() {
 
 #[test]
 fn a_row_that_can_never_finish_can_only_be_promoted_or_parked() {
-    let facts = with(row(Perspective, 5), |f| f.event = EventState::Missing);
+    let facts = with(row(Perspective, 5), |facts| {
+        facts.event = EventState::Missing
+    });
     let lane = diagnose_lane(Perspective, vec![facts], waiting(1));
     assert_eq!(lane.status, LaneStatus::Stalled);
 
@@ -111,9 +113,9 @@ fn a_row_that_can_never_finish_can_only_be_promoted_or_parked() {
 
 #[test]
 fn a_finished_row_gets_no_command() {
-    let facts = with(row(Perspective, 5), |f| {
-        f.row.processed_at = Some(ago(1));
-        f.row.scheduled_for = Some(Instant::Infinity);
+    let facts = with(row(Perspective, 5), |facts| {
+        facts.row.processed_at = Some(ago(1));
+        facts.row.scheduled_for = Some(Instant::Infinity);
     });
     let lane = diagnose_lane(Perspective, vec![facts], blockers(1));
     assert_eq!(lane.remedies.len(), 1);
@@ -130,9 +132,9 @@ fn a_lane_that_moves_needs_no_remedy() {
 
 #[test]
 fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
-    let head = with(row(Outbox, 8), |f| {
-        f.row.scheduled_for = Some(ahead(4));
-        f.row.attempts = 11;
+    let head = with(row(Outbox, 8), |facts| {
+        facts.row.scheduled_for = Some(ahead(4));
+        facts.row.attempts = 11;
     });
     let advice_for = |promotion| {
         let facts = lane_facts(
@@ -159,25 +161,25 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
             wait.effect,
         )
     };
-    let (noted, claimable, effect) = advice_for(PromotionSupport::Ready);
-    assert_eq!((noted, claimable), (true, Some(9)));
+    let (predicts_dead_lettering, claimable, effect) = advice_for(PromotionSupport::Ready);
+    assert_eq!((predicts_dead_lettering, claimable), (true, Some(9)));
     assert_eq!(
         effect,
         "in 4m the service dead-letters it without running it (after 10 attempts by default); 9 \
          messages behind it can run"
     );
 
-    let (noted, claimable, effect) = advice_for(PromotionSupport::Impossible);
-    assert_eq!((noted, claimable), (false, Some(10)));
+    let (predicts_dead_lettering, claimable, effect) = advice_for(PromotionSupport::Impossible);
+    assert_eq!((predicts_dead_lettering, claimable), (false, Some(10)));
     assert!(effect.starts_with("it runs in 4m"), "{effect}");
 }
 
 #[test]
 fn the_remedy_that_fits_the_verdict_on_the_error_comes_first() {
-    let first = |schedule, verdict| {
-        let head = with(row(Outbox, 8), |f| {
-            f.row.scheduled_for = Some(schedule);
-            f.row.status = MessageStatus::FAILED;
+    let first_remedy = |schedule, verdict| {
+        let head = with(row(Outbox, 8), |facts| {
+            facts.row.scheduled_for = Some(schedule);
+            facts.row.status = MessageStatus::FAILED;
         });
         let mut lane = diagnose_lane(Outbox, vec![head], blockers(1));
         lane.rank_remedies(verdict);
@@ -193,7 +195,7 @@ fn the_remedy_that_fits_the_verdict_on_the_error_comes_first() {
         (Instant::Infinity, None, "retry"),
     ] {
         assert_eq!(
-            first(schedule, verdict),
+            first_remedy(schedule, verdict),
             expected,
             "{schedule:?} {verdict:?}"
         );
@@ -202,8 +204,8 @@ fn the_remedy_that_fits_the_verdict_on_the_error_comes_first() {
 
 #[test]
 fn no_retry_is_promised_after_the_last_attempt() {
-    let spent = with(row(Outbox, 8), |f| f.row.attempts = 11);
-    let facts = lane_facts(Outbox, vec![spent], blockers(1));
+    let out_of_attempts = with(row(Outbox, 8), |facts| facts.row.attempts = 11);
+    let facts = lane_facts(Outbox, vec![out_of_attempts], blockers(1));
     let circumstances = ServiceCircumstances {
         promotion: PromotionSupport::Ready,
         ..circumstances()

@@ -1,49 +1,47 @@
-//! The sentences of a diagnosis.
+//! Tests the wording of a diagnosis.
 
 use super::*;
 
 #[test]
 fn a_lease_or_lock_without_an_expiry_is_said_to_never_expire() {
     let leased = |id| {
-        with(row(Perspective, 5), |f| {
-            f.row.instance_id = Some(id);
-            f.row.lease_expiry = Some(Instant::Infinity);
+        with(row(Perspective, 5), |facts| {
+            facts.row.instance_id = Some(id);
+            facts.row.lease_expiry = Some(Instant::Infinity);
         })
     };
 
-    let locked = with(row(Perspective, 5), |f| {
-        f.cursor = Some(ProjectionCursorState {
+    let locked = with(row(Perspective, 5), |facts| {
+        facts.cursor = Some(ProjectionCursorState {
             lock_instance_id: Some(OTHER),
             lock_expiry: Some(Instant::Infinity),
             ..ProjectionCursorState::default()
         });
     });
 
-    for (facts, stalls) in [(leased(OWN), false), (leased(GONE), true), (locked, false)] {
+    for (facts, is_stalled) in [(leased(OWN), false), (leased(GONE), true), (locked, false)] {
         let lane = diagnose_lane(Perspective, vec![facts], LaneCounts::default());
         let effects = lane.remedies.iter().map(|remedy| remedy.effect.clone());
         let texts: Vec<String> = effects.chain(lane.why).chain([lane.verdict]).collect();
         let text = texts.join("; ");
-        assert!(
-            text.contains("never expires") && !text.contains("expires never"),
-            "{text}"
-        );
+        assert!(text.contains("never expires"), "{text}");
+        assert!(!text.contains("expires never"), "{text}");
 
         let (_, cause) = lane.subject.unwrap();
-        assert_eq!(cause.stalls(), stalls, "{text}");
+        assert_eq!(cause.stalls(), is_stalled, "{text}");
     }
 }
 
 #[test]
 fn a_locked_cursor_names_its_holder_and_reason() {
     let why = |cursor: ProjectionCursorState| {
-        let facts = with(row(Perspective, 5), |f| f.cursor = Some(cursor));
+        let facts = with(row(Perspective, 5), |facts| facts.cursor = Some(cursor));
         diagnose_lane(Perspective, vec![facts], LaneCounts::default())
             .why
             .unwrap()
     };
 
-    let held = ProjectionCursorState {
+    let locked = ProjectionCursorState {
         lock_instance_id: Some(OTHER),
         lock_expiry: Some(ahead(1)),
         lock_reason: Some("rewind".to_owned()),
@@ -51,7 +49,7 @@ fn a_locked_cursor_names_its_holder_and_reason() {
         rewind_flagged_at: None,
     };
     assert_eq!(
-        why(held.clone()),
+        why(locked.clone()),
         format!("{OTHER} holds its lock for rewind; a rewind was requested")
     );
 
@@ -66,11 +64,11 @@ fn a_locked_cursor_names_its_holder_and_reason() {
 #[test]
 fn a_schedule_that_is_late_is_not_said_to_fire_in_the_past() {
     let why = |next| {
-        let facts = with(row(Outbox, 5), |f| {
-            f.row.scheduled_for = Some(Instant::Infinity);
-            f.row.at_most_once = Some("s".to_owned());
-            f.row.status = MessageStatus::FAILED;
-            f.occurrence = Some(ScheduleOccurrence {
+        let facts = with(row(Outbox, 5), |facts| {
+            facts.row.scheduled_for = Some(Instant::Infinity);
+            facts.row.at_most_once = Some("s".to_owned());
+            facts.row.status = MessageStatus::FAILED;
+            facts.occurrence = Some(ScheduleOccurrence {
                 next_fire_at: Some(next),
                 ..ScheduleOccurrence::default()
             });
@@ -92,7 +90,9 @@ fn a_schedule_that_is_late_is_not_said_to_fire_in_the_past() {
 
 #[test]
 fn a_delay_by_a_live_instance_is_not_called_a_refusal() {
-    let owned = with(row(Outbox, 5), |f| f.owner = owned_by(OWN, Some(ahead(5))));
+    let owned = with(row(Outbox, 5), |facts| {
+        facts.owner = owned_by(OWN, Some(ahead(5)))
+    });
     let free = row(Outbox, 5);
     for facts in [owned, free] {
         let verdict = diagnose_lane(Outbox, vec![facts], waiting(1)).verdict;
@@ -108,7 +108,7 @@ fn a_delay_by_a_live_instance_is_not_called_a_refusal() {
 #[test]
 fn the_requested_message_is_described_when_it_is_not_first() {
     let head = scheduled(Outbox, 8, Instant::Infinity);
-    let first = head.row.message_id;
+    let head_id = head.row.message_id;
     let requested = row(Outbox, 5);
     let id = requested.row.message_id;
 
@@ -116,7 +116,7 @@ fn the_requested_message_is_described_when_it_is_not_first() {
         followers: Some(1),
         ..blockers(1)
     };
-    let answer_for = |requested_id| {
+    let state_of = |requested_id| {
         let facts = LaneFacts {
             requested_id: Some(requested_id),
             ..lane_facts(Outbox, vec![head.clone(), requested.clone()], counts)
@@ -125,11 +125,11 @@ fn the_requested_message_is_described_when_it_is_not_first() {
         diagnose(facts, &circumstances(), None).requested_row_state
     };
     assert_eq!(
-        answer_for(id),
+        state_of(id),
         Some(format!(
-            "{id} (OrderPlaced) is waiting behind {first} and can run once that message no longer \
-             blocks it"
+            "{id} (OrderPlaced) is waiting behind {head_id} and can run once that message no \
+             longer blocks it"
         ))
     );
-    assert_eq!(answer_for(first), None);
+    assert_eq!(state_of(head_id), None);
 }

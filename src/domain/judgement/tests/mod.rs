@@ -17,7 +17,7 @@ fn case(error: &str, attempts: i32) -> FailureCase<'_> {
     }
 }
 
-fn reason(number: i32, error: &'static str, attempts: i32) -> FailureCase<'static> {
+fn case_with_reason(number: i32, error: &'static str, attempts: i32) -> FailureCase<'static> {
     FailureCase {
         reason: Some(FailureReason::from_i32(number)),
         ..case(error, attempts)
@@ -35,7 +35,7 @@ fn assert_decision(case: &FailureCase<'_>, verdict: Verdict, rule: &str) {
     );
 }
 
-fn status(status: u16) -> String {
+fn error_with_status(status: u16) -> String {
     format!(
         "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
          {status}."
@@ -70,7 +70,7 @@ fn a_status_is_classified_by_its_code_attempts_and_deadline() {
         (500, 2, None, Verdict::Retry, "transient"),
         (504, 2, None, Verdict::Retry, "transient"),
     ] {
-        let text = status(code);
+        let text = error_with_status(code);
         let case = FailureCase {
             deadline,
             ..case(&text, attempts)
@@ -91,7 +91,7 @@ fn the_verdict_after_the_deadline_depends_on_the_type() {
         ..Judge::default()
     };
 
-    let text = status(503);
+    let text = error_with_status(503);
     for (message_type, deadline, verdict) in [
         ("Payments.Capture", None, Verdict::Retry),
         ("Payments.Capture", Some(NOW), Verdict::Compensate),
@@ -121,7 +121,7 @@ fn exhausted_attempts_do_not_change_the_verdict() {
     let judge = judge_with_rule_for_404(Verdict::Retry);
 
     for code in [503, 404] {
-        let text = status(code);
+        let text = error_with_status(code);
         for (attempts, used_up) in [(7, false), (8, true), (100, true)] {
             let judgement = judge.judge(&case(&text, attempts)).unwrap();
             assert_eq!(
@@ -136,19 +136,31 @@ fn exhausted_attempts_do_not_change_the_verdict() {
 #[test]
 fn the_reason_decides_if_there_is_no_status() {
     for (case, verdict, rule) in [
-        (reason(3, "boom", 1), Verdict::Quarantine, "unreadable"),
-        (reason(4, "", 1), Verdict::Quarantine, "unreadable"),
         (
-            reason(18, "seen too often", 1),
+            case_with_reason(3, "boom", 1),
             Verdict::Quarantine,
             "unreadable",
         ),
-        (reason(1, "", 3), Verdict::Retry, "transient"),
-        (reason(2, "boom", 3), Verdict::Retry, "transient"),
-        (reason(8, "slow down", 8), Verdict::Retry, "out-of-attempts"),
-        (reason(6, "", 2), Verdict::Probe, "no-outcome"),
         (
-            reason(
+            case_with_reason(4, "", 1),
+            Verdict::Quarantine,
+            "unreadable",
+        ),
+        (
+            case_with_reason(18, "seen too often", 1),
+            Verdict::Quarantine,
+            "unreadable",
+        ),
+        (case_with_reason(1, "", 3), Verdict::Retry, "transient"),
+        (case_with_reason(2, "boom", 3), Verdict::Retry, "transient"),
+        (
+            case_with_reason(8, "slow down", 8),
+            Verdict::Retry,
+            "out-of-attempts",
+        ),
+        (case_with_reason(6, "", 2), Verdict::Probe, "no-outcome"),
+        (
+            case_with_reason(
                 5,
                 "it — last error: System.Text.Json.JsonException: '<' is invalid",
                 10,
@@ -157,11 +169,11 @@ fn the_reason_decides_if_there_is_no_status() {
             "unreadable",
         ),
         (
-            reason(5, "it, last error: System.TimeoutException: late", 10),
+            case_with_reason(5, "it, last error: System.TimeoutException: late", 10),
             Verdict::Retry,
             "out-of-attempts",
         ),
-        (reason(0, "", 1), Verdict::Page, "unknown"),
+        (case_with_reason(0, "", 1), Verdict::Page, "unknown"),
     ] {
         assert_decision(&case, verdict, rule);
     }
@@ -265,18 +277,22 @@ fn an_at_most_once_message_is_never_retried() {
         (402, Verdict::Compensate),
         (422, Verdict::Compensate),
     ] {
-        let text = status(code);
-        let once = FailureCase {
+        let text = error_with_status(code);
+        let at_most_once_case = FailureCase {
             at_most_once: true,
             ..case(&text, 1)
         };
-        assert_eq!(judge.judge(&once).unwrap().verdict, verdict, "{code}");
+        assert_eq!(
+            judge.judge(&at_most_once_case).unwrap().verdict,
+            verdict,
+            "{code}"
+        );
     }
 }
 
 #[test]
 fn a_status_outranks_the_exception_and_the_reason() {
-    let text = status(422);
+    let text = error_with_status(422);
     let case = FailureCase {
         reason: Some(FailureReason::TRANSPORT_EXCEPTION),
         ..case(&text, 1)
@@ -286,7 +302,7 @@ fn a_status_outranks_the_exception_and_the_reason() {
 
 #[test]
 fn a_breaker_decides_only_on_known_state() {
-    let text = status(503);
+    let text = error_with_status(503);
     let at = |seconds| Some(NOW.saturating_add(std::time::Duration::from_secs(seconds)));
     for (breaker, deadline, verdict, rule) in [
         (CircuitBreaker::Closed, at(60), Verdict::Retry, "transient"),
@@ -333,18 +349,18 @@ fn a_breaker_decides_only_on_known_state() {
 #[test]
 fn a_message_that_has_not_failed_is_not_judged() {
     let judge = Judge::default();
-    let quiet = |attempts| FailureCase {
+    let without_error = |attempts| FailureCase {
         attempts: Some(attempts),
         ..FailureCase::from_error(None, NOW)
     };
-    assert_eq!(judge.judge(&quiet(7)), None);
-    assert!(judge.tried_rules(&quiet(7)).is_empty());
+    assert_eq!(judge.judge(&without_error(7)), None);
+    assert!(judge.tried_rules(&without_error(7)).is_empty());
 
-    assert_decision(&quiet(8), Verdict::Probe, "no-outcome");
+    assert_decision(&without_error(8), Verdict::Probe, "no-outcome");
     assert_eq!(
         judge.judge(&FailureCase {
             reason: Some(FailureReason::UNKNOWN),
-            ..quiet(1)
+            ..without_error(1)
         }),
         None,
         "99 is the column's default"
@@ -352,7 +368,7 @@ fn a_message_that_has_not_failed_is_not_judged() {
 
     let dead = FailureCase {
         is_dead_lettered: true,
-        ..quiet(0)
+        ..without_error(0)
     };
     assert_decision(&dead, Verdict::Page, "unknown");
 }
@@ -360,7 +376,7 @@ fn a_message_that_has_not_failed_is_not_judged() {
 #[test]
 fn the_same_error_is_counted_over_the_incarnations_of_a_message() {
     let judge = Judge::default();
-    let text = status(400);
+    let text = error_with_status(400);
     let fresh = case(&text, 1);
     assert_eq!(
         (
@@ -370,27 +386,27 @@ fn the_same_error_is_counted_over_the_incarnations_of_a_message() {
         (Some(4), false)
     );
 
-    let again = FailureCase {
+    let repeated = FailureCase {
         earlier_attempts: 4,
         ..fresh
     };
-    assert_eq!(judge.judge(&again).unwrap().verdict, Verdict::Quarantine);
+    assert_eq!(judge.judge(&repeated).unwrap().verdict, Verdict::Quarantine);
     assert_eq!(
         (
-            judge.repeats_to_change_verdict(&again),
-            judge.repeats(&again)
+            judge.repeats_to_change_verdict(&repeated),
+            judge.repeats(&repeated)
         ),
         (None, true)
     );
 
-    let transient = status(503);
+    let transient = error_with_status(503);
     assert_eq!(
         judge.repeats_to_change_verdict(&case(&transient, 1)),
         None,
         "a transient error never becomes poison"
     );
     assert_eq!(
-        judge.repeats_to_change_verdict(&reason(0, "", 1)),
+        judge.repeats_to_change_verdict(&case_with_reason(0, "", 1)),
         None,
         "errors without a text are not counted as repeats"
     );
@@ -432,7 +448,7 @@ fn rule_decides(set_conditions: impl FnOnce(&mut ConfiguredRule)) -> bool {
     set_conditions(&mut rule);
     assert!(!rule.is_empty());
 
-    let text = status(503);
+    let text = error_with_status(503);
     let case = FailureCase {
         message_type: Some("Payments.Capture"),
         reason: Some(FailureReason::THROTTLED),
@@ -474,7 +490,9 @@ fn a_configured_rule_comes_first_if_any_value_of_its_condition_matches() {
     assert!(!matches(&["^success"]));
 
     let signature = |signature| rule_decides(|rule| rule.signatures = vec![signature]);
-    assert!(signature(case(&status(503), 1).signature.unwrap()));
+    assert!(signature(
+        case(&error_with_status(503), 1).signature.unwrap()
+    ));
     assert!(!signature("0000000000000000".parse().unwrap()));
 }
 
@@ -490,7 +508,7 @@ fn a_configured_rule_needs_all_its_conditions_to_match() {
 fn a_configured_retry_ends_at_the_deadline() {
     let judge = judge_with_rule_for_404(Verdict::Retry);
 
-    let text = status(404);
+    let text = error_with_status(404);
     let late = FailureCase {
         deadline: Some(NOW),
         ..case(&text, 1)
@@ -502,7 +520,7 @@ fn a_configured_retry_ends_at_the_deadline() {
 fn rules_are_listed_up_to_the_deciding_one() {
     let judge = judge_with_rule_for_404(Verdict::Page);
 
-    let text = status(503);
+    let text = error_with_status(503);
     let tried = judge.tried_rules(&case(&text, 1));
     let names: Vec<&str> = tried.iter().map(|tried| tried.rule.as_str()).collect();
     assert_eq!(names.first(), Some(&"own"));
@@ -588,11 +606,11 @@ proptest! {
                  |Npgsql.PostgresException|: ){0,20})",
         number: i32,
         attempts: i32,
-        before in 0_i64..100,
+        earlier_attempts in 0_i64..100,
     ) {
         let case = FailureCase {
             reason: Some(FailureReason::from_i32(number)),
-            earlier_attempts: before,
+        earlier_attempts,
             is_dead_lettered: true,
             ..case(&text, attempts)
         };
@@ -600,10 +618,10 @@ proptest! {
         prop_assert!(judge.judge(&case).is_some());
 
         // The verdict changes at exactly the predicted count.
-        if let Some(more) = judge.repeats_to_change_verdict(&case) {
-            prop_assert_ne!(judge.judge(&case.with_more_repeats(more)), judge.judge(&case));
+        if let Some(repeats) = judge.repeats_to_change_verdict(&case) {
+            prop_assert_ne!(judge.judge(&case.with_more_repeats(repeats)), judge.judge(&case));
             prop_assert_eq!(
-                judge.judge(&case.with_more_repeats(more - 1)).map(|judgement| judgement.rule),
+                judge.judge(&case.with_more_repeats(repeats - 1)).map(|judgement| judgement.rule),
                 judge.judge(&case).map(|judgement| judgement.rule)
             );
         }
@@ -622,7 +640,7 @@ fn a_denied_message_needs_a_person_even_if_its_error_looks_transient() {
             ..FailureCase::from_error(error, Instant::NegInfinity)
         };
         assert_eq!(
-            first_built_in(&case),
+            judge_by_built_in_rules(&case),
             (Verdict::Page, "needs-repair".to_owned()),
             "{reason}"
         );
@@ -636,7 +654,7 @@ fn a_missing_event_body_is_recognized_by_its_text_and_not_by_its_number() {
         Instant::NegInfinity,
     );
     assert_eq!(
-        first_built_in(&case),
+        judge_by_built_in_rules(&case),
         (Verdict::Quarantine, "event-body-missing".to_owned())
     );
 
@@ -644,10 +662,10 @@ fn a_missing_event_body_is_recognized_by_its_text_and_not_by_its_number() {
         reason: Some(FailureReason::from_i32(30)),
         ..FailureCase::from_error(Some("boom"), Instant::NegInfinity)
     };
-    assert_eq!(first_built_in(&case).1, "unknown");
+    assert_eq!(judge_by_built_in_rules(&case).1, "unknown");
 }
 
-fn first_built_in(case: &FailureCase<'_>) -> (Verdict, String) {
+fn judge_by_built_in_rules(case: &FailureCase<'_>) -> (Verdict, String) {
     let judgement = rules::RULES
         .iter()
         .find_map(|rule| rule.try_on(case, JudgementLimits::default()).judgement)

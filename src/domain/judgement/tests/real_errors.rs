@@ -1,5 +1,6 @@
 //! Errors as .NET, its clients and its brokers print them, each with the verdict that an operator
-//! would expect. The verdicts are model-labelled, and are not independent of the rules.
+//! would expect. The expected verdicts were labelled by a language model, and are not independent
+//! of the rules.
 
 use super::*;
 
@@ -139,19 +140,19 @@ const ERRORS_BY_VERDICT: &[(Verdict, &[&str])] = &[
 
 #[test]
 fn printed_errors_get_the_expected_verdicts() {
-    let mut wrong = Vec::new();
+    let mut mismatches = Vec::new();
     for (verdict, texts) in ERRORS_BY_VERDICT {
         for text in *texts {
             // Each error is judged as if it had occurred ten times.
             if let Some(actual) = Judge::default().judge(&case(text, 10))
                 && actual.verdict != *verdict
             {
-                wrong.push(format!(
+                mismatches.push(format!(
                     "{verdict} is {} by {}: {text}",
                     actual.verdict, actual.rule
                 ));
             }
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }

@@ -91,13 +91,13 @@ impl RepairKey {
 pub enum RepairState {
     /// The repair is recorded, and its call may not have run yet.
     Started,
-    /// The effect went through; no probe has confirmed it.
+    /// The call succeeded, but no probe has confirmed its effect.
     Made,
-    /// Nobody knows whether the effect is there.
+    /// It is unknown whether the call took effect.
     Unknown,
     /// It is known that nothing was done.
     Refused,
-    /// The probes confirm it.
+    /// The probes confirm the repair.
     Done,
     /// The compensation left something in place.
     CompensationFailed,
@@ -129,6 +129,7 @@ impl RepairState {
     }
 }
 
+/// A repair as it is recorded in the `whizbang_operator` schema.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordedRepair {
     /// The idempotency key.
@@ -142,16 +143,16 @@ pub struct RecordedRepair {
     pub may_have_effect: bool,
     /// The probes that gave the expected answer.
     pub undone: Vec<String>,
-    /// What remains to be done, or is unconfirmed.
+    /// The parts that remain to be done, or are unconfirmed.
     pub remains: Vec<String>,
-    /// Why it is not done.
+    /// The reason why the repair is not done.
     pub why: Option<String>,
     pub tries: i32,
     /// When the last try began.
     pub started_at: Instant,
     /// When the state last changed.
     pub changed_at: Instant,
-    /// The operation that tried it last.
+    /// The operation that last tried the repair.
     pub operation_id: Uuid,
     pub actor: String,
 }
@@ -159,10 +160,11 @@ pub struct RecordedRepair {
 /// How to continue a repair that was started earlier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NextRepairStep {
-    /// It had no effect, so it can be tried again.
+    /// The repair had no effect, so it can be tried again.
     Make,
-    /// Its effect may be there: only the participants can tell.
+    /// The repair may have taken effect, and only the participants can tell.
     Ask,
+    /// The repair is done.
     Nothing,
     /// A person has to take over.
     Human,
@@ -172,7 +174,7 @@ impl RecordedRepair {
     /// Whether the repair was interrupted before it had any effect.
     ///
     /// A statement commits together with the state `Made`, and a command only starts after
-    /// `outside` is recorded.
+    /// `may_have_effect` is recorded.
     pub const fn was_interrupted_before_any_effect(&self) -> bool {
         matches!(self.state, RepairState::Started) && !self.may_have_effect
     }
@@ -222,8 +224,8 @@ pub enum RepairProposal {
 pub const NOTHING_LEFT: &str = "it has ended, and the probes found nothing left to undo";
 
 impl SagaDefinition {
-    /// Names a built-in invariant of this kind of saga. Configured names have no colon, so they
-    /// cannot collide.
+    /// Builds the name of a built-in invariant of this kind of saga. Configured names have no
+    /// colon, so they cannot collide.
     pub fn own_invariant(&self, name: &str) -> String {
         format!("{}:{name}", self.name)
     }
@@ -248,37 +250,37 @@ impl SagaDefinition {
             .filter(|since| since.saturating_add(self.settle) < now)
     }
 
-    /// Proposes what the policy asks for, given these answers. `overdue` means that the saga is
-    /// past its deadline and the settle time.
+    /// Proposes the action that the policy calls for, given these answers. `is_overdue` means that
+    /// the saga is past its deadline and the settle time.
     pub fn propose(
         &self,
         policy: RepairPolicy,
-        standing: SagaStatus,
-        overdue: bool,
+        status: SagaStatus,
+        is_overdue: bool,
         answers: &[ParticipantAnswer],
     ) -> RepairProposal {
-        match standing {
+        match status {
             SagaStatus::CompensationFailed => {
-                return human("its compensation failed and must be finished manually");
+                return needs_human("its compensation failed and must be finished manually");
             }
-            SagaStatus::Unknown => return human("can't tell whether it has ended"),
+            SagaStatus::Unknown => return needs_human("can't tell whether it has ended"),
             _ if answers.is_empty() => {
-                return human("it has no probes, so nothing can be verified");
+                return needs_human("it has no probes, so nothing can be verified");
             }
             _ => {}
         }
 
-        let wait_for_answer = answers.iter().find_map(|participant| {
+        let inconclusive_reason = answers.iter().find_map(|participant| {
             let why = participant.answer.why()?;
             Some(format!("{} is inconclusive: {why}", participant.probe))
         });
 
         // A second compensation while the saga's own is running could undo things twice.
-        if standing == SagaStatus::Compensating {
-            if let Some(why) = wait_for_answer {
+        if status == SagaStatus::Compensating {
+            if let Some(why) = inconclusive_reason {
                 return RepairProposal::Wait(why);
             }
-            if !overdue {
+            if !is_overdue {
                 return RepairProposal::Wait("the service is compensating it".to_owned());
             }
             if !is_nothing_left(answers) {
@@ -286,48 +288,50 @@ impl SagaDefinition {
             }
         }
 
-        match (policy, wait_for_answer) {
-            (RepairPolicy::Human, _) => human("the policy requires a manual decision"),
+        match (policy, inconclusive_reason) {
+            (RepairPolicy::Human, _) => needs_human("the policy requires a manual decision"),
             (_, Some(why)) => RepairProposal::Wait(why),
-            (RepairPolicy::Compensate, None) => self.propose_compensation(standing, answers),
-            (RepairPolicy::ProbeAndComplete, None) => self.propose_completion(standing, answers),
+            (RepairPolicy::Compensate, None) => self.propose_compensation(status, answers),
+            (RepairPolicy::ProbeAndComplete, None) => self.propose_completion(status, answers),
         }
     }
 
     fn propose_compensation(
         &self,
-        standing: SagaStatus,
+        status: SagaStatus,
         answers: &[ParticipantAnswer],
     ) -> RepairProposal {
-        if standing.terminal() == Some(true) && is_nothing_left(answers) {
-            human(NOTHING_LEFT)
+        if status.terminal() == Some(true) && is_nothing_left(answers) {
+            needs_human(NOTHING_LEFT)
         } else if self.compensate.is_some() {
             RepairProposal::Make(SagaRepair::Compensate)
         } else {
-            human("no compensation is configured for it")
+            needs_human("no compensation is configured for it")
         }
     }
 
-    /// Falls back to a compensation if an effect is missing.
+    /// Proposes to complete the saga, or to compensate it if an effect is missing.
     fn propose_completion(
         &self,
-        standing: SagaStatus,
+        status: SagaStatus,
         answers: &[ParticipantAnswer],
     ) -> RepairProposal {
-        if standing.terminal() == Some(true) {
-            return human("it has already ended and can't be completed");
+        if status.terminal() == Some(true) {
+            return needs_human("it has already ended and can't be completed");
         }
 
         match unproved(answers) {
             None if self.complete.is_some() => RepairProposal::Make(SagaRepair::Complete),
-            None => human("all of its steps are done, but no completion is configured for it"),
-            Some(ProbeAnswer::NotDurable) => self.propose_compensation(standing, answers),
-            Some(_) => human("an effect was, or may have been, applied more than once"),
+            None => {
+                needs_human("all of its steps are done, but no completion is configured for it")
+            }
+            Some(ProbeAnswer::NotDurable) => self.propose_compensation(status, answers),
+            Some(_) => needs_human("an effect was, or may have been, applied more than once"),
         }
     }
 }
 
-fn human(why: &str) -> RepairProposal {
+fn needs_human(why: &str) -> RepairProposal {
     RepairProposal::Human(why.to_owned())
 }
 
@@ -337,7 +341,7 @@ fn is_nothing_left(answers: &[ParticipantAnswer]) -> bool {
         .all(|participant| participant.answer == ProbeAnswer::NotDurable)
 }
 
-/// The first answer that does not prove a durable, unique effect. Missing effects come before
+/// Finds the first answer that does not prove a durable, unique effect. Missing effects come before
 /// doubtful ones.
 pub fn unproved(answers: &[ParticipantAnswer]) -> Option<&ProbeAnswer> {
     let mut answers = answers.iter().map(|participant| &participant.answer);
@@ -362,21 +366,21 @@ pub struct RepairResult {
     pub state: RepairState,
     /// The probes that gave the expected answer.
     pub undone: Vec<String>,
-    /// What remains to be done, or is unconfirmed.
+    /// The parts that remain to be done, or are unconfirmed.
     pub remains: Vec<String>,
-    /// Why it is not done.
+    /// The reason why the repair is not done.
     pub why: Option<String>,
 }
 
 /// Judges a repair by the participants' answers after its call.
 ///
-/// `standing` is `None` if the saga cannot be read. `late` means that the settle time has passed.
+/// `status` is `None` if the saga cannot be read. `is_late` means that the settle time has passed.
 pub fn judge(
     repair: SagaRepair,
     effect: &RepairEffect,
-    standing: Option<SagaStatus>,
+    status: Option<SagaStatus>,
     answers: &[ParticipantAnswer],
-    late: bool,
+    is_late: bool,
 ) -> RepairResult {
     let expected = match repair {
         SagaRepair::Compensate => ProbeAnswer::NotDurable,
@@ -397,14 +401,14 @@ pub fn judge(
 
     // Whatever the participants say, the repair is not done while the saga itself still runs, or
     // has ended the other way.
-    let contrary = match repair {
+    let opposite_status = match repair {
         SagaRepair::Compensate => SagaStatus::Succeeded,
         SagaRepair::Complete => SagaStatus::Failed,
     };
-    match standing {
-        Some(standing) if standing.terminal() == Some(false) || standing == contrary => {
+    match status {
+        Some(status) if status.terminal() == Some(false) || status == opposite_status => {
             is_known_wrong = true;
-            remains.push(format!("the saga itself, which is {standing}"));
+            remains.push(format!("the saga itself, which is {status}"));
         }
         Some(_) => {}
         None => remains.push("the saga itself, which cannot be read".to_owned()),
@@ -419,15 +423,17 @@ pub fn judge(
         };
     }
 
-    let failed = match repair {
+    let failed_state = match repair {
         SagaRepair::Compensate => RepairState::CompensationFailed,
         SagaRepair::Complete => RepairState::Failed,
     };
     let (state, why) = match effect {
-        RepairEffect::Failed(why) => (failed, why.clone()),
+        RepairEffect::Failed(why) => (failed_state, why.clone()),
         // A late repair has only failed if something is known to be wrong. A missing answer proves
         // nothing.
-        _ if late && is_known_wrong => (failed, "it did not take effect in time".to_owned()),
+        _ if is_late && is_known_wrong => {
+            (failed_state, "it did not take effect in time".to_owned())
+        }
         RepairEffect::Made => (RepairState::Made, "it is not confirmed yet".to_owned()),
         RepairEffect::Unknown(why) => (RepairState::Unknown, why.clone()),
     };

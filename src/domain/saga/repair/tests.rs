@@ -2,7 +2,7 @@ use super::*;
 use crate::domain::saga::call::{SagaCall, SagaCallee};
 use crate::domain::saga::checkout;
 
-fn replies(answers: &[ProbeAnswer]) -> Vec<ParticipantAnswer> {
+fn participant_answers(answers: &[ProbeAnswer]) -> Vec<ParticipantAnswer> {
     let reply = |(number, answer): (usize, &ProbeAnswer)| ParticipantAnswer {
         probe: format!("p{number}"),
         answer: answer.clone(),
@@ -32,8 +32,8 @@ fn with_both_repairs() -> SagaDefinition {
     }
 }
 
-fn proposal(policy: RepairPolicy, standing: SagaStatus, answers: &[ProbeAnswer]) -> RepairProposal {
-    with_both_repairs().propose(policy, standing, true, &replies(answers))
+fn proposal(policy: RepairPolicy, status: SagaStatus, answers: &[ProbeAnswer]) -> RepairProposal {
+    with_both_repairs().propose(policy, status, true, &participant_answers(answers))
 }
 
 #[test]
@@ -69,27 +69,27 @@ fn a_saga_is_completed_only_where_every_effect_is_proved_durable_and_unique() {
         "a saga without probes needs a person"
     );
 
-    let done = proposal(
+    let after_end = proposal(
         RepairPolicy::ProbeAndComplete,
         SagaStatus::Failed,
         &[PRESENT],
     );
-    assert!(matches!(done, RepairProposal::Human(_)));
+    assert!(matches!(after_end, RepairProposal::Human(_)));
 }
 
 #[test]
 fn an_unknown_answer_never_leads_to_a_repair() {
     for policy in RepairPolicy::ALL {
-        for standing in [
+        for status in [
             SagaStatus::Running,
             SagaStatus::Compensating,
             SagaStatus::Failed,
         ] {
             let answers = [PRESENT, inconclusive(), GONE];
-            let proposed = proposal(policy, standing, &answers);
+            let proposed = proposal(policy, status, &answers);
             assert!(
                 matches!(proposed, RepairProposal::Wait(_) | RepairProposal::Human(_)),
-                "{policy} {standing}"
+                "{policy} {status}"
             );
         }
 
@@ -102,12 +102,12 @@ fn an_unknown_answer_never_leads_to_a_repair() {
 
 #[test]
 fn a_compensation_under_way_gets_no_second_one() {
-    let propose = |overdue, answer| {
+    let propose = |is_overdue, answer| {
         with_both_repairs().propose(
             RepairPolicy::Compensate,
             SagaStatus::Compensating,
-            overdue,
-            &replies(&[answer]),
+            is_overdue,
+            &participant_answers(&[answer]),
         )
     };
     assert!(matches!(propose(false, PRESENT), RepairProposal::Wait(_)));
@@ -127,10 +127,10 @@ fn a_compensation_under_way_gets_no_second_one() {
     assert!(matches!(failed, RepairProposal::Human(_)));
 }
 
-/// A repair to judge. `late` means that its settle time has passed.
+/// A repair to judge. `is_late` means that its settle time has passed.
 struct RepairCase {
     repair: SagaRepair,
-    late: bool,
+    is_late: bool,
 }
 
 impl RepairCase {
@@ -138,15 +138,15 @@ impl RepairCase {
     fn state(
         &self,
         effect: RepairEffect,
-        standing: SagaStatus,
+        status: SagaStatus,
         answers: &[ProbeAnswer],
     ) -> RepairState {
         let result = judge(
             self.repair,
             &effect,
-            Some(standing),
-            &replies(answers),
-            self.late,
+            Some(status),
+            &participant_answers(answers),
+            self.is_late,
         );
         assert_eq!(result.why.is_none(), result.state == RepairState::Done);
         result.state
@@ -165,7 +165,7 @@ fn unknown() -> RepairEffect {
 fn only_probes_and_the_end_of_the_saga_make_a_compensation_done() {
     let case = RepairCase {
         repair: SagaRepair::Compensate,
-        late: false,
+        is_late: false,
     };
     let ended = |effect, answers: &[ProbeAnswer]| case.state(effect, SagaStatus::Failed, answers);
 
@@ -193,7 +193,7 @@ fn only_probes_and_the_end_of_the_saga_make_a_compensation_done() {
 fn a_late_compensation_has_only_failed_if_something_is_known_to_be_wrong() {
     let case = RepairCase {
         repair: SagaRepair::Compensate,
-        late: true,
+        is_late: true,
     };
 
     assert_eq!(
@@ -216,9 +216,9 @@ fn a_late_compensation_has_only_failed_if_something_is_known_to_be_wrong() {
 fn only_probes_and_the_end_of_the_saga_make_a_completion_done() {
     let case = RepairCase {
         repair: SagaRepair::Complete,
-        late: false,
+        is_late: false,
     };
-    let state = |effect, standing| case.state(effect, standing, &[PRESENT]);
+    let state = |effect, status| case.state(effect, status, &[PRESENT]);
 
     assert_eq!(
         state(RepairEffect::Made, SagaStatus::Succeeded),
@@ -233,7 +233,10 @@ fn only_probes_and_the_end_of_the_saga_make_a_completion_done() {
 
 #[test]
 fn a_late_repair_has_failed_if_the_saga_ended_the_opposite_way() {
-    let late = |repair| RepairCase { repair, late: true };
+    let late = |repair| RepairCase {
+        repair,
+        is_late: true,
+    };
 
     assert_eq!(
         late(SagaRepair::Compensate).state(RepairEffect::Made, SagaStatus::Succeeded, &[GONE]),
@@ -247,13 +250,13 @@ fn a_late_repair_has_failed_if_the_saga_ended_the_opposite_way() {
 
 #[test]
 fn an_unreadable_saga_counts_as_neither_finished_nor_running() {
-    for late in [false, true] {
+    for is_late in [false, true] {
         let result = judge(
             SagaRepair::Compensate,
             &RepairEffect::Made,
             None,
-            &replies(&[GONE]),
-            late,
+            &participant_answers(&[GONE]),
+            is_late,
         );
         assert_eq!((result.state, result.remains.len()), (RepairState::Made, 1));
     }
@@ -266,7 +269,7 @@ fn a_failed_compensation_says_what_was_undone_and_what_remains() {
         SagaRepair::Compensate,
         &effect,
         Some(SagaStatus::Running),
-        &replies(&[GONE, PRESENT]),
+        &participant_answers(&[GONE, PRESENT]),
         false,
     );
     assert_eq!(result.undone, ["p0"]);
@@ -301,7 +304,7 @@ fn a_repair_key_is_stable_and_unique() {
 #[test]
 fn a_saga_is_overdue_after_its_deadline_and_the_settle_time() {
     let now = Instant::from_unix_micros(1_796_040_000_000_000);
-    let with = |minutes: u64| Saga {
+    let saga_overdue_by = |minutes: u64| Saga {
         state: Some("PAID".to_owned()),
         deadline: Some(now.saturating_sub(Duration::from_secs(minutes * 60))),
         ..Saga::from_id("1")
@@ -310,12 +313,12 @@ fn a_saga_is_overdue_after_its_deadline_and_the_settle_time() {
         settle: Duration::from_secs(300),
         ..checkout()
     };
-    assert_eq!(definition.overdue(&with(4), now), None);
-    assert!(definition.overdue(&with(6), now).is_some());
+    assert_eq!(definition.overdue(&saga_overdue_by(4), now), None);
+    assert!(definition.overdue(&saga_overdue_by(6), now).is_some());
 
     let ended = Saga {
         state: Some("FAILED".to_owned()),
-        ..with(60)
+        ..saga_overdue_by(60)
     };
     assert_eq!(definition.overdue(&ended, now), None);
 }
