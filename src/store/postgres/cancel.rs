@@ -21,8 +21,8 @@ queries! {
 /// Cancels the statements of `backends` over a new connection.
 ///
 /// A backend is cancelled only if it is still in our transaction, because behind a pooler it may
-/// serve another client by now. This is best effort: if the server is unreachable, it
-/// eventually notices the closed connection.
+/// serve another client by now. This is best effort: if the server is unreachable, it eventually
+/// notices the closed connection.
 pub async fn cancel(
     progress: &ConnectionProgress,
     connect_timeout: Duration,

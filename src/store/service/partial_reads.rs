@@ -140,8 +140,8 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: TablePart, end: TimeO
         TablePart::Outbox | TablePart::Failed => describe_omission(end, bound, "outbox messages"),
         TablePart::Scheduled => {
             format!(
-                "outbox streams beyond the first {costly_row_limit} scheduled messages, and messages \
-                 that have no stream,"
+                "outbox streams beyond the first {costly_row_limit} scheduled messages, and \
+                 messages that have no stream,"
             )
         }
         TablePart::DeadLetters => describe_omission(end, dead_letter_limit, "dead letters"),

@@ -59,7 +59,7 @@ queries! {
         WHERE NOT EXISTS (SELECT FROM wh_event_store AS e WHERE e.event_id = asked.id)"];
 
     // Moves work rows to the dead letters with the service's function. A row's error is passed only
-    // where the function does not add it by itself, because it would otherwise be stored twice
+    // where the function does not add it itself, because it would otherwise be stored twice
     // (facts §3.1 and §6.28).
     // $1 ids  $2 their new dead letter ids  $3 failure reasons  $4 generation  $5 source table
     // $6 its name in `work`  $7 pass the row's error

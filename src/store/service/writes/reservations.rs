@@ -44,7 +44,7 @@ struct ReservedRow {
     notes: String,
 }
 
-/// Reserves the next `limit` members from ordinal `first_ordinal`. The hold survives deploys. Skips dead
+/// Reserves the next `limit` members from `first_ordinal` on. The hold survives deploys. Skips dead
 /// letters that are locked, held indefinitely, given up, recovered or recovering.
 pub(in crate::store) async fn reserve(
     tx: &mut AuditedTx<'_>,

@@ -140,8 +140,8 @@ impl Statement {
         self.update(tx, error_context, table, columns).await
     }
 
-    /// Runs a query that ends in [`INSERT`] or [`INSERT_SPLIT`] on the columns that `insert_columns`
-    /// selects. Skips rows that exist, and returns the inserted keys.
+    /// Runs a query that ends in [`INSERT`] or [`INSERT_SPLIT`] on `insert_columns`. Skips rows
+    /// that exist, and returns the inserted keys.
     pub(super) async fn insert(
         self,
         tx: &mut AuditedTx<'_>,

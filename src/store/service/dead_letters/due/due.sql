@@ -1,5 +1,5 @@
--- Lists the dead letters that the service recovers by itself, soonest first. This is the condition of
--- fetch_dead_letters_due (facts §3.1) without the time check. A dead letter with no retry time is due from its death,
+-- Lists the dead letters that the service recovers automatically, soonest first. This is the condition of
+-- fetch_dead_letters_due (facts §3.1) without the time check. A dead letter with no retry time is due from its creation,
 -- or immediately if that is in the future.
 -- $20 after this due time (null: from the start)  $21 .. this id  $22 inclusive  $23 limit
 -- $24 length of the error text  $25 status 1 means that the message is back in its queue (facts §6.31)

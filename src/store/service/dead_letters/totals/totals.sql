@@ -1,4 +1,4 @@
--- Counts dead letters by the attributes that determine what happens to them next, and by hour of death within the last
+-- Counts dead letters by the attributes that determine what happens to them next, and by hour of dead-lettering within the last
 -- day.
 -- $1 only those that were dead-lettered within this time (null: all)  $2 group by hour, which doubles the run time
 SELECT d.recovery_status, d.operator_disposition AS disposition, d.recovered_at IS NOT NULL AS recovered,

@@ -1,4 +1,4 @@
--- Counts dead letters by the period in which they died, and by whether they were recovered since. One that
+-- Counts dead letters by the period in which they were created, and by whether they were recovered since. One that
 -- maintenance settled never ran (facts §1.17).
 -- $1 since  $2 until  $3 the edges of the periods, ascending
 SELECT width_bucket(d.dead_lettered_at, (SELECT $3::text[]::timestamptz[])) AS period, count(*) AS count,

@@ -1,4 +1,4 @@
--- Finds work rows leased by an instance that is gone, if the lease is still valid or nobody has taken it over for 10
+-- Finds work rows leased by an instance that is gone, if the lease is still valid or no other has taken it over for 10
 -- minutes.
 -- $1 limit  $2 the instances that may hold leases
 SELECT w.id::text AS key,

@@ -1,4 +1,4 @@
--- Finds work rows still parked after the end of our park. Their schedule and attempts show that nobody has touched them
+-- Finds work rows still parked after the end of our park. Their schedule and attempts show that nothing has touched them
 -- since.
 -- $1 limit  $2 service
 SELECT DISTINCT ON (w.name, w.id)

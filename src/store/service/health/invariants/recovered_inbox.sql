@@ -1,4 +1,4 @@
--- Finds recovered inbox dead letters with no work row, no later death, no event and no handler for their type. The
+-- Finds recovered inbox dead letters with no work row, no later dead letter, no event and no handler for their type. The
 -- service deletes such rows (facts §6.11). Messages recovered in the last 5 minutes may still be in flight.
 -- $1 limit  $2 types that are handled
 SELECT d.source_id::text AS key,

@@ -1,4 +1,4 @@
--- Finds recovered projection dead letters with no work row, no later death and no cursor activity that could account
+-- Finds recovered projection dead letters with no work row, no later dead letter and no cursor activity that could account
 -- for them. Those recovered in the last 5 minutes may still be in flight. The sink for collective events has no cursor.
 -- $1 limit
 SELECT d.source_id::text AS key,

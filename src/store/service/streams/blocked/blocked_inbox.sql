@@ -1,5 +1,5 @@
 -- Lists blocked or stalled inbox streams, longest waiting first, with totals and the first stream ids. The head is the
--- earliest row that will never move by itself, or else the earliest unstored event that can't be claimed (facts §4). A
+-- earliest row that is stalled, or else the earliest unstored event that can't be claimed (facts §4). A
 -- row without a stream is listed on its own. Without $9, idx_inbox_scheduled_for or idx_inbox_state_stream_order covers
 -- the search.
 -- $1 limit  $2 after: since  $3 after: table  $4 after: stream  $5 after: perspective  $6 after: message

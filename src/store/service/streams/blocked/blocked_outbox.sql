@@ -1,5 +1,5 @@
 -- Lists blocked or stalled outbox streams, longest waiting first, with totals and the first stream ids. The head is the
--- earliest row scheduled for later (facts §4), or else the earliest that will never move by itself. A row without a
+-- earliest row scheduled for later (facts §4), or else the earliest that is stalled. A row without a
 -- stream blocks nothing and is listed on its own. Without $9, idx_outbox_scheduled_for covers the search.
 --
 -- It also counts rows for which the coalesce worker is late: 5 minutes past their scheduled time, or past their

@@ -1,5 +1,5 @@
 -- Lists blocked or stalled projections, longest waiting first, with totals and the first stream ids. The head of each
--- stream and perspective is the earliest blocking item, or else the earliest that will never move by itself, or else
+-- stream and perspective is the earliest blocking item, or else the earliest that is stalled, or else
 -- the earliest waiting for its cursor (facts §4).
 --
 -- An item is skipped if a live instance is processing it, or if its instance stopped and the service will free it.

@@ -1,5 +1,5 @@
 -- Places dead letters in their streams' timelines. A projection's is placed by its event. Others use the timestamp in a
--- time-ordered message id, which approximates the row's creation, or else the time of death.
+-- time-ordered message id, which approximates the row's creation, or else the time of dead-lettering.
 -- $1 streams  $2 message ids to show (null: all)  $3 limit  $4.. after: $4 stream  $5 place  $6 perspective  $7 time
 -- $8 id  $9 dead letter  $10 inclusive
 SELECT placed.*, NULL::bigint AS position, 0::bigint AS before

@@ -1,4 +1,4 @@
--- Images that restore dead letters settled by a newer one, unless somebody has made a decision on them since.
+-- Images that restore dead letters settled by a newer one, unless an operator has made a decision on them since.
 -- $1 their images
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, image.was AS image

@@ -1,6 +1,6 @@
 -- Compares dead letters with the state in which an operation left them: as recorded, or with one more recovery after a
 -- replay. Incidental updates by the service, such as fingerprints (facts §3.1), are ignored. "due" is whether the
--- service would recover the dead letter by itself once it is restored.
+-- service would recover the dead letter automatically once it is restored.
 -- $1 operation  $2 ordinals of its items  $3 values assigned to each since it was recorded, if known
 SELECT i.ordinal, d.dead_letter_id IS NOT NULL AS here,
        coalesce(changed.columns, '{}')
