@@ -1,4 +1,4 @@
-//! The demo's files: the server folder, and the configuration that `settings` reads.
+//! The demo's files: the server directory, and the configuration that `settings` reads.
 
 use std::fs;
 use std::io::{self, ErrorKind, Write};
@@ -10,54 +10,58 @@ use super::server::{LocalServer, ServerAccount};
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::{Env, demo_config_path};
 
-/// The server's folder when root runs the demo, because the server runs as another user who cannot
-/// enter root's state folder.
-const FOLDER_FOR_ROOT: &str = "/var/lib/whizbang/demo";
+/// The server's directory when root runs the demo. The server then runs as another user, who cannot
+/// enter root's state directory.
+const SERVER_DIR_FOR_ROOT: &str = "/var/lib/whizbang/demo";
 
 /// The incident's sagas and invariants.
 const SAGAS: &str = include_str!("sagas.toml");
 
+/// The locations of the demo's files.
 #[derive(Clone, Debug)]
 pub struct DemoPaths {
-    /// The configuration with the profile `demo`.
+    /// The configuration file that defines the `demo` profile.
     pub config: PathBuf,
-    /// The server's files.
+    /// The directory that holds the server's files.
     pub folder: PathBuf,
 }
 
 impl DemoPaths {
-    /// Uses `WHIZBANG_DEMO_DIR`, or else the state folder. The server's files go to `/var/lib` if
-    /// its user cannot reach the state folder.
+    /// Locates the files in `WHIZBANG_DEMO_DIR`, or else in the state directory. The server's files
+    /// go to `/var/lib` if the server's user cannot reach the state directory.
     pub fn from_env(env: &Env) -> Result<Self> {
         let config = demo_config_path(env).ok_or_else(|| {
             Error::config("no home directory found").hint("set WHIZBANG_DEMO_DIR to a directory")
         })?;
-        let config_folder = config.parent().map(PathBuf::from).unwrap_or_default();
+        let config_dir = config.parent().map(PathBuf::from).unwrap_or_default();
 
         let is_explicit = env.var("WHIZBANG_DEMO_DIR").is_some();
-        let folder = if is_explicit || ServerAccount::for_server()?.can_reach(&config_folder) {
-            config_folder
+        let server_dir = if is_explicit || ServerAccount::for_server()?.can_reach(&config_dir) {
+            config_dir
         } else {
-            PathBuf::from(FOLDER_FOR_ROOT)
+            PathBuf::from(SERVER_DIR_FOR_ROOT)
         };
 
-        Ok(Self { config, folder })
+        Ok(Self {
+            config,
+            folder: server_dir,
+        })
     }
 
     /// Writes the configuration atomically, readable only by its owner.
     pub fn write_config(&self, server: &LocalServer) -> Result<()> {
         let url = server.url(DATABASE);
-        let approver = server.url_as(APPROVER, DATABASE);
+        let approver_url = server.url_as(APPROVER, DATABASE);
         let text = format!(
             "# Written by `whizbang demo start` and removed by `whizbang demo stop`.\n\
              [profile.demo]\nurl = \"{url}\"\nschema = \"{SCHEMA}\"\nenvironment = \"demo\"\n\n\
              # The approver, who logs in with a different database role.\n\
-             [profile.demo-approver]\nurl = \"{approver}\"\nschema = \"{SCHEMA}\"\n\
+             [profile.demo-approver]\nurl = \"{approver_url}\"\nschema = \"{SCHEMA}\"\n\
              environment = \"demo\"\n\n{SAGAS}"
         );
 
         self.replace_config(&text)
-            .map_err(|error| self.failure(error))
+            .map_err(|error| self.dir_error(error))
     }
 
     fn replace_config(&self, text: &str) -> io::Result<()> {
@@ -65,23 +69,23 @@ impl DemoPaths {
             fs::create_dir_all(parent)?;
         }
 
-        let partial = self.config.with_extension("partial");
+        let temp_path = self.config.with_extension("partial");
         fs::File::options()
             .create(true)
             .truncate(true)
             .write(true)
             .mode(0o600)
-            .open(&partial)?
+            .open(&temp_path)?
             .write_all(text.as_bytes())?;
-        fs::rename(&partial, &self.config)
+        fs::rename(&temp_path, &self.config)
     }
 
     /// Removes the configuration, so that `--profile demo` reports that the demo is not running.
     pub fn remove_config(&self) -> Result<()> {
-        ignore_not_found(fs::remove_file(&self.config)).map_err(|error| self.failure(error))
+        ignore_not_found(fs::remove_file(&self.config)).map_err(|error| self.dir_error(error))
     }
 
-    /// Deletes the server's files, and leaves anything else in the folder.
+    /// Deletes the server's files, and leaves anything else in the directory.
     pub fn delete_data(&self) -> Result<()> {
         // Every removal is attempted before the first error is reported.
         let results = [
@@ -91,15 +95,15 @@ impl DemoPaths {
             fs::remove_dir_all(self.folder.join("data")),
         ];
         for result in results {
-            ignore_not_found(result).map_err(|error| self.failure(error))?;
+            ignore_not_found(result).map_err(|error| self.dir_error(error))?;
         }
 
-        // This fails, as intended, if the folder contains other files.
+        // This fails, as intended, if the directory contains other files.
         let _ = fs::remove_dir(&self.folder);
         Ok(())
     }
 
-    fn failure(&self, error: io::Error) -> Error {
+    fn dir_error(&self, error: io::Error) -> Error {
         Error::new(
             ExitStatus::Failed,
             format!("cannot use the directory {}", self.folder.display()),
@@ -120,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_explicit_folder_holds_both_the_data_and_the_configuration() {
+    fn an_explicit_dir_holds_both_the_data_and_the_configuration() {
         let env = Env::empty().with("WHIZBANG_DEMO_DIR", "/somewhere/demo");
         let paths = DemoPaths::from_env(&env).unwrap();
         assert_eq!(paths.folder, PathBuf::from("/somewhere/demo"));
@@ -130,25 +134,25 @@ mod tests {
     #[test]
     fn deleting_the_data_keeps_unrelated_files() {
         let home = tempfile::tempdir().unwrap();
-        let folder = home.path().join("demo");
-        fs::create_dir_all(folder.join("data/base")).unwrap();
-        fs::write(folder.join("server.log"), "").unwrap();
-        fs::write(folder.join("notes.txt"), "mine").unwrap();
+        let dir = home.path().join("demo");
+        fs::create_dir_all(dir.join("data/base")).unwrap();
+        fs::write(dir.join("server.log"), "").unwrap();
+        fs::write(dir.join("notes.txt"), "mine").unwrap();
 
         let paths = DemoPaths {
-            config: folder.join("config.toml"),
-            folder: folder.clone(),
+            config: dir.join("config.toml"),
+            folder: dir.clone(),
         };
         paths.delete_data().unwrap();
 
-        let left: Vec<_> = fs::read_dir(&folder)
+        let remaining: Vec<_> = fs::read_dir(&dir)
             .unwrap()
             .map(|entry| entry.unwrap().file_name())
             .collect();
-        assert_eq!(left, ["notes.txt"]);
+        assert_eq!(remaining, ["notes.txt"]);
 
-        fs::remove_file(folder.join("notes.txt")).unwrap();
+        fs::remove_file(dir.join("notes.txt")).unwrap();
         paths.delete_data().unwrap();
-        assert!(!folder.exists());
+        assert!(!dir.exists());
     }
 }

@@ -18,7 +18,8 @@ pub const SCHEMA: &str = "orders";
 /// The role that gives approvals.
 pub const APPROVER: &str = "hana";
 
-/// These run in order in one transaction, so `now()` is constant.
+/// The scripts that create the incident. They run in order in one transaction, so `now()` is
+/// constant.
 const INCIDENT_SCRIPTS: [&str; 10] = [
     include_str!("sql/01_words.sql"),
     include_str!("sql/02_service.sql"),
@@ -32,7 +33,7 @@ const INCIDENT_SCRIPTS: [&str; 10] = [
     include_str!("sql/10_library_saga.sql"),
 ];
 
-/// Renews the heartbeats forever.
+/// A loop that renews the instances' heartbeats forever.
 const HEARTBEATS: &str = include_str!("sql/heartbeats.sql");
 
 /// The ids that the tour uses.
@@ -46,16 +47,16 @@ pub struct TourIds {
     pub last_operation: Uuid,
 }
 
-/// Creates a fresh incident. An earlier one is replaced, with all its changes, only once the new
-/// one is complete.
+/// Creates a fresh incident. An existing incident is replaced, with all its changes, only once the
+/// new one is complete.
 pub async fn create(server: &LocalServer) -> Result<()> {
     let mut maintenance = connect(server, "postgres").await?;
-    run(
+    execute(
         &mut maintenance,
         "DROP DATABASE IF EXISTS shop_building WITH (FORCE)",
     )
     .await?;
-    run(
+    execute(
         &mut maintenance,
         "CREATE DATABASE shop_building TEMPLATE template0",
     )
@@ -67,13 +68,13 @@ pub async fn create(server: &LocalServer) -> Result<()> {
     // short on a busy machine.
     let end_sessions = "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity \
                         WHERE datname IN ('shop', 'shop_building')";
-    run(&mut maintenance, end_sessions).await?;
-    run(
+    execute(&mut maintenance, end_sessions).await?;
+    execute(
         &mut maintenance,
         "DROP DATABASE IF EXISTS shop WITH (FORCE)",
     )
     .await?;
-    run(
+    execute(
         &mut maintenance,
         "ALTER DATABASE shop_building RENAME TO shop",
     )
@@ -82,7 +83,7 @@ pub async fn create(server: &LocalServer) -> Result<()> {
 
 /// Creates the schemas and the incident's rows, and closes the connection.
 async fn populate(mut connection: PgConnection) -> Result<()> {
-    run(
+    execute(
         &mut connection,
         "CREATE SCHEMA orders; SET search_path = orders",
     )
@@ -90,19 +91,19 @@ async fn populate(mut connection: PgConnection) -> Result<()> {
     migrate::apply_whizbang(&mut connection, SchemaShape::NEWEST).await?;
     migrate::apply(&mut connection).await?;
 
-    run(&mut connection, "SET search_path = orders; BEGIN").await?;
+    execute(&mut connection, "SET search_path = orders; BEGIN").await?;
     for script in INCIDENT_SCRIPTS {
-        run(&mut connection, script).await?;
+        execute(&mut connection, script).await?;
     }
-    run(&mut connection, "COMMIT; ANALYZE").await?;
+    execute(&mut connection, "COMMIT; ANALYZE").await?;
 
-    connection.close().await.map_err(failure)
+    connection.close().await.map_err(setup_error)
 }
 
 /// Keeps renewing the instances' heartbeats, which would otherwise expire in half a minute.
 ///
-/// The loop runs in an abandoned session. It sends nothing, so the server never notices that the
-/// client is gone. It ends with the server or the database.
+/// The loop runs in an abandoned session. The loop sends nothing to the client, so the server never
+/// notices that the client is gone. It ends when the server stops or the database is dropped.
 pub async fn keep_alive(server: &LocalServer) -> Result<()> {
     let mut observer = connect(server, DATABASE).await?;
     if has_heartbeats(&mut observer).await? {
@@ -110,7 +111,7 @@ pub async fn keep_alive(server: &LocalServer) -> Result<()> {
     }
 
     let mut heartbeats = connect(server, DATABASE).await?;
-    run(&mut heartbeats, "SET application_name = 'heartbeats'").await?;
+    execute(&mut heartbeats, "SET application_name = 'heartbeats'").await?;
     let started = async {
         while !has_heartbeats(&mut observer).await? {
             tokio::time::sleep(Duration::from_millis(5)).await;
@@ -119,7 +120,7 @@ pub async fn keep_alive(server: &LocalServer) -> Result<()> {
     };
 
     tokio::select! {
-        ended = run(&mut heartbeats, HEARTBEATS) => ended,
+        result = execute(&mut heartbeats, HEARTBEATS) => result,
         started = started => started,
     }
 }
@@ -129,7 +130,7 @@ async fn has_heartbeats(connection: &mut PgConnection) -> Result<bool> {
     sqlx::query_scalar(include_str!("sql/beats.sql"))
         .fetch_one(connection)
         .await
-        .map_err(failure)
+        .map_err(setup_error)
 }
 
 /// Whether a complete incident exists.
@@ -139,16 +140,16 @@ pub async fn exists(server: &LocalServer) -> Result<bool> {
         .bind(DATABASE)
         .fetch_one(&mut maintenance)
         .await
-        .map_err(failure)
+        .map_err(setup_error)
 }
 
-/// Looks up the tour's ids. The incident must be untouched.
+/// Looks up the ids that the tour uses. The incident must not have been changed yet.
 pub async fn tour_ids(server: &LocalServer) -> Result<TourIds> {
     let mut connection = connect(server, DATABASE).await?;
     sqlx::query_as(include_str!("sql/tour_ids.sql"))
         .fetch_one(&mut connection)
         .await
-        .map_err(failure)
+        .map_err(setup_error)
 }
 
 pub(super) async fn connect(server: &LocalServer, database: &str) -> Result<PgConnection> {
@@ -162,17 +163,17 @@ pub(super) async fn connect(server: &LocalServer, database: &str) -> Result<PgCo
         .disable_statement_logging()
         .connect()
         .await
-        .map_err(failure)
+        .map_err(setup_error)
 }
 
-async fn run(connection: &mut PgConnection, sql: &'static str) -> Result<()> {
+async fn execute(connection: &mut PgConnection, sql: &'static str) -> Result<()> {
     connection
         .execute(sqlx::raw_sql(sql))
         .await
         .map(drop)
-        .map_err(failure)
+        .map_err(setup_error)
 }
 
-fn failure(error: sqlx::Error) -> Error {
+fn setup_error(error: sqlx::Error) -> Error {
     Error::new(ExitStatus::Failed, "cannot create the demo database").because(error)
 }

@@ -35,48 +35,49 @@ impl Package {
 struct PackageManager {
     program: &'static str,
     /// Arguments that update the package lists, if that is a separate step.
-    refresh: &'static [&'static str],
+    refresh_args: &'static [&'static str],
     install: &'static [&'static str],
+    /// The name of the package that has PostgreSQL's server programs.
     server: &'static str,
-    /// Whether it requires root. Homebrew refuses to run as root.
-    as_root: bool,
-    /// Side effects of installing the packages.
+    /// Whether the package manager must run as root. If not, it must not: Homebrew refuses to.
+    requires_root: bool,
+    /// A sentence that describes the side effects of installing the packages.
     side_effects: Option<&'static str>,
 }
 
-const MANAGERS: [PackageManager; 4] = [
+const PACKAGE_MANAGERS: [PackageManager; 4] = [
     PackageManager {
         program: "apt-get",
-        refresh: &["update"],
+        refresh_args: &["update"],
         install: &["install", "-y", "--no-install-recommends"],
         server: "postgresql",
-        as_root: true,
+        requires_root: true,
         side_effects: Some(
             "The package also starts its own PostgreSQL service, which the demo doesn't use.",
         ),
     },
     PackageManager {
         program: "dnf",
-        refresh: &[],
+        refresh_args: &[],
         install: &["install", "-y"],
         server: "postgresql-server",
-        as_root: true,
+        requires_root: true,
         side_effects: None,
     },
     PackageManager {
         program: "apk",
-        refresh: &[],
+        refresh_args: &[],
         install: &["add", "--update-cache"],
         server: "postgresql",
-        as_root: true,
+        requires_root: true,
         side_effects: None,
     },
     PackageManager {
         program: "brew",
-        refresh: &[],
+        refresh_args: &[],
         install: &["install"],
         server: "postgresql@18",
-        as_root: false,
+        requires_root: false,
         side_effects: None,
     },
 ];
@@ -85,6 +86,7 @@ const MANAGERS: [PackageManager; 4] = [
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Installation {
     commands: Vec<Vec<&'static str>>,
+    /// The value of `PATH` that the commands run with.
     path: OsString,
     /// Whether the commands need root, while this user is not root and there is no `sudo`.
     needs_root: bool,
@@ -93,16 +95,16 @@ pub struct Installation {
 }
 
 impl Installation {
-    /// Builds the commands for the first package manager on `path` that this user may use. It runs
-    /// nothing.
+    /// Builds the commands for the first package manager on `path` that this user may use, without
+    /// running them.
     fn for_packages(path: &OsStr, is_root: bool, packages: &[Package]) -> Option<Self> {
         let is_on_path =
-            |program: &str| env::split_paths(path).any(|folder| folder.join(program).is_file());
-        let manager = MANAGERS
+            |program: &str| env::split_paths(path).any(|dir| dir.join(program).is_file());
+        let manager = PACKAGE_MANAGERS
             .iter()
-            .find(|manager| is_on_path(manager.program) && (manager.as_root || !is_root))?;
+            .find(|manager| is_on_path(manager.program) && (manager.requires_root || !is_root))?;
 
-        let lacks_root = manager.as_root && !is_root;
+        let lacks_root = manager.requires_root && !is_root;
         let use_sudo = lacks_root && is_on_path("sudo");
         let prefix: &[&str] = if use_sudo {
             &["sudo", manager.program]
@@ -111,8 +113,8 @@ impl Installation {
         };
 
         let mut commands = Vec::new();
-        if !manager.refresh.is_empty() {
-            commands.push([prefix, manager.refresh].concat());
+        if !manager.refresh_args.is_empty() {
+            commands.push([prefix, manager.refresh_args].concat());
         }
 
         let mut install = [prefix, manager.install].concat();
@@ -132,13 +134,13 @@ impl Installation {
 
     /// Runs the commands, and stops at the first that fails.
     fn run(&self) -> Result<()> {
-        for words in &self.commands {
-            let cause = match self.run_command(words) {
+        for argv in &self.commands {
+            let cause = match self.run_command(argv) {
                 Ok(status) if status.success() => continue,
                 Ok(status) => status.to_string(),
                 Err(error) => error.to_string(),
             };
-            let message = format!("`{}` failed", words.join(" "));
+            let message = format!("`{}` failed", argv.join(" "));
             return Err(
                 Error::new(ExitStatus::Unavailable, message).because(anyhow::Error::msg(cause))
             );
@@ -146,14 +148,14 @@ impl Installation {
         Ok(())
     }
 
-    /// The command's output goes to standard error, because standard output is for reports.
-    fn run_command(&self, words: &[&str]) -> io::Result<process::ExitStatus> {
-        let (program, arguments) = words.split_first().ok_or(io::ErrorKind::InvalidInput)?;
+    /// Runs one command. Its output goes to standard error, because standard output is for reports.
+    fn run_command(&self, argv: &[&str]) -> io::Result<process::ExitStatus> {
+        let (program, arguments) = argv.split_first().ok_or(io::ErrorKind::InvalidInput)?;
         let mut command = Command::new(program);
         command.args(arguments).env("PATH", &self.path);
 
         if !io::stdin().is_terminal() {
-            // Nobody is there to answer a package's prompts.
+            // Without a terminal, a package's prompts could not be answered.
             command
                 .env("DEBIAN_FRONTEND", "noninteractive")
                 .stdin(Stdio::null());
@@ -167,31 +169,31 @@ impl Installation {
 
 impl fmt::Display for Installation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let commands: Vec<String> = self.commands.iter().map(|words| words.join(" ")).collect();
+        let commands: Vec<String> = self.commands.iter().map(|argv| argv.join(" ")).collect();
         f.write_str(&commands.join(" && "))
     }
 }
 
-/// Returns the result of `find`, installing `packages` first if needed and if `agree` allows it.
+/// Returns the result of `find`, installing `packages` first if needed and if `confirm` allows it.
 /// Errors name the first package as the missing one.
 pub fn ensure<T>(
     packages: &[Package],
     find: impl Fn() -> Result<Option<T>>,
-    agree: impl FnOnce(&Installation) -> Result<bool>,
+    confirm: impl FnOnce(&Installation) -> Result<bool>,
 ) -> Result<T> {
     let path = env::var_os("PATH").unwrap_or_default();
     let installation = Installation::for_packages(&path, Uid::effective().is_root(), packages);
-    ensure_with(installation, packages, find, agree)
+    ensure_with(installation, packages, find, confirm)
 }
 
 fn ensure_with<T>(
     installation: Option<Installation>,
     packages: &[Package],
     find: impl Fn() -> Result<Option<T>>,
-    agree: impl FnOnce(&Installation) -> Result<bool>,
+    confirm: impl FnOnce(&Installation) -> Result<bool>,
 ) -> Result<T> {
-    if let Some(found) = find()? {
-        return Ok(found);
+    if let Some(value) = find()? {
+        return Ok(value);
     }
 
     let missing = packages
@@ -205,7 +207,7 @@ fn ensure_with<T>(
         return Err(error.hint(format!("install them as root: {installation}")));
     }
 
-    if !agree(&installation)? {
+    if !confirm(&installation)? {
         return Err(error
             .hint(format!("install them: {installation}"))
             .hint(format!(
@@ -236,20 +238,20 @@ mod tests {
 
     use super::*;
 
-    /// A folder of fake programs that log their calls. Installing creates `initdb` in it.
-    struct Machine(TempDir);
+    /// A directory of fake programs that log their calls. Installing creates `initdb` in it.
+    struct FakeSystem(TempDir);
 
-    impl Machine {
-        fn with(programs: &[&str]) -> Self {
-            let machine = Self(tempfile::tempdir().unwrap());
+    impl FakeSystem {
+        fn with_programs(programs: &[&str]) -> Self {
+            let system = Self(tempfile::tempdir().unwrap());
             for name in programs {
                 let script = match *name {
                     "sudo" => r#"exec "$@""#,
                     _ => r#"case " $* " in *postgresql*) : > "${0%/*}/initdb";; esac"#,
                 };
-                machine.program(name, script);
+                system.program(name, script);
             }
-            machine
+            system
         }
 
         fn program(&self, name: &str, script: &str) {
@@ -262,23 +264,23 @@ mod tests {
             fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).unwrap();
         }
 
-        /// Runs with a `PATH` that excludes the real package manager.
-        fn ensure(&self, is_root: bool, agree: bool) -> Result<()> {
+        /// Calls `ensure_with` on a `PATH` that excludes the real package manager.
+        fn install_server(&self, is_root: bool, confirm: bool) -> Result<()> {
             let packages = [Package::Server];
             let installation =
                 Installation::for_packages(self.0.path().as_os_str(), is_root, &packages);
             let find = || Ok(self.0.path().join("initdb").is_file().then_some(()));
-            ensure_with(installation, &packages, find, |_| Ok(agree))
+            ensure_with(installation, &packages, find, |_| Ok(confirm))
         }
 
-        fn called(&self) -> String {
+        fn calls(&self) -> String {
             fs::read_to_string(self.0.path().join("called")).unwrap_or_default()
         }
     }
 
     #[test]
     fn each_package_manager_is_run_with_the_privileges_it_needs() {
-        for (manager, is_root, called) in [
+        for (manager, is_root, calls) in [
             (
                 "apt-get",
                 true,
@@ -293,21 +295,21 @@ mod tests {
             ("apk", true, "apk add --update-cache postgresql\n"),
             ("brew", false, "brew install postgresql@18\n"),
         ] {
-            let machine = Machine::with(&["sudo", manager]);
-            machine.ensure(is_root, true).unwrap();
-            assert_eq!(machine.called(), called);
+            let system = FakeSystem::with_programs(&["sudo", manager]);
+            system.install_server(is_root, true).unwrap();
+            assert_eq!(system.calls(), calls);
             // A second call installs nothing.
-            machine.ensure(is_root, true).unwrap();
-            assert_eq!(machine.called(), called);
+            system.install_server(is_root, true).unwrap();
+            assert_eq!(system.calls(), calls);
         }
     }
 
     #[test]
     fn nothing_runs_without_consent_and_the_error_shows_the_command() {
-        let machine = Machine::with(&["sudo", "apt-get"]);
-        let error = machine.ensure(false, false).unwrap_err();
+        let system = FakeSystem::with_programs(&["sudo", "apt-get"]);
+        let error = system.install_server(false, false).unwrap_err();
         assert_eq!(
-            (error.status(), machine.called().as_str()),
+            (error.status(), system.calls().as_str()),
             (ExitStatus::Unavailable, "")
         );
 
@@ -323,27 +325,27 @@ mod tests {
             ("apk", false, "as root: apk add"),
             ("brew", true, "PostgreSQL 14"),
         ] {
-            let machine = Machine::with(&[manager]);
-            let error = machine.ensure(is_root, true).unwrap_err();
+            let system = FakeSystem::with_programs(&[manager]);
+            let error = system.install_server(is_root, true).unwrap_err();
             assert!(error.hints()[0].contains(hint), "{:?}", error.hints());
-            assert_eq!(machine.called(), "");
+            assert_eq!(system.calls(), "");
         }
     }
 
     #[test]
     fn a_failed_installation_ends_at_the_command_that_failed() {
-        let machine = Machine::with(&[]);
-        machine.program("apt-get", "exit 100");
-        let error = machine.ensure(true, true).unwrap_err();
+        let system = FakeSystem::with_programs(&[]);
+        system.program("apt-get", "exit 100");
+        let error = system.install_server(true, true).unwrap_err();
         assert!(
             error.with_causes().starts_with("`apt-get update` failed"),
             "{error}"
         );
-        assert_eq!(machine.called(), "apt-get update\n");
+        assert_eq!(system.calls(), "apt-get update\n");
 
-        let machine = Machine::with(&[]);
-        machine.program("apk", "");
-        let error = machine.ensure(true, true).unwrap_err();
+        let system = FakeSystem::with_programs(&[]);
+        system.program("apk", "");
+        let error = system.install_server(true, true).unwrap_err();
         assert!(error.to_string().contains("although"), "{error}");
     }
 }

@@ -19,7 +19,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::service::schema::whizbang_schema::SchemaShape;
 
-const TRANSIENT: [FailureReason; 5] = [
+const TRANSIENT_REASONS: [FailureReason; 5] = [
     FailureReason::TRANSPORT_NOT_READY,
     FailureReason::TRANSPORT_EXCEPTION,
     FailureReason::MAX_ATTEMPTS_EXCEEDED,
@@ -27,7 +27,7 @@ const TRANSIENT: [FailureReason; 5] = [
     FailureReason::THROTTLED,
 ];
 
-/// The batch size. An instance finishes its batch before it stops.
+/// How many rows an instance claims at a time. It finishes its batch before it stops.
 const BATCH_SIZE: i32 = 500;
 
 /// How long to sleep when idle.
@@ -73,9 +73,9 @@ impl ClaimedRow {
 /// How long to work.
 #[derive(Clone, Copy, Debug)]
 pub enum WorkDuration {
-    /// Until no message can run, but no longer than this.
+    /// Work until no message can run, but no longer than this.
     Idle(Duration),
-    /// For this long, even if there is nothing to do.
+    /// Work for this long, even if there is nothing to do.
     Over(Duration),
 }
 
@@ -86,18 +86,18 @@ impl WorkDuration {
     }
 }
 
-/// Works as each registered instance until the time is up or `interrupted` returns true. Fails on
-/// an incident from another version.
+/// Processes messages as each registered instance, until the time is up or `is_interrupted` returns
+/// true. Fails if another version of whizbang created the incident.
 pub async fn work(
     server: &LocalServer,
-    until: WorkDuration,
-    interrupted: impl Fn() -> bool,
+    duration: WorkDuration,
+    is_interrupted: impl Fn() -> bool,
 ) -> Result<WorkerTally> {
-    let started = Instant::now();
-    let should_stop = || interrupted() || started.elapsed() >= until.max_duration();
+    let started_at = Instant::now();
+    let should_stop = || is_interrupted() || started_at.elapsed() >= duration.max_duration();
 
-    let rounds = run_rounds(server, until, should_stop);
-    match timeout(until.max_duration() + GRACE_PERIOD, rounds).await {
+    let rounds = run_rounds(server, duration, should_stop);
+    match timeout(duration.max_duration() + GRACE_PERIOD, rounds).await {
         Ok(result) => result,
         Err(_) => Err(Error::new(
             ExitStatus::Failed,
@@ -108,25 +108,25 @@ pub async fn work(
 
 async fn run_rounds(
     server: &LocalServer,
-    until: WorkDuration,
+    duration: WorkDuration,
     should_stop: impl Fn() -> bool,
 ) -> Result<WorkerTally> {
     let mut workers = connect_workers(server).await?;
     let mut tally = WorkerTally::default();
 
     while !should_stop() {
-        let before = tally;
-        let mut contended = false;
+        let previous_tally = tally;
+        let mut was_contended = false;
         for worker in &mut workers {
             match run_round(worker, &should_stop, &mut tally).await {
                 Ok(()) => {}
-                Err(error) if is_busy(&error) => contended = true,
-                Err(error) => return Err(failure(error)),
+                Err(error) if is_contention(&error) => was_contended = true,
+                Err(error) => return Err(worker_error(error)),
             }
         }
 
-        if tally == before {
-            if matches!(until, WorkDuration::Idle(_)) && !contended {
+        if tally == previous_tally {
+            if matches!(duration, WorkDuration::Idle(_)) && !was_contended {
                 break;
             }
             sleep(IDLE_SLEEP).await;
@@ -139,14 +139,14 @@ async fn run_rounds(
 /// Connects one worker for each registered instance.
 async fn connect_workers(server: &LocalServer) -> Result<Vec<Worker>> {
     let mut connection = connect(server).await?;
-    let registered: Vec<Uuid> =
+    let instance_ids: Vec<Uuid> =
         sqlx::query_scalar("SELECT instance_id FROM wh_service_instances ORDER BY 1")
             .fetch_all(&mut connection)
             .await
-            .map_err(failure)?;
+            .map_err(worker_error)?;
 
     let mut workers = Vec::new();
-    for instance in registered {
+    for instance in instance_ids {
         let mut worker = Worker::new(
             connect(server).await?,
             instance,
@@ -168,7 +168,7 @@ async fn connect(server: &LocalServer) -> Result<PgConnection> {
     sqlx::raw_sql(SESSION_SETTINGS)
         .execute(&mut connection)
         .await
-        .map_err(failure)?;
+        .map_err(worker_error)?;
     Ok(connection)
 }
 
@@ -185,13 +185,13 @@ async fn run_round(
         }
         let ids = worker.claim(table).await?;
         if !ids.is_empty() {
-            finish(worker, table, &ids, tally).await?;
+            process_batch(worker, table, &ids, tally).await?;
         }
     }
     Ok(())
 }
 
-async fn finish(
+async fn process_batch(
     worker: &mut Worker,
     table: WorkTable,
     ids: &[Uuid],
@@ -202,11 +202,11 @@ async fn finish(
         .bind(table.wh_name())
         .fetch_all(worker.connection())
         .await?;
-    let given_up = worker.past_cap(table, ids).await?;
+    let exhausted_ids = worker.past_cap(table, ids).await?;
 
     let mut succeeded = Vec::new();
     for message in claimed {
-        if given_up.contains(&message.id) {
+        if exhausted_ids.contains(&message.id) {
             let last_error = message.error.as_deref().unwrap_or_default();
             let error = format!("MaxAttemptsExceeded: {last_error}");
             let dead_letter = worker.dead_letter(table, message.id, Some(&error)).await?;
@@ -214,7 +214,7 @@ async fn finish(
                 tally.dead_lettered += 1;
             }
         } else if let Some(error) = &message.error
-            && !TRANSIENT.contains(&message.reason())
+            && !TRANSIENT_REASONS.contains(&message.reason())
         {
             worker
                 .fail(table, message.id, message.reason().as_i32(), error)
@@ -226,10 +226,10 @@ async fn finish(
     }
 
     let succeeded_ids: Vec<Uuid> = succeeded.iter().map(|message| message.id).collect();
-    let completed = worker.complete(table, &succeeded_ids).await?;
+    let completed_ids = worker.complete(table, &succeeded_ids).await?;
     for message in succeeded
         .iter()
-        .filter(|message| completed.contains(&message.id))
+        .filter(|message| completed_ids.contains(&message.id))
     {
         tally.processed += 1;
         if message.replayed {
@@ -244,12 +244,12 @@ async fn finish(
 }
 
 /// Whether the error comes from contention: a lock timeout, a statement timeout or a deadlock.
-fn is_busy(error: &sqlx::Error) -> bool {
+fn is_contention(error: &sqlx::Error) -> bool {
     let code = error.as_database_error().and_then(|error| error.code());
     code.is_some_and(|code| ["55P03", "57014", "40P01"].contains(&code.as_ref()))
 }
 
-fn failure(error: sqlx::Error) -> Error {
+fn worker_error(error: sqlx::Error) -> Error {
     Error::new(
         ExitStatus::Failed,
         "the worker cannot process the demo's messages",

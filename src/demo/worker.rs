@@ -15,10 +15,10 @@ use crate::store::service::schema::whizbang_schema::SchemaShape;
 /// The number of attempts after which an instance moves a row to the dead letters (facts §3.3).
 const MAX_ATTEMPTS: i32 = 10;
 
-/// The service's recovery from era E on. The database restores outbox messages and projection
-/// items. For the rest, C# unwraps the message type, and derives the handler and the flags from it.
-/// Here, every type except `..Command` is an event, and a `..Signal` is an ephemeral one.
-const RECOVER_FROM_E_ON: &str = r#"
+/// Recovers a dead letter as the service does from era E on. The database restores outbox messages
+/// and projection items. For the rest, C# unwraps the message type, and derives the handler and the
+/// flags from it. Here, every type except `..Command` is an event, and a `..Signal` is ephemeral.
+const RECOVER_SINCE_ERA_E: &str = r#"
     SELECT CASE WHEN d.source_table IN ('wh_inbox', 'broker') THEN EXISTS (
         SELECT FROM store_inbox_messages(jsonb_build_array(jsonb_build_object(
             'MessageId', d.source_id,
@@ -40,6 +40,12 @@ const RECOVER_FROM_E_ON: &str = r#"
          LATERAL (SELECT split_part(sent.type, ',', 1)) AS type (name)
     WHERE d.dead_letter_id = $1"#;
 
+/// An instance's position among the live instances, ordered by id (facts §1.7).
+struct InstanceRank {
+    rank: i32,
+    live_count: i32,
+}
+
 /// An instance of the service. It has its own connection, whose search path begins with the
 /// service's schema.
 pub struct Worker {
@@ -57,7 +63,7 @@ pub struct Worker {
 }
 
 impl Worker {
-    /// `instance` must already be registered.
+    /// Creates a worker that acts as `instance`, which must already be registered.
     pub fn new(
         connection: PgConnection,
         instance: Uuid,
@@ -89,7 +95,8 @@ impl Worker {
 
     /// Claims available rows, in the order that the service's function returns them.
     pub async fn claim(&mut self, table: WorkTable) -> Result<Vec<Uuid>> {
-        let (rank, live) = self.rank().await?;
+        let InstanceRank { rank, live_count } = self.fetch_rank().await?;
+        // `WHERE $6 > 0` is always true. It only lets every variant take the same parameters.
         let sql = match table {
             WorkTable::Outbox if self.shape >= SchemaShape::D => {
                 "SELECT message_id FROM claim_orphaned_outbox(p_instance_id => $1, \
@@ -129,7 +136,7 @@ impl Worker {
         sqlx::query_scalar(sql)
             .bind(self.instance)
             .bind(rank)
-            .bind(live)
+            .bind(live_count)
             .bind(self.lease.as_secs_f64())
             .bind(self.batch_size)
             .bind(self.run_length)
@@ -137,9 +144,7 @@ impl Worker {
             .await
     }
 
-    /// This instance's position among the live instances, ordered by id, and their number
-    /// (facts §1.7).
-    async fn rank(&mut self) -> Result<(i32, i32)> {
+    async fn fetch_rank(&mut self) -> Result<InstanceRank> {
         let row = sqlx::query(
             "SELECT (count(*) FILTER (WHERE instance_id < $1))::int, count(*)::int
                FROM wh_live_instances",
@@ -148,7 +153,10 @@ impl Worker {
         .fetch_one(&mut self.connection)
         .await?;
 
-        Ok((row.try_get(0)?, row.try_get(1)?))
+        Ok(InstanceRank {
+            rank: row.try_get(0)?,
+            live_count: row.try_get(1)?,
+        })
     }
 
     /// Reports a failure, which sets the Failed bit, stores the error and schedules a retry.
@@ -165,7 +173,7 @@ impl Worker {
             WorkTable::Perspective => "SELECT process_perspective_event_failures($1, now())",
         };
 
-        // Each era reads the keys that it knows.
+        // The keys differ between eras, and each era ignores the others.
         let report = json!([{
             "MessageId": id, "EventWorkId": id, "CompletedStatus": 1, "Error": error,
             "FailureReason": reason, "Reason": reason,
@@ -230,8 +238,8 @@ impl Worker {
             .await
     }
 
-    /// Moves a row to the dead letters, as if it had reached the cap. Returns `None` if the row is
-    /// gone.
+    /// Moves a row to the dead letters, as if it had used up its attempts. Returns the id of the
+    /// dead letter, or `None` if the row is gone.
     pub async fn dead_letter(
         &mut self,
         table: WorkTable,
@@ -249,8 +257,10 @@ impl Worker {
             .await
     }
 
-    /// Finds the rows to give up without running them. The outbox gives up at the cap, other tables
-    /// past it. Projections count failures if that column exists.
+    /// Finds the rows that have used up their attempts, and so are dead-lettered without running.
+    ///
+    /// The outbox gives up at [`MAX_ATTEMPTS`], and the other tables above it. Projections count
+    /// failures instead of attempts if that column exists.
     pub async fn past_cap(&mut self, table: WorkTable, ids: &[Uuid]) -> Result<Vec<Uuid>> {
         let sql = match table {
             WorkTable::Outbox => {
@@ -284,7 +294,7 @@ impl Worker {
     /// restored.
     pub async fn recover_due(&mut self, limit: i32) -> Result<Vec<(Uuid, bool)>> {
         let sql = if self.shape >= SchemaShape::E {
-            RECOVER_FROM_E_ON
+            RECOVER_SINCE_ERA_E
         } else {
             "SELECT recover_dead_letter($1)"
         };

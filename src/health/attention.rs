@@ -1,5 +1,5 @@
-//! What needs attention in a service, according to the checks. `overview`, `watch` and `report`
-//! share this list.
+//! Lists what needs attention in a service, according to the checks. `overview`, `watch` and
+//! `report` share this list.
 
 use super::vitals::ServiceVitals;
 use crate::base::text::counted;
@@ -10,8 +10,8 @@ use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{Column, Field, NestedRows};
 use crate::store::service::partial_reads::TablePart;
 
-/// The checks in the order in which to deal with them, if they are equally severe.
-const URGENCY: [&str; 22] = [
+/// The order in which to deal with equally severe checks.
+const CHECKS_BY_URGENCY: [&str; 22] = [
     "standby",
     "instances",
     "runner",
@@ -36,9 +36,10 @@ const URGENCY: [&str; 22] = [
     "backlog",
 ];
 
-/// These usually follow from another problem, so they come last however severe they are.
-const SYMPTOMS: [&str; 2] = ["oldest", "backlog"];
+/// The checks that usually fail because of another problem. They come last however severe they are.
+const SYMPTOM_CHECKS: [&str; 2] = ["oldest", "backlog"];
 
+/// A problem that needs an operator, with the command to start with.
 pub struct AttentionItem<'f> {
     pub finding: &'f CheckResult,
     pub text: &'f str,
@@ -47,37 +48,40 @@ pub struct AttentionItem<'f> {
 }
 
 /// Lists what needs attention and is not acknowledged, most urgent first.
-pub fn needs(findings: &[CheckResult]) -> Vec<AttentionItem<'_>> {
-    let mut needs: Vec<AttentionItem<'_>> = findings
+pub fn needs(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
+    let mut items: Vec<AttentionItem<'_>> = results
         .iter()
-        .filter(|finding| finding.effective_state() != CheckState::Ok)
-        .filter_map(|finding| {
-            let need = finding.advice.as_ref()?;
+        .filter(|result| result.effective_state() != CheckState::Ok)
+        .filter_map(|result| {
+            let advice = result.advice.as_ref()?;
             let command =
-                SuggestedCommand::new(&need.command).for_service(finding.service.as_str());
+                SuggestedCommand::new(&advice.command).for_service(result.service.as_str());
             Some(AttentionItem {
-                finding,
-                text: &need.text,
+                finding: result,
+                text: &advice.text,
                 command,
-                remedy: need.remedy.as_deref(),
+                remedy: advice.remedy.as_deref(),
             })
         })
         .collect();
 
-    needs.sort_by_key(|AttentionItem { finding, .. }| {
-        let urgency = URGENCY.iter().position(|name| *name == finding.name);
+    items.sort_by_key(|item| {
+        let result = item.finding;
+        let urgency = CHECKS_BY_URGENCY
+            .iter()
+            .position(|name| *name == result.name);
         (
-            SYMPTOMS.contains(&finding.name),
-            finding.state != CheckState::Critical,
+            SYMPTOM_CHECKS.contains(&result.name),
+            result.state != CheckState::Critical,
             urgency,
         )
     });
-    needs
+    items
 }
 
-/// Work that somebody put off. It needs no attention now, but must not be forgotten.
+/// Work that an operator has postponed. It needs no attention now, but must not be forgotten.
 pub struct PostponedWork {
-    /// The check that would report it.
+    /// The check that would otherwise report this work.
     pub check: &'static str,
     /// Whether the check was acknowledged. Otherwise this is about held dead letters.
     pub acknowledged: bool,
@@ -98,26 +102,29 @@ pub fn postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
         } else {
             ""
         };
-        let letters = counted(count, "dead letter", "dead letters");
+        let dead_letters = counted(count, "dead letter", "dead letters");
         postponed.push(PostponedWork {
             check: "dead-letters",
             acknowledged: false,
-            text: format!("{at_least}{letters}, oldest {}", oldest.ago(vitals.now)),
+            text: format!(
+                "{at_least}{dead_letters}, oldest {}",
+                oldest.ago(vitals.now)
+            ),
             command: command!("dlq list --status held-by-operator").for_service(service),
         });
     }
 
-    for finding in &vitals.findings {
-        let Some((record, terms)) = &finding.acknowledged else {
+    for result in &vitals.findings {
+        let Some((record, terms)) = &result.acknowledged else {
             continue;
         };
-        let (text, command) = match &finding.advice {
-            Some(need) => (&need.text, &need.command),
-            None => (&finding.message, &finding.command),
+        let (text, command) = match &result.advice {
+            Some(advice) => (&advice.text, &advice.command),
+            None => (&result.message, &result.command),
         };
         let until = terms.until.relative_to(vitals.now);
         postponed.push(PostponedWork {
-            check: finding.name,
+            check: result.name,
             acknowledged: true,
             text: format!("{text} (acknowledged by {}, expires {until})", record.actor),
             command: SuggestedCommand::new(command).for_service(service),
@@ -127,26 +134,27 @@ pub fn postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
     postponed
 }
 
-/// Says what resolves by itself, provided that the service claims work.
+/// Describes what the service will retry automatically. Returns `None` if there is nothing, or if
+/// the service is not claiming work.
 pub fn automatic(vitals: &ServiceVitals) -> Option<String> {
     if vitals.circumstances.as_ref()?.standstill().is_some() {
         return None;
     }
 
-    let streams = vitals
+    let stream_count = vitals
         .survey()
         .map_or(0, |survey| survey.streams.resuming());
-    let letters = vitals
+    let dead_letter_count = vitals
         .dead_letters
         .as_ref()
         .map_or(0, |totals| totals.retried_automatically());
 
     let mut parts = Vec::new();
-    if streams > 0 {
-        parts.push(counted(streams, "stream", "streams"));
+    if stream_count > 0 {
+        parts.push(counted(stream_count, "stream", "streams"));
     }
-    if letters > 0 {
-        parts.push(counted(letters, "dead letter", "dead letters"));
+    if dead_letter_count > 0 {
+        parts.push(counted(dead_letter_count, "dead letter", "dead letters"));
     }
     if parts.is_empty() {
         return None;
@@ -163,33 +171,33 @@ pub fn automatic(vitals: &ServiceVitals) -> Option<String> {
     ))
 }
 
-/// The checks that could not determine their state.
-pub fn unknown(findings: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
-    findings.iter().filter(|finding| {
-        finding.effective_state() == CheckState::Unknown && !lacks_schema(finding)
-    })
+/// Returns the results of the checks that could not determine their state.
+pub fn unknown(results: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
+    results
+        .iter()
+        .filter(|result| result.effective_state() == CheckState::Unknown && !lacks_schema(result))
 }
 
-/// The checks that do not apply because this database lacks their schema.
-pub fn not_applicable(findings: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
-    findings.iter().filter(|finding| lacks_schema(finding))
+/// Returns the results of the checks that do not apply because this database lacks their schema.
+pub fn not_applicable(results: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
+    results.iter().filter(|result| lacks_schema(result))
 }
 
-fn lacks_schema(finding: &CheckResult) -> bool {
-    finding.failed == Some(ExitStatus::Schema)
+fn lacks_schema(result: &CheckResult) -> bool {
+    result.failed == Some(ExitStatus::Schema)
 }
 
-/// The needs followed by the checks without a result, as nested rows.
-pub fn rows(findings: &[CheckResult]) -> NestedRows {
+/// Builds report rows for the items that need attention, followed by the checks without a result.
+pub fn rows(results: &[CheckResult]) -> NestedRows {
     let mut rows = Vec::new();
-    for need in needs(findings) {
-        rows.push(AttentionRow::new(need.finding, need.text, need.command));
+    for item in needs(results) {
+        rows.push(AttentionRow::new(item.finding, item.text, item.command));
     }
-    for finding in unknown(findings).chain(not_applicable(findings)) {
-        if finding.advice.is_none() {
+    for result in unknown(results).chain(not_applicable(results)) {
+        if result.advice.is_none() {
             let command =
-                SuggestedCommand::new(&finding.command).for_service(finding.service.as_str());
-            rows.push(AttentionRow::new(finding, &finding.message, command));
+                SuggestedCommand::new(&result.command).for_service(result.service.as_str());
+            rows.push(AttentionRow::new(result, &result.message, command));
         }
     }
     NestedRows::new(COLUMNS, rows)
@@ -204,33 +212,36 @@ pub struct AttentionRow {
 }
 
 impl AttentionRow {
-    fn new(finding: &CheckResult, text: &str, command: SuggestedCommand) -> Self {
+    fn new(result: &CheckResult, text: &str, command: SuggestedCommand) -> Self {
         Self {
-            check: finding.name,
-            state: finding.state,
+            check: result.name,
+            state: result.state,
             text: text.to_owned(),
             command,
-            remedy: finding.advice.as_ref().and_then(|need| need.remedy.clone()),
+            remedy: result
+                .advice
+                .as_ref()
+                .and_then(|advice| advice.remedy.clone()),
         }
     }
 }
 
 pub const COLUMNS: &[Field<AttentionRow>] = &[
     Column::new("check", "the `whizbang check` check that found it")
-        .with_cell(|need| need.check.into()),
+        .with_cell(|row| row.check.into()),
     Column::new(
         "state",
         "warning, critical, or unknown if the check has no result",
     )
-    .with_cell(|need| need.state.word().into()),
-    Column::new("text", "description of the problem").with_cell(|need| need.text.clone().into()),
-    Column::new("command", "the command to run first").with_cell(|need| need.command.line().into()),
+    .with_cell(|row| row.state.word().into()),
+    Column::new("text", "description of the problem").with_cell(|row| row.text.clone().into()),
+    Column::new("command", "the command to run first").with_cell(|row| row.command.line().into()),
     Column::new(
         "remedy",
         "the cause and how to fix it, if the service itself is at fault",
     )
     .wide_only()
-    .with_cell(|need| need.remedy.clone().into()),
+    .with_cell(|row| row.remedy.clone().into()),
 ];
 
 pub const POSTPONED: &[Field<PostponedWork>] = &[

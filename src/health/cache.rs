@@ -23,15 +23,15 @@ pub struct CheckOptions {
     pub min_attempts: i32,
     /// Counts only dead letters that are at most this old.
     pub new_within: Option<Duration>,
-    /// Whether the checks were asked for by name.
+    /// Whether the checks were requested by name.
     pub named: bool,
-    /// Whether the result is for a to-do list, rather than for a monitoring system.
+    /// Whether the results are for a human-readable report, rather than for a monitoring system.
     pub for_people: bool,
     /// Whether to look for the library's sagas.
     pub library_sagas: bool,
     /// How many blocked streams to fetch individually.
     pub streams: i64,
-    /// Whether to count their followers even without a suitable index.
+    /// Whether to count the followers of blocked streams even without a suitable index.
     pub followers: bool,
     /// Whether to count dead letters per hour.
     pub dead_letters_by_hour: bool,
@@ -42,7 +42,7 @@ pub struct CheckOptions {
 }
 
 impl CheckOptions {
-    /// The default options, with sagas and invariants from the settings.
+    /// Creates the default options, with sagas and invariants from the settings.
     pub fn new(context: &Context<'_>, min_attempts: i32) -> Self {
         let sagas = context
             .settings
@@ -69,7 +69,7 @@ impl CheckOptions {
 #[derive(Debug)]
 pub struct ServiceCache {
     pub options: CheckOptions,
-    /// The parts that were read instead of their whole tables.
+    /// The large tables of which only a part was read.
     pub parts: Vec<TablePart>,
     sagas: CacheEntry<SagaCounts>,
     pub states: CacheEntry<WorkCountsByTable>,
@@ -121,12 +121,12 @@ impl ServiceCache {
 
     pub async fn streams(&mut self, tx: &mut ReadTx<'_>) -> Result<&BlockedLanes> {
         if let CacheEntry::Empty = self.streams {
-            self.streams = CacheEntry::from(self.survey(tx).await);
+            self.streams = CacheEntry::from(self.fetch_blocked_lanes(tx).await);
         }
         self.streams.get()
     }
 
-    async fn survey(&mut self, tx: &mut ReadTx<'_>) -> Result<BlockedLanes> {
+    async fn fetch_blocked_lanes(&mut self, tx: &mut ReadTx<'_>) -> Result<BlockedLanes> {
         // Reading a part of the outbox cannot show that the rest has no hidden rows, and counting
         // followers may scan all of it.
         let is_complete = !self.parts.contains(&TablePart::Outbox);
@@ -148,7 +148,8 @@ impl ServiceCache {
         streams::blocked(tx, &filter, None, circumstances, limit).await
     }
 
-    /// Fails with a schema error (7) if the service keeps no dead letters.
+    /// Returns the dead-letter totals. Fails with [`ExitStatus::Schema`] if the service keeps no
+    /// dead letters.
     pub async fn dead_letters(&mut self, tx: &mut ReadTx<'_>) -> Result<&DeadLetterTotals> {
         if let CacheEntry::Empty = self.dead_letters {
             let options = &self.options;
@@ -159,15 +160,17 @@ impl ServiceCache {
     }
 }
 
+/// The stuck sagas and failed compensations of one service.
 #[derive(Debug, Default)]
 pub struct SagaCounts {
+    /// The number of saga definitions.
     pub kinds: usize,
     /// The kind and id of each saga whose compensation failed.
     pub failed: BTreeSet<(String, String)>,
-    /// How many of `failed` appear as such in `saga list`. The others are known only from their
-    /// repair record.
+    /// How many failed compensations appear as such in `saga list`. The others are known only from
+    /// their repair record.
     pub listed: usize,
-    /// How many meet one of their definition's tests for being stuck.
+    /// How many sagas meet one of their definition's criteria for being stuck.
     pub stuck: i64,
     /// One error message for each kind that could not be read.
     pub unread: Vec<String>,
@@ -189,7 +192,7 @@ impl SagaCounts {
         let now = tx.now();
         let name = &definition.name;
 
-        let read = sagas::each_in_savepoint(tx, definition, |saga| {
+        let scan = sagas::each_in_savepoint(tx, definition, |saga| {
             if definition.status(&saga) == SagaStatus::CompensationFailed {
                 let is_new = self.failed.insert((name.clone(), saga.saga_id.clone()));
                 if is_new {
@@ -202,7 +205,7 @@ impl SagaCounts {
                 self.stuck += 1;
             }
         });
-        if let Err(error) = read.await? {
+        if let Err(error) = scan.await? {
             self.unread.push(error.with_causes());
         }
 

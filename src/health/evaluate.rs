@@ -11,7 +11,7 @@ use crate::domain::check::{
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::operator::checks::Acknowledgement;
 
-/// The ranges from the command line, by label.
+/// The threshold ranges from the command line, by the label of their measure.
 #[derive(Clone, Debug, Default)]
 pub struct ThresholdOverrides(BTreeMap<&'static str, Thresholds>);
 
@@ -73,7 +73,7 @@ fn parse_override(
 
 /// The result of one check on one service.
 pub struct CheckResult {
-    /// Present in a fleet.
+    /// The profile that was checked, when checking a fleet.
     pub profile: Option<String>,
     pub service: String,
     pub name: &'static str,
@@ -144,7 +144,7 @@ impl CheckResult {
         }
     }
 
-    /// The finding for a database of a fleet that did not answer.
+    /// Creates the result for a profile of a fleet whose database did not answer.
     pub fn for_failed_profile(profile: &str, error: &Error, state: CheckState) -> Self {
         Self {
             profile: Some(profile.to_owned()),
@@ -168,30 +168,31 @@ impl CheckResult {
             self.advice = None;
         }
 
-        for measured in &mut self.measured {
-            measured.value = measured
+        for measurement in &mut self.measured {
+            measurement.value = measurement
                 .value
                 .number()
                 .map_or(MeasuredValue::Unknown, MeasuredValue::AtLeast);
         }
         self.state = worst_state(&self.measured);
 
-        self.message = at_least(&self.message);
-        if let Some(need) = &mut self.advice {
-            need.text = at_least(&need.text);
+        self.message = qualify_as_partial(&self.message);
+        if let Some(advice) = &mut self.advice {
+            advice.text = qualify_as_partial(&advice.text);
         }
         if self.state == CheckState::Unknown {
-            self.leave_undecided();
+            self.mark_not_fully_counted();
         }
     }
 
-    fn leave_undecided(&mut self) {
+    fn mark_not_fully_counted(&mut self) {
         self.state = CheckState::Unknown;
         self.message = "not fully counted".to_owned();
         self.command = "check --thorough".to_owned();
     }
 
-    /// Makes the result UNKNOWN. The numbers stay, because they describe what is visible.
+    /// Makes the result UNKNOWN for `reason`. The numbers stay, because they describe what is
+    /// visible.
     pub fn withdraw(&mut self, reason: &str) {
         self.state = CheckState::Unknown;
         self.advice = None;
@@ -210,8 +211,8 @@ impl CheckResult {
     }
 
     /// Applies this check's latest acknowledgement if it still holds.
-    pub fn apply_acknowledgement(&mut self, latest: &[Acknowledgement], now: Instant) {
-        let Some(record) = latest
+    pub fn apply_acknowledgement(&mut self, acknowledgements: &[Acknowledgement], now: Instant) {
+        let Some(record) = acknowledgements
             .iter()
             .find(|record| record.parameters["check"] == self.name)
         else {
@@ -225,8 +226,8 @@ impl CheckResult {
         }
 
         if self.partial && now < terms.until {
-            // Only the whole count shows whether it has become worse since.
-            self.leave_undecided();
+            // Only a full count would show whether the problem has grown since the acknowledgement.
+            self.mark_not_fully_counted();
             self.advice = None;
             self.message.insert_str(0, "acknowledged; ");
         } else if terms.holds(now, self.state, &self.measured) {
@@ -243,8 +244,8 @@ fn worst_state(measured: &[Measurement]) -> CheckState {
         .unwrap_or_default()
 }
 
-/// Marks a sentence as being about a part of the rows.
-fn at_least(text: &str) -> String {
+/// Rewords a message to show that it covers only some of the rows.
+fn qualify_as_partial(text: &str) -> String {
     match text.chars().next() {
         Some('0'..='9') => format!("at least {text}"),
         _ if text.starts_with("at least") => text.to_owned(),
@@ -264,7 +265,7 @@ fn decode_terms(acknowledgement: &Acknowledgement) -> Option<AcknowledgedCheck> 
     })
 }
 
-/// The named checks in their standard order without duplicates, or all checks if `names` is empty.
+/// Selects the named checks in their standard order, or all checks if `names` is empty.
 pub fn select_checks(names: &[String]) -> Vec<&'static HealthCheck> {
     CHECKS
         .iter()
@@ -276,13 +277,16 @@ pub fn select_checks(names: &[String]) -> Vec<&'static HealthCheck> {
 mod tests {
     use super::*;
 
-    fn names(names: &[&str]) -> Vec<&'static HealthCheck> {
+    fn checks_named(names: &[&str]) -> Vec<&'static HealthCheck> {
         let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
         select_checks(&names)
     }
 
-    fn overrides(chosen: &[&'static HealthCheck], warning: &str) -> Result<ThresholdOverrides> {
-        ThresholdOverrides::parse(chosen, &[warning.to_owned()], &[])
+    fn parse_warning(
+        selected: &[&'static HealthCheck],
+        warning: &str,
+    ) -> Result<ThresholdOverrides> {
+        ThresholdOverrides::parse(selected, &[warning.to_owned()], &[])
     }
 
     #[test]
@@ -316,18 +320,18 @@ mod tests {
 
     #[test]
     fn a_bare_range_applies_only_to_a_single_check() {
-        let poison = names(&["poison"]);
-        let bounds = overrides(&poison, "5")
+        let poison = checks_named(&["poison"]);
+        let thresholds = parse_warning(&poison, "5")
             .unwrap()
             .for_measure(&poison[0].measures[0]);
-        assert_eq!(bounds.warning.unwrap().to_string(), "5");
+        assert_eq!(thresholds.warning.unwrap().to_string(), "5");
         assert_eq!(
-            bounds.critical.unwrap().to_string(),
+            thresholds.critical.unwrap().to_string(),
             poison[0].measures[0].critical
         );
-        assert!(overrides(&names(&[]), "5").is_err());
-        assert!(overrides(&names(&["poison", "oldest"]), "oldest=5").is_ok());
-        assert!(overrides(&poison, "oldest=5").is_err());
-        assert!(overrides(&poison, "poison=x").is_err());
+        assert!(parse_warning(&checks_named(&[]), "5").is_err());
+        assert!(parse_warning(&checks_named(&["poison", "oldest"]), "oldest=5").is_ok());
+        assert!(parse_warning(&poison, "oldest=5").is_err());
+        assert!(parse_warning(&poison, "poison=x").is_err());
     }
 }

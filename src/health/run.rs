@@ -15,7 +15,7 @@ use crate::store::operator::checks;
 use crate::store::service::partial_reads::{self, TablePart};
 use crate::store::{ReadTx, Store};
 
-/// The checks of one service.
+/// One run of the checks on one service.
 pub struct CheckRound {
     pub service: String,
     /// The server's time when the round began.
@@ -23,7 +23,7 @@ pub struct CheckRound {
     pub cache: ServiceCache,
     pub findings: Vec<CheckResult>,
     remaining: VecDeque<&'static HealthCheck>,
-    finished: bool,
+    is_finished: bool,
 }
 
 /// Runs every check with its default thresholds on each service in scope.
@@ -32,7 +32,7 @@ pub async fn run_all_checks(store: &mut Store, options: &CheckOptions) -> Result
     run_checks(store, options, &selected, &ThresholdOverrides::default()).await
 }
 
-/// Runs the given checks on each service in scope. A check that fails becomes an UNKNOWN finding,
+/// Runs the given checks on each service in scope. A check that fails becomes an UNKNOWN result,
 /// not an error.
 pub async fn run_checks(
     store: &mut Store,
@@ -52,7 +52,7 @@ pub async fn run_checks(
     for round in &mut rounds {
         let service = round.service.clone();
         // A failed check may have aborted the transaction, so the remaining checks get a new one.
-        while !round.finished {
+        while !round.is_finished {
             let resume = async |tx: &mut ReadTx<'_>| {
                 round.run_remaining(tx, overrides).await;
                 Ok(())
@@ -77,14 +77,14 @@ impl CheckRound {
             cache: ServiceCache::new(options.clone()),
             findings: Vec::new(),
             remaining: selected.iter().copied().collect(),
-            finished: false,
+            is_finished: false,
         };
 
         // No result from a standby can be trusted without knowing its lag.
-        let checks_lag = selected
+        let has_standby_check = selected
             .iter()
             .any(|check| check.name == standby::CHECK.name);
-        if tx.capabilities().standby && !checks_lag {
+        if tx.capabilities().standby && !has_standby_check {
             round.remaining.push_front(&standby::CHECK);
         }
 
@@ -118,63 +118,63 @@ impl CheckRound {
                 continue;
             }
 
-            let mut finding = CheckResult::new(&self.service, check, overrides, reading);
+            let mut result = CheckResult::new(&self.service, check, overrides, reading);
             let is_partial = check
                 .part()
                 .is_some_and(|part| self.cache.parts.contains(&part));
-            if is_partial && finding.failed.is_none() {
-                finding.make_lower_bound();
+            if is_partial && result.failed.is_none() {
+                result.make_lower_bound();
             }
 
-            self.findings.push(finding);
+            self.findings.push(result);
             if tx.is_broken() {
                 return;
             }
         }
 
-        self.finished = true;
+        self.is_finished = true;
         self.apply_acknowledgements(tx).await;
-        self.withdraw_unfounded(tx);
+        self.mark_unreliable_results(tx);
     }
 
     async fn apply_acknowledgements(&mut self, tx: &mut ReadTx<'_>) {
         if self
             .findings
             .iter()
-            .all(|finding| finding.state == CheckState::Ok)
+            .all(|result| result.state == CheckState::Ok)
         {
             return;
         }
 
         // If the acknowledgements cannot be read, nothing is silenced.
-        if let Ok(latest) = checks::acknowledged(tx).await {
-            for finding in &mut self.findings {
-                finding.apply_acknowledgement(&latest, tx.now());
+        if let Ok(acknowledgements) = checks::acknowledged(tx).await {
+            for result in &mut self.findings {
+                result.apply_acknowledgement(&acknowledgements, tx.now());
             }
         }
     }
 
     /// Turns results into UNKNOWN if the session can't see enough to support them.
-    fn withdraw_unfounded(&mut self, tx: &ReadTx<'_>) {
+    fn mark_unreliable_results(&mut self, tx: &ReadTx<'_>) {
         let capabilities = tx.capabilities();
-        let is_lag = |finding: &CheckResult| finding.name == standby::CHECK.name;
-        let out_of_date = self
+        let is_standby_check = |result: &CheckResult| result.name == standby::CHECK.name;
+        let is_out_of_date = self
             .findings
             .iter()
-            .any(|finding| is_lag(finding) && finding.state != CheckState::Ok);
+            .any(|result| is_standby_check(result) && result.state != CheckState::Ok);
 
-        for finding in &mut self.findings {
-            if is_lag(finding) || finding.failed.is_some() {
+        for result in &mut self.findings {
+            if is_standby_check(result) || result.failed.is_some() {
                 continue;
             }
 
-            let is_ok = finding.effective_state() == CheckState::Ok;
+            let is_ok = result.effective_state() == CheckState::Ok;
             if is_ok && capabilities.partial_view {
-                finding.withdraw("row-level security may hide rows from this role");
-            } else if is_ok && out_of_date {
-                finding.withdraw("the standby may be out of date");
-            } else if !is_ok && capabilities.standby && finding.name == "roles" {
-                finding.withdraw("a standby can't see which instances hold a role");
+                result.withdraw("row-level security may hide rows from this role");
+            } else if is_ok && is_out_of_date {
+                result.withdraw("the standby may be out of date");
+            } else if !is_ok && capabilities.standby && result.name == "roles" {
+                result.withdraw("a standby can't see which instances hold a role");
             }
         }
     }

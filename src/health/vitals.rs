@@ -1,7 +1,7 @@
 //! The state of a service as `overview`, `watch` and `metrics` report it.
 //!
-//! It comes from the checks of `check`, so all four commands agree. An unreadable part does not
-//! affect the others.
+//! The data comes from the same checks as in `check`, so all four commands agree. If some of it is
+//! unreadable, the rest is still reported.
 
 use super::attention::unknown;
 use crate::base::instant::Instant;
@@ -22,31 +22,32 @@ pub struct ServiceVitals {
     /// The server's time when the checks began.
     pub now: Instant,
     pub findings: Vec<CheckResult>,
-    /// The parts that were read instead of their whole tables. Their counts are lower bounds.
+    /// The large tables of which only a part was read. Their counts are lower bounds.
     pub parts: Vec<TablePart>,
     pub states: Option<WorkCountsByTable>,
     pub circumstances: Option<ServiceCircumstances>,
     pub streams: Option<BlockedLanes>,
-    /// `None` if they are unreadable or the service keeps none.
+    /// The dead-letter totals, or `None` if they are unreadable or the service keeps none.
     pub dead_letters: Option<DeadLetterTotals>,
-    /// The errors from parts that could not be read, including those of [`Self::try_read`].
+    /// The errors for the data that could not be read, including those of [`Self::try_read`].
     pub errors: Vec<Error>,
 }
 
+/// A blocked lane with the reason why its head is waiting.
 pub struct DiagnosedLane {
     pub lane: BlockedLaneHead,
-    /// `None` if the head cannot be read. The lane's place is known even then.
+    /// `None` if the head cannot be read. The lane's position is known even then.
     pub cause: Option<WaitCause>,
 }
 
 /// How many blocked streams are fetched, so that the followers of the stuck ones can be counted.
-const FETCHED_STREAMS: i64 = 25;
+const MAX_FETCHED_STREAMS: i64 = 25;
 
 impl ServiceVitals {
-    /// The options that all reports for people share, so that they agree with each other.
+    /// Returns the options that all human-readable reports share, so that they agree.
     pub fn options(context: &Context<'_>, min_attempts: i32) -> CheckOptions {
         CheckOptions {
-            streams: FETCHED_STREAMS,
+            streams: MAX_FETCHED_STREAMS,
             followers: true,
             for_people: true,
             ..CheckOptions::new(context, min_attempts)
@@ -65,9 +66,9 @@ impl ServiceVitals {
     fn from_round(round: CheckRound) -> Result<Self> {
         let cache = &round.cache;
         let mut errors = Vec::new();
-        let states = loaded(&cache.states, &mut errors);
-        let mut circumstances = loaded(&cache.circumstances, &mut errors);
-        let streams = loaded(&cache.streams, &mut errors);
+        let states = value_or_record_error(&cache.states, &mut errors);
+        let mut circumstances = value_or_record_error(&cache.circumstances, &mut errors);
+        let streams = value_or_record_error(&cache.streams, &mut errors);
         if let (Some(circumstances), Some(streams)) = (&mut circumstances, &streams) {
             circumstances.grouped.clone_from(&streams.grouped);
         }
@@ -75,7 +76,7 @@ impl ServiceVitals {
         let dead_letters = match cache.dead_letters.get() {
             // It is not an error for a service to keep no dead letters.
             Err(error) if error.status() == ExitStatus::Schema => None,
-            _ => loaded(&cache.dead_letters, &mut errors),
+            _ => value_or_record_error(&cache.dead_letters, &mut errors),
         };
         let is_empty = states.is_none() && circumstances.is_none() && dead_letters.is_none();
         if is_empty && !errors.is_empty() {
@@ -97,29 +98,29 @@ impl ServiceVitals {
         Ok(vitals)
     }
 
-    /// Adds the cause to the `oldest` finding, because that check only measures the wait.
+    /// Adds the cause to the result of the `oldest` check, which only measures the wait.
     fn explain_oldest_wait(&mut self) {
         let Some(cause) = self.oldest_wait_cause() else {
             return;
         };
-        for finding in &mut self.findings {
-            if finding.name == "oldest"
-                && let Some(need) = &mut finding.advice
+        for result in &mut self.findings {
+            if result.name == "oldest"
+                && let Some(advice) = &mut result.advice
             {
-                need.text = format!("{}: {cause}", need.text);
+                advice.text = format!("{}: {cause}", advice.text);
             }
         }
     }
 
     fn oldest_wait_cause(&self) -> Option<&'static str> {
-        let (since, table) = WorkTable::ALL
+        let (waiting_since, table) = WorkTable::ALL
             .into_iter()
             .filter_map(|table| Some((self.oldest_waiting(table)?, table)))
             .min()?;
         let circumstances = self.circumstances.as_ref()?;
 
-        let any_live = circumstances.instances.iter().any(|instance| instance.live);
-        if !any_live && self.standby().is_some() {
+        let has_live_instance = circumstances.instances.iter().any(|instance| instance.live);
+        if !has_live_instance && self.standby().is_some() {
             return None;
         }
         if let Some(standstill) = circumstances.standstill() {
@@ -127,7 +128,7 @@ impl ServiceVitals {
         }
 
         let blocks_oldest = |lane: &BlockedLaneHead| {
-            lane.position.table == table.wh_name() && lane.oldest_follower_at == Some(since)
+            lane.position.table == table.wh_name() && lane.oldest_follower_at == Some(waiting_since)
         };
         if self.lanes().iter().any(blocks_oldest) {
             Some("they are blocked by another message in their stream")
@@ -148,7 +149,7 @@ impl ServiceVitals {
         result.map_err(|error| self.errors.push(error)).ok()
     }
 
-    /// Whether everything was checked, so that no findings really means nothing to do.
+    /// Whether everything was checked, so that a report without problems can be trusted.
     pub fn is_complete(&self) -> bool {
         let is_loaded =
             self.states.is_some() && self.circumstances.is_some() && self.streams.is_some();
@@ -183,7 +184,7 @@ impl ServiceVitals {
         self.streams.as_ref().map_or(&[], |streams| &streams.lanes)
     }
 
-    /// Why a head does not move; `None` where it cannot be read.
+    /// Diagnoses why a lane's head is waiting. Returns `None` if the head cannot be read.
     pub fn cause(&self, lane: &BlockedLaneHead) -> Option<WaitCause> {
         match (&lane.head, &self.circumstances) {
             (DecodedRow::Read(head), Some(circumstances)) => Some(cause(head, circumstances)),
@@ -209,13 +210,11 @@ impl ServiceVitals {
 
     /// The result of the `standby` check, or `None` on a primary.
     pub fn standby(&self) -> Option<&CheckResult> {
-        self.findings
-            .iter()
-            .find(|finding| finding.name == "standby")
+        self.findings.iter().find(|result| result.name == "standby")
     }
 
-    /// Counts the registered instances as `(live, gone)`. A standby can't tell whether a silent
-    /// instance is gone.
+    /// Counts the registered instances as `(live, gone)`. Returns `None` if that is unknown, as on
+    /// a standby, which can't tell whether a silent instance is gone.
     pub fn instances(&self) -> Option<(i64, i64)> {
         let instances = &self.circumstances.as_ref()?.instances;
         let live = instances.iter().filter(|instance| instance.live).count();
@@ -235,7 +234,7 @@ impl ServiceVitals {
 }
 
 /// Returns a cached value, or adds its error to `errors`.
-fn loaded<T: Clone>(cached: &CacheEntry<T>, errors: &mut Vec<Error>) -> Option<T> {
+fn value_or_record_error<T: Clone>(cached: &CacheEntry<T>, errors: &mut Vec<Error>) -> Option<T> {
     match cached.get() {
         Ok(value) => Some(value.clone()),
         Err(error) => {

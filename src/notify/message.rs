@@ -9,11 +9,13 @@ use crate::base::text::{counted, escape_terminal};
 use crate::domain::alert::{Alert, AlertEvent};
 use crate::settings::WebhookFormat;
 
-/// Teams accepts about 28 KB, which is the lowest limit.
+/// The size limit of a message. Teams has the lowest limit, at about 28 KB.
 const MAX_BODY_BYTES: usize = 24_000;
-/// Escaping makes a text up to five times as long, and a Slack section holds 3,000 characters.
+/// The length limit of one text. Escaping makes a text up to five times as long, and a Slack
+/// section holds 3,000 characters.
 const MAX_TEXT_CHARS: usize = 500;
-/// A Slack message has at most 50 blocks. Each problem takes two, and each note one.
+/// The most problems, and the most notes, to show. A Slack message has at most 50 blocks. Each
+/// problem takes two, and each note one.
 const MAX_ENTRIES: usize = 14;
 const MAX_TENANTS: usize = 5;
 
@@ -22,27 +24,33 @@ enum MessageBlock {
     Command(String),
 }
 
+/// Renders the request body, with as many problems and notes as the size limit allows.
 pub(super) fn body(format: WebhookFormat, alert: &Alert, event: AlertEvent) -> String {
     let mut alert = alert.clone();
     alert.problems.sort_by_key(|problem| Reverse(problem.state));
     alert.tenants.retain(|(_, count)| *count > 0);
     alert.tenants.sort_by_key(|(_, count)| Reverse(*count));
 
-    let render = |entries: usize| match format {
-        WebhookFormat::Slack => slack(&title(&alert, event), &blocks(&alert, entries)),
-        WebhookFormat::Teams => teams(&title(&alert, event), &blocks(&alert, entries)),
-        WebhookFormat::Json => plain_json(&alert, event, entries),
+    let render = |max_entries: usize| match format {
+        WebhookFormat::Slack => render_slack(
+            &format_title(&alert, event),
+            &build_blocks(&alert, max_entries),
+        ),
+        WebhookFormat::Teams => render_teams(
+            &format_title(&alert, event),
+            &build_blocks(&alert, max_entries),
+        ),
+        WebhookFormat::Json => render_json(&alert, event, max_entries),
     };
 
-    // Show as many entries as fit.
     (0..=MAX_ENTRIES)
         .rev()
-        .map(|entries| render(entries).to_string())
+        .map(|max_entries| render(max_entries).to_string())
         .find(|body| body.len() <= MAX_BODY_BYTES)
         .unwrap_or_default()
 }
 
-fn title(alert: &Alert, event: AlertEvent) -> String {
+fn format_title(alert: &Alert, event: AlertEvent) -> String {
     let subject = &alert.subject;
     let source = alert.source;
     let problems = counted(alert.problems.len(), "problem", "problems");
@@ -58,11 +66,11 @@ fn title(alert: &Alert, event: AlertEvent) -> String {
         }
         AlertEvent::Report => format!("Report on {subject}: {problems} open"),
     };
-    truncated(&title)
+    to_short_line(&title)
 }
 
-/// One line of limited length.
-fn truncated(text: &str) -> String {
+/// Escapes control characters, and truncates the text to [`MAX_TEXT_CHARS`].
+fn to_short_line(text: &str) -> String {
     let text = escape_terminal(text);
     match text.char_indices().nth(MAX_TEXT_CHARS) {
         Some((end, _)) => format!("{}…", &text[..end]),
@@ -70,24 +78,24 @@ fn truncated(text: &str) -> String {
     }
 }
 
-fn blocks(alert: &Alert, entries: usize) -> Vec<MessageBlock> {
+fn build_blocks(alert: &Alert, max_entries: usize) -> Vec<MessageBlock> {
     let mut blocks = Vec::new();
-    for problem in alert.problems.iter().take(entries) {
+    for problem in alert.problems.iter().take(max_entries) {
         let text = format!("{}: {}", problem.state.name(), problem.text);
-        blocks.push(MessageBlock::Text(truncated(&text)));
+        blocks.push(MessageBlock::Text(to_short_line(&text)));
         if let Some(command) = &problem.command {
-            blocks.push(MessageBlock::Command(truncated(command)));
+            blocks.push(MessageBlock::Command(to_short_line(command)));
         }
     }
 
     if !alert.tenants.is_empty() {
-        blocks.push(MessageBlock::Text(truncated(&tenant_summary(alert))));
+        blocks.push(MessageBlock::Text(to_short_line(&format_tenants(alert))));
     }
-    for note in alert.notes.iter().take(entries) {
-        blocks.push(MessageBlock::Text(truncated(note)));
+    for note in alert.notes.iter().take(max_entries) {
+        blocks.push(MessageBlock::Text(to_short_line(note)));
     }
 
-    let omitted = omitted(alert, entries);
+    let omitted = count_omitted(alert, max_entries);
     if omitted > 0 {
         let text = format!("{omitted} more not shown. See the command's output.");
         blocks.push(MessageBlock::Text(text));
@@ -95,29 +103,29 @@ fn blocks(alert: &Alert, entries: usize) -> Vec<MessageBlock> {
     blocks
 }
 
-fn tenant_summary(alert: &Alert) -> String {
+fn format_tenants(alert: &Alert) -> String {
     let tenants: Vec<String> = alert
         .tenants
         .iter()
         .take(MAX_TENANTS)
         .map(|(name, count)| format!("{name} ({count})"))
         .collect();
-    let more = if alert.tenants.len() > MAX_TENANTS {
+    let suffix = if alert.tenants.len() > MAX_TENANTS {
         " and others"
     } else {
         ""
     };
     format!(
-        "Tenants with recent dead letters: {}{more}",
+        "Tenants with recent dead letters: {}{suffix}",
         tenants.join(", ")
     )
 }
 
-fn omitted(alert: &Alert, entries: usize) -> usize {
-    alert.problems.len().saturating_sub(entries) + alert.notes.len().saturating_sub(entries)
+fn count_omitted(alert: &Alert, max_entries: usize) -> usize {
+    alert.problems.len().saturating_sub(max_entries) + alert.notes.len().saturating_sub(max_entries)
 }
 
-fn slack(title: &str, blocks: &[MessageBlock]) -> Value {
+fn render_slack(title: &str, blocks: &[MessageBlock]) -> Value {
     let mut sections = vec![slack_text(title)];
     for block in blocks {
         sections.push(match block {
@@ -151,7 +159,7 @@ fn slack_escape(text: &str) -> String {
         .replace('>', "&gt;")
 }
 
-fn teams(title: &str, blocks: &[MessageBlock]) -> Value {
+fn render_teams(title: &str, blocks: &[MessageBlock]) -> Value {
     let mut body = vec![teams_text(title, "weight", "Bolder")];
     for block in blocks {
         body.push(match block {
@@ -169,7 +177,7 @@ fn teams(title: &str, blocks: &[MessageBlock]) -> Value {
     })
 }
 
-/// Unlike a `TextBlock`, a `TextRun` doesn't render Markdown.
+/// Renders a paragraph for Teams. It uses a `TextRun`, because a `TextBlock` would render Markdown.
 fn teams_text(text: &str, style_key: &str, style_value: &str) -> Value {
     json!({
         "type": "RichTextBlock",
@@ -177,33 +185,37 @@ fn teams_text(text: &str, style_key: &str, style_value: &str) -> Value {
     })
 }
 
-fn plain_json(alert: &Alert, event: AlertEvent, entries: usize) -> Value {
-    let problems = alert.problems.iter().take(entries).map(|problem| {
+fn render_json(alert: &Alert, event: AlertEvent, max_entries: usize) -> Value {
+    let problems = alert.problems.iter().take(max_entries).map(|problem| {
         json!({
             "state": problem.state.word(),
-            "text": truncated(&problem.text),
-            "command": problem.command.as_deref().map(truncated),
+            "text": to_short_line(&problem.text),
+            "command": problem.command.as_deref().map(to_short_line),
         })
     });
     let tenants = alert
         .tenants
         .iter()
         .take(MAX_TENANTS)
-        .map(|(name, count)| json!({"tenant": truncated(name), "dead_letters": count}));
-    let notes = alert.notes.iter().take(entries).map(|note| truncated(note));
+        .map(|(name, count)| json!({"tenant": to_short_line(name), "dead_letters": count}));
+    let notes = alert
+        .notes
+        .iter()
+        .take(max_entries)
+        .map(|note| to_short_line(note));
 
     json!({
         "kind": "notification",
         "version": 1,
         "event": <&str>::from(event),
         "source": alert.source,
-        "subject": truncated(&alert.subject),
+        "subject": to_short_line(&alert.subject),
         "state": alert.state().word(),
-        "title": title(alert, event),
+        "title": format_title(alert, event),
         "problems": problems.collect::<Vec<_>>(),
         "tenants": tenants.collect::<Vec<_>>(),
         "notes": notes.collect::<Vec<_>>(),
-        "omitted": omitted(alert, entries),
+        "omitted": count_omitted(alert, max_entries),
     })
 }
 
@@ -215,8 +227,8 @@ mod tests {
 
     #[test]
     fn a_huge_alert_fits_every_service_and_says_what_it_omits() {
-        for letter in ["&", "😀", "a"] {
-            let text = letter.repeat(5000);
+        for character in ["&", "😀", "a"] {
+            let text = character.repeat(5000);
             let problem = AlertProblem {
                 key: None,
                 state: CheckState::Warning,
@@ -239,10 +251,8 @@ mod tests {
                 WebhookFormat::Json,
             ] {
                 let body = body(format, &alert, AlertEvent::Problem);
-                assert!(
-                    body.len() <= 28_000
-                        && (body.contains("more not shown") || body.contains("omitted"))
-                );
+                assert!(body.len() <= 28_000);
+                assert!(body.contains("more not shown") || body.contains("omitted"));
 
                 let message: Value = serde_json::from_str(&body).unwrap();
                 let blocks = message["blocks"].as_array().cloned().unwrap_or_default();

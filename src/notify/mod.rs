@@ -1,4 +1,4 @@
-//! `--notify`: posts a command's result to a webhook.
+//! Posts a command's result to a webhook, for `--notify`.
 //!
 //! This runs after the command has printed its result and disconnected. Whatever goes wrong here is
 //! only a warning, so it never changes that result or the exit code.
@@ -23,37 +23,40 @@ use crate::store::service::health::incident;
 
 /// The timeout for each connection to the database.
 const DATABASE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The timeout for counting the affected tenants, which the message can do without.
+/// The timeout for counting the affected tenants. The message is sent without them if it expires.
 const TENANTS_TIMEOUT: Duration = Duration::from_secs(2);
+/// How far back dead letters count toward the affected tenants.
 const TENANTS_PERIOD: Duration = Duration::from_secs(24 * 3600);
 const MAX_TENANTS: i64 = 20;
 
-/// A command's `--notify`.
+/// Where to post a command's result, and how to avoid posting it twice.
 pub struct NotifyOptions {
+    /// The name of the configured webhook.
     pub webhook: String,
+    /// The command whose result is posted, such as `check`.
     pub source: &'static str,
-    /// Distinguishes this job from others on the same database. Without one, every run posts.
+    /// Distinguishes this job from others on the same database. If `None`, every run posts.
     pub job: Option<String>,
 }
 
 /// Posts the result of a command, unless the job has already posted the same problems.
 pub fn send(
-    request: &NotifyOptions,
+    options: &NotifyOptions,
     result: &Result<Conclusion>,
     launch: &Launch,
     console: &mut Console,
 ) {
-    let Some(mut alert) = alert_for(request, result, launch) else {
+    let Some(mut alert) = alert_for(options, result, launch) else {
         return;
     };
     let mut notifier = Notifier {
-        webhook: &request.webhook,
+        webhook: &options.webhook,
         launch,
         console,
         state_key: None,
     };
 
-    let update = match &request.job {
+    let update = match &options.job {
         None => AlertUpdate::untracked(Some(AlertEvent::Report)),
         Some(job) => {
             let previous = match result {
@@ -61,17 +64,18 @@ pub fn send(
                     ExitStatus::Unavailable,
                     "the database is unavailable",
                 )),
-                _ => notifier.load_state(request.source, job),
+                _ => notifier.load_state(options.source, job),
             };
-            notifier.compare(&mut alert, previous)
+            notifier.prepare_update(&mut alert, previous)
         }
     };
     notifier.deliver(alert, update);
 }
 
-/// `None` if there is nothing to post, or if the command was misused or stopped by the user.
+/// Builds the alert for a command's result. Returns `None` if there is nothing to post, or if the
+/// command was misused or stopped by the user.
 fn alert_for(
-    request: &NotifyOptions,
+    options: &NotifyOptions,
     result: &Result<Conclusion>,
     launch: &Launch,
 ) -> Option<Alert> {
@@ -79,13 +83,13 @@ fn alert_for(
         Ok(conclusion) => conclusion.alert.as_deref().cloned(),
         Err(error) => match error.status() {
             ExitStatus::Usage | ExitStatus::Interrupted | ExitStatus::Declined => None,
-            _ => Some(failure_alert(request, error, launch)),
+            _ => Some(failure_alert(options, error, launch)),
         },
     }
 }
 
-/// The alert for a command that could not run.
-fn failure_alert(request: &NotifyOptions, error: &Error, launch: &Launch) -> Alert {
+/// Builds the alert for a command that could not run.
+fn failure_alert(options: &NotifyOptions, error: &Error, launch: &Launch) -> Alert {
     let flags = &launch.globals.connection;
     let subject = flags
         .fleet
@@ -103,13 +107,13 @@ fn failure_alert(request: &NotifyOptions, error: &Error, launch: &Launch) -> Ale
 
     Alert {
         problems: vec![problem],
-        ..Alert::new(request.source, subject.unwrap_or("the database").to_owned())
+        ..Alert::new(options.source, subject.unwrap_or("the database").to_owned())
     }
 }
 
 /// What to post, and how that changes the record of what the job has posted.
 struct AlertUpdate {
-    /// `None` if there is no news.
+    /// The event to post, or `None` if nothing has changed since the last post.
     event: Option<AlertEvent>,
     previous: PostedAlerts,
     next: PostedAlerts,
@@ -140,10 +144,10 @@ impl Notifier<'_> {
         let flags = &self.launch.globals.connection;
         let fleet = flags.fleet.as_deref().unwrap_or_default();
 
-        let (key, posted) = self.on_database(async |context| {
+        let (key, posted) = self.with_connection(async |context| {
             let schemas = context.settings.schemas.value.key();
             let key = format!("{webhook} {source} {job} {fleet} {schemas}");
-            let posted = context.store.notification_state(&key, None).await?;
+            let posted = context.store.load_notification_state(&key).await?;
             Ok((key, posted))
         })?;
         self.state_key = Some(key);
@@ -152,9 +156,10 @@ impl Notifier<'_> {
 
     fn save_state(&mut self, posted: &PostedAlerts) {
         let Some(key) = &self.state_key else { return };
-        let saved = self
-            .on_database(async |context| context.store.notification_state(key, Some(posted)).await);
-        if let Err(error) = saved {
+        let result = self.with_connection(async |context| {
+            context.store.save_notification_state(key, posted).await
+        });
+        if let Err(error) = result {
             self.console.warn(&format!(
                 "the next run may post again, because this post can't be recorded: {}",
                 error.with_causes()
@@ -162,9 +167,9 @@ impl Notifier<'_> {
         }
     }
 
-    /// Works out what is new since the last post. If that post is unknown, every problem is new,
-    /// and the alert says why.
-    fn compare(&mut self, alert: &mut Alert, previous: Result<PostedAlerts>) -> AlertUpdate {
+    /// Determines what is new since the last post. If that post is unknown, every problem counts as
+    /// new, and a note in the alert explains why.
+    fn prepare_update(&mut self, alert: &mut Alert, previous: Result<PostedAlerts>) -> AlertUpdate {
         match previous {
             Ok(previous) => {
                 let (event, next) = alert.compare_with(&previous);
@@ -192,7 +197,7 @@ impl Notifier<'_> {
         }
     }
 
-    /// Posts the alert if there is news, and stores the new state.
+    /// Posts the alert if there is an event, and saves the new state.
     fn deliver(&mut self, alert: Alert, update: AlertUpdate) {
         let AlertUpdate {
             event,
@@ -244,16 +249,18 @@ impl Notifier<'_> {
         let env = &self.launch.env;
         let webhook = Webhook::load(self.webhook, env)?;
 
-        let about_dead_letters = alert
+        let is_about_dead_letters = alert
             .problems
             .iter()
             .flat_map(|problem| &problem.key)
             .any(|key| key.ends_with("dead-letters"));
-        if about_dead_letters
+        if is_about_dead_letters
             && alert.source == "check"
             && self.launch.globals.connection.fleet.is_none()
         {
-            alert.tenants = self.on_database(tenants).unwrap_or_default();
+            alert.tenants = self
+                .with_connection(fetch_affected_tenants)
+                .unwrap_or_default();
         }
 
         alert.redact(&configured_redactor(env).unwrap_or_default());
@@ -263,8 +270,12 @@ impl Notifier<'_> {
         post::post(&url, &body, previous.not_before)
     }
 
-    /// Connects again. A fleet keeps its state in the database of its first profile.
-    fn on_database<T>(&self, work: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>) -> Result<T> {
+    /// Runs `work` on a new connection. For a fleet, this connects to the first profile, whose
+    /// database holds the fleet's state.
+    fn with_connection<T>(
+        &self,
+        work: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>,
+    ) -> Result<T> {
         let mut launch = Launch {
             hard_limit: None,
             ..self.launch.clone()
@@ -276,15 +287,15 @@ impl Notifier<'_> {
         }
 
         // The command has already printed the warnings about the connection.
-        let mut silent = Console::recording(self.console.layout().clone(), Vec::new());
-        launch.run(&mut silent, work)
+        let mut silent_console = Console::recording(self.console.layout().clone(), Vec::new());
+        launch.run(&mut silent_console, work)
     }
 }
 
-/// The tenants with the most recent dead letters.
-async fn tenants(context: &mut Context<'_>) -> Result<Vec<(String, i64)>> {
+/// Fetches the tenants that have the most recent dead letters, with their unrecovered counts.
+async fn fetch_affected_tenants(context: &mut Context<'_>) -> Result<Vec<(String, i64)>> {
     context.store.limit_statements(TENANTS_TIMEOUT);
-    let found = context
+    let affected = context
         .store
         .read_each(async |tx| {
             match TimeWindow::new(tx.now().saturating_sub(TENANTS_PERIOD), tx.now()) {
@@ -294,9 +305,10 @@ async fn tenants(context: &mut Context<'_>) -> Result<Vec<(String, i64)>> {
         })
         .await?;
 
-    Ok(found
+    Ok(affected
         .into_iter()
         .flatten()
+        // A row without a customer is the total for its tenant.
         .filter(|row| row.customer.is_none())
         .filter_map(|row| Some((row.tenant?, row.not_recovered)))
         .collect())

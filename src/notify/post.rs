@@ -13,14 +13,14 @@ use crate::settings::Secret;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_ATTEMPTS: u32 = 3;
-/// A longer `Retry-After` is left to a later run.
+/// The longest wait before a retry. A longer `Retry-After` is left to a later run.
 const MAX_WAIT_SECONDS: i64 = 10;
-/// Limits how long a webhook can silence the alerts.
+/// The longest `Retry-After` that is honored, so that a webhook can't silence the alerts for long.
 const MAX_PAUSE_SECONDS: i64 = 3600;
 
 pub(super) struct PostFailure {
     pub error: Error,
-    /// The webhook asked us to wait until then, in seconds since 1970.
+    /// The earliest time at which the webhook accepts another post, in seconds since 1970.
     pub not_before: Option<i64>,
 }
 
@@ -33,29 +33,30 @@ impl From<Error> for PostFailure {
     }
 }
 
+/// Posts `body`, no earlier than `not_before`. Retries if the response has a short `Retry-After`.
 pub(super) fn post(
     url: &Secret,
     body: &str,
     mut not_before: Option<i64>,
 ) -> Result<(), PostFailure> {
-    let failed = |message: String| Error::new(ExitStatus::Failed, message);
-    let agent = agent();
+    let post_error = |message: String| Error::new(ExitStatus::Failed, message);
+    let agent = build_agent();
     for _ in 0..MAX_ATTEMPTS {
-        let wait = not_before
+        let wait_seconds = not_before
             .map_or(0, |time| time - Utc::now().timestamp())
             .max(0);
-        if wait > MAX_WAIT_SECONDS {
+        if wait_seconds > MAX_WAIT_SECONDS {
             break;
         }
 
         let response = interruptible(|| {
-            std::thread::sleep(Duration::from_secs(wait.unsigned_abs()));
+            std::thread::sleep(Duration::from_secs(wait_seconds.unsigned_abs()));
             agent
                 .post(url.reveal())
                 .content_type("application/json; charset=utf-8")
                 .send(body)
         })
-        .map_err(|error| failed(describe(&error)))?;
+        .map_err(|error| post_error(describe_error(&error)))?;
         if response.status().is_success() {
             return Ok(());
         }
@@ -63,23 +64,23 @@ pub(super) fn post(
         let retry_after = response
             .headers()
             .get("retry-after")
-            .and_then(|value| retry_time(value.to_str().ok()?));
+            .and_then(|value| parse_retry_after(value.to_str().ok()?));
         if retry_after.is_none() {
             // The body is not shown, because it may repeat the URL.
-            return Err(failed(format!("the webhook answered {}", response.status())).into());
+            return Err(post_error(format!("the webhook answered {}", response.status())).into());
         }
         not_before = retry_after;
     }
 
     Err(PostFailure {
-        error: failed("the webhook asked us to try again later".to_owned()),
+        error: post_error("the webhook asked us to try again later".to_owned()),
         not_before,
     })
 }
 
-fn agent() -> Agent {
-    let system = rustls_native_certs::load_native_certs().certs;
-    let roots: Vec<_> = system
+fn build_agent() -> Agent {
+    let native_certs = rustls_native_certs::load_native_certs().certs;
+    let roots: Vec<_> = native_certs
         .iter()
         .map(|certificate| Certificate::from_der(certificate).to_owned())
         .collect();
@@ -97,8 +98,8 @@ fn agent() -> Agent {
         .into()
 }
 
-/// Reads `Retry-After`, which is a number of seconds or a date.
-fn retry_time(value: &str) -> Option<i64> {
+/// Parses `Retry-After`, which is a number of seconds or a date, into seconds since 1970.
+fn parse_retry_after(value: &str) -> Option<i64> {
     let now = Utc::now().timestamp();
     let time = match value.trim().parse::<u32>() {
         Ok(seconds) => now + i64::from(seconds),
@@ -107,7 +108,7 @@ fn retry_time(value: &str) -> Option<i64> {
     Some(time.min(now + MAX_PAUSE_SECONDS))
 }
 
-fn describe(error: &ureq::Error) -> String {
+fn describe_error(error: &ureq::Error) -> String {
     match error {
         ureq::Error::Timeout(_) => format!("no answer within {} seconds", TIMEOUT.as_secs()),
         ureq::Error::HostNotFound => "its host was not found".to_owned(),

@@ -1,4 +1,4 @@
-//! What all histograms share: one row per group, with its count, share, bar, oldest and newest.
+//! Prints histograms: one row per group, with its count, share, bar, and oldest and newest time.
 
 use clap::Args;
 use serde_json::json;
@@ -24,13 +24,13 @@ pub struct GroupLimitArgs {
 /// One row of a histogram.
 pub struct HistogramBar {
     group: HistogramGroup,
-    /// The rows counted in the group's service.
+    /// The number of rows counted in the group's service.
     total: i64,
     /// The count of the largest group shown.
     max_count: i64,
 }
 
-/// The report of a histogram. `doc` says what one row is.
+/// Defines the report of a histogram. `doc` describes one row.
 pub const fn kind(name: &'static str, doc: &'static str) -> ReportKind<InService<HistogramBar>> {
     ReportKind {
         name,
@@ -99,7 +99,7 @@ pub struct GroupListCommand {
 }
 
 impl GroupListCommand {
-    /// The command for the first group that has a key.
+    /// Builds the command for the first group that has a key.
     fn for_first_group(&self, bars: &[InService<HistogramBar>]) -> Option<SuggestedCommand> {
         let flag = self.flag?;
         let (service, key) = bars
@@ -122,36 +122,36 @@ impl GroupListCommand {
 pub fn print(
     context: &mut Context<'_>,
     kind: &ReportKind<InService<HistogramBar>>,
-    by: &str,
+    group_by: &str,
     filter: &MessageFilter,
     histograms: Vec<(String, RowHistogram)>,
-    list: &GroupListCommand,
+    list_command: &GroupListCommand,
 ) -> Result<ExitStatus> {
     let total: i64 = histograms
         .iter()
         .map(|(_, histogram)| histogram.total)
         .sum();
-    let groups: i64 = histograms
+    let group_count: i64 = histograms
         .iter()
         .map(|(_, histogram)| histogram.group_count)
         .sum();
     let summary = Summary::from_iter([
-        ("by".to_owned(), json!(by)),
-        ("groups".to_owned(), json!(groups)),
+        ("by".to_owned(), json!(group_by)),
+        ("groups".to_owned(), json!(group_count)),
         ("total".to_owned(), json!(total)),
     ]);
 
-    let bars = bars(histograms);
+    let bars = to_bars(histograms);
     let status = context.emit(kind, &bars, &summary)?;
 
-    let hidden_groups = groups - bars.len() as i64;
+    let hidden_groups = group_count - bars.len() as i64;
     if hidden_groups > 0 {
         let hidden_rows = total - bars.iter().map(|bar| bar.group.count).sum::<i64>();
         context
             .console
             .mention_more_groups(format!("{hidden_groups} (rows: {hidden_rows})"));
     }
-    if by == "tenant"
+    if group_by == "tenant"
         && let Some(bar) = bars.iter().find(|bar| bar.group.key.is_none())
     {
         context.console.note(&format!(
@@ -167,14 +167,14 @@ pub fn print(
     for note in filter.local_time_notes() {
         context.console.note(&note);
     }
-    if let Some(command) = list.for_first_group(&bars) {
+    if let Some(command) = list_command.for_first_group(&bars) {
         next_steps::print(context.console, &[("list one group", command)]);
     }
 
     Ok(status)
 }
 
-fn bars(histograms: Vec<(String, RowHistogram)>) -> Vec<InService<HistogramBar>> {
+fn to_bars(histograms: Vec<(String, RowHistogram)>) -> Vec<InService<HistogramBar>> {
     let max_count = histograms
         .iter()
         .flat_map(|(_, histogram)| &histogram.groups)
@@ -196,7 +196,8 @@ fn bars(histograms: Vec<(String, RowHistogram)>) -> Vec<InService<HistogramBar>>
     bars
 }
 
-/// A share between 0 and 1. Counts stay far below 2^53, where a float starts to lose precision.
+/// Divides `part` by `whole`, or returns 0 if `whole` is 0. Counts stay far below 2^53, where a
+/// float starts to lose precision.
 pub fn ratio(part: i64, whole: i64) -> f64 {
     if whole == 0 {
         0.0

@@ -1,4 +1,4 @@
-//! What all lists share: keyset paging, and merging the rows of several services in order.
+//! Prints paged lists, using keyset paging and merging the rows of several services in order.
 //!
 //! No transaction is open while rows are written.
 
@@ -17,10 +17,10 @@ use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{DecodedRow, ReadTx, Store, UnreadableRow};
 
 /// The most rows that one transaction fetches, so that memory does not grow with `--limit`.
-const CHUNK: u64 = 500;
-/// The same limit for lists where [`PagedList::keep`] drops most rows. It stays small because rows are
-/// judged while the transaction is open.
-const MAX_CHUNK: u64 = 1_000;
+const CHUNK_SIZE: u64 = 500;
+/// The chunk size for lists where [`PagedList::keep`] drops most rows. It stays small because rows
+/// are judged while the transaction is open.
+const MAX_CHUNK_SIZE: u64 = 1_000;
 
 // Flags of every list.
 #[derive(Args, Clone, Debug)]
@@ -54,16 +54,16 @@ impl PageArgs {
 pub struct PageStart<K> {
     /// The key of the last row shown.
     pub key: K,
-    /// Whether a row with exactly this key is still due, because the last row shown came from
+    /// Whether the page includes a row with exactly this key, because the last row shown came from
     /// another service.
     pub inclusive: bool,
 }
 
-/// A list: how to fetch a page of it and how to show a row.
+/// A list that [`run`] can fetch and print a page at a time.
 pub trait PagedList {
     /// A row as it is fetched, which may be unreadable.
     type Row;
-    /// A row as the columns of the report read it.
+    /// A decoded row, from which the report's columns take their cells.
     type Line: 'static;
     /// The position of a row in the list; smaller comes first. No two rows of a service have the
     /// same key.
@@ -73,8 +73,8 @@ pub trait PagedList {
 
     /// Fetches at most `limit` rows after `after`, in the order of the list.
     ///
-    /// Services can run different versions, so judge each row here, while the rules of its own
-    /// service are at hand.
+    /// Services can run different versions, so judge each row here, where the rules of its own
+    /// service are available.
     #[allow(
         async_fn_in_trait,
         reason = "only ever called with static dispatch on one thread"
@@ -84,7 +84,7 @@ pub trait PagedList {
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<Self::Key>>,
         limit: i64,
-        shown: &ColumnSelection,
+        columns: &ColumnSelection,
     ) -> Result<Vec<Self::Row>>;
 
     /// Whether the list is read for each service in scope. Otherwise it is fetched once, and works
@@ -99,7 +99,7 @@ pub trait PagedList {
         true
     }
 
-    /// Applies the part of the filter that the database cannot evaluate.
+    /// Whether a row passes the part of the filter that the database cannot evaluate.
     fn keep(&self, _row: &Self::Row) -> bool {
         true
     }
@@ -121,7 +121,7 @@ pub trait PagedList {
     /// Called for each row that is shown.
     fn note_shown(&mut self, _row: &Self::Row) {}
 
-    /// The cells that are known even if the row is unreadable, by column.
+    /// Returns the cells that are known even if the row is unreadable, each with its column.
     fn known_cells(&self, _row: &Self::Row) -> Vec<(&'static str, Cell)> {
         Vec::new()
     }
@@ -146,19 +146,19 @@ pub trait PagedList {
 pub async fn run<L: PagedList>(
     context: &mut Context<'_>,
     list: &mut L,
-    flags: &PageArgs,
+    page_args: &PageArgs,
 ) -> Result<ExitStatus> {
     let mut pager = Pager {
-        after: decode_cursor(list, flags)?,
-        shown: context.console.layout().select_columns(list.kind())?,
-        prefix: context.cursor_prefix(),
-        chunk: flags.limit.min(CHUNK),
+        after: decode_cursor(list, page_args)?,
+        columns: context.console.layout().select_columns(list.kind())?,
+        service_prefix: context.cursor_prefix(),
+        chunk_size: page_args.limit.min(CHUNK_SIZE),
     };
     let PrintedPage {
         page,
         warnings,
         steps,
-    } = print_page(context, list, &mut pager, flags.limit).await?;
+    } = print_page(context, list, &mut pager, page_args.limit).await?;
 
     for warning in warnings {
         context.console.warn(&warning);
@@ -174,15 +174,15 @@ pub async fn run<L: PagedList>(
     context.console.offer_next_page(&page);
     next_steps::print(context.console, &steps);
 
-    Ok(flags.status(context, page.count))
+    Ok(page_args.status(context, page.count))
 }
 
-fn decode_cursor<L: PagedList>(list: &L, flags: &PageArgs) -> Result<Option<(L::Key, String)>> {
-    let Some(cursor) = &flags.after else {
+fn decode_cursor<L: PagedList>(list: &L, page_args: &PageArgs) -> Result<Option<(L::Key, String)>> {
+    let Some(cursor) = &page_args.after else {
         return Ok(None);
     };
 
-    let (key, owner) = cursor.decode::<L::Key>().map_err(|error| {
+    let (key, cursor_service) = cursor.decode::<L::Key>().map_err(|error| {
         Error::usage(error.to_string()).hint("use a cursor printed by this same list")
     })?;
     if !list.in_order(&key) {
@@ -191,10 +191,10 @@ fn decode_cursor<L: PagedList>(list: &L, flags: &PageArgs) -> Result<Option<(L::
                 .hint("use the same --sort as for the previous page"),
         );
     }
-    Ok(Some((key, owner)))
+    Ok(Some((key, cursor_service)))
 }
 
-/// A page that has been printed, with what remains to be said about it on standard error.
+/// A page that has been printed, with the messages that remain to be printed on standard error.
 struct PrintedPage {
     page: PageInfo,
     warnings: Vec<String>,
@@ -217,22 +217,22 @@ async fn print_page<L: PagedList>(
     let mut warnings = Vec::new();
     let mut steps = Vec::new();
     'chunks: loop {
-        let is_last_chunk = rows.len() as u64 <= pager.chunk;
+        let is_last_chunk = rows.len() as u64 <= pager.chunk_size;
         // When most rows are dropped, fetch larger chunks: the server may have to scan all rows for
         // each one.
         if rows.iter().filter(|(_, row)| list.keep(row)).count() <= rows.len() / 2 {
-            pager.chunk = (pager.chunk * 8).min(MAX_CHUNK);
+            pager.chunk_size = (pager.chunk_size * 8).min(MAX_CHUNK_SIZE);
         }
 
         for (service, row) in rows {
-            let keep = list.keep(&row);
-            if keep && writer.count() == limit {
+            let is_match = list.keep(&row);
+            if is_match && writer.count() == limit {
                 next = pager.cursor();
                 break 'chunks;
             }
 
-            let (key, owner) = pager.advance(list.key(&row), &service);
-            if !keep {
+            let (key, cursor_service) = pager.advance(list.key(&row), &service);
+            if !is_match {
                 continue;
             }
             if writer.count() == 0 {
@@ -240,7 +240,7 @@ async fn print_page<L: PagedList>(
             }
 
             list.note_shown(&row);
-            writer.record_position(key, owner);
+            writer.record_position(key, cursor_service);
             let known_cells = list.known_cells(&row);
             let written = match list.line(row) {
                 DecodedRow::Read(line) => writer.row(list.kind(), &InService::new(service, line)),
@@ -281,9 +281,9 @@ pub async fn for_each<L: PagedList>(
 ) -> Result<()> {
     let mut pager = Pager {
         after: None,
-        shown: context.console.layout().select_columns(list.kind())?,
-        prefix: String::new(),
-        chunk: CHUNK,
+        columns: context.console.layout().select_columns(list.kind())?,
+        service_prefix: String::new(),
+        chunk_size: CHUNK_SIZE,
     };
 
     loop {
@@ -295,7 +295,7 @@ pub async fn for_each<L: PagedList>(
         }
 
         match rows.last() {
-            Some((service, row)) if rows.len() as u64 > CHUNK => {
+            Some((service, row)) if rows.len() as u64 > CHUNK_SIZE => {
                 pager.advance(list.key(row), service);
             }
             _ => return Ok(()),
@@ -303,18 +303,18 @@ pub async fn for_each<L: PagedList>(
     }
 }
 
-/// The cells of a row that could not be read: its service, its id and what else is known.
+/// Builds the cells of a row that could not be read, from its service, its id and `known_cells`.
 pub fn placeholder<R>(
     kind: &ReportKind<R>,
     unreadable: &UnreadableRow,
     service: &str,
-    mut known: Vec<(&'static str, Cell)>,
+    mut known_cells: Vec<(&'static str, Cell)>,
 ) -> Vec<Cell> {
     let mut cell = |column: &Column| match column.key {
         "service" => Cell::text(service),
         "error" => Cell::Text(format!("(this row could not be read: {})", unreadable.why)),
-        key => match known.iter().position(|(column, _)| *column == key) {
-            Some(index) => known.swap_remove(index).1,
+        key => match known_cells.iter().position(|(column, _)| *column == key) {
+            Some(index) => known_cells.swap_remove(index).1,
             None if key == kind.id => unreadable.id.into(),
             None => Cell::None,
         },
@@ -330,22 +330,22 @@ pub fn placeholder<R>(
 struct Pager<K> {
     /// The key of the last row that was read, and the prefixed name of its service.
     after: Option<(K, String)>,
-    shown: ColumnSelection,
-    /// Goes before the name of a service in a cursor.
-    prefix: String,
+    columns: ColumnSelection,
+    /// The prefix for the name of a service in a cursor.
+    service_prefix: String,
     /// The number of rows to fetch at a time.
-    chunk: u64,
+    chunk_size: u64,
 }
 
 impl<K: CursorKey> Pager<K> {
     fn advance(&mut self, key: K, service: &str) -> &(K, String) {
         self.after
-            .insert((key, format!("{}{service}", self.prefix)))
+            .insert((key, format!("{}{service}", self.service_prefix)))
     }
 
     fn cursor(&self) -> Option<String> {
-        let (key, owner) = self.after.as_ref()?;
-        Some(PageCursor::encode(key, owner).to_string())
+        let (key, cursor_service) = self.after.as_ref()?;
+        Some(PageCursor::encode(key, cursor_service).to_string())
     }
 
     /// Fetches the next chunk across all services in scope, with one extra row if more follow.
@@ -354,7 +354,7 @@ impl<K: CursorKey> Pager<K> {
         store: &mut Store,
         list: &mut L,
     ) -> Result<Vec<(String, L::Row)>> {
-        let limit = i64::try_from(self.chunk + 1).unwrap_or(i64::MAX);
+        let limit = i64::try_from(self.chunk_size + 1).unwrap_or(i64::MAX);
 
         if !list.needs_service() {
             let after = self.after.as_ref().map(|(key, _)| PageStart {
@@ -362,7 +362,7 @@ impl<K: CursorKey> Pager<K> {
                 inclusive: false,
             });
             let rows = store
-                .read_bare(async |tx| list.page(tx, after.as_ref(), limit, &self.shown).await)
+                .read_bare(async |tx| list.page(tx, after.as_ref(), limit, &self.columns).await)
                 .await?;
             return Ok(rows.into_iter().map(|row| (String::new(), row)).collect());
         }
@@ -370,11 +370,11 @@ impl<K: CursorKey> Pager<K> {
         let pages = store
             .read_each(async |tx| {
                 let service = list.home(tx.capabilities());
-                let after = self.after.as_ref().map(|(key, owner)| PageStart {
+                let after = self.after.as_ref().map(|(key, cursor_service)| PageStart {
                     key: key.clone(),
-                    inclusive: format!("{}{service}", self.prefix) > *owner,
+                    inclusive: format!("{}{service}", self.service_prefix) > *cursor_service,
                 });
-                let rows = list.page(tx, after.as_ref(), limit, &self.shown).await?;
+                let rows = list.page(tx, after.as_ref(), limit, &self.columns).await?;
                 Ok((service, rows))
             })
             .await?;

@@ -1,4 +1,4 @@
-//! What the commands that read have in common: paging, histograms, payloads and suggested commands.
+//! Code that the read-only commands share: paging, histograms, payloads and suggested commands.
 
 pub mod histogram;
 pub mod listing;

@@ -1,4 +1,4 @@
-//! Suggested commands below a report, one per line and ready to paste.
+//! Prints suggested commands below a report, one per line and ready to paste.
 
 use crate::invocation::suggest::SuggestedCommand;
 use crate::output::terminal::Console;

@@ -8,34 +8,33 @@ use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::service::messages::other_ids;
 
-/// For each id, a sentence that says what it is and which command takes it. Unknown ids are left
-/// out.
+/// Explains, for each id, what it identifies and which command takes it. Unknown ids are left out.
 pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, String>> {
     if ids.is_empty() {
         return Ok(BTreeMap::new());
     }
 
-    let found = context
+    let matches_by_service = context
         .store
         .read_each(async |tx| {
-            let others = other_ids::find(tx, ids).await?;
-            Ok((tx.capabilities().service.clone(), others))
+            let matches = other_ids::find(tx, ids).await?;
+            Ok((tx.capabilities().service.clone(), matches))
         })
         .await?;
 
-    let mut sentences = BTreeMap::new();
-    for (service, others) in found {
-        for (id, other) in others {
-            sentences
+    let mut explanations = BTreeMap::new();
+    for (service, matches) in matches_by_service {
+        for (id, other) in matches {
+            explanations
                 .entry(id)
                 .or_insert_with(|| other.sentence(id, &service));
         }
     }
 
-    Ok(sentences)
+    Ok(explanations)
 }
 
-/// Like [`sentences`] for one id, but an unknown id gets a sentence too.
+/// Like [`sentences`] for one id, but an unknown id is explained too.
 pub async fn explain(context: &mut Context<'_>, id: Uuid) -> Result<String> {
     Ok(sentences(context, &[id])
         .await?

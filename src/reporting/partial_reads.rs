@@ -1,15 +1,17 @@
-//! Decides how much of very large tables a report reads, and says what it left out.
+//! Decides how much of very large tables a report reads, and warns about what it left out.
 
 use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::ReadDepth;
 
-/// The bound that keeps a report well under a second.
+/// The number of rows to read by default, which keeps a report well under a second.
 const DEFAULT_QUICK_ROWS: i32 = 200_000;
+const MIN_QUICK_ROWS: i32 = 10;
 
-/// People get an answer at once. Scripts get a complete one, unless they give `--quick`.
-pub fn choose_depth(context: &mut Context<'_>, for_people: bool) -> Result<()> {
-    if needs_all_rows(context) || !(context.globals.output.quick || for_people) {
+/// Sets the store's read depth. Human-readable reports read a bounded number of rows, so that they
+/// are fast. Machine-readable ones read everything, unless `--quick` is given.
+pub fn choose_depth(context: &mut Context<'_>, is_human_readable: bool) -> Result<()> {
+    if needs_all_rows(context) || !(context.globals.output.quick || is_human_readable) {
         return Ok(());
     }
 
@@ -19,7 +21,7 @@ pub fn choose_depth(context: &mut Context<'_>, for_people: bool) -> Result<()> {
         .map(str::parse::<i32>)
     {
         None => DEFAULT_QUICK_ROWS,
-        Some(Ok(rows)) if rows >= 10 => rows,
+        Some(Ok(rows)) if rows >= MIN_QUICK_ROWS => rows,
         Some(_) => {
             return Err(Error::config(
                 "WHIZBANG_QUICK_ROWS must be a number of at least 10",
@@ -30,17 +32,13 @@ pub fn choose_depth(context: &mut Context<'_>, for_people: bool) -> Result<()> {
     Ok(())
 }
 
-/// With any `--fail-if-*` flag, the exit code says something about all rows.
+/// Whether the flags rule out a partial read. The exit code of a `--fail-if-*` flag must cover all
+/// rows.
 fn needs_all_rows(context: &Context<'_>) -> bool {
-    context.globals.output.thorough
-        || context
-            .argv
-            .iter()
-            .any(|word| word.starts_with("--fail-if-"))
+    context.globals.output.thorough || context.argv.iter().any(|arg| arg.starts_with("--fail-if-"))
 }
 
-/// Names `--quick` in the error of a report that ran out of time only because scripts get
-/// everything by default.
+/// Adds a hint about `--quick` to a timeout error, if the report read all rows only by default.
 pub fn suggest_quick(context: &Context<'_>, error: Error) -> Error {
     let would_help = context.store.depth() == ReadDepth::Complete
         && !context.globals.output.quick
@@ -55,7 +53,7 @@ pub fn suggest_quick(context: &Context<'_>, error: Error) -> Error {
     }
 }
 
-/// The sentence that says what was left out, if anything was.
+/// Formats the warning about what was left out, if anything was.
 pub fn warning(context: &Context<'_>) -> Option<String> {
     let left_out = context.store.left_out().join("; ");
     if left_out.is_empty() {

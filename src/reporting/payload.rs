@@ -25,7 +25,7 @@ pub struct PayloadArgs {
     pub look: ViewReasonArgs,
 }
 
-/// How bodies are shown.
+/// Formats message bodies for output, redacting them unless `--raw` was given.
 #[derive(Clone)]
 pub struct PayloadFormatter {
     raw: bool,
@@ -33,7 +33,8 @@ pub struct PayloadFormatter {
 }
 
 impl PayloadArgs {
-    /// How to show bodies. `None` if they were not asked for, and so are not fetched.
+    /// Creates the formatter for bodies. Returns `None` if bodies were not requested, in which case
+    /// they need not be fetched.
     pub fn formatter(&self, context: &Context<'_>) -> Result<Option<PayloadFormatter>> {
         if self.payload || self.raw {
             PayloadFormatter::new(context, self.raw).map(Some)
@@ -43,7 +44,7 @@ impl PayloadArgs {
     }
 }
 
-/// A redactor for the built-in keys and those that the configuration adds.
+/// Creates a redactor for the built-in keys and those that the configuration adds.
 ///
 /// Fails if the configuration file cannot be read, because the keys to hide are then unknown.
 pub fn redactor(settings: &Settings) -> Result<Redactor> {
@@ -61,8 +62,8 @@ impl PayloadFormatter {
         Ok(Self { raw, redactor })
     }
 
-    /// For audit log rows, which have no bodies unless `--raw` is given. If the configuration
-    /// cannot be read, they are still shown, redacted by the built-in keys.
+    /// Creates a formatter for audit log rows, which have no bodies unless `--raw` is given. If the
+    /// configuration cannot be read, the rows are still shown, redacted by the built-in keys.
     pub fn for_audit_log(settings: &Settings, raw: bool) -> Self {
         Self {
             raw,
@@ -70,16 +71,16 @@ impl PayloadFormatter {
         }
     }
 
-    /// A copy of the document, redacted unless `--raw` was given.
+    /// Returns a copy of the document, redacted unless `--raw` was given.
     pub fn shown(&self, document: &Value) -> Value {
-        let mut shown = document.clone();
+        let mut copy = document.clone();
         if !self.raw {
-            self.redactor.redact(&mut shown);
+            self.redactor.redact(&mut copy);
         }
-        shown
+        copy
     }
 
-    /// Stored JSON as a cell.
+    /// Converts stored JSON text to a cell, redacted unless `--raw` was given.
     pub fn cell(&self, stored: Option<String>) -> Cell {
         let Some(text) = stored else {
             return Cell::None;

@@ -1,5 +1,4 @@
-//! Verdicts in lists. They are worked out a page at a time, and only if a column or a filter needs
-//! them.
+//! Computes the verdicts for a list, a page at a time and only if a column or a filter needs them.
 
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::filter::MessageFilter;
@@ -14,9 +13,9 @@ use crate::store::{DecodedRow, ReadTx};
 /// The result of judging a work row. The default stands for a row that was not judged.
 #[derive(Clone, Debug, Default)]
 pub struct RowJudgement {
-    /// `None` if nothing has failed.
+    /// The judgement, or `None` if the row has not failed.
     pub judgement: Option<Judgement>,
-    /// Whether the same error came up so often that it is poison.
+    /// Whether the same error occurred so often that the row counts as poison.
     pub repeats: bool,
 }
 
@@ -53,22 +52,26 @@ pub async fn judge_letters(
     tx: &mut ReadTx<'_>,
     filter: &MessageFilter,
     needs_verdicts: bool,
-    letters: &[DecodedRow<DeadLetter>],
+    dead_letters: &[DecodedRow<DeadLetter>],
 ) -> Result<Vec<Option<Judgement>>> {
     if !needs_verdicts {
-        return Ok(vec![None; letters.len()]);
+        return Ok(vec![None; dead_letters.len()]);
     }
 
-    let mut subjects: Vec<JudgedRow<'_>> = letters
+    let mut subjects: Vec<JudgedRow<'_>> = dead_letters
         .iter()
         .filter_map(DecodedRow::as_read)
-        .map(|letter| JudgedRow::from_dead_letter(letter, tx))
+        .map(|dead_letter| JudgedRow::from_dead_letter(dead_letter, tx))
         .collect();
     let mut judgements = judge(tx, &filter.judge, &mut subjects).await?.into_iter();
 
-    Ok(letters
+    Ok(dead_letters
         .iter()
-        .map(|letter| letter.as_read().and_then(|_| judgements.next().flatten()))
+        .map(|dead_letter| {
+            dead_letter
+                .as_read()
+                .and_then(|_| judgements.next().flatten())
+        })
         .collect())
 }
 

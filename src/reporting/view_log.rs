@@ -31,7 +31,7 @@ pub struct ViewReasonArgs {
 }
 
 impl ViewReasonArgs {
-    /// The reason and the ticket as they are recorded.
+    /// Returns the reason and the ticket to record, from the flags or else from the settings.
     pub fn action_reason(&self, settings: &Settings) -> ActionReason {
         let ticket = self
             .ticket
@@ -44,16 +44,16 @@ impl ViewReasonArgs {
 
         ActionReason {
             reason: reason
-                .and_then(|text| single_line(text))
+                .and_then(|text| to_single_line(text))
                 .unwrap_or_else(|| "not given".to_owned()),
-            ticket: ticket.and_then(|text| single_line(text)),
+            ticket: ticket.and_then(|text| to_single_line(text)),
         }
     }
 }
 
-/// The text as one plain line. `None` if it is empty or only dots, like the `..` in a pasted
-/// command.
-fn single_line(text: &str) -> Option<String> {
+/// Escapes the text to one plain line. Returns `None` if it is empty or only dots, like the `..` in
+/// a pasted command.
+fn to_single_line(text: &str) -> Option<String> {
     let text = text.trim();
     if text.chars().all(|c| c == '.') {
         return None;
@@ -69,43 +69,55 @@ pub struct ViewedMessages {
 
 #[derive(Debug, Default)]
 struct ServiceView {
-    messages: u64,
+    message_count: u64,
     ids: BTreeSet<Uuid>,
 }
 
 impl ViewedMessages {
-    /// Adds a message under every id that somebody might later use to ask who saw it.
+    /// Adds a message under every id by which the audit log may later be searched for it.
     pub fn add(&mut self, service: &str, ids: impl IntoIterator<Item = Uuid>) {
         let view = self.by_service.entry(service.to_owned()).or_default();
-        view.messages += 1;
+        view.message_count += 1;
         view.ids.extend(ids);
     }
 
     /// Records one view for each service.
-    pub async fn record(self, context: &mut Context<'_>, why: &ActionReason) {
+    pub async fn record(self, context: &mut Context<'_>, reason: &ActionReason) {
         for (service, view) in self.by_service {
             let selection = json!({"ids": view.ids});
-            record(context, why, &service, selection, Some(view.messages)).await;
+            record(
+                context,
+                reason,
+                &service,
+                selection,
+                Some(view.message_count),
+            )
+            .await;
         }
     }
 }
 
 /// Records a view if the policy requires it, and warns if that fails.
 ///
-/// `selection` is what was asked for, as `ids` or `filter`. `messages` is their number, if known.
+/// `selection` holds the requested `ids` or `filter`. `message_count` is `None` if it is unknown.
 pub async fn record(
     context: &mut Context<'_>,
-    why: &ActionReason,
+    reason: &ActionReason,
     service: &str,
     mut selection: Value,
-    messages: Option<u64>,
+    message_count: Option<u64>,
 ) {
-    selection["messages"] = json!(messages);
-    let recorded = match request(context, why, selection) {
-        Ok(request) => context.store.record_view(service, &request, messages).await,
+    selection["messages"] = json!(message_count);
+    let result = match build_spec(context, reason, selection) {
+        Ok(spec) => {
+            context
+                .store
+                .record_view(service, &spec, message_count)
+                .await
+        }
         Err(error) => Err(error),
     };
-    let Err(error) = recorded else { return };
+    let Err(error) = result else { return };
 
     // Without the `whizbang_operator` schema the default policy applies, which records views only
     // in production.
@@ -124,13 +136,17 @@ pub async fn record(
     ));
 }
 
-fn request(context: &Context<'_>, why: &ActionReason, selection: Value) -> Result<OperationSpec> {
+fn build_spec(
+    context: &Context<'_>,
+    reason: &ActionReason,
+    selection: Value,
+) -> Result<OperationSpec> {
     Ok(OperationSpec {
         operation_id: Uuid::now_v7(),
         action: ChangeAction::Look,
         actor: context.actor()?,
-        reason: why.reason.clone(),
-        ticket: why.ticket.clone(),
+        reason: reason.reason.clone(),
+        ticket: reason.ticket.clone(),
         selection,
         parameters: json!({}),
         argv: context.argv.clone(),
@@ -138,15 +154,15 @@ fn request(context: &Context<'_>, why: &ActionReason, selection: Value) -> Resul
     })
 }
 
-/// Says how many messages a recorded view covered.
+/// Describes how many messages a recorded view covered.
 pub fn count(selection: &Value) -> String {
     match selection["messages"].as_u64() {
-        Some(messages) => format!("{messages} seen"),
+        Some(message_count) => format!("{message_count} seen"),
         None => "seen".to_owned(),
     }
 }
 
-/// Says which messages a recorded view covered.
+/// Describes which messages a recorded view covered.
 pub fn describe_selection(selection: &Value) -> String {
     let count = count(selection);
     let filter = &selection["filter"];

@@ -19,7 +19,7 @@ pub struct ServerAccount {
 }
 
 impl ServerAccount {
-    /// The current user. For root, this is `postgres` or else `nobody`.
+    /// Chooses the current user or, if that is root, `postgres` or else `nobody`.
     pub fn for_server() -> Result<Self> {
         if !Uid::effective().is_root() {
             return Ok(Self { run_as: None });
@@ -47,12 +47,12 @@ impl ServerAccount {
         }
     }
 
-    /// Creates a private folder for this user. Fails if someone else owns it, because they could
-    /// plant their own server there.
-    pub fn own_folder(&self, folder: &Path) -> io::Result<()> {
-        fs::create_dir_all(folder)?;
+    /// Creates a private directory for this user. Fails if another user owns the directory, because
+    /// that user could plant their own server there.
+    pub fn own_folder(&self, dir: &Path) -> io::Result<()> {
+        fs::create_dir_all(dir)?;
 
-        let metadata = fs::symlink_metadata(folder)?;
+        let metadata = fs::symlink_metadata(dir)?;
         let owner = Uid::from_raw(metadata.uid());
         let is_ours = owner == self.uid() || owner == Uid::effective();
         if !metadata.is_dir() || !is_ours {
@@ -62,10 +62,11 @@ impl ServerAccount {
             ));
         }
 
-        fs::set_permissions(folder, fs::Permissions::from_mode(0o700))?;
-        self.own(folder)
+        fs::set_permissions(dir, fs::Permissions::from_mode(0o700))?;
+        self.own(dir)
     }
 
+    /// Makes this user the owner of `path`.
     pub fn own(&self, path: &Path) -> io::Result<()> {
         match self.run_as {
             Some((uid, gid)) => chown(path, Some(uid), Some(gid)).map_err(io::Error::from),
@@ -73,14 +74,13 @@ impl ServerAccount {
         }
     }
 
-    /// Whether this user can traverse the path to `folder`. We assume that the current user can.
-    pub fn can_reach(&self, folder: &Path) -> bool {
+    /// Whether this user can traverse the path to `dir`. The current user is assumed to be able to.
+    pub fn can_reach(&self, dir: &Path) -> bool {
         let Some((uid, gid)) = self.run_as else {
             return true;
         };
 
-        folder
-            .ancestors()
+        dir.ancestors()
             .skip(1)
             .filter(|ancestor| !ancestor.as_os_str().is_empty())
             .filter_map(|ancestor| fs::metadata(ancestor).ok())

@@ -5,16 +5,16 @@ use std::path::{Path, PathBuf};
 
 use crate::error::{Error, ExitStatus, Result};
 
-/// If set, only this folder is searched.
+/// The environment variable that restricts the search to one directory.
 const BIN_VARIABLE: &str = "WHIZBANG_PG_BIN";
 
 /// The supported major versions, in order of preference.
-const MAJORS: [u32; 6] = [19, 18, 17, 16, 15, 14];
+const MAJOR_VERSIONS: [u32; 6] = [19, 18, 17, 16, 15, 14];
 
-/// The folder that holds `postgres`, `initdb` and usually `psql`.
+/// The directory that holds `postgres`, `initdb` and usually `psql`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Binaries {
-    folder: PathBuf,
+    dir: PathBuf,
 }
 
 impl Binaries {
@@ -31,23 +31,23 @@ impl Binaries {
         })
     }
 
-    /// Searches `PATH` first, and then the usual package folders, newest version first. If
+    /// Searches `PATH` first, and then the usual package directories, newest version first. If
     /// `WHIZBANG_PG_BIN` is set, the programs must be there.
     pub fn search() -> Result<Option<Self>> {
-        let Some(folder) = env::var_os(BIN_VARIABLE).filter(|value| !value.is_empty()) else {
+        let Some(dir) = env::var_os(BIN_VARIABLE).filter(|value| !value.is_empty()) else {
             let path = env::var_os("PATH").unwrap_or_default();
             return Ok(env::split_paths(&path)
-                .chain(package_folders())
-                .find_map(|folder| Self::in_folder(&folder)));
+                .chain(package_dirs())
+                .find_map(|dir| Self::in_folder(&dir)));
         };
 
-        let folder = PathBuf::from(folder);
-        Self::in_folder(&folder).map(Some).ok_or_else(|| {
+        let dir = PathBuf::from(dir);
+        Self::in_folder(&dir).map(Some).ok_or_else(|| {
             Error::new(
                 ExitStatus::Unavailable,
                 format!(
                     "{BIN_VARIABLE} points to {}, which is missing postgres or initdb",
-                    folder.display()
+                    dir.display()
                 ),
             )
             .hint(format!(
@@ -56,40 +56,40 @@ impl Binaries {
         })
     }
 
-    /// Returns `None` unless `folder` has both `postgres` and `initdb`.
+    /// Returns the programs in `dir`, or `None` unless it has both `postgres` and `initdb`.
     ///
     /// Symlinks are followed, because `psql` and the other programs are next to the real files.
-    pub fn in_folder(folder: &Path) -> Option<Self> {
-        if !has_server_programs(folder) {
+    pub fn in_folder(dir: &Path) -> Option<Self> {
+        if !has_server_programs(dir) {
             return None;
         }
 
-        let real_postgres = folder.join("postgres").canonicalize().ok();
-        let real_folder = real_postgres
+        let real_postgres = dir.join("postgres").canonicalize().ok();
+        let real_dir = real_postgres
             .as_deref()
             .and_then(Path::parent)
             .filter(|parent| has_server_programs(parent));
 
         Some(Self {
-            folder: real_folder.unwrap_or(folder).to_path_buf(),
+            dir: real_dir.unwrap_or(dir).to_path_buf(),
         })
     }
 
     /// The path of the program `name`, which need not exist.
     pub fn program(&self, name: &str) -> PathBuf {
-        self.folder.join(name)
+        self.dir.join(name)
     }
 }
 
-fn has_server_programs(folder: &Path) -> bool {
+fn has_server_programs(dir: &Path) -> bool {
     ["postgres", "initdb"]
         .iter()
-        .all(|name| folder.join(name).is_file())
+        .all(|name| dir.join(name).is_file())
 }
 
-/// The package folders of Debian, PGDG on Red Hat, Alpine, and Homebrew (ARM, Intel, Linux).
-fn package_folders() -> impl Iterator<Item = PathBuf> {
-    MAJORS.into_iter().flat_map(|major| {
+/// The package directories of Debian, PGDG on Red Hat, Alpine, and Homebrew (ARM, Intel, Linux).
+fn package_dirs() -> impl Iterator<Item = PathBuf> {
+    MAJOR_VERSIONS.into_iter().flat_map(|major| {
         [
             format!("/usr/lib/postgresql/{major}/bin"),
             format!("/usr/pgsql-{major}/bin"),
@@ -107,21 +107,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_folder_needs_both_programs() {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join("postgres"), "").unwrap();
-        assert_eq!(Binaries::in_folder(folder.path()), None);
+    fn a_dir_needs_both_programs() {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("postgres"), "").unwrap();
+        assert_eq!(Binaries::in_folder(dir.path()), None);
 
-        std::fs::write(folder.path().join("initdb"), "").unwrap();
-        let binaries = Binaries::in_folder(folder.path()).unwrap();
+        std::fs::write(dir.path().join("initdb"), "").unwrap();
+        let binaries = Binaries::in_folder(dir.path()).unwrap();
         assert_eq!(
             binaries.program("psql"),
-            folder.path().canonicalize().unwrap().join("psql")
+            dir.path().canonicalize().unwrap().join("psql")
         );
     }
 
     #[test]
-    fn links_lead_to_the_real_folder() {
+    fn links_lead_to_the_real_dir() {
         let real = tempfile::tempdir().unwrap();
         let links = tempfile::tempdir().unwrap();
         for name in ["postgres", "initdb"] {
@@ -138,14 +138,13 @@ mod tests {
 
     #[test]
     fn newer_versions_come_first() {
-        let folders: Vec<_> = package_folders().collect();
-        let rank = |wanted: &str| {
-            folders
-                .iter()
-                .position(|folder| folder == Path::new(wanted))
+        let dirs: Vec<_> = package_dirs().collect();
+        let index_of = |wanted: &str| {
+            dirs.iter()
+                .position(|dir| dir == Path::new(wanted))
                 .unwrap()
         };
-        assert!(rank("/usr/lib/postgresql/18/bin") < rank("/usr/pgsql-17/bin"));
-        assert!(rank("/usr/pgsql-17/bin") < rank("/usr/lib/postgresql/14/bin"));
+        assert!(index_of("/usr/lib/postgresql/18/bin") < index_of("/usr/pgsql-17/bin"));
+        assert!(index_of("/usr/pgsql-17/bin") < index_of("/usr/lib/postgresql/14/bin"));
     }
 }

@@ -1,4 +1,4 @@
-//! Runs `initdb` and starts `postgres`. This module deals with folders and processes, and never
+//! Runs `initdb` and starts `postgres`. This module deals with directories and processes, and never
 //! connects to a database.
 
 use std::fs::{self, File};
@@ -14,45 +14,47 @@ use uuid::Uuid;
 use super::account::ServerAccount;
 use super::binaries::Binaries;
 use super::pid_file::PidFile;
-use super::{ListenMode, POLL_INTERVAL, SUPERUSER, ServerSpec, data_dir, folder_error, log_file};
+use super::{ListenMode, POLL_INTERVAL, SUPERUSER, ServerSpec, data_dir, dir_error, log_file};
 use crate::error::{Error, ExitStatus, Result};
 
-/// The timeout for a start. Recovery after a crash takes some seconds on a busy machine.
+/// How long to wait for the server to start. Crash recovery takes some seconds on a busy machine.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 /// The number in the socket's name when TCP is off.
 const SOCKET_PORT: u16 = 5432;
+/// How many lines from the end of the server's log an error quotes.
+const LOG_TAIL_LINES: usize = 5;
 
-/// Runs `initdb` in a temporary folder and renames it, so that an interruption leaves no partial
-/// cluster.
+/// Creates the cluster, unless it exists. `initdb` writes to a temporary directory that is then
+/// renamed, so that an interruption leaves no partial cluster.
 pub(super) fn initialise(
     binaries: &Binaries,
     account: ServerAccount,
-    folder: &Path,
+    dir: &Path,
     durable: bool,
 ) -> Result<()> {
-    let data = data_dir(folder);
+    let data = data_dir(dir);
     if data.is_dir() {
         return Ok(());
     }
 
-    let partial = folder.join("data.partial");
-    let password = folder.join("password");
-    if partial.is_dir() {
-        fs::remove_dir_all(&partial).map_err(|error| folder_error(folder, error))?;
+    let temp_data_dir = dir.join("data.partial");
+    let password_file = dir.join("password");
+    if temp_data_dir.is_dir() {
+        fs::remove_dir_all(&temp_data_dir).map_err(|error| dir_error(dir, error))?;
     }
 
-    // The folder is already private when the password is written.
-    let secret = format!("{}{}", Uuid::now_v7().simple(), Uuid::now_v7().simple());
-    fs::write(&password, secret)
-        .and_then(|()| account.own(&password))
-        .map_err(|error| folder_error(folder, error))?;
+    // The directory is already private when the password is written.
+    let password = format!("{}{}", Uuid::now_v7().simple(), Uuid::now_v7().simple());
+    fs::write(&password_file, password)
+        .and_then(|()| account.own(&password_file))
+        .map_err(|error| dir_error(dir, error))?;
 
-    let mut command = program(binaries, account, folder, "initdb");
+    let mut command = server_command(binaries, account, dir, "initdb");
     command
         .arg("--pgdata")
-        .arg(&partial)
+        .arg(&temp_data_dir)
         .arg("--pwfile")
-        .arg(&password)
+        .arg(&password_file)
         .args(["--username", SUPERUSER])
         .args(["--encoding", "UTF8"])
         .args(["--locale", "C"])
@@ -64,33 +66,33 @@ pub(super) fn initialise(
 
     let output = command
         .output()
-        .map_err(|error| cannot_run("initdb", error))?;
+        .map_err(|error| spawn_error("initdb", error))?;
     if !output.status.success() {
         let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
         return Err(Error::new(ExitStatus::Unavailable, "initdb failed")
             .because(anyhow::Error::msg(stderr)));
     }
 
-    fs::rename(&partial, &data).map_err(|error| folder_error(folder, error))
+    fs::rename(&temp_data_dir, &data).map_err(|error| dir_error(dir, error))
 }
 
 /// Starts `postgres` and waits until it accepts connections.
 pub(super) fn launch(
     binaries: &Binaries,
     account: ServerAccount,
-    folder: &Path,
+    dir: &Path,
     socket_dir: &Path,
     spec: &ServerSpec,
 ) -> Result<(Child, PidFile)> {
     let deadline = Instant::now() + START_TIMEOUT;
     let mut port_retries = 3;
     loop {
-        let error = match try_launch(binaries, account, folder, socket_dir, spec) {
+        let error = match try_launch(binaries, account, dir, socket_dir, spec) {
             Err(error) if Instant::now() < deadline => error,
             result => return result,
         };
 
-        let log = log_tail(folder);
+        let log = read_log_tail(dir);
         if log.contains("Address already in use") && port_retries > 0 {
             // Another process may take a free port before the server binds it.
             port_retries -= 1;
@@ -106,7 +108,7 @@ pub(super) fn launch(
 fn try_launch(
     binaries: &Binaries,
     account: ServerAccount,
-    folder: &Path,
+    dir: &Path,
     socket_dir: &Path,
     spec: &ServerSpec,
 ) -> Result<(Child, PidFile)> {
@@ -114,20 +116,18 @@ fn try_launch(
         ListenMode::SocketOnly => ("", SOCKET_PORT),
         ListenMode::SocketAndTcp(0) => (
             "127.0.0.1",
-            free_port().map_err(|error| cannot_run("postgres", error))?,
+            find_free_port().map_err(|error| spawn_error("postgres", error))?,
         ),
         ListenMode::SocketAndTcp(port) => ("127.0.0.1", port),
     };
 
-    let log = File::create(log_file(folder)).map_err(|error| folder_error(folder, error))?;
-    let log_for_stderr = log
-        .try_clone()
-        .map_err(|error| folder_error(folder, error))?;
+    let log = File::create(log_file(dir)).map_err(|error| dir_error(dir, error))?;
+    let log_for_stderr = log.try_clone().map_err(|error| dir_error(dir, error))?;
 
-    let mut command = program(binaries, account, folder, "postgres");
+    let mut command = server_command(binaries, account, dir, "postgres");
     command
         .arg("-D")
-        .arg(data_dir(folder))
+        .arg(data_dir(dir))
         .arg("-k")
         .arg(socket_dir)
         .args(["-p", &port.to_string()])
@@ -149,18 +149,18 @@ fn try_launch(
         .stderr(log_for_stderr)
         .process_group(0)
         .spawn()
-        .map_err(|error| cannot_run("postgres", error))?;
-    wait_until_ready(child, folder)
+        .map_err(|error| spawn_error("postgres", error))?;
+    wait_until_ready(child, dir)
 }
 
-fn wait_until_ready(mut child: Child, folder: &Path) -> Result<(Child, PidFile)> {
+fn wait_until_ready(mut child: Child, dir: &Path) -> Result<(Child, PidFile)> {
     let deadline = Instant::now() + START_TIMEOUT;
     while Instant::now() < deadline && matches!(child.try_wait(), Ok(None)) {
-        if let Some(file) = PidFile::read(&data_dir(folder))
-            && file.ready
-            && file.pid.as_raw().unsigned_abs() == child.id()
+        if let Some(pid_file) = PidFile::read(&data_dir(dir))
+            && pid_file.ready
+            && pid_file.pid.as_raw().unsigned_abs() == child.id()
         {
-            return Ok((child, file));
+            return Ok((child, pid_file));
         }
         thread::sleep(POLL_INTERVAL);
     }
@@ -172,17 +172,17 @@ fn wait_until_ready(mut child: Child, folder: &Path) -> Result<(Child, PidFile)>
         ExitStatus::Unavailable,
         "the PostgreSQL server did not start",
     )
-    .because(anyhow::Error::msg(log_tail(folder)))
-    .hint(format!("read {}", log_file(folder).display())))
+    .because(anyhow::Error::msg(read_log_tail(dir)))
+    .hint(format!("read {}", log_file(dir).display())))
 }
 
-/// Builds a command that our `PG*` variables cannot affect.
-fn program(binaries: &Binaries, account: ServerAccount, folder: &Path, name: &str) -> Command {
+/// Builds a command for the server program `name`, isolated from the caller's `PG*` variables.
+fn server_command(binaries: &Binaries, account: ServerAccount, dir: &Path, name: &str) -> Command {
     let mut command = Command::new(binaries.program(name));
-    command.env_clear().env("LC_ALL", "C").current_dir(folder);
-    for kept in ["PATH", "LD_LIBRARY_PATH", "DYLD_LIBRARY_PATH"] {
-        if let Some(value) = std::env::var_os(kept) {
-            command.env(kept, value);
+    command.env_clear().env("LC_ALL", "C").current_dir(dir);
+    for variable in ["PATH", "LD_LIBRARY_PATH", "DYLD_LIBRARY_PATH"] {
+        if let Some(value) = std::env::var_os(variable) {
+            command.env(variable, value);
         }
     }
 
@@ -190,21 +190,21 @@ fn program(binaries: &Binaries, account: ServerAccount, folder: &Path, name: &st
     command
 }
 
-fn free_port() -> std::io::Result<u16> {
+fn find_free_port() -> std::io::Result<u16> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     Ok(listener.local_addr()?.port())
 }
 
-fn log_tail(folder: &Path) -> String {
-    let bytes = fs::read(log_file(folder)).unwrap_or_default();
+fn read_log_tail(dir: &Path) -> String {
+    let bytes = fs::read(log_file(dir)).unwrap_or_default();
     let text = String::from_utf8_lossy(&bytes);
     let lines: Vec<&str> = text.lines().collect();
     lines
-        .get(lines.len().saturating_sub(5)..)
+        .get(lines.len().saturating_sub(LOG_TAIL_LINES)..)
         .unwrap_or_default()
         .join("; ")
 }
 
-fn cannot_run(name: &str, error: std::io::Error) -> Error {
+fn spawn_error(name: &str, error: std::io::Error) -> Error {
     Error::new(ExitStatus::Unavailable, format!("cannot run {name}")).because(error)
 }

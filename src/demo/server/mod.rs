@@ -1,6 +1,6 @@
 //! A private PostgreSQL server for the demo, the tests and the benchmarks.
 //!
-//! Its state is read from `postmaster.pid`, so that other processes can attach to it.
+//! The server's state is read from `postmaster.pid`, so that other processes can attach to it.
 
 mod account;
 mod binaries;
@@ -28,21 +28,22 @@ use crate::error::{Error, ExitStatus, Result};
 
 /// The server's superuser, which needs no password on the private socket.
 pub(super) const SUPERUSER: &str = "postgres";
-/// A socket address holds only 104 bytes on macOS.
-const SOCKET_PATH_LIMIT: usize = 100;
+/// The longest socket path that is used. A socket address holds only 104 bytes on macOS.
+const MAX_SOCKET_PATH_BYTES: usize = 100;
 const POLL_INTERVAL: Duration = Duration::from_millis(15);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ListenMode {
-    /// Only on its Unix socket, which just root and the owner of the folder can reach.
+    /// Listen only on the Unix socket, which only root and the directory's owner can reach.
     SocketOnly,
-    /// Also on the loopback address, with a password. Port 0 picks a free port.
+    /// Also listen on the loopback address, with a password. Port 0 picks a free port.
     SocketAndTcp(u16),
 }
 
+/// The options for starting a [`LocalServer`].
 #[derive(Clone, Debug)]
 pub struct ServerSpec {
-    /// The folder for the data, log, socket and password. It is created with mode 0700 if it is
+    /// The directory for the data, log, socket and password. It is created with mode 0700 if it is
     /// missing.
     pub folder: PathBuf,
     pub listen: ListenMode,
@@ -54,20 +55,20 @@ pub struct ServerSpec {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServerStatus {
-    /// There is no data in the folder.
+    /// There is no data in the directory.
     Absent,
     /// There is data, but no server runs.
     Stopped,
-    /// It runs, but does not accept connections (starting or stopping).
+    /// The server is starting or stopping, and does not accept connections.
     Busy,
-    /// It accepts connections.
+    /// The server accepts connections.
     Running,
 }
 
 /// A running server. Dropping it leaves the server running; see [`LocalServer::stop_when_dropped`].
 #[derive(Debug)]
 pub struct LocalServer {
-    folder: PathBuf,
+    dir: PathBuf,
     binaries: Binaries,
     pid: Pid,
     port: u16,
@@ -78,24 +79,23 @@ pub struct LocalServer {
 }
 
 impl LocalServer {
-    /// Starts the server in `spec.folder`, and waits up to 60 s until it accepts connections. A new
-    /// folder gets `initdb` first. The server has its own process group, so Ctrl-C does not reach
-    /// it.
+    /// Starts the server, and waits up to 60 s until it accepts connections. Runs `initdb` first if
+    /// there is no cluster yet. The server has its own process group, so Ctrl-C does not reach it.
     ///
     /// Fails with [`ExitStatus::Unavailable`] if the server programs are missing or the server does
     /// not start, with [`ExitStatus::Conflict`] if it already runs, and with [`ExitStatus::Failed`]
-    /// if the folder cannot be used.
+    /// if the directory cannot be used.
     pub fn start(spec: &ServerSpec) -> Result<Self> {
         let binaries = Binaries::find()?;
         let account = ServerAccount::for_server()?;
-        let folder =
-            std::path::absolute(&spec.folder).map_err(|error| folder_error(&spec.folder, error))?;
-        if !account.can_reach(&folder) {
+        let dir =
+            std::path::absolute(&spec.folder).map_err(|error| dir_error(&spec.folder, error))?;
+        if !account.can_reach(&dir) {
             return Err(Error::new(
                 ExitStatus::Failed,
                 format!(
                     "the PostgreSQL server, which does not run as root, cannot access {}",
-                    folder.display()
+                    dir.display()
                 ),
             )
             .hint(
@@ -105,74 +105,71 @@ impl LocalServer {
         }
 
         account
-            .own_folder(&folder)
-            .map_err(|error| folder_error(&folder, error))?;
+            .own_folder(&dir)
+            .map_err(|error| dir_error(&dir, error))?;
 
-        let _start_lock = lock(&folder).map_err(|error| folder_error(&folder, error))?;
-        if status(&folder) != ServerStatus::Absent
-            && PidFile::read_live(&data_dir(&folder)).is_some_and(|file| is_listening(&file))
+        let _start_lock = lock_start(&dir).map_err(|error| dir_error(&dir, error))?;
+        if status(&dir) != ServerStatus::Absent
+            && PidFile::read_live(&data_dir(&dir)).is_some_and(|pid_file| is_listening(&pid_file))
         {
             return Err(Error::conflict(format!(
                 "a server is already running in {}",
-                folder.display()
+                dir.display()
             )));
         }
 
-        launch::initialise(&binaries, account, &folder, spec.durable)?;
-        let socket_dir = socket_dir(&folder);
+        launch::initialise(&binaries, account, &dir, spec.durable)?;
+        let socket_dir = socket_dir(&dir);
         account
             .own_folder(&socket_dir)
-            .map_err(|error| folder_error(&socket_dir, error))?;
+            .map_err(|error| dir_error(&socket_dir, error))?;
 
-        let (child, file) = launch::launch(&binaries, account, &folder, &socket_dir, spec)?;
-        Ok(Self::from_pid_file(folder, binaries, &file, Some(child)))
+        let (child, pid_file) = launch::launch(&binaries, account, &dir, &socket_dir, spec)?;
+        Ok(Self::from_pid_file(dir, binaries, &pid_file, Some(child)))
     }
 
-    /// Attaches to the server running in `folder`, whoever started it.
-    pub fn attach(folder: &Path) -> Result<Option<Self>> {
-        let folder = std::path::absolute(folder).map_err(|error| folder_error(folder, error))?;
-        match PidFile::read_live(&data_dir(&folder)) {
-            Some(file) if file.ready && is_listening(&file) => Ok(Some(Self::from_pid_file(
-                folder,
-                Binaries::find()?,
-                &file,
-                None,
-            ))),
+    /// Attaches to the server running in `dir`, whoever started it.
+    pub fn attach(dir: &Path) -> Result<Option<Self>> {
+        let dir = std::path::absolute(dir).map_err(|error| dir_error(dir, error))?;
+        match PidFile::read_live(&data_dir(&dir)) {
+            Some(pid_file) if pid_file.ready && is_listening(&pid_file) => Ok(Some(
+                Self::from_pid_file(dir, Binaries::find()?, &pid_file, None),
+            )),
             _ => Ok(None),
         }
     }
 
     fn from_pid_file(
-        folder: PathBuf,
+        dir: PathBuf,
         binaries: Binaries,
-        file: &PidFile,
+        pid_file: &PidFile,
         child: Option<Child>,
     ) -> Self {
-        let password = if file.tcp {
-            fs::read_to_string(folder.join("password")).ok()
+        let password = if pid_file.tcp {
+            fs::read_to_string(dir.join("password")).ok()
         } else {
             None
         };
 
         Self {
-            folder,
+            dir,
             binaries,
-            pid: file.pid,
-            port: file.port,
-            socket_dir: file.socket_dir.clone(),
+            pid: pid_file.pid,
+            port: pid_file.port,
+            socket_dir: pid_file.socket_dir.clone(),
             password,
             child,
         }
     }
 
-    /// Tries a fast shutdown, then an immediate one after `grace_period`. Fails if the server
-    /// belongs to another user.
+    /// Stops the server with a fast shutdown, or with an immediate one after `grace_period`. Fails
+    /// if the server belongs to another user.
     pub fn stop(&mut self, grace_period: Duration) -> Result<()> {
-        for (signal, limit) in [
+        for (signal, timeout) in [
             (Signal::SIGINT, grace_period),
             (Signal::SIGQUIT, Duration::from_secs(10)),
         ] {
-            if self.has_ended() {
+            if self.has_exited() {
                 return Ok(());
             }
 
@@ -185,9 +182,9 @@ impl LocalServer {
                 }
             }
 
-            let deadline = Instant::now() + limit;
+            let deadline = Instant::now() + timeout;
             while Instant::now() < deadline {
-                if self.has_ended() {
+                if self.has_exited() {
                     return Ok(());
                 }
                 thread::sleep(POLL_INTERVAL);
@@ -220,11 +217,11 @@ impl LocalServer {
     }
 
     pub fn log(&self) -> PathBuf {
-        log_file(&self.folder)
+        log_file(&self.dir)
     }
 
     /// The superuser's URL for the Unix socket. The host is a query parameter, because only that
-    /// way of giving a socket folder works in every client.
+    /// way of giving a socket directory works in every client.
     pub fn url(&self, database: &str) -> String {
         self.url_as(SUPERUSER, database)
     }
@@ -265,11 +262,11 @@ impl LocalServer {
         }
     }
 
-    fn has_ended(&mut self) -> bool {
+    fn has_exited(&mut self) -> bool {
         if let Some(child) = &mut self.child {
             return !matches!(child.try_wait(), Ok(None));
         }
-        PidFile::read_live(&data_dir(&self.folder)).is_none_or(|file| file.pid != self.pid)
+        PidFile::read_live(&data_dir(&self.dir)).is_none_or(|pid_file| pid_file.pid != self.pid)
     }
 }
 
@@ -292,37 +289,42 @@ impl Drop for OwnedServer {
     }
 }
 
-pub fn status(folder: &Path) -> ServerStatus {
-    let data = data_dir(folder);
+pub fn status(dir: &Path) -> ServerStatus {
+    let data = data_dir(dir);
     match PidFile::read_live(&data) {
-        Some(file) if file.ready && is_listening(&file) => ServerStatus::Running,
-        Some(file) if is_listening(&file) => ServerStatus::Busy,
+        Some(pid_file) if pid_file.ready && is_listening(&pid_file) => ServerStatus::Running,
+        Some(pid_file) if is_listening(&pid_file) => ServerStatus::Busy,
         _ if data.is_dir() => ServerStatus::Stopped,
         _ => ServerStatus::Absent,
     }
 }
 
-/// Whether a server listens on the socket. A pid alone may have been given to another process after
-/// a crash.
-fn is_listening(file: &PidFile) -> bool {
-    UnixStream::connect(file.socket_dir.join(format!(".s.PGSQL.{}", file.port))).is_ok()
+/// Whether a server listens on the socket. The pid alone proves nothing, because another process
+/// may have reused it after a crash.
+fn is_listening(pid_file: &PidFile) -> bool {
+    UnixStream::connect(
+        pid_file
+            .socket_dir
+            .join(format!(".s.PGSQL.{}", pid_file.port)),
+    )
+    .is_ok()
 }
 
 /// Takes the lock that is held while a server starts. The system releases it when the process ends.
-fn lock(folder: &Path) -> std::io::Result<File> {
-    let file = File::create(folder.join("start.lock"))?;
+fn lock_start(dir: &Path) -> std::io::Result<File> {
+    let file = File::create(dir.join("start.lock"))?;
     file.lock()?;
     Ok(file)
 }
 
-/// The folder itself, or one under the temporary folder when the path is too long for a socket
-/// address.
-fn socket_dir(folder: &Path) -> PathBuf {
-    if folder.as_os_str().len() + "/.s.PGSQL.65535".len() < SOCKET_PATH_LIMIT {
-        return folder.to_path_buf();
+/// Chooses the directory for the socket: `dir` itself, or a temporary directory if `dir` is too
+/// long for a socket address.
+fn socket_dir(dir: &Path) -> PathBuf {
+    if dir.as_os_str().len() + "/.s.PGSQL.65535".len() < MAX_SOCKET_PATH_BYTES {
+        return dir.to_path_buf();
     }
 
-    let digest = Sha256::digest(folder.as_os_str().as_bytes());
+    let digest = Sha256::digest(dir.as_os_str().as_bytes());
     let name: String = digest
         .iter()
         .take(6)
@@ -331,12 +333,12 @@ fn socket_dir(folder: &Path) -> PathBuf {
     std::env::temp_dir().join(format!("whizbang-{name}"))
 }
 
-fn data_dir(folder: &Path) -> PathBuf {
-    folder.join("data")
+fn data_dir(dir: &Path) -> PathBuf {
+    dir.join("data")
 }
 
-fn log_file(folder: &Path) -> PathBuf {
-    folder.join("server.log")
+fn log_file(dir: &Path) -> PathBuf {
+    dir.join("server.log")
 }
 
 fn percent_encode(bytes: &[u8]) -> String {
@@ -351,10 +353,10 @@ fn percent_encode(bytes: &[u8]) -> String {
     text
 }
 
-fn folder_error(folder: &Path, error: std::io::Error) -> Error {
+fn dir_error(dir: &Path, error: std::io::Error) -> Error {
     Error::new(
         ExitStatus::Failed,
-        format!("cannot use the directory {}", folder.display()),
+        format!("cannot use the directory {}", dir.display()),
     )
     .because(error)
 }
@@ -364,7 +366,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_folder_gets_a_short_socket_folder() {
+    fn a_long_dir_gets_a_short_socket_dir() {
         let long = Path::new("/home").join("x".repeat(90));
         assert!(socket_dir(&long).as_os_str().len() < 60);
         assert_ne!(socket_dir(&long), socket_dir(&long.join("y")));

@@ -1,4 +1,4 @@
-//! Reads a server's pid, port, socket folder and readiness from `postmaster.pid`.
+//! Reads a server's pid, port, socket directory and readiness from `postmaster.pid`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,23 +14,25 @@ pub(super) struct PidFile {
     pub pid: Pid,
     pub port: u16,
     pub socket_dir: PathBuf,
-    /// Whether it listens on a TCP address as well.
+    /// Whether the server also listens on a TCP address.
     pub tcp: bool,
-    /// Whether it accepts connections.
+    /// Whether the server accepts connections.
     pub ready: bool,
 }
 
 impl PidFile {
-    /// Returns `None` if the file is missing or incomplete.
-    pub fn read(data: &Path) -> Option<Self> {
-        Self::parse(&fs::read_to_string(data.join("postmaster.pid")).ok()?)
+    /// Reads the file in `data_dir`. Returns `None` if it is missing or incomplete.
+    pub fn read(data_dir: &Path) -> Option<Self> {
+        Self::parse(&fs::read_to_string(data_dir.join("postmaster.pid")).ok()?)
     }
 
     /// Like [`PidFile::read`], but ignores a stale file whose process is gone.
-    pub fn read_live(data: &Path) -> Option<Self> {
-        Self::read(data).filter(|file| kill(file.pid, None) != Err(Errno::ESRCH))
+    pub fn read_live(data_dir: &Path) -> Option<Self> {
+        Self::read(data_dir).filter(|file| kill(file.pid, None) != Err(Errno::ESRCH))
     }
 
+    /// Parses the file. Its lines are the pid, data directory, start time, port, socket directory,
+    /// listen address, shared memory key and status.
     fn parse(text: &str) -> Option<Self> {
         let lines: Vec<&str> = text.lines().collect();
         let pid = lines

@@ -5,11 +5,12 @@ use std::ops::Range;
 
 use super::Redactor;
 
-/// The longest key that is looked at, in characters.
+/// The longest key that is examined, in characters.
 const MAX_KEY_CHARS: usize = 80;
 /// URL parameters that hold a credential, but whose names are too common to be sensitive elsewhere.
-const URL_PARAMETERS: [&str; 4] = ["sig", "signature", "key", "code"];
-/// What ends a value without quotes. A space does not, because passwords and names may contain one.
+const CREDENTIAL_URL_PARAMETERS: [&str; 4] = ["sig", "signature", "key", "code"];
+/// The sequences that end an unquoted value. A space does not, because passwords and names may
+/// contain one.
 const VALUE_TERMINATORS: [&str; 5] = [";", ", ", "\n", "\r", " ---> "];
 
 /// If the character at `at` separates a sensitive key from its value, returns the range of the
@@ -26,7 +27,7 @@ pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<
     let sensitive = match separator {
         '=' => {
             let is_credential_parameter =
-                in_url && URL_PARAMETERS.contains(&key.to_ascii_lowercase().as_str());
+                in_url && CREDENTIAL_URL_PARAMETERS.contains(&key.to_ascii_lowercase().as_str());
             is_credential_parameter || redactor.is_sensitive(key)
         }
         '>' => before.ends_with('<') && redactor.is_sensitive(key),
@@ -49,8 +50,8 @@ pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<
     Some(start + value.start..start + value.end)
 }
 
-/// Splits off the key at the end of a text. It may be in quotes or, as in PostgreSQL's messages, in
-/// parentheses.
+/// Splits `text` into a prefix and the key at its end. The key may be in quotes or, as in
+/// PostgreSQL's messages, in parentheses.
 fn split_key(text: &str) -> (&str, &str) {
     let text = text.trim_end_matches([' ', '"', '\'', '\\', ')', ']']);
     let is_key_char = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.');
@@ -72,8 +73,8 @@ fn is_stack_trace_name(key: &str) -> bool {
         .any(|end| key.ends_with(end))
 }
 
-/// The inside of the quotes that a text begins with. Without a closing quote, it is the rest of the
-/// text.
+/// If `text` begins with a quote, returns the range inside the quotes. If the closing quote is
+/// missing, the range extends to the end of the text.
 fn quoted_range(text: &str) -> Option<Range<usize>> {
     // JSON inside a JSON string has its quotes escaped.
     let quote = ["\"", "'", "\\\""]
@@ -94,14 +95,14 @@ fn quoted_range(text: &str) -> Option<Range<usize>> {
     Some(quote.len()..at)
 }
 
-/// The length of a value without quotes. One that begins with a bracket runs at least to the
-/// matching bracket.
+/// Measures the unquoted value at the start of `text`. A value that begins with a bracket runs at
+/// least to the matching bracket.
 fn unquoted_length(text: &str) -> usize {
-    let bracketed = text.starts_with(['{', '[', '(']);
+    let is_bracketed = text.starts_with(['{', '[', '(']);
     let mut depth = 0_usize;
     for (at, c) in text.char_indices() {
         match c {
-            '{' | '[' | '(' if bracketed => depth += 1,
+            '{' | '[' | '(' if is_bracketed => depth += 1,
             '}' | ']' | ')' if depth > 0 => depth -= 1,
             _ if depth == 0
                 && VALUE_TERMINATORS

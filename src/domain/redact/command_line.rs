@@ -3,7 +3,7 @@
 use super::{REDACTED, Redactor};
 
 /// Options that take a connection URL or DSN.
-const ADDRESS_OPTIONS: [&str; 2] = ["--database-url", "--url"];
+const CONNECTION_OPTIONS: [&str; 2] = ["--database-url", "--url"];
 /// URL parameters that often contain `@`. Anywhere else, `@` is assumed to end a password.
 const PARAMETERS_WITH_AT: [&str; 4] = ["user", "dbname", "options", "application_name"];
 
@@ -30,7 +30,7 @@ pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
     result
 }
 
-/// Redacts `name=value`. Returns `None` if no name in it is sensitive.
+/// Redacts the argument `name=value`. Returns `None` if it contains no sensitive name.
 fn redact_assignment(redactor: &Redactor, name: &str, value: &str) -> Option<String> {
     if takes_secret(redactor, name) {
         let value = redact_option_value(redactor, name, value);
@@ -57,7 +57,7 @@ pub fn redact_url(url: &str) -> String {
         .split_once("://")
         .is_some_and(|(scheme, _)| !scheme.contains('='))
     {
-        return redact_address(url);
+        return redact_url_with_scheme(url);
     }
 
     let has_secret = Redactor::default().rules.occur_in(url) || url.contains('@');
@@ -68,13 +68,13 @@ pub fn redact_url(url: &str) -> String {
     }
 }
 
-fn redact_address(url: &str) -> String {
+fn redact_url_with_scheme(url: &str) -> String {
     let redactor = Redactor::default();
     let Some((scheme, rest)) = url.split_once("://") else {
         return url.to_owned();
     };
 
-    let (user, rest) = match end_of_user(rest) {
+    let (userinfo, rest) = match end_of_user(rest) {
         None => (String::new(), rest),
         Some(end) => match rest[..end].split_once(':') {
             Some((name, _)) => (format!("{name}:{REDACTED}"), &rest[end..]),
@@ -82,7 +82,7 @@ fn redact_address(url: &str) -> String {
         },
     };
     let Some((location, query)) = rest.split_once('?') else {
-        return format!("{scheme}://{user}{rest}");
+        return format!("{scheme}://{userinfo}{rest}");
     };
 
     let query: Vec<String> = query
@@ -96,10 +96,10 @@ fn redact_address(url: &str) -> String {
         })
         .collect();
 
-    format!("{scheme}://{user}{location}?{}", query.join("&"))
+    format!("{scheme}://{userinfo}{location}?{}", query.join("&"))
 }
 
-/// Finds the `@` that ends the user and password.
+/// Finds the `@` that ends the user name and password. `rest` is the part of a URL after `://`.
 pub(super) fn end_of_user(rest: &str) -> Option<usize> {
     let last_at = rest.rfind('@')?;
     let authority = &rest[..rest.find(['/', '?', '#']).unwrap_or(rest.len())];
@@ -124,8 +124,10 @@ pub(super) fn end_of_user(rest: &str) -> Option<usize> {
     if has_no_user { None } else { Some(last_at) }
 }
 
+/// Whether the value of `option` may contain a secret.
 fn takes_secret(redactor: &Redactor, option: &str) -> bool {
-    ADDRESS_OPTIONS.contains(&option) || (option.starts_with("--") && redactor.is_sensitive(option))
+    CONNECTION_OPTIONS.contains(&option)
+        || (option.starts_with("--") && redactor.is_sensitive(option))
 }
 
 fn redact_option_value(redactor: &Redactor, option: &str, value: &str) -> String {
@@ -145,7 +147,7 @@ fn redact_urls_in(text: &str) -> String {
     text.split_inclusive(char::is_whitespace)
         .map(|word| {
             if word.contains("://") {
-                redact_address(word)
+                redact_url_with_scheme(word)
             } else {
                 word.to_owned()
             }

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::command_line::end_of_user;
 
-/// How the keys and tokens of common providers begin. `eyJ` is a JSON Web Token.
+/// The prefixes of common providers' keys and tokens. `eyJ` starts a JSON Web Token.
 const TOKEN_PREFIXES: [&str; 14] = [
     "eyJ",
     "AKIA",
@@ -28,6 +28,10 @@ const MIN_CREDENTIAL_LENGTH: usize = 8;
 const MAX_URL_LENGTH: usize = 2_048;
 /// The longest part of an email address that is examined.
 const MAX_EMAIL_PART_LENGTH: usize = 255;
+const MIN_IBAN_LENGTH: usize = 15;
+const MAX_IBAN_LENGTH: usize = 34;
+const MAX_CARD_NUMBER_LENGTH: usize = 19;
+const MAX_PEM_LABEL_LENGTH: usize = 40;
 
 /// If a URL's `://` is at `at`, returns the range of its password.
 pub(super) fn url_password(text: &str, at: usize) -> Option<Range<usize>> {
@@ -39,17 +43,17 @@ pub(super) fn url_password(text: &str, at: usize) -> Option<Range<usize>> {
     Some(start + colon + 1..start + end)
 }
 
-/// Returns the range of the secret that is announced by the text at `at`.
+/// Returns the range of the secret that starts at `at`, or of the email address whose `@` is there.
 pub(super) fn secret(text: &str, at: usize) -> Option<Range<usize>> {
     let (before, rest) = text.split_at(at);
     if rest.starts_with('@') {
-        return email(text, at);
+        return find_email(text, at);
     }
     if before.ends_with(|c: char| c.is_ascii_alphanumeric()) {
         return None;
     }
 
-    if let Some(range) = credential(rest) {
+    if let Some(range) = find_credential(rest) {
         return Some(at + range.start..at + range.end);
     }
 
@@ -60,29 +64,29 @@ pub(super) fn secret(text: &str, at: usize) -> Option<Range<usize>> {
     Some(at..at + length)
 }
 
-/// The beginning of a text, up to `limit` characters that pass the test.
-fn prefix_while(text: &str, limit: usize, test: impl Fn(char) -> bool) -> &str {
+/// Returns the longest prefix of at most `limit` characters that all satisfy `predicate`.
+fn prefix_while(text: &str, limit: usize, predicate: impl Fn(char) -> bool) -> &str {
     let length = text
         .chars()
         .take(limit)
-        .take_while(|c| test(*c))
+        .take_while(|c| predicate(*c))
         .map(char::len_utf8)
         .sum();
     &text[..length]
 }
 
-fn token_prefix(text: &str) -> &str {
+fn leading_token(text: &str) -> &str {
     let is_token_char = |c: char| c.is_ascii_alphanumeric() || "-._~+/=%".contains(c);
     prefix_while(text, usize::MAX, is_token_char).trim_end_matches('.')
 }
 
-fn email(text: &str, at: usize) -> Option<Range<usize>> {
-    let in_name = |c: &char| c.is_alphanumeric() || "._%+-".contains(*c);
+fn find_email(text: &str, at: usize) -> Option<Range<usize>> {
+    let is_name_char = |c: &char| c.is_alphanumeric() || "._%+-".contains(*c);
     let name_length: usize = text[..at]
         .chars()
         .rev()
         .take(MAX_EMAIL_PART_LENGTH)
-        .take_while(in_name)
+        .take_while(is_name_char)
         .map(char::len_utf8)
         .sum();
 
@@ -97,9 +101,9 @@ fn email(text: &str, at: usize) -> Option<Range<usize>> {
         .then(|| at - name_length..at + 1 + domain.len())
 }
 
-/// The credential in `Bearer ..` or `Basic ..`. An ordinary word, as in `Basic authentication`, is
-/// not one.
-fn credential(text: &str) -> Option<Range<usize>> {
+/// Finds the credential in a leading `Bearer ..` or `Basic ..`. An ordinary word, as in
+/// `Basic authentication`, is not a credential.
+fn find_credential(text: &str) -> Option<Range<usize>> {
     let starts_with_scheme = |scheme: &&str| {
         text.get(..scheme.len())
             .is_some_and(|word| word.eq_ignore_ascii_case(scheme))
@@ -108,7 +112,7 @@ fn credential(text: &str) -> Option<Range<usize>> {
         .into_iter()
         .find(starts_with_scheme)?
         .len();
-    let value = token_prefix(&text[start..]);
+    let value = leading_token(&text[start..]);
     let is_word = value.len() < MIN_TOKEN_LENGTH
         && value.bytes().skip(1).all(|byte| byte.is_ascii_lowercase());
 
@@ -120,15 +124,19 @@ fn token_length(text: &str) -> Option<usize> {
         return None;
     }
 
-    let length = token_prefix(text).len();
+    let length = leading_token(text).len();
     (length >= MIN_TOKEN_LENGTH).then_some(length)
 }
 
-/// A private key in PEM format, which may have been cut off.
+/// Measures the PEM private key at the start of `text`. The key may have been cut off.
 fn private_key_length(text: &str) -> Option<usize> {
     const END_OF_LABEL: &str = "PRIVATE KEY-----";
 
-    let label = prefix_while(text.strip_prefix("-----BEGIN ")?, 40, |c| c != '-');
+    let label = prefix_while(
+        text.strip_prefix("-----BEGIN ")?,
+        MAX_PEM_LABEL_LENGTH,
+        |c| c != '-',
+    );
     if !label.ends_with("PRIVATE KEY") {
         return None;
     }
@@ -137,7 +145,7 @@ fn private_key_length(text: &str) -> Option<usize> {
     Some(closing_label.map_or(text.len(), |(at, label)| at + label.len()))
 }
 
-/// An IBAN with valid check digits, written in one piece or in groups.
+/// Measures the IBAN at the start of `text`. It must have valid check digits, and may be grouped.
 fn iban_length(text: &str) -> Option<usize> {
     let [a, b, c, d, ..] = text.as_bytes() else {
         return None;
@@ -148,12 +156,12 @@ fn iban_length(text: &str) -> Option<usize> {
         return None;
     }
 
-    // One hexadecimal id in 97 would pass the check. They are in lower case, which IBANs rarely
-    // are.
+    // One hexadecimal id in 97 would pass the checksum. Such ids are in lower case, which IBANs
+    // rarely are.
     let may_be_id = a.is_ascii_lowercase() && a.is_ascii_hexdigit() && b.is_ascii_hexdigit();
-    longest_grouped(text, 34, |iban| {
+    longest_grouped_prefix(text, MAX_IBAN_LENGTH, |iban| {
         let is_id = may_be_id && iban.bytes().skip(4).any(|byte| byte.is_ascii_alphabetic());
-        iban.len() >= 15 && has_valid_iban_checksum(iban) && !is_id
+        iban.len() >= MIN_IBAN_LENGTH && has_valid_iban_checksum(iban) && !is_id
     })
 }
 
@@ -172,7 +180,8 @@ fn has_valid_iban_checksum(iban: &str) -> bool {
     remainder == 1
 }
 
-/// A payment card number with a valid Luhn digit, written in one piece or in groups.
+/// Measures the payment card number at the start of `text`. It must have a valid Luhn digit, and
+/// may be grouped.
 fn card_number_length(text: &str) -> Option<usize> {
     // Other first digits and lengths are left alone, because they include Unix times and .NET
     // ticks.
@@ -180,7 +189,7 @@ fn card_number_length(text: &str) -> Option<usize> {
         return None;
     }
 
-    longest_grouped(text, 19, |number| {
+    longest_grouped_prefix(text, MAX_CARD_NUMBER_LENGTH, |number| {
         matches!(number.len(), 13..=16 | 19) && has_valid_luhn_checksum(number)
     })
 }
@@ -200,9 +209,13 @@ fn has_valid_luhn_checksum(number: &str) -> bool {
 /// The length of the longest prefix of a text whose letters and digits pass `is_valid` and number
 /// at most `limit`.
 ///
-/// They may be in groups, of which all but the last have four to six characters. That excludes
-/// dates and UUIDs.
-fn longest_grouped(text: &str, limit: usize, is_valid: impl Fn(&str) -> bool) -> Option<usize> {
+/// The characters may be split into groups, of which all but the last have four to six characters.
+/// That excludes dates and UUIDs.
+fn longest_grouped_prefix(
+    text: &str,
+    limit: usize,
+    is_valid: impl Fn(&str) -> bool,
+) -> Option<usize> {
     let mut joined = String::new();
     let mut at = 0;
     let mut longest = None;

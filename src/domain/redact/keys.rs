@@ -1,10 +1,10 @@
 //! Recognizes sensitive keys in any naming convention.
 
-/// Up to this length a name must be a word of its own: `card` is part of `discard`, `ssn` of
-/// `classname`.
+/// Names up to this length must match a whole word, because `card` is also part of `discard`, and
+/// `ssn` of `classname`.
 const MAX_SHORT_NAME_LENGTH: usize = 4;
 /// Words that are often joined to a short name without a separator.
-const COMPANIONS: [&str; 22] = [
+const COMPOUND_PARTS: [&str; 22] = [
     "credit", "debit", "payment", "bank", "gift", "id", "user", "client", "customer", "employee",
     "member", "number", "num", "no", "nr", "holder", "data", "details", "info", "expiry", "hash",
     "value",
@@ -33,7 +33,7 @@ impl KeyRules {
             if name.chars().count() > MAX_SHORT_NAME_LENGTH {
                 joined.contains(name.as_str())
             } else {
-                joined == *name || words.iter().any(|word| is_word(word, name))
+                joined == *name || words.iter().any(|word| is_form_of(word, name))
             }
         })
     }
@@ -53,17 +53,17 @@ impl KeyRules {
     }
 }
 
-/// Whether `word` is `name`, its plural, or `name` joined to a companion, as in `creditcard` and
-/// `cardno`.
-fn is_word(word: &str, name: &str) -> bool {
+/// Whether `word` is `name`, its plural, or `name` joined to one of [`COMPOUND_PARTS`], as in
+/// `creditcard` and `cardno`.
+fn is_form_of(word: &str, name: &str) -> bool {
     let singular = word.strip_suffix('s').unwrap_or(word);
     [word, singular].into_iter().any(|word| {
         let begins_with_name = word
             .strip_prefix(name)
-            .is_some_and(|rest| rest.is_empty() || COMPANIONS.contains(&rest));
+            .is_some_and(|rest| rest.is_empty() || COMPOUND_PARTS.contains(&rest));
         let ends_with_name = word
             .strip_suffix(name)
-            .is_some_and(|rest| COMPANIONS.contains(&rest));
+            .is_some_and(|rest| COMPOUND_PARTS.contains(&rest));
         begins_with_name || ends_with_name
     })
 }
@@ -71,7 +71,7 @@ fn is_word(word: &str, name: &str) -> bool {
 /// Splits a key into lower-case words, at non-letters and at camel-case boundaries.
 pub(super) fn words(key: &str) -> Vec<String> {
     let chars: Vec<char> = key.chars().collect();
-    let lower_at = |index: usize| chars.get(index).is_some_and(|c| c.is_lowercase());
+    let is_lowercase_at = |index: usize| chars.get(index).is_some_and(|c| c.is_lowercase());
 
     let mut words = Vec::new();
     let mut word = String::new();
@@ -79,10 +79,10 @@ pub(super) fn words(key: &str) -> Vec<String> {
     for (index, &c) in chars.iter().enumerate() {
         // The last capital of a run starts the next word (`IDCard`), unless only a plural `s`
         // follows (`SSNs`).
-        let is_plural = chars.get(index + 1) == Some(&'s') && !lower_at(index + 2);
+        let is_plural = chars.get(index + 1) == Some(&'s') && !is_lowercase_at(index + 2);
         let begins_word = c.is_uppercase()
             && (previous.is_lowercase()
-                || (previous.is_uppercase() && lower_at(index + 1) && !is_plural));
+                || (previous.is_uppercase() && is_lowercase_at(index + 1) && !is_plural));
 
         if (begins_word || !c.is_alphabetic()) && !word.is_empty() {
             words.push(std::mem::take(&mut word));
@@ -161,7 +161,9 @@ mod tests {
     #[test]
     fn configured_names_match_in_any_spelling_and_empty_ones_are_ignored() {
         let rules = KeyRules::new(["card-number", "Tax_ID", "  "]);
-        assert!(rules.matches("cardNumber") && rules.matches("taxid"));
-        assert!(!rules.matches("") && !rules.matches("other"));
+        assert!(rules.matches("cardNumber"));
+        assert!(rules.matches("taxid"));
+        assert!(!rules.matches(""));
+        assert!(!rules.matches("other"));
     }
 }

@@ -16,7 +16,7 @@ use serde_json::{Map, Value};
 use keys::KeyRules;
 pub use text::redact_formats;
 
-/// Replaces a redacted value.
+/// The placeholder for a redacted value.
 pub const REDACTED: &str = "[redacted]";
 
 /// The names that are sensitive unless configured otherwise.
@@ -57,6 +57,7 @@ struct Nesting {
     in_person: bool,
 }
 
+/// Redacts JSON and text, according to a list of sensitive key names and the built-in rules.
 #[derive(Clone, Debug)]
 pub struct Redactor {
     rules: KeyRules,
@@ -69,7 +70,7 @@ impl Default for Redactor {
 }
 
 impl Redactor {
-    /// A redactor for these names, in any case and spelling (`card-number` means `cardNumber` too).
+    /// Creates a redactor for `keys`, in any case and spelling (`card-number` covers `cardNumber`).
     ///
     /// A name of up to four letters must be a word of the key, so that `card` matches `cardNumber`
     /// and `creditcard` but not `discard`. A longer name may appear anywhere in the key.
@@ -79,7 +80,7 @@ impl Redactor {
         }
     }
 
-    /// A redactor for [`DEFAULT_KEYS`] and these names.
+    /// Creates a redactor for [`DEFAULT_KEYS`] and the `configured` keys.
     pub fn with_defaults(configured: &[String]) -> Self {
         Self::new(
             DEFAULT_KEYS
@@ -89,7 +90,8 @@ impl Redactor {
     }
 
     pub fn is_sensitive(&self, key: &str) -> bool {
-        self.rules.matches(key) || personal::matches(key, false)
+        let in_person = false;
+        self.rules.matches(key) || personal::matches(key, in_person)
     }
 
     /// Replaces sensitive values other than null with [`REDACTED`], and returns their number.
@@ -185,22 +187,24 @@ fn is_personal(key: &str, value: &Value, nesting: Nesting) -> bool {
     if value.is_boolean() {
         return false;
     }
+    let parent_is_person = false;
     personal::matches(key, nesting.in_person)
-        || (personal::is_about_person(key, false) && holds_name(value))
+        || (personal::is_about_person(key, parent_is_person) && looks_like_name(value))
 }
 
 /// Whether a value looks like a name, as in `"driver": "Maria Lopez"`. A single word may be an id
 /// or a role.
-fn holds_name(value: &Value) -> bool {
+fn looks_like_name(value: &Value) -> bool {
     match value {
         Value::String(text) => {
             text.trim().contains(' ') && !text.trim_start().starts_with(['{', '['])
         }
-        Value::Array(items) => items.iter().any(holds_name),
+        Value::Array(items) => items.iter().any(looks_like_name),
         _ => false,
     }
 }
 
+/// Replaces a value other than null, and returns the number of replacements.
 fn redact_value(value: &mut Value) -> usize {
     if value.is_null() {
         return 0;
@@ -274,8 +278,9 @@ mod tests {
         };
         assert_eq!(redacted(with_email("a@b.c")), with_email("[redacted]"));
 
-        let twice = json!(json!({"inner": json!({"token": "x"}).to_string()}).to_string());
-        assert!(!redacted(twice).to_string().contains('x'));
+        let doubly_embedded =
+            json!(json!({"inner": json!({"token": "x"}).to_string()}).to_string());
+        assert!(!redacted(doubly_embedded).to_string().contains('x'));
 
         let untouched = json!(r#"{ "a" : 1.0 }"#);
         assert_eq!(redacted(untouched.clone()), untouched);
@@ -354,8 +359,8 @@ mod tests {
         assert_eq!(redacted(json!(r#"{"postCode":"12345"#)), json!(REDACTED));
     }
 
-    /// Any JSON, with the text `MARIA` in it.
-    fn with_maria() -> impl Strategy<Value = Value> {
+    /// Generates arbitrary JSON that contains the text `MARIA`.
+    fn json_containing_maria() -> impl Strategy<Value = Value> {
         let leaf = prop_oneof![Just(json!("MARIA")), Just(json!("{\"a\":\"MARIA\"}"))];
         leaf.prop_recursive(4, 16, 3, |inner| {
             prop_oneof![
@@ -377,7 +382,7 @@ mod tests {
                 "Mobile",
                 "phones",
             ]),
-            value in with_maria(),
+            value in json_containing_maria(),
             outer_key in "[a-z]{1,5}",
             embed in any::<bool>(),
         ) {
@@ -387,8 +392,8 @@ mod tests {
             } else {
                 json!({outer_key: [inner]})
             };
-            let shown = redacted(body).to_string();
-            prop_assert!(!shown.contains("MARIA"), "{}", shown);
+            let output = redacted(body).to_string();
+            prop_assert!(!output.contains("MARIA"), "{}", output);
         }
 
         #[test]

@@ -5,7 +5,7 @@
 use super::keys::words;
 
 /// Words for people: `customerName` is the name of a person.
-const PERSONS: [&str; 21] = [
+const PERSON_WORDS: [&str; 21] = [
     "addressee",
     "beneficiary",
     "buyer",
@@ -38,7 +38,7 @@ const PERSONAL_NAME_PREFIXES: [&str; 13] = [
 /// Qualifiers of a name that are ignored: `customerFullName`.
 const NAME_QUALIFIERS: [&str; 4] = ["full", "display", "legal", "preferred"];
 /// Words for machines: `hostAddress` is not a postal address, and must stay visible.
-const MACHINES: [&str; 23] = [
+const MACHINE_WORDS: [&str; 23] = [
     "base",
     "bind",
     "broker",
@@ -110,16 +110,17 @@ pub(super) fn matches(key: &str, in_person: bool) -> bool {
         || (0..parts.len()).any(|at| is_personal_word(parts[at], &parts[..at]))
 }
 
-fn is_personal_word(word: &str, before: &[&str]) -> bool {
+fn is_personal_word(word: &str, preceding: &[&str]) -> bool {
     match word {
-        "name" => is_personal_name(before),
-        "address" => !before.last().is_some_and(|owner| MACHINES.contains(owner)),
+        "name" => is_personal_name(preceding),
+        "address" => !preceding
+            .last()
+            .is_some_and(|owner| MACHINE_WORDS.contains(owner)),
         _ => word.ends_with("phone") || word.starts_with("street"),
     }
 }
 
-/// Whether the object or list under `key` describes people. `in_person` says whether its parent
-/// does.
+/// Whether the object or list under `key` describes people. `in_person` is whether its parent does.
 pub(super) fn is_about_person(key: &str, in_person: bool) -> bool {
     let words = words(key);
     let words: Vec<&str> = words.iter().map(|word| singular(word)).collect();
@@ -128,27 +129,29 @@ pub(super) fn is_about_person(key: &str, in_person: bool) -> bool {
         .rev()
         .find(|word| !DETAIL_SUFFIXES.contains(word))
     {
-        Some(word) => PERSONS.contains(word),
+        Some(word) => PERSON_WORDS.contains(word),
         None => in_person,
     }
 }
 
-/// Whether a key in a text that cannot be read as JSON may be personal.
+/// Whether any word of `text` may be a personal key. This is for text that is not valid JSON.
 pub(super) fn occurs_in(text: &str) -> bool {
     let keys = || text.split(|c: char| !c.is_alphanumeric() && !"_-.".contains(c));
     let in_person = keys().any(|key| is_about_person(key, false));
     keys().any(|key| matches(key, in_person))
 }
 
-/// Whether these preceding words make a name personal.
-fn is_personal_name(before: &[&str]) -> bool {
-    match before
+/// Whether the word `name` refers to a person's name when it follows these words.
+fn is_personal_name(preceding: &[&str]) -> bool {
+    match preceding
         .iter()
         .rposition(|word| !NAME_QUALIFIERS.contains(word))
     {
-        Some(at) => PERSONS.contains(&before[at]) || PERSONAL_NAME_PREFIXES.contains(&before[at]),
+        Some(at) => {
+            PERSON_WORDS.contains(&preceding[at]) || PERSONAL_NAME_PREFIXES.contains(&preceding[at])
+        }
         // Anything can have a `name`, but a `fullName` is almost always a person's.
-        None => before.last() == Some(&"full"),
+        None => preceding.last() == Some(&"full"),
     }
 }
 
@@ -163,11 +166,11 @@ fn singular(word: &str) -> &str {
 
 /// Splits a compound such as `postcode` in two. Other words stay whole.
 fn split_compound(word: &str) -> impl Iterator<Item = &str> {
-    let cut = COMPOUND_SUFFIXES
+    let suffix_start = COMPOUND_SUFFIXES
         .iter()
         .find_map(|end| word.strip_suffix(end))
         .map_or(0, str::len);
-    let (first, second) = word.split_at(cut);
+    let (first, second) = word.split_at(suffix_start);
     [first, second].into_iter().filter(|part| !part.is_empty())
 }
 
@@ -282,8 +285,15 @@ mod tests {
             assert!(!is_about_person(key, false), "{key}");
         }
 
-        assert!(is_about_person("profile", true) && !is_about_person("company", true));
-        assert!(matches("name", true) && matches("displayName", true));
-        assert!(!matches("tierName", true) && !matches("id", true) && !matches("status", true));
+        assert!(is_about_person("profile", true));
+        assert!(!is_about_person("company", true));
+
+        let in_person = true;
+        for key in ["name", "displayName"] {
+            assert!(matches(key, in_person), "{key}");
+        }
+        for key in ["tierName", "id", "status"] {
+            assert!(!matches(key, in_person), "{key}");
+        }
     }
 }

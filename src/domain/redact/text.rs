@@ -5,8 +5,8 @@ use std::ops::Range;
 use super::{REDACTED, Redactor, assignments, formats};
 
 impl Redactor {
-    /// Replaces passwords in URLs, the values of sensitive keys, and everything that
-    /// [`redact_formats`] does.
+    /// Redacts passwords in URLs, the values of sensitive keys, and everything that
+    /// [`redact_formats`] recognizes.
     pub fn redact_text(&self, text: &str) -> String {
         let text = redact_ranges(text, formats::url_password);
         let text = redact_ranges(&text, |text, at| assignments::value_after(text, at, self));
@@ -14,25 +14,26 @@ impl Redactor {
     }
 }
 
-/// Replaces tokens, access keys, email addresses, IBANs and card numbers. It needs no keys.
+/// Redacts values that are recognizable without a key: tokens, access keys, email addresses, IBANs
+/// and card numbers.
 pub fn redact_formats(text: &str) -> String {
     redact_ranges(text, formats::secret)
 }
 
-/// Asks `find` at each position for a range to redact, and continues after that range.
+/// Calls `find` at each position, redacts the range that it returns, and continues after that.
 fn redact_ranges(text: &str, find: impl Fn(&str, usize) -> Option<Range<usize>>) -> String {
     let mut result = String::with_capacity(text.len());
-    let mut copied = 0;
+    let mut copied_until = 0;
     for (at, _) in text.char_indices() {
-        if at >= copied
+        if at >= copied_until
             && let Some(secret) = find(text, at).filter(|secret| !secret.is_empty())
         {
-            result.push_str(&text[copied..secret.start.max(copied)]);
+            result.push_str(&text[copied_until..secret.start.max(copied_until)]);
             result.push_str(REDACTED);
-            copied = secret.end;
+            copied_until = secret.end;
         }
     }
-    result + &text[copied..]
+    result + &text[copied_until..]
 }
 
 #[cfg(test)]

@@ -4,38 +4,41 @@
 
 use super::localized;
 
-/// Precedes an inner exception.
+/// The marker before an inner exception.
 const ARROW: &str = "---> ";
-/// Ends the frames of an inner exception.
+/// The line that ends the frames of an inner exception.
 const END_OF_INNER: &str = "--- End of inner exception stack trace ---";
 /// The longest plausible type name.
 const MAX_TYPE_NAME_BYTES: usize = 300;
 /// The maximum number of exceptions parsed from one text.
 const MAX_EXCEPTIONS: usize = 50;
+/// How many characters [`split_once_near_start`] searches.
+const NEAR_START_CHARS: usize = 24;
 /// The namespaces of frames that say nothing about the application.
 const FRAMEWORK_PREFIXES: [&str; 4] = ["System.", "Microsoft.", "Npgsql.", "Whizbang."];
 
-/// The innermost exception of a text.
+/// One exception, borrowed from an error text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct DotNetException<'a> {
-    /// The full name of its type.
+    /// The full name of the exception's type.
     pub(super) kind: Option<&'a str>,
-    /// Its message, possibly of several lines.
+    /// The message, which may span several lines.
     pub(super) message: &'a str,
     /// Everything after the message: its frames, then those of the outer exceptions.
     trace: &'a str,
 }
 
 impl<'a> DotNetException<'a> {
+    /// Parses the innermost exception of `text`.
     pub(super) fn parse(text: &'a str) -> Self {
         let start = innermost_start(text).unwrap_or_default();
-        let text = without_number(&text[start..]).trim_start();
+        let text = strip_inner_label(&text[start..]).trim_start();
         Self::split_at(text, end_of_message(text))
     }
 
     /// Parses the exception at the start of `text`, ignoring its inner exceptions.
     fn parse_outermost(text: &'a str) -> Self {
-        let text = without_number(text).trim_start();
+        let text = strip_inner_label(text).trim_start();
         let message_end = end_of_message(text);
 
         // In single-line text, an arrow starts the next exception.
@@ -52,11 +55,11 @@ impl<'a> DotNetException<'a> {
         }
     }
 
-    /// Up to `limit` of the innermost application methods, or of any methods if the application has
-    /// no frames.
+    /// Returns up to `limit` of the innermost application methods. Falls back to framework methods
+    /// if the application has no frames.
     pub(super) fn frames(&self, limit: usize) -> Vec<String> {
-        let all = || self.trace.lines().filter_map(method);
-        let own: Vec<String> = all()
+        let all_methods = || self.trace.lines().filter_map(parse_frame_method);
+        let application_methods: Vec<String> = all_methods()
             .filter(|name| {
                 !FRAMEWORK_PREFIXES
                     .iter()
@@ -65,15 +68,15 @@ impl<'a> DotNetException<'a> {
             .take(limit)
             .collect();
 
-        if own.is_empty() {
-            all().take(limit).collect()
+        if application_methods.is_empty() {
+            all_methods().take(limit).collect()
         } else {
-            own
+            application_methods
         }
     }
 }
 
-/// Where the innermost exception begins, if the text has inner exceptions.
+/// Finds the start of the innermost exception, if the text has inner exceptions.
 fn innermost_start(text: &str) -> Option<usize> {
     if !text.contains(ARROW) {
         return None;
@@ -88,18 +91,18 @@ fn innermost_start(text: &str) -> Option<usize> {
         .rmatch_indices(ARROW)
         .map(|(at, _)| after_arrow(innermost, at))
         .find(|at| {
-            let (kind, _) = split_kind(without_number(&innermost[*at..]));
+            let (kind, _) = split_kind(strip_inner_label(&innermost[*at..]));
             kind.is_some()
         })
 }
 
-/// Where the exception begins that follows the arrow at `at`.
+/// Finds the start of the exception that follows the arrow at `at`.
 fn after_arrow(text: &str, at: usize) -> usize {
     let start = at + ARROW.len();
     start + localized::label_length(&text[start..])
 }
 
-/// All exceptions of a text, the innermost first, then outwards from the end of the text.
+/// Parses all exceptions of `text`: the innermost first, then the others from last to first.
 pub(super) fn chain(text: &str) -> Vec<DotNetException<'_>> {
     let innermost = DotNetException::parse(text);
     let inner_starts = text
@@ -118,9 +121,9 @@ pub(super) fn chain(text: &str) -> Vec<DotNetException<'_>> {
 }
 
 /// Skips the `(Inner Exception #0) ` of an AggregateException.
-fn without_number(text: &str) -> &str {
+fn strip_inner_label(text: &str) -> &str {
     if let Some(label) = text.strip_prefix("(Inner Exception #")
-        && let Some((number, rest)) = split_near(label, ") ")
+        && let Some((number, rest)) = split_once_near_start(label, ") ")
         && number.bytes().all(|byte| byte.is_ascii_digit())
     {
         rest
@@ -130,21 +133,21 @@ fn without_number(text: &str) -> &str {
 }
 
 /// Splits at a separator within the first few characters. The limit keeps long texts fast.
-fn split_near<'a>(text: &'a str, separator: &str) -> Option<(&'a str, &'a str)> {
+fn split_once_near_start<'a>(text: &'a str, separator: &str) -> Option<(&'a str, &'a str)> {
     let near = text
         .char_indices()
-        .nth(24)
+        .nth(NEAR_START_CHARS)
         .map_or(text, |(end, _)| &text[..end]);
     near.find(separator)
         .map(|at| (&text[..at], &text[at + separator.len()..]))
 }
 
-/// Where the first frame, end mark or further exception begins.
+/// Finds the end of the message, where the first frame, end marker or further exception begins.
 fn end_of_message(text: &str) -> usize {
     let ends_message = |line: &str| {
         let trimmed = line.trim_start();
-        let indented = trimmed.len() < line.len();
-        (indented && trimmed.starts_with("at "))
+        let is_indented = trimmed.len() < line.len();
+        (is_indented && trimmed.starts_with("at "))
             || trimmed.starts_with("--- End of ")
             || trimmed.starts_with(ARROW)
             || localized::method(line).is_some()
@@ -154,11 +157,11 @@ fn end_of_message(text: &str) -> usize {
     find_line(text, ends_message).unwrap_or(text.len())
 }
 
-/// Where the first line that passes the test begins. The text's first line is not tested.
-fn find_line(text: &str, test: impl Fn(&str) -> bool) -> Option<usize> {
+/// Finds the start of the first line that satisfies `predicate`, ignoring the text's first line.
+fn find_line(text: &str, predicate: impl Fn(&str) -> bool) -> Option<usize> {
     let mut position = 0;
     for line in text.split_inclusive('\n') {
-        if position > 0 && test(line) {
+        if position > 0 && predicate(line) {
             return Some(position);
         }
         position += line.len();
@@ -166,7 +169,8 @@ fn find_line(text: &str, test: impl Fn(&str) -> bool) -> Option<usize> {
     None
 }
 
-/// Splits `Some.Type: message`, `Some.Type (0x80004005): message` and `Some.Type`.
+/// Splits an exception into its type and message. The accepted forms are `Some.Type: message`,
+/// `Some.Type (0x80004005): message` and `Some.Type`.
 fn split_kind(text: &str) -> (Option<&str>, &str) {
     let length = text
         .bytes()
@@ -185,7 +189,7 @@ fn split_kind(text: &str) -> (Option<&str>, &str) {
     }
 
     if let Some(in_parentheses) = rest.strip_prefix(" (")
-        && let Some((code, after)) = split_near(in_parentheses, ")")
+        && let Some((code, after)) = split_once_near_start(in_parentheses, ")")
         && code
             .bytes()
             .all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
@@ -203,13 +207,13 @@ fn split_kind(text: &str) -> (Option<&str>, &str) {
 }
 
 /// Extracts the method's source name from a frame such as `at Some.Type.Method(..) in ..`.
-fn method(line: &str) -> Option<String> {
+fn parse_frame_method(line: &str) -> Option<String> {
     let trimmed = line.trim_start();
     if trimmed.len() == line.len() {
         return None;
     }
     let Some(call) = trimmed.strip_prefix("at ") else {
-        return localized::method(line).map(demangled);
+        return localized::method(line).map(demangle);
     };
 
     let name = call[..call.find(['(', '[']).unwrap_or(call.len())].trim_end();
@@ -220,7 +224,7 @@ fn method(line: &str) -> Option<String> {
     if name.is_empty() {
         None
     } else {
-        Some(demangled(name))
+        Some(demangle(name))
     }
 }
 
@@ -228,7 +232,7 @@ fn method(line: &str) -> Option<String> {
 /// `Type.Method`.
 ///
 /// Closure numbers are dropped, because they change with unrelated code.
-fn demangled(name: &str) -> String {
+fn demangle(name: &str) -> String {
     if !name.contains('<') {
         return name.to_owned();
     }
@@ -339,14 +343,14 @@ mod tests {
     #[test]
     fn compiler_names_become_source_names() {
         assert_eq!(
-            demangled("Shop.Handler.<Handle>d__5.MoveNext"),
+            demangle("Shop.Handler.<Handle>d__5.MoveNext"),
             "Shop.Handler.Handle"
         );
         assert_eq!(
-            demangled("Shop.Handler.<>c__DisplayClass3_0.<Handle>b__0"),
+            demangle("Shop.Handler.<>c__DisplayClass3_0.<Handle>b__0"),
             "Shop.Handler.Handle"
         );
-        assert_eq!(demangled("Shop.Handler`1.Handle"), "Shop.Handler`1.Handle");
+        assert_eq!(demangle("Shop.Handler`1.Handle"), "Shop.Handler`1.Handle");
     }
 
     proptest! {

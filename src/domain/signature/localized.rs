@@ -1,27 +1,27 @@
-//! The parts of a stack trace that .NET translates.
+//! Recognizes the parts of a stack trace that .NET translates.
 //!
-//! Each test is strict about layout, so that a line of an English message is not mistaken for a
+//! Each function is strict about layout, so that a line of an English message is not mistaken for a
 //! translated one.
 
-/// .NET indents frames and the end of an inner exception by exactly this.
+/// The exact indentation of frames and of the line that ends an inner exception.
 const INDENT: &str = "   ";
 
 /// The word `at` in Czech, German, Spanish, French, Italian, Japanese, Korean, Polish, Portuguese,
 /// Russian, Turkish, and Simplified and Traditional Chinese.
-const AT: [&str; 13] = [
+const TRANSLATIONS_OF_AT: [&str; 13] = [
     "v", "bei", "en", "à", "in", "場所", "위치:", "w", "em", "в", "konum:", "在", "於",
 ];
 
-/// What a trimmed build writes at the end of an inner exception.
+/// The resource key that a trimmed .NET build writes at the end of an inner exception.
 const END_OF_INNER_KEY: &str = "Exception_EndOfInnerExceptionStack";
 
 /// The longest label of an exception in an `AggregateException`, in characters.
-const MAX_LABEL: usize = 48;
+const MAX_LABEL_CHARS: usize = 48;
 
-/// The method of a translated frame, such as `   bei Some.Type.Method(..) in ..`.
+/// Extracts the method from a translated frame, such as `   bei Some.Type.Method(..) in ..`.
 pub(super) fn method(line: &str) -> Option<&str> {
     let (word, call) = line.strip_prefix(INDENT)?.split_once(' ')?;
-    if !AT.contains(&word) {
+    if !TRANSLATIONS_OF_AT.contains(&word) {
         return None;
     }
 
@@ -47,11 +47,15 @@ pub(super) fn ends_inner_exception(line: &str) -> bool {
 
 /// The length of a translation of `(Inner Exception #0) ` at the start of a text, or zero.
 pub(super) fn label_length(text: &str) -> usize {
-    let close = text.char_indices().take(MAX_LABEL).find(|(_, c)| *c == ')');
+    let close = text
+        .char_indices()
+        .take(MAX_LABEL_CHARS)
+        .find(|(_, c)| *c == ')');
     let Some(label) = close.and_then(|(at, _)| text[..at].strip_prefix('(')) else {
         return 0;
     };
 
+    // The stems match "interne" and "interna" in either case. English "internal" is excluded below.
     let is_translated =
         !label.is_ascii() || ["nterne", "nterna"].iter().any(|stem| label.contains(stem));
     if !is_translated || label.contains("nternal") || !label.contains(|c: char| c.is_ascii_digit())
@@ -79,8 +83,8 @@ pub(super) fn is_east_asian(c: char) -> bool {
 mod tests {
     use crate::domain::signature::{exceptions, normalized, signature};
 
-    /// The word before a frame, the end of an inner exception, and a message with a name in place
-    /// of `{}`.
+    /// For each language: the word before a frame, the line that ends an inner exception, and a
+    /// message with `{}` in place of a name.
     const LANGUAGES: [(&str, &str, &str); 14] = [
         (
             "at",
@@ -160,10 +164,8 @@ mod tests {
             let first = text("Erika Beispiel", "<Book>d__4.MoveNext");
             let headline = normalized(&first);
             assert!(headline.starts_with("A.LockedException: "), "{headline}");
-            assert!(
-                !headline.contains("Erika") && !headline.contains("Book"),
-                "{headline}"
-            );
+            assert!(!headline.contains("Erika"), "{headline}");
+            assert!(!headline.contains("Book"), "{headline}");
             assert_eq!(signature(&first), signature(&text("山田", "Book")), "{at}");
             assert_ne!(
                 signature(&first),

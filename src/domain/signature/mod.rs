@@ -20,11 +20,11 @@ use sha2::{Digest, Sha256};
 use exception::DotNetException;
 pub use shape::ShapeCache;
 
-/// The version of the rules, part of what is hashed.
+/// The version of the signature rules. It is part of the hashed input.
 pub const VERSION: u8 = 1;
 
 /// How many bytes are read from each end of a long text.
-const WINDOW: usize = 64 * 1024;
+const WINDOW_BYTES: usize = 64 * 1024;
 /// The separators, by era, between the worker's own text and the row's last error (facts §3.1).
 const LAST_ERROR_SEPARATORS: [&str; 2] = [" — last error: ", ", last error: "];
 /// How many stack frames are hashed.
@@ -36,12 +36,12 @@ pub struct ErrorSignature(u64);
 
 /// Computes the signature of an error text, or `None` if the text is blank.
 ///
-/// It covers the innermost exception's type and scrubbed message, and the three innermost
-/// application frames. If the text quotes a row's last error, only that counts, so that a work row
-/// and its dead letter agree.
+/// The signature covers the innermost exception's type and scrubbed message, and the three
+/// innermost application frames. If the text quotes a row's last error, only that error counts, so
+/// that a work row and its dead letter have the same signature.
 pub fn signature(text: &str) -> Option<ErrorSignature> {
-    let window = window(last_error(text));
-    let exception = DotNetException::parse(&window);
+    let shortened = keep_both_ends(last_error(text));
+    let exception = DotNetException::parse(&shortened);
     let headline = headline(&exception);
     let frames = exception.frames(HASHED_FRAMES);
     if headline.is_empty() && frames.is_empty() {
@@ -64,7 +64,7 @@ pub fn signature(text: &str) -> Option<ErrorSignature> {
 /// The readable part of the signature: the type and up to 400 characters of the scrubbed message,
 /// on one line. It is empty for blank text, and is not escaped for a terminal.
 pub fn normalized(text: &str) -> String {
-    headline(&DotNetException::parse(&window(last_error(text))))
+    headline(&DotNetException::parse(&keep_both_ends(last_error(text))))
 }
 
 /// Replaces ids, numbers and quoted text with placeholders, so that similar sentences can be
@@ -75,7 +75,7 @@ pub fn masked(sentence: &str) -> String {
 
 /// The type of the innermost exception, which is the same for all texts with one signature.
 pub fn exception_type(text: &str) -> Option<String> {
-    DotNetException::parse(&window(last_error(text)))
+    DotNetException::parse(&keep_both_ends(last_error(text)))
         .kind
         .map(str::to_owned)
 }
@@ -83,7 +83,7 @@ pub fn exception_type(text: &str) -> Option<String> {
 /// The type and message of each exception, innermost first. Text that is not an exception is one
 /// message without a type.
 pub fn exceptions(text: &str) -> Vec<(Option<&str>, &str)> {
-    exception::chain(beginning(last_error(text)))
+    exception::chain(keep_beginning(last_error(text)))
         .into_iter()
         .map(|exception| (exception.kind, exception.message))
         .collect()
@@ -98,7 +98,7 @@ fn headline(exception: &DotNetException<'_>) -> String {
     }
 }
 
-/// What follows the last separator, or the whole text.
+/// Extracts the row's last error if the worker quoted it. Otherwise returns the whole text.
 fn last_error(text: &str) -> &str {
     // Searching forwards is much faster, and most texts have no separator.
     let last = LAST_ERROR_SEPARATORS
@@ -113,13 +113,13 @@ fn last_error(text: &str) -> &str {
     if rest.trim().is_empty() { text } else { rest }
 }
 
-/// The beginning of a long text, where .NET writes all messages before the first frame.
-fn beginning(text: &str) -> &str {
-    if text.len() <= 2 * WINDOW {
+/// Shortens a long text to its beginning, where .NET writes all messages before the first frame.
+fn keep_beginning(text: &str) -> &str {
+    if text.len() <= 2 * WINDOW_BYTES {
         return text;
     }
 
-    let end = (0..=WINDOW)
+    let end = (0..=WINDOW_BYTES)
         .rev()
         .find(|at| text.is_char_boundary(*at))
         .unwrap_or_default();
@@ -127,18 +127,18 @@ fn beginning(text: &str) -> &str {
 }
 
 /// Shortens a long text to its beginning and end.
-fn window(text: &str) -> Cow<'_, str> {
-    if text.len() <= 2 * WINDOW {
+fn keep_both_ends(text: &str) -> Cow<'_, str> {
+    if text.len() <= 2 * WINDOW_BYTES {
         return text.into();
     }
 
-    let boundary = |from: usize| {
+    let next_char_boundary = |from: usize| {
         (from..text.len())
             .find(|at| text.is_char_boundary(*at))
             .unwrap_or(text.len())
     };
-    let head = &text[..boundary(WINDOW)];
-    let tail = &text[boundary(text.len() - WINDOW)..];
+    let head = &text[..next_char_boundary(WINDOW_BYTES)];
+    let tail = &text[next_char_boundary(text.len() - WINDOW_BYTES)..];
 
     // Drop the tail's first line, which is incomplete.
     let tail = tail.split_once('\n').map_or("", |(_, lines)| lines);

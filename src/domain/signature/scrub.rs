@@ -10,7 +10,7 @@ pub(super) const MAX_CHARS_READ: usize = 4_096;
 const MAX_CHARS_KEPT: usize = 400;
 const UUID_LENGTH: usize = 36;
 /// A run of at least this many letters and digits counts as an id, if it has three digits or more.
-const ID_LENGTH: usize = 16;
+const MIN_ID_LENGTH: usize = 16;
 
 /// Each opening quotation mark, with the marks that can close it.
 const QUOTES: [(char, &[char]); 11] = [
@@ -35,7 +35,7 @@ pub(super) fn scrub(message: &str) -> String {
     let mut result = String::new();
 
     // Remember unclosed quotes, because searching again from a later position would fail too.
-    let mut unclosed = String::new();
+    let mut unclosed_quotes = String::new();
     let mut at = 0;
     while at < chars.len() && result.len() < 4 * MAX_CHARS_KEPT {
         let c = chars[at];
@@ -44,7 +44,7 @@ pub(super) fn scrub(message: &str) -> String {
                 result.push(' ');
             }
             at += 1;
-        } else if let Some(end) = end_of_quoted(&chars, at, &result, &mut unclosed) {
+        } else if let Some(end) = end_of_quoted(&chars, at, &result, &mut unclosed_quotes) {
             result.push_str("<quoted>");
             at = end;
         } else if is_delimiter(c) {
@@ -69,18 +69,18 @@ fn end_of_quoted(
     chars: &[char],
     at: usize,
     scrubbed: &str,
-    unclosed: &mut String,
+    unclosed_quotes: &mut String,
 ) -> Option<usize> {
     let (open, closing) = *QUOTES.iter().find(|(open, _)| *open == chars[at])?;
     let is_bracket = matches!(open, '「' | '『');
     let is_arrow = open == '»' && chars.get(at + 1).is_none_or(|c| c.is_whitespace());
-    if (follows_word(chars, at) && !is_bracket) || is_arrow || unclosed.contains(open) {
+    if (follows_word(chars, at) && !is_bracket) || is_arrow || unclosed_quotes.contains(open) {
         return None;
     }
 
     // An English message may have East Asian letters inside its quotes, but hardly before them.
-    let unspaced = scrubbed.is_empty() || scrubbed.contains(is_east_asian);
-    let continues_word = |c: char| c.is_alphanumeric() && !(unspaced && is_east_asian(c));
+    let may_be_unspaced = scrubbed.is_empty() || scrubbed.contains(is_east_asian);
+    let continues_word = |c: char| c.is_alphanumeric() && !(may_be_unspaced && is_east_asian(c));
     let closes = |position: usize| {
         let mark = chars[position];
         // A doubled quote is part of the text.
@@ -92,7 +92,7 @@ fn end_of_quoted(
 
     let end = (at + 1..chars.len()).find(|position| closes(*position));
     if end.is_none() {
-        unclosed.push(open);
+        unclosed_quotes.push(open);
     }
 
     end.map(|end| end + 1)
@@ -100,10 +100,10 @@ fn end_of_quoted(
 
 /// Whether the mark at `at` is attached to the word before it, like an apostrophe.
 fn follows_word(chars: &[char], at: usize) -> bool {
-    let possessive = matches!(chars[at..], ['\'' | '’', 's', ' ', ..]);
+    let is_possessive = matches!(chars[at..], ['\'' | '’', 's', ' ', ..]);
     chars[..at]
         .last()
-        .is_some_and(|c| c.is_alphanumeric() && (possessive || !is_east_asian(*c)))
+        .is_some_and(|c| c.is_alphanumeric() && (is_possessive || !is_east_asian(*c)))
 }
 
 fn is_delimiter(c: char) -> bool {
@@ -128,14 +128,14 @@ fn end_of_word(chars: &[char], start: usize) -> usize {
         }
 
         is_url = is_url || chars[end..].starts_with(&[':', '/', '/']);
-        let neighbours = |test: fn(&char) -> bool| {
-            end > start && test(&chars[end - 1]) && chars.get(end + 1).is_some_and(test)
+        let is_between = |predicate: fn(&char) -> bool| {
+            end > start && predicate(&chars[end - 1]) && chars.get(end + 1).is_some_and(predicate)
         };
         let joins = match c {
             '"' | '\'' | '>' | ')' | ']' if is_url => false,
             _ if is_url => true,
-            ',' => neighbours(char::is_ascii_digit),
-            '\'' | '’' => neighbours(|c| c.is_alphanumeric()) && follows_word(chars, end),
+            ',' => is_between(char::is_ascii_digit),
+            '\'' | '’' => is_between(|c| c.is_alphanumeric()) && follows_word(chars, end),
             c => !is_delimiter(c),
         };
         if !joins {
@@ -168,7 +168,7 @@ fn scrub_word(word: &[char], result: &mut String) {
     result.extend(punctuation);
 }
 
-/// The placeholder for a whole word, where it has one.
+/// Returns the placeholder that replaces the whole word, if there is one.
 fn placeholder(word: &[char]) -> Option<&'static str> {
     let text: String = word.iter().collect();
     if text.contains("://") {
@@ -202,12 +202,12 @@ fn is_path(text: &str) -> bool {
         || (text.matches('/').count() >= 2 && text.contains(char::is_alphabetic))
 }
 
-/// IPv4 and IPv6 addresses, and a host with its port.
+/// Whether `text` is an IPv4 or IPv6 address, or a host with its port.
 fn is_address(text: &str) -> bool {
-    let colons = text.matches(':').count();
+    let colon_count = text.matches(':').count();
     match text.rsplit_once(':') {
         None => is_ipv4(text),
-        Some((host, port)) if colons == 1 => {
+        Some((host, port)) if colon_count == 1 => {
             (is_host_name(host) && is_digits(port)) || is_ipv4(host)
         }
         Some(_) => is_ipv6(text),
@@ -266,9 +266,9 @@ fn scrub_runs(word: &[char], result: &mut String) {
         let run = &word[at..at + length];
         at += length;
 
-        let digits = run.iter().filter(|c| c.is_ascii_digit()).count();
-        let is_hexadecimal = run.iter().all(char::is_ascii_hexdigit) && digits > 0;
-        let is_number = digits == length
+        let digit_count = run.iter().filter(|c| c.is_ascii_digit()).count();
+        let is_hexadecimal = run.iter().all(char::is_ascii_hexdigit) && digit_count > 0;
+        let is_number = digit_count == length
             || matches!(run, ['0', 'x' | 'X', _, ..])
             || (is_hexadecimal && length >= 8);
 
@@ -277,7 +277,7 @@ fn scrub_runs(word: &[char], result: &mut String) {
         } else if is_number {
             result.push_str("<n>");
             at = end_of_number(word, at);
-        } else if length >= ID_LENGTH && digits >= 3 && !is_measure(run) {
+        } else if length >= MIN_ID_LENGTH && digit_count >= 3 && !is_quantity(run) {
             result.push_str("<id>");
         } else {
             scrub_digits(run, result);
@@ -298,17 +298,18 @@ fn scrub_digits(run: &[char], result: &mut String) {
     }
 }
 
-/// `1.5`, `1,000` and `2026-11-30` are one number each.
+/// Skips the remaining groups of digits in a number, so that `1.5`, `1,000` and `2026-11-30` are
+/// one number each.
 fn end_of_number(word: &[char], mut at: usize) -> usize {
     while let [separator, digit, ..] = word[at..]
         && matches!(separator, '.' | ',' | ':' | '-' | '/')
         && digit.is_ascii_digit()
     {
-        let digits = word[at + 1..]
+        let digit_count = word[at + 1..]
             .iter()
             .take_while(|c| c.is_ascii_digit())
             .count();
-        at += 1 + digits;
+        at += 1 + digit_count;
     }
     at
 }
@@ -325,8 +326,8 @@ fn is_uuid(word: &[char]) -> bool {
     has_uuid_form && !rest.first().is_some_and(char::is_ascii_alphanumeric)
 }
 
-/// A number with its unit, however long: `10000000000000ms`.
-fn is_measure(run: &[char]) -> bool {
+/// Whether `run` is a number of any length with a short unit, such as `10000000000000ms`.
+fn is_quantity(run: &[char]) -> bool {
     let unit = run.iter().skip_while(|c| c.is_ascii_digit());
     unit.clone().count() <= 3 && unit.clone().all(|c| !c.is_ascii_digit())
 }

@@ -1,8 +1,9 @@
-//! Saves work on error texts that differ only in numbers and ids.
+//! Caches results for error texts that differ only in numbers and ids.
 //!
-//! In an outage most errors are alike but not equal. Texts of one shape have the same signature and
-//! the same verdict under the built-in rules, so only the first has to be parsed. A new rule that
-//! reads a number must keep it here.
+//! In an outage most errors are similar but not equal. A text's *template* is the text with zeros
+//! in place of the numbers and ids that no rule reads. Texts with one template have the same
+//! signature and the same verdict under the built-in rules, so only the first has to be parsed. If
+//! a new rule reads a number, [`to_template`] must preserve that number.
 
 use std::collections::BTreeMap;
 
@@ -12,71 +13,73 @@ const MAX_BLANKED_BYTES: usize = super::scrub::MAX_CHARS_READ;
 const BLANK_UUID: &str = "00000000-0000-0000-0000-000000000000";
 /// How much memory a cache may use.
 const MAX_CACHE_BYTES: usize = 8 << 20;
-/// What an entry takes besides its text.
+/// The estimated size of an entry without its text.
 const ENTRY_OVERHEAD_BYTES: usize = 200;
 
-/// Remembers a value for each shape of error text and `Context`, which is whatever else the value
-/// depends on.
+/// Caches a value for each template of an error text and each `Context`. The context is whatever
+/// else the value depends on.
 pub struct ShapeCache<Context, Value> {
     values: BTreeMap<(String, Context), Value>,
-    bytes: usize,
+    used_bytes: usize,
 }
 
 impl<Context, Value> Default for ShapeCache<Context, Value> {
     fn default() -> Self {
         Self {
             values: BTreeMap::new(),
-            bytes: 0,
+            used_bytes: 0,
         }
     }
 }
 
 impl<Context: Ord, Value: Copy> ShapeCache<Context, Value> {
+    /// Returns the cached value, or computes and caches it. A full cache is cleared first.
     pub fn get(&mut self, error: &str, context: Context, compute: impl FnOnce() -> Value) -> Value {
-        if self.bytes > MAX_CACHE_BYTES {
+        if self.used_bytes > MAX_CACHE_BYTES {
             *self = Self::default();
         }
 
         *self
             .values
-            .entry((shape(error), context))
+            .entry((to_template(error), context))
             .or_insert_with(|| {
-                self.bytes += error.len() + ENTRY_OVERHEAD_BYTES;
+                self.used_bytes += error.len() + ENTRY_OVERHEAD_BYTES;
                 compute()
             })
     }
 }
 
-/// The text with zeros in place of the numbers and UUIDs that no rule reads.
+/// Replaces the numbers and UUIDs that no rule reads with zeros.
 ///
 /// It stops at the first line that may be a frame, because digits in the name of a method matter.
-fn shape(text: &str) -> String {
-    let mut shape = String::with_capacity(text.len());
+fn to_template(text: &str) -> String {
+    let mut template = String::with_capacity(text.len());
     for line in text.split_inclusive('\n') {
         let may_be_frame = line.starts_with(char::is_whitespace) && !line.starts_with(" ---> ");
-        if may_be_frame || shape.len() + line.len() > MAX_BLANKED_BYTES {
+        if may_be_frame || template.len() + line.len() > MAX_BLANKED_BYTES {
             break;
         }
 
         for word in line.split_inclusive(' ') {
-            let may_be_sqlstate = shape.ends_with(": ") && shape.contains("PostgresException");
+            let may_be_sqlstate =
+                template.ends_with(": ") && template.contains("PostgresException");
             if may_be_sqlstate {
-                shape.push_str(word);
+                template.push_str(word);
             } else {
-                push_blanked(word, &mut shape);
+                push_blanked(word, &mut template);
             }
         }
     }
 
-    shape.push_str(&text[shape.len()..]);
-    shape
+    template.push_str(&text[template.len()..]);
+    template
 }
 
 /// Appends a word, with zeros for its value if it is like `12`, `(12),` or `order='12'`. The length
 /// stays the same.
-fn push_blanked(word: &str, shape: &mut String) {
+fn push_blanked(word: &str, template: &mut String) {
     let Some(last_digit) = word.as_bytes().iter().rposition(u8::is_ascii_digit) else {
-        shape.push_str(word);
+        template.push_str(word);
         return;
     };
 
@@ -87,15 +90,15 @@ fn push_blanked(word: &str, shape: &mut String) {
     let value = rest.trim_end_matches([')', ']', '\'', '"', '.', ',', ':', ';', ' ', '\r', '\n']);
     let may_be_status = value.len() == 3 && value.starts_with(['4', '5']);
 
-    shape.push_str(&word[..word.len() - rest.len()]);
+    template.push_str(&word[..word.len() - rest.len()]);
     if !may_be_status && value.bytes().all(|byte| byte.is_ascii_digit()) {
-        shape.push_str(&"0".repeat(value.len()));
+        template.push_str(&"0".repeat(value.len()));
     } else if value.len() == BLANK_UUID.len() && uuid::Uuid::try_parse(value).is_ok() {
-        shape.push_str(BLANK_UUID);
+        template.push_str(BLANK_UUID);
     } else {
-        shape.push_str(value);
+        template.push_str(value);
     }
-    shape.push_str(&rest[value.len()..]);
+    template.push_str(&rest[value.len()..]);
 }
 
 #[cfg(test)]
@@ -109,15 +112,15 @@ mod tests {
     #[test]
     fn texts_that_differ_in_numbers_and_ids_are_computed_once() {
         let mut cache = ShapeCache::default();
-        let mut computed = 0;
+        let mut compute_count = 0;
         for n in 1000..2000_u128 {
             let id = uuid::Uuid::from_u128(n << 90 | n);
             let text = format!(
                 "A.BException: order {n} failed\n ---> A.CException: no id='{id}'.\n   at A.B()"
             );
-            cache.get(&text, (), || computed += 1);
+            cache.get(&text, (), || compute_count += 1);
         }
-        assert_eq!(computed, 1);
+        assert_eq!(compute_count, 1);
     }
 
     #[test]
@@ -128,7 +131,7 @@ mod tests {
             "Npgsql.PostgresException: 23505: x",
             "x\n   at Handler 12()",
         ] {
-            assert_eq!(shape(text), text);
+            assert_eq!(to_template(text), text);
         }
     }
 
@@ -142,7 +145,7 @@ mod tests {
         assert!(cache.values.len() * text.len() < MAX_CACHE_BYTES);
     }
 
-    /// What the rules look for, separated by `|`.
+    /// The fragments that the rules look for, separated by `|`.
     const FRAGMENTS: &str = "Npgsql.PostgresException: |Npgsql.PostgresException (0x80004005): \
                              |A.TimeoutException: |System.Net.WebException: \
                              |System.Net.Http.HttpRequestException: |Shop.Error\
@@ -179,24 +182,27 @@ mod tests {
             ..ProptestConfig::default()
         })]
 
-        /// If each text agrees with its shape, then all texts of one shape agree with each other.
+        /// If each text agrees with its template, then all texts with one template agree.
         #[test]
-        fn a_text_and_its_shape_have_the_same_signature_and_verdict(
+        fn a_text_and_its_template_have_the_same_signature_and_verdict(
             text in error_text(),
             attempts in 0..10,
             at_most_once: bool,
         ) {
-            let judged = |text: &str| {
+            let judge_text = |text: &str| {
                 let mut case = FailureCase::from_error(Some(text), Instant::Infinity);
                 case.attempts = Some(attempts);
                 case.at_most_once = at_most_once;
 
                 let judge = Judge::default();
-                let decision = judge.judge(&case).map(|found| (found.verdict, found.rule));
+                let decision = judge
+                    .judge(&case)
+                    .map(|judgement| (judgement.verdict, judgement.rule));
                 let exceptions = case.exceptions.join(" ");
-                (case.signature, case.status, exceptions, decision, judge.repeats_to_change_verdict(&case))
+                let repeats = judge.repeats_to_change_verdict(&case);
+                (case.signature, case.status, exceptions, decision, repeats)
             };
-            prop_assert_eq!(judged(&text), judged(&shape(&text)));
+            prop_assert_eq!(judge_text(&text), judge_text(&to_template(&text)));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Which errors are the same, and values that must never change within a version.
+//! Tests which errors share a signature, and pins values that must not change within a version.
 
 use proptest::prelude::*;
 
@@ -70,7 +70,7 @@ fn a_work_row_and_its_dead_letter_agree_in_every_era() {
 }
 
 #[test]
-fn the_text_of_the_worker_counts_if_the_row_had_no_error() {
+fn the_workers_own_text_is_used_if_the_row_had_no_error() {
     assert_ne!(signature_hex("MaxAttemptsExceeded, last error: "), "");
     assert_eq!(
         signature_hex("MaxAttemptsExceeded after 10"),
@@ -160,7 +160,7 @@ fn texts_of_megabytes_take_linear_time() {
 }
 
 #[test]
-fn signatures_are_read_back() {
+fn signatures_round_trip_through_text() {
     let value = signature("boom").unwrap();
     assert_eq!(value.to_string().parse(), Ok(value));
     assert_eq!(value.to_string().to_uppercase().parse(), Ok(value));

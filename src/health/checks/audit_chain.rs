@@ -1,4 +1,4 @@
-//! Whether the latest audit records link up and match the data they describe.
+//! Checks that the latest audit records link up and match the data they describe.
 //!
 //! Verifying the whole chain gets slower as it grows, so that is left to `audit verify`. The
 //! message names the range checked.
@@ -11,39 +11,41 @@ use crate::store::ReadTx;
 use crate::store::operator::audit::{self, AuditRecord};
 
 /// How many of the latest records are verified.
-const TAIL: i32 = 200;
+const TAIL_LENGTH: i32 = 200;
 const COMMAND: &str = "audit verify";
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "audit-chain",
     measures: &[MeasureDefinition::count("audit-chain", "", "0")],
-    prefetch: |tx, _| audit::chain_end_queries(tx, TAIL),
+    prefetch: |tx, _| audit::chain_end_queries(tx, TAIL_LENGTH),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
-    let Some((head, records)) = audit::end(tx, TAIL).await? else {
-        return Ok(broken("the head of the audit chain is missing".to_owned()));
+    let Some((head, records)) = audit::end(tx, TAIL_LENGTH).await? else {
+        return Ok(broken_reading(
+            "the head of the audit chain is missing".to_owned(),
+        ));
     };
 
-    let before = (head.sequence - i64::from(TAIL)).max(0);
-    let end = head.sequence;
-    if head.last.unwrap_or(0) > end {
-        return Ok(broken_at(end + 1, AuditChainBreak::Head));
+    let last_trusted = (head.sequence - i64::from(TAIL_LENGTH)).max(0);
+    let last_sequence = head.sequence;
+    if head.last.unwrap_or(0) > last_sequence {
+        return Ok(broken_reading_at(last_sequence + 1, AuditChainBreak::Head));
     }
 
-    if let Err((sequence, kind)) =
-        follow(before, &records).and_then(|chain| chain.verify_head(end, &head.hash))
+    if let Err((sequence, kind)) = verify_records(last_trusted, &records)
+        .and_then(|chain| chain.verify_head(last_sequence, &head.hash))
     {
-        return Ok(broken_at(sequence, kind));
+        return Ok(broken_reading_at(sequence, kind));
     }
     if records.is_empty() {
-        return Ok(intact("the audit log is empty".to_owned()));
+        return Ok(intact_reading("the audit log is empty".to_owned()));
     }
 
-    let verdict = match audit::difference_at_end(tx, TAIL).await? {
+    let verdict = match audit::difference_at_end(tx, TAIL_LENGTH).await? {
         Some(Some(difference)) => {
-            return Ok(broken(format!(
+            return Ok(broken_reading(format!(
                 "entry {} doesn't match the data it records",
                 difference.sequence
             )));
@@ -51,16 +53,19 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> 
         Some(None) => "intact and match the data they record",
         None => "intact, but were not compared with the data they record before the timeout",
     };
-    let first = before + 1;
-    Ok(intact(format!(
-        "entries {first} to {end} of {end} are {verdict}"
+    let first_sequence = last_trusted + 1;
+    Ok(intact_reading(format!(
+        "entries {first_sequence} to {last_sequence} of {last_sequence} are {verdict}"
     )))
 }
 
-/// Verifies the records that follow record `before`, trusting the chain up to that point.
-fn follow(before: i64, records: &[AuditRecord]) -> Result<AuditChain, (i64, AuditChainBreak)> {
+/// Verifies the records that follow record `last_trusted`, trusting the chain up to that point.
+fn verify_records(
+    last_trusted: i64,
+    records: &[AuditRecord],
+) -> Result<AuditChain, (i64, AuditChainBreak)> {
     let mut chain = match records.first() {
-        Some(first) if before > 0 => AuditChain::after(before, &first.previous_hash),
+        Some(first) if last_trusted > 0 => AuditChain::after(last_trusted, &first.previous_hash),
         _ => AuditChain::default(),
     };
     for record in records {
@@ -69,15 +74,15 @@ fn follow(before: i64, records: &[AuditRecord]) -> Result<AuditChain, (i64, Audi
     Ok(chain)
 }
 
-fn intact(message: String) -> CheckReading {
+fn intact_reading(message: String) -> CheckReading {
     CheckReading::new([MeasuredValue::Known(0.0)], message, COMMAND)
 }
 
-fn broken_at(sequence: i64, kind: AuditChainBreak) -> CheckReading {
-    broken(format!("broken at entry {sequence}: {kind}"))
+fn broken_reading_at(sequence: i64, kind: AuditChainBreak) -> CheckReading {
+    broken_reading(format!("broken at entry {sequence}: {kind}"))
 }
 
-fn broken(message: String) -> CheckReading {
+fn broken_reading(message: String) -> CheckReading {
     CheckReading::new([MeasuredValue::Known(1.0)], message, COMMAND)
         .with_advice("the audit log was tampered with", None)
 }

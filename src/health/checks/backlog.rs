@@ -1,4 +1,4 @@
-//! Rows that wait: to be claimed, for their next try, or for their time.
+//! Checks the number of rows that are waiting to be claimed, retrying or scheduled.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::domain::check::MeasuredValue;
@@ -24,9 +24,9 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     let message = format!("{waiting} waiting, plus {retrying} retrying and {scheduled} scheduled");
     let backlog = waiting + retrying + scheduled;
-    let need = format!("{backlog} messages are waiting");
+    let advice = format!("{backlog} messages are waiting");
     Ok(
         CheckReading::new([MeasuredValue::count(backlog)], message, "overview")
-            .with_advice(need, Some("watch")),
+            .with_advice(advice, Some("watch")),
     )
 }

@@ -1,4 +1,4 @@
-//! Blocked streams, and how many of them will never move by themselves.
+//! Checks the number of blocked streams, and how many of them need an operator.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
@@ -27,8 +27,8 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let circumstances = cache.circumstances(tx).await?.clone();
-    let found = cache.streams(tx).await?;
-    let survey = found.survey();
+    let blocked = cache.streams(tx).await?;
+    let survey = blocked.survey();
     let streams = survey.streams;
 
     let counts = [streams.all, streams.stuck];
@@ -39,7 +39,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     };
 
     let mut message = survey.sentence(circumstances.standstill(), SurveyScope::All);
-    if let Some(gap) = found.gaps.first() {
+    if let Some(gap) = blocked.gaps.first() {
         message = format!("{message} ({gap})");
     }
 
@@ -53,38 +53,39 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         return Ok(reading);
     }
 
-    let need = match streams.stuck {
+    let advice = match streams.stuck {
         0 => counted(streams.all, "stream is waiting", "streams are waiting"),
-        stuck => {
-            let stuck = counted(stuck, "stream is stuck", "streams are stuck");
-            match stuck_followers(found, &circumstances, survey.stalled) {
-                None | Some(0) => stuck,
-                Some(1) => format!("{stuck}, 1 message waiting"),
-                Some(count) => format!("{stuck}, {count} messages waiting"),
+        stuck_count => {
+            let summary = counted(stuck_count, "stream is stuck", "streams are stuck");
+            match count_stuck_followers(blocked, &circumstances, survey.stalled) {
+                None | Some(0) => summary,
+                Some(1) => format!("{summary}, 1 message waiting"),
+                Some(count) => format!("{summary}, {count} messages waiting"),
             }
         }
     };
-    Ok(reading.with_advice(need, None))
+    Ok(reading.with_advice(advice, None))
 }
 
-/// How many messages wait behind the stuck heads. `None` unless all of them were counted.
-fn stuck_followers(
-    found: &BlockedLanes,
+/// Counts the messages that wait behind stuck heads. Returns `None` if the count would be
+/// incomplete.
+fn count_stuck_followers(
+    blocked: &BlockedLanes,
     circumstances: &ServiceCircumstances,
-    stuck_heads: i64,
+    stuck_head_count: i64,
 ) -> Option<i64> {
-    let mut heads = 0;
-    let mut followers = 0;
-    for lane in &found.lanes {
+    let mut head_count = 0;
+    let mut follower_count = 0;
+    for lane in &blocked.lanes {
         if let Some(head) = lane.head.as_read()
             && cause(head, circumstances).stalls()
         {
-            heads += 1;
+            head_count += 1;
             let blocks_followers = head.row.table != WorkTable::Inbox || head.row.is_unstored;
             if blocks_followers {
-                followers += lane.followers?;
+                follower_count += lane.followers?;
             }
         }
     }
-    (heads == stuck_heads).then_some(followers)
+    (head_count == stuck_head_count).then_some(follower_count)
 }

@@ -1,4 +1,4 @@
-//! Sagas whose compensation failed, so that a person has to finish it.
+//! Checks for sagas whose compensation failed, so that a person has to finish it.
 
 use std::collections::BTreeSet;
 
@@ -21,8 +21,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let sagas = cache.sagas(tx).await?;
     let total = sagas.failed.len();
     let count = i64::try_from(total).unwrap_or(i64::MAX);
-    let failed = counted(count, "compensation failed", "compensations failed");
-    let message = format!("{failed}{}", name_list(&sagas.failed));
+    let summary = counted(count, "compensation failed", "compensations failed");
+    let message = format!("{summary}{}", format_name_list(&sagas.failed));
 
     let command = match sagas.failed.first() {
         None => "saga list".to_owned(),
@@ -40,12 +40,12 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     Ok(if count == 0 {
         reading
     } else {
-        reading.with_advice(failed, None)
+        reading.with_advice(summary, None)
     })
 }
 
-/// `: checkout 17, checkout 18 and 5 more`.
-fn name_list(sagas: &BTreeSet<(String, String)>) -> String {
+/// Formats the sagas as a suffix such as `: checkout 17, checkout 18 and 5 more`.
+fn format_name_list(sagas: &BTreeSet<(String, String)>) -> String {
     let names: Vec<String> = sagas
         .iter()
         .take(MAX_NAMED)
@@ -55,7 +55,7 @@ fn name_list(sagas: &BTreeSet<(String, String)>) -> String {
     match sagas.len().saturating_sub(MAX_NAMED) {
         _ if names.is_empty() => String::new(),
         0 => format!(": {}", names.join(", ")),
-        more => format!(": {} and {more} more", names.join(", ")),
+        omitted => format!(": {} and {omitted} more", names.join(", ")),
     }
 }
 
@@ -65,16 +65,16 @@ mod tests {
 
     #[test]
     fn the_first_sagas_are_named_and_the_rest_counted() {
-        let name = |count: u32| {
+        let format_names = |count: u32| {
             let sagas = (1..=count).map(|id| ("checkout".to_owned(), id.to_string()));
-            name_list(&sagas.collect())
+            format_name_list(&sagas.collect())
         };
-        assert_eq!(name(0), "");
-        assert_eq!(name(3), ": checkout 1, checkout 2, checkout 3");
+        assert_eq!(format_names(0), "");
+        assert_eq!(format_names(3), ": checkout 1, checkout 2, checkout 3");
         assert!(
-            name(12).ends_with(", checkout 7 and 2 more"),
+            format_names(12).ends_with(", checkout 7 and 2 more"),
             "{}",
-            name(12)
+            format_names(12)
         );
     }
 }

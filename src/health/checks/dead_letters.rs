@@ -1,4 +1,4 @@
-//! Dead letters that await a decision.
+//! Checks the number of dead letters that await a decision.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::duration;
@@ -22,31 +22,31 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let mut command = "dlq list --status undecided".to_owned();
-    let mut since = String::new();
+    let mut period_suffix = String::new();
     if let Some(within) = cache.options.new_within {
         let within = duration::argument(within);
         command = format!("{command} --newer-than {within}");
-        since = format!(" in the last {within}");
+        period_suffix = format!(" in the last {within}");
     }
 
     let totals = cache.dead_letters(tx).await?;
     let count = totals.undecided();
-    let letters = counted(count, "undecided dead letter", "undecided dead letters");
+    let summary = counted(count, "undecided dead letter", "undecided dead letters");
     let reading = CheckReading::new(
         [MeasuredValue::count(count)],
-        format!("{letters}{since}"),
+        format!("{summary}{period_suffix}"),
         command,
     );
 
     Ok(match totals.needing_decision() {
         0 => reading,
-        waiting => {
-            let need = counted(
-                waiting,
+        count => {
+            let advice = counted(
+                count,
                 "dead letter needs a decision",
                 "dead letters need a decision",
             );
-            reading.with_advice(need, Some("dlq groups --status needs-decision"))
+            reading.with_advice(advice, Some("dlq groups --status needs-decision"))
         }
     })
 }

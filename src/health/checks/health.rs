@@ -1,5 +1,5 @@
-//! The checks of the service's own health. A check that finds nothing is left out, unless it was
-//! requested by name.
+//! Checks the service's internals, with one check for each [`HealthTopic`]. A check that finds
+//! nothing is omitted, unless it was requested by name.
 
 use super::{CheckOptions, CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::domain::check::MeasuredValue;
@@ -9,7 +9,8 @@ use crate::store::service::health::{self, CheckupExtent};
 use crate::store::service::streams;
 use crate::store::{ReadTx, Statement};
 
-/// A macro, because the functions of a [`HealthCheck`] can't capture the topic.
+/// Defines the check for a topic. This is a macro because the function pointers in a
+/// [`HealthCheck`] can't capture the topic.
 macro_rules! topic_check {
     ($topic:expr, warning: $warning:literal, critical: $critical:literal) => {
         HealthCheck {
@@ -52,16 +53,16 @@ async fn run(
     cache: &mut ServiceCache,
     topic: HealthTopic,
 ) -> Result<CheckReading> {
-    let named = cache.options.named;
+    let was_requested = cache.options.named;
     let extent = extent(&cache.options);
     let circumstances = match cache.circumstances(tx).await {
         // The `instances` check already reports this error.
-        Err(_) if !named => return Ok(CheckReading::omitted()),
+        Err(_) if !was_requested => return Ok(CheckReading::omitted()),
         circumstances => circumstances?,
     };
 
     let Some(symptoms) = health::symptoms(tx, topic, extent, circumstances).await? else {
-        if !named {
+        if !was_requested {
             return Ok(CheckReading::omitted());
         }
         let message = "not checked, because the schema lacks this feature or the role lacks grants";
@@ -80,7 +81,7 @@ async fn run(
             let message = format!("{all_clear} in the rows searched (`check {name}` searches all)");
             CheckReading::new([MeasuredValue::count(0)], message, format!("check {name}"))
         }
-        None if named => CheckReading::new(
+        None if was_requested => CheckReading::new(
             [MeasuredValue::count(0)],
             topic.all_clear().to_owned(),
             "doctor",

@@ -1,4 +1,4 @@
-//! Instances of the service that are alive, and whether any of them may claim work.
+//! Checks that the service has live instances, and that one of them may claim work.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
@@ -40,10 +40,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         return Ok(CheckReading::from_problem(values, problem));
     }
 
-    let alive = counted(live, "instance is running", "instances are running");
-    let mut message = format!("{alive}, {gone} gone");
-    for stopped in circumstances.stopped_instance_notes() {
-        message = format!("{message}; {stopped}");
+    let summary = counted(live, "instance is running", "instances are running");
+    let mut message = format!("{summary}, {gone} gone");
+    for note in circumstances.stopped_instance_notes() {
+        message = format!("{message}; {note}");
     }
 
     let reading = CheckReading::new([live, gone, 0].map(MeasuredValue::count), message, "doctor");

@@ -1,4 +1,4 @@
-//! Partly done operations that no process is working on.
+//! Checks for partly done operations that no process is working on.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
@@ -14,10 +14,10 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 };
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
-    let found = checks::interrupted(tx).await?;
-    let count = i64::try_from(found.len()).unwrap_or(i64::MAX);
+    let operations = checks::interrupted(tx).await?;
+    let count = i64::try_from(operations.len()).unwrap_or(i64::MAX);
     let values = [MeasuredValue::count(count)];
-    let Some(last) = found.first() else {
+    let Some(latest) = operations.first() else {
         // There are usually none, so only say so if this check was requested by name.
         if !cache.options.named {
             return Ok(CheckReading::omitted());
@@ -26,16 +26,16 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         return Ok(CheckReading::new(values, message, "operation list"));
     };
 
-    let since = last.last_at.ago(tx.now());
+    let ago = latest.last_at.ago(tx.now());
     let (message, command) = if count == 1 {
-        let remaining = counted(last.pending, "message remaining", "messages remaining");
+        let remaining = counted(latest.pending, "message remaining", "messages remaining");
         (
-            format!("{} was interrupted {since}, {remaining}", last.action),
-            format!("operation resume {}", last.operation_id),
+            format!("{} was interrupted {ago}, {remaining}", latest.action),
+            format!("operation resume {}", latest.operation_id),
         )
     } else {
         (
-            format!("{count} operations were interrupted, most recently {since}"),
+            format!("{count} operations were interrupted, most recently {ago}"),
             "operation list".to_owned(),
         )
     };

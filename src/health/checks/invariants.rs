@@ -1,5 +1,5 @@
-//! Invariant violations, as recorded by `invariant check`. Their queries can be slow, so they are
-//! not run here.
+//! Checks for the violations that `invariant check` has recorded. The invariants' queries can be
+//! slow, so they are not run here.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::instant::Instant;
@@ -24,10 +24,10 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     tx.capabilities().require_findings()?;
-    let checks = findings::last_checks(tx).await?;
+    let last_checks = findings::last_checks(tx).await?;
 
-    // Don't report UNKNOWN forever to people who do not use invariants.
-    if checks.is_empty() && !cache.options.named {
+    // Don't report UNKNOWN forever for a service that does not use invariants.
+    if last_checks.is_empty() && !cache.options.named {
         return Ok(CheckReading::omitted());
     }
 
@@ -38,43 +38,44 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
             InvariantQuery::Configured(_) => true,
         };
         if applies {
-            let last_check = checks
+            let last_check = last_checks
                 .iter()
                 .find(|check| check.invariant == invariant.name);
             coverage.add(invariant, last_check);
         }
     }
 
-    let open: i64 = checks.iter().map(|check| check.open).sum();
-    let critical: i64 = checks.iter().map(|check| check.critical).sum();
+    let open_count: i64 = last_checks.iter().map(|check| check.open).sum();
+    let critical_count: i64 = last_checks.iter().map(|check| check.critical).sum();
     let now = tx.now();
 
     // An unchecked invariant may be violated too, so the count is then a lower bound.
     let open_findings = if coverage.is_complete() {
-        MeasuredValue::count(open)
+        MeasuredValue::count(open_count)
     } else {
-        MeasuredValue::at_least(open)
+        MeasuredValue::at_least(open_count)
     };
     let critical_findings = if coverage.misses_critical {
-        MeasuredValue::at_least(critical)
+        MeasuredValue::at_least(critical_count)
     } else {
-        MeasuredValue::count(critical)
+        MeasuredValue::count(critical_count)
     };
     let values = [open_findings, critical_findings, coverage.age(now)];
     let message = format!(
-        "{}, {critical} of them critical{}",
-        counted(open, "open finding", "open findings"),
+        "{}, {critical_count} of them critical{}",
+        counted(open_count, "open finding", "open findings"),
         coverage.describe(now)
     );
 
-    if open > 0 {
-        let need = counted(
-            open,
+    if open_count > 0 {
+        let advice = counted(
+            open_count,
             "invariant finding is open",
             "invariant findings are open",
         );
         return Ok(
-            CheckReading::new(values, message, "finding list --state open").with_advice(need, None),
+            CheckReading::new(values, message, "finding list --state open")
+                .with_advice(advice, None),
         );
     }
 
@@ -89,65 +90,65 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 /// How well the recorded checks cover the invariants that apply to a service.
 #[derive(Default)]
 struct InvariantCoverage {
-    never_checked: i64,
+    never_checked_count: i64,
     /// The number of invariants whose last check had no result.
-    unknown: i64,
+    unknown_count: i64,
     /// Whether a critical invariant is among those that were never checked or are unknown.
     misses_critical: bool,
-    oldest_check: Option<Instant>,
+    oldest_check_at: Option<Instant>,
 }
 
 impl InvariantCoverage {
     fn add(&mut self, invariant: &Invariant, last_check: Option<&LastCheck>) {
         let is_critical = invariant.severity == InvariantSeverity::Critical;
         let Some(check) = last_check else {
-            self.never_checked += 1;
+            self.never_checked_count += 1;
             self.misses_critical |= is_critical;
             return;
         };
 
         if check.verdict == InvariantVerdict::Unknown.name() {
-            self.unknown += 1;
+            self.unknown_count += 1;
             self.misses_critical |= is_critical;
         }
         if self
-            .oldest_check
+            .oldest_check_at
             .is_none_or(|oldest| check.checked_at < oldest)
         {
-            self.oldest_check = Some(check.checked_at);
+            self.oldest_check_at = Some(check.checked_at);
         }
     }
 
     fn is_complete(&self) -> bool {
-        self.never_checked == 0 && self.unknown == 0
+        self.never_checked_count == 0 && self.unknown_count == 0
     }
 
     /// The age of the oldest check in whole seconds.
     fn age(&self, now: Instant) -> MeasuredValue {
-        match self.oldest_check.and_then(|oldest| now.since(oldest)) {
+        match self.oldest_check_at.and_then(|oldest| now.since(oldest)) {
             Some(age) => MeasuredValue::Known(age.as_secs_f64().floor()),
             None => MeasuredValue::Unknown,
         }
     }
 
-    /// Clauses to append to the message, each starting with a semicolon.
+    /// Describes the coverage as clauses to append to the message, each starting with a semicolon.
     fn describe(&self, now: Instant) -> String {
         let mut clauses = Vec::new();
-        if self.never_checked > 0 {
+        if self.never_checked_count > 0 {
             clauses.push(counted(
-                self.never_checked,
+                self.never_checked_count,
                 "invariant was never checked",
                 "invariants were never checked",
             ));
         }
-        if self.unknown > 0 {
+        if self.unknown_count > 0 {
             clauses.push(counted(
-                self.unknown,
+                self.unknown_count,
                 "could not be checked",
                 "could not be checked",
             ));
         }
-        if let Some(oldest) = self.oldest_check {
+        if let Some(oldest) = self.oldest_check_at {
             clauses.push(format!("checked {}", oldest.relative_to(now)));
         }
         clauses.iter().map(|clause| format!("; {clause}")).collect()

@@ -1,4 +1,4 @@
-//! The library's own sagas that are stuck.
+//! Checks for stuck sagas among those that the library itself runs.
 //!
 //! `check` and `metrics` leave this out by default, because only C# can clear an abandoned saga.
 
@@ -14,7 +14,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "library-sagas",
     measures: &[MeasureDefinition::count("library-sagas", "0", "100")],
     prefetch: |tx, options| {
-        if is_wanted(options) {
+        if is_enabled(options) {
             vec![library::read_models_query(tx)]
         } else {
             Vec::new()
@@ -25,13 +25,13 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 
 const COMMAND: &str = "saga stuck --source library";
 
-fn is_wanted(options: &CheckOptions) -> bool {
+fn is_enabled(options: &CheckOptions) -> bool {
     options.named || (options.for_people && options.library_sagas)
 }
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let options = &cache.options;
-    if !is_wanted(options) {
+    if !is_enabled(options) {
         return Ok(CheckReading::omitted());
     }
 
@@ -49,18 +49,18 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     } else {
         Some(library::QUICK_TIMEOUT)
     };
-    let found = library::definitions(tx, configured, timeout).await??;
-    if found.definitions.is_empty() && !options.named {
+    let discovered = library::definitions(tx, configured, timeout).await??;
+    if discovered.definitions.is_empty() && !options.named {
         return Ok(CheckReading::omitted());
     }
 
-    let sagas = SagaCounts::count(tx, &found.definitions).await?;
+    let sagas = SagaCounts::count(tx, &discovered.definitions).await?;
     let message = counted(
         sagas.stuck,
         "library saga is stuck",
         "library sagas are stuck",
     );
-    let unreadable = match found.unreadable.first() {
+    let unreadable = match discovered.unreadable.first() {
         Some(table) if options.named => Some(format!("this role can't read {table}")),
         _ => None,
     };

@@ -58,17 +58,17 @@ pub const CHECKS: &[HealthCheck] = &[
 /// The definition of one check.
 pub struct HealthCheck {
     pub name: &'static str,
-    /// The numbers it measures, the main one first.
+    /// The numbers that the check measures, the main one first.
     pub measures: &'static [MeasureDefinition],
-    /// The queries it will run, so that those of all checks can be sent together.
+    /// Builds the check's queries, so that those of all checks can be sent together.
     pub prefetch: fn(&ReadTx<'_>, &CheckOptions) -> Vec<Statement>,
-    /// Returns one value per measure, in the same order.
+    /// Runs the check. The reading has one value per measure, in the same order.
     pub run: for<'l> fn(&'l mut ReadTx<'_>, &'l mut ServiceCache) -> CheckFuture<'l>,
 }
 
 impl HealthCheck {
-    /// The part of a very large table that the check may read instead of the whole. Its numbers are
-    /// then lower bounds.
+    /// The part of a very large table that the check may read instead of the whole table. The
+    /// check's numbers are then lower bounds.
     pub fn part(&self) -> Option<TablePart> {
         match self.name {
             "dead-letters" => Some(TablePart::DeadLetters),
@@ -87,7 +87,7 @@ pub struct MeasureDefinition {
     pub unit: MeasurementUnit,
     /// The default range outside of which the state is WARNING. Empty means never.
     pub warning: &'static str,
-    /// The same for CRITICAL.
+    /// The default range outside of which the state is CRITICAL. Empty means never.
     pub critical: &'static str,
 }
 
@@ -113,7 +113,7 @@ impl MeasureDefinition {
 
 /// The result of a check, before thresholds are applied.
 pub struct CheckReading {
-    /// Empty if there is nothing to judge, which omits the check from the report.
+    /// One value per measure. If there are none, the check is omitted from the report.
     pub values: Vec<MeasuredValue>,
     pub message: String,
     /// A command that shows or fixes the problem, without the program name.
@@ -125,11 +125,11 @@ pub struct CheckReading {
 /// A short description of what needs attention, and the command to start with.
 #[derive(Clone, Debug)]
 pub struct CheckAdvice {
-    /// `2 streams are stuck`.
+    /// The description, such as `2 streams are stuck`.
     pub text: String,
-    /// Without whizbang's name.
+    /// The command to start with, without the program name.
     pub command: String,
-    /// What to do, if the command alone doesn't say.
+    /// How to fix the problem, if running the command is not enough.
     pub remedy: Option<String>,
 }
 

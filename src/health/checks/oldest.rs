@@ -1,4 +1,4 @@
-//! The age of the oldest claimable row.
+//! Checks the age of the oldest claimable row.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::base::duration::{coarse, exact};
@@ -23,7 +23,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let waiting = states
         .iter()
         .filter_map(|(table, counts)| Some((counts.oldest_waiting?, *table)));
-    let Some((since, table)) = waiting.min() else {
+    let Some((waiting_since, table)) = waiting.min() else {
         return Ok(CheckReading::new(
             [MeasuredValue::Known(0.0)],
             "no rows are waiting".to_owned(),
@@ -31,17 +31,17 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         ));
     };
 
-    let age = now.since(since);
+    let age = now.since(waiting_since);
 
     // A row dated in the future has not waited yet. One dated -infinity has no measurable age.
     let value = match age {
         Some(age) => MeasuredValue::Known(age.as_secs_f64().floor()),
-        None if since < now => MeasuredValue::Unknown,
+        None if waiting_since < now => MeasuredValue::Unknown,
         None => MeasuredValue::Known(0.0),
     };
     let message = match age {
         Some(age) => format!("the oldest waiting {table} row is {} old", exact(age)),
-        None => format!("the oldest waiting {table} row is dated {since}"),
+        None => format!("the oldest waiting {table} row is dated {waiting_since}"),
     };
 
     let waited = age.map_or_else(|| "for an unknown time".to_owned(), coarse);
@@ -50,8 +50,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     } else {
         table.name()
     };
-    let need = format!("{queue} messages have waited {waited}");
-    let explain = format!("stream blocked --oldest --table {}", table.name());
+    let advice = format!("{queue} messages have waited {waited}");
+    let diagnose_command = format!("stream blocked --oldest --table {}", table.name());
 
-    Ok(CheckReading::new([value], message, COMMAND).with_advice(need, Some(&explain)))
+    Ok(CheckReading::new([value], message, COMMAND).with_advice(advice, Some(&diagnose_command)))
 }

@@ -1,4 +1,4 @@
-//! Rows that whizbang parked, whose time has passed, and that are still unclaimed.
+//! Checks for rows that whizbang parked and that are still unclaimed after their time has passed.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
@@ -15,14 +15,14 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
     let now = tx.now();
-    let found = checks::parked_overdue(tx).await?;
+    let overdue = checks::parked_overdue(tx).await?;
 
     let mut message = counted(
-        found.rows,
+        overdue.rows,
         "parked row is overdue",
         "parked rows are overdue",
     );
-    let command = match (found.until, found.first) {
+    let command = match (overdue.until, overdue.first) {
         (Some(until), Some(first)) => {
             message = format!("{message}, the oldest was due {}", until.relative_to(now));
             format!("stream blocked {first}")
@@ -30,13 +30,13 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> 
         _ => "backlog".to_owned(),
     };
 
-    let need = counted(
-        found.rows,
+    let advice = counted(
+        overdue.rows,
         "parked message is overdue",
         "parked messages are overdue",
     );
     Ok(
-        CheckReading::new([MeasuredValue::count(found.rows)], message, command)
-            .with_advice(need, None),
+        CheckReading::new([MeasuredValue::count(overdue.rows)], message, command)
+            .with_advice(advice, None),
     )
 }

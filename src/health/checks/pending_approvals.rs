@@ -1,4 +1,4 @@
-//! Operations that await approval, and those that recently bypassed it.
+//! Checks for operations that await approval, and for those that recently bypassed it.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
@@ -18,35 +18,35 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
     let now = tx.now();
-    let found = checks::approvals(tx).await?;
+    let approvals = checks::approvals(tx).await?;
 
     let mut message = counted(
-        found.waiting,
+        approvals.waiting,
         "operation is waiting for approval",
         "operations are waiting for approval",
     );
-    if let Some(since) = found.since {
+    if let Some(since) = approvals.since {
         message = format!("{message}, the oldest planned {}", since.relative_to(now));
     }
-    if let Some(actor) = &found.broken_by {
-        let broken = counted(
-            found.broken,
+    if let Some(actor) = &approvals.broken_by {
+        let bypassed = counted(
+            approvals.broken,
             "operation skipped approval",
             "operations skipped approval",
         );
-        message = format!("{message}; {broken} in the last day, most recently by {actor}");
+        message = format!("{message}; {bypassed} in the last day, most recently by {actor}");
     }
 
-    let command = match (found.first_waiting, found.last_broken) {
-        (Some(_), _) if found.waiting > 1 => "audit list --state awaiting-approval".to_owned(),
+    let command = match (approvals.first_waiting, approvals.last_broken) {
+        (Some(_), _) if approvals.waiting > 1 => "audit list --state awaiting-approval".to_owned(),
         (Some(waiting), _) => format!("operation show {waiting}"),
-        (None, Some(broken)) => format!("audit show {broken}"),
+        (None, Some(bypassed)) => format!("audit show {bypassed}"),
         (None, None) => "operation list".to_owned(),
     };
 
-    let need = match (found.waiting, found.broken) {
-        (0, broken) => counted(
-            broken,
+    let advice = match (approvals.waiting, approvals.broken) {
+        (0, bypassed) => counted(
+            bypassed,
             "change skipped approval",
             "changes skipped approval",
         ),
@@ -57,6 +57,6 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> 
         ),
     };
 
-    let values = [found.waiting, found.broken].map(MeasuredValue::count);
-    Ok(CheckReading::new(values, message, command).with_advice(need, None))
+    let values = [approvals.waiting, approvals.broken].map(MeasuredValue::count);
+    Ok(CheckReading::new(values, message, command).with_advice(advice, None))
 }

@@ -1,4 +1,4 @@
-//! Poison candidates of the three work tables.
+//! Checks the number of poison candidates in the three work tables.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
@@ -25,7 +25,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         DEFAULT_MAX_ATTEMPTS => "poison list".to_owned(),
         other => format!("poison list --min-attempts {other}"),
     };
-    let need = counted(count, "message keeps failing", "messages keep failing");
+    let advice = counted(count, "message keeps failing", "messages keep failing");
 
-    Ok(CheckReading::new([MeasuredValue::count(count)], message, command).with_advice(need, None))
+    Ok(
+        CheckReading::new([MeasuredValue::count(count)], message, command)
+            .with_advice(advice, None),
+    )
 }

@@ -1,4 +1,4 @@
-//! Whether a runner is alive, once one has registered.
+//! Checks that a runner is alive, provided that one has ever registered.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::domain::check::MeasuredValue;

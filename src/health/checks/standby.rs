@@ -1,4 +1,4 @@
-//! The lag of a standby. On a primary it is omitted, unless it was requested by name.
+//! Checks the lag of a standby. On a primary the check is omitted, unless it was requested by name.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition};
 use crate::domain::check::MeasuredValue;
@@ -17,9 +17,9 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     run: |tx, cache| Box::pin(run(tx, cache.options.named)),
 };
 
-async fn run(tx: &mut ReadTx<'_>, named: bool) -> Result<CheckReading> {
+async fn run(tx: &mut ReadTx<'_>, was_requested: bool) -> Result<CheckReading> {
     let Some(standby) = visibility::standby(tx).await? else {
-        if !named {
+        if !was_requested {
             return Ok(CheckReading::omitted());
         }
         let message = "this server is a primary".to_owned();

@@ -1,4 +1,4 @@
-//! Sagas that do not finish.
+//! Checks for configured sagas that are stuck.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted, saga_reading};
 use crate::error::Result;
@@ -13,7 +13,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 };
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
-    let lists_library = cache.options.library_sagas;
+    let includes_library_sagas = cache.options.library_sagas;
     let sagas = cache.sagas(tx).await?;
     let message = counted(sagas.stuck, "saga is stuck", "sagas are stuck");
     let reading = saga_reading(sagas, sagas.stuck, message.clone(), "saga stuck".to_owned());
@@ -23,7 +23,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     // The library's sagas have their own check, so the list must leave them out to match this
     // count.
-    let may_have_library = lists_library && !library::read_models(tx).await?.is_empty();
-    let command = may_have_library.then_some("saga stuck --source configured");
+    let may_have_library_sagas =
+        includes_library_sagas && !library::read_models(tx).await?.is_empty();
+    let command = may_have_library_sagas.then_some("saga stuck --source configured");
     Ok(reading.with_advice(message, command))
 }

@@ -1,4 +1,4 @@
-//! Our operations on a service, as the live view and the metrics show them.
+//! Counts and lists whizbang's operations on a service, for `watch` and `metrics`.
 
 use sqlx::FromRow;
 use uuid::Uuid;
@@ -9,11 +9,11 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
 queries! {
-    COUNTS = [include_str!("activity/counts.sql")];
+    COUNT_OPERATIONS = [include_str!("activity/counts.sql")];
 
     // The operations on a service that await approval, are planned or are running, latest first.
     // $1 service  $2 limit
-    OPEN = ["
+    LIST_OPEN = ["
         SELECT o.operation_id, o.action, o.state, o.actor, o.started_at,
                o.matched, o.done, o.skipped, o.failed, o.pending
         FROM whizbang_operator.operations AS o
@@ -42,8 +42,8 @@ pub async fn operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<OperationCount
     }
 
     let service = tx.capabilities().service.clone();
-    let count = statement(COUNTS).bind(service);
-    tx.rows("count the operations", count).await.map(Some)
+    let query = statement(COUNT_OPERATIONS).bind(service);
+    tx.rows("count the operations", query).await.map(Some)
 }
 
 /// An operation that is planned or under way.
@@ -74,6 +74,6 @@ pub async fn open_operations(
     }
 
     let service = tx.capabilities().service.clone();
-    let list = statement(OPEN).bind(service).bind(limit);
-    tx.rows("read the operations", list).await.map(Some)
+    let query = statement(LIST_OPEN).bind(service).bind(limit);
+    tx.rows("read the operations", query).await.map(Some)
 }

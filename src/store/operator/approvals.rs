@@ -1,4 +1,4 @@
-//! Dual control: operations that wait for approval.
+//! Stores the approval policy and the operations that wait for a second person's approval.
 //!
 //! Our schema (migration 0008) decides what needs approval and whether it was given, so bypassing
 //! this program does not bypass the policy.
@@ -21,14 +21,14 @@ use crate::store::postgres::statement::statement;
 
 queries! {
     // Lists the approval rules.
-    RULES = ["
+    LIST_RULES = ["
         SELECT p.action, p.environment, p.over_items
         FROM whizbang_operator.policy AS p
         ORDER BY p.action = 'any', p.action, p.environment"];
 
     // Whether the policy requires approval for one item.
     // $1 action  $2 the profile's environment
-    NEEDED = ["SELECT whizbang_operator.needs_approval($1, $2, 1) AS needed"];
+    NEEDS_APPROVAL = ["SELECT whizbang_operator.needs_approval($1, $2, 1) AS needed"];
 
     // Adds or replaces an approval rule.
     // $1 action  $2 environment  $3 how many items need no approval
@@ -58,7 +58,7 @@ queries! {
 
     // Consumes an operation's approval.
     // $1 operation
-    USE = ["SELECT whizbang_operator.use_approval($1)"];
+    USE_APPROVAL = ["SELECT whizbang_operator.use_approval($1)"];
 
     // Approves or rejects a plan.
     // $1 operation  $2 digest of the reviewed plan  $3 `approved` or `rejected`
@@ -66,7 +66,7 @@ queries! {
     DECIDE = ["SELECT whizbang_operator.decide_operation($1, $2, $3, $4) AS sequence"];
 }
 
-/// Describes operations that need approval. Only the policy's owner may change rules.
+/// A rule that makes operations need approval. Only the policy's owner may change rules.
 #[derive(Clone, Debug, FromRow, PartialEq, Eq)]
 pub struct ApprovalRule {
     /// `any` matches every action on messages.
@@ -79,7 +79,7 @@ pub struct ApprovalRule {
 
 pub async fn rules(tx: &mut ReadTx<'_>) -> Result<Vec<ApprovalRule>> {
     tx.capabilities().require_approvals()?;
-    tx.rows("read the policy", statement(RULES)).await
+    tx.rows("read the policy", statement(LIST_RULES)).await
 }
 
 #[derive(FromRow)]
@@ -87,28 +87,28 @@ struct ApprovalNeeded {
     needed: bool,
 }
 
-/// Whether this action needs approval even for a single item. Ask this before an effect that cannot
-/// be rolled back, because our schema checks only once it knows the number of items.
+/// Whether this action needs approval even for a single item. Call this before an effect that
+/// cannot be rolled back, because our schema checks only once it knows the number of items.
 pub async fn needed(
     tx: &mut ReadTx<'_>,
     action: ChangeAction,
     environment: Option<&str>,
 ) -> Result<bool> {
     tx.capabilities().require_approvals()?;
-    let query = statement(NEEDED)
+    let query = statement(NEEDS_APPROVAL)
         .bind(action.name())
         .bind(environment.map(str::to_owned));
-    let answer: ApprovalNeeded = tx.row("read the policy", query).await?;
-    Ok(answer.needed)
+    let row: ApprovalNeeded = tx.row("read the policy", query).await?;
+    Ok(row.needed)
 }
 
 /// Adds a rule, replacing any for the same action and environment.
 pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &ApprovalRule) -> Result<()> {
-    let set = statement(SET_RULE)
+    let upsert = statement(SET_RULE)
         .bind(rule.action.clone())
         .bind(rule.environment.clone())
         .bind(rule.over_items);
-    tx.execute("set the rule", set).await.map(drop)
+    tx.execute("set the rule", upsert).await.map(drop)
 }
 
 pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) -> Result<()> {
@@ -145,21 +145,21 @@ pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
 
 impl Store {
     /// Plans an operation that is not about messages, for [`perform`](Self::perform). Its items are
-    /// `request.named`, and its parameters hold everything needed to run it.
-    pub async fn propose(&mut self, request: &OperationSpec) -> Result<SavedPlan> {
+    /// `spec.named`, and its parameters hold everything needed to run it.
+    pub async fn propose(&mut self, spec: &OperationSpec) -> Result<SavedPlan> {
         let propose = async |tx: &mut AuditedTx<'_>| {
-            operations::start(tx, request).await?;
-            let name = statement(PROPOSE)
-                .bind(request.operation_id)
-                .bind(request.named.clone());
-            tx.execute("record what needs approval", name).await?;
+            operations::start(tx, spec).await?;
+            let insert = statement(PROPOSE)
+                .bind(spec.operation_id)
+                .bind(spec.named.clone());
+            tx.execute("record what needs approval", insert).await?;
 
             let plan = bulk::save_plan(tx).await?;
             operations::append_audit(tx).await?;
             Ok(plan)
         };
 
-        Ok(self.transact(request, CommitMode::Apply, propose).await?)
+        Ok(self.transact(spec, CommitMode::Apply, propose).await?)
     }
 
     /// Runs a proposed operation and ends it, in one transaction. `work` returns one outcome per
@@ -169,14 +169,14 @@ impl Store {
     /// ended. A failure changes nothing.
     pub async fn perform(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         attribution: &Attribution,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<ItemOutcome>>,
     ) -> Result<ItemTally> {
         let perform = async |tx: &mut AuditedTx<'_>| {
             bulk::lock_operation(tx).await?;
             let outcomes = work(tx).await?;
-            if outcomes.len() != request.named.len() {
+            if outcomes.len() != spec.named.len() {
                 return Err(Error::bug("a proposed operation lost an item"));
             }
 
@@ -184,23 +184,23 @@ impl Store {
             bulk::settle(tx, attribution, &ordinals, &outcomes).await
         };
 
-        Ok(self.transact(request, CommitMode::Apply, perform).await?)
+        Ok(self.transact(spec, CommitMode::Apply, perform).await?)
     }
 
     /// Consumes a proposed operation's approval for an effect outside this database.
     ///
-    /// `work` records that the effect is starting, and it may start once this returns.
+    /// `work` records that the effect is starting. The effect may start once this function returns.
     /// [`perform`](Self::perform) then records the result, even if the approval has expired by
     /// then. Fails with declined (5) without a valid, unused approval, and with conflict (6) if the
     /// operation has ended.
     pub async fn use_approval<T>(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         attribution: &Attribution,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<T> {
         let begin = async |tx: &mut AuditedTx<'_>| {
-            let consume = statement(USE).bind(tx.operation_id());
+            let consume = statement(USE_APPROVAL).bind(tx.operation_id());
             tx.execute("use the approval", consume).await?;
 
             let value = work(tx).await?;
@@ -208,14 +208,14 @@ impl Store {
             Ok(value)
         };
 
-        Ok(self.transact(request, CommitMode::Apply, begin).await?)
+        Ok(self.transact(spec, CommitMode::Apply, begin).await?)
     }
 
     /// Lets a planned operation proceed without approval, and records who decided that and why.
     /// Fails with conflict (6) if it has ended.
     pub async fn break_glass(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         attribution: &Attribution,
     ) -> Result<()> {
         let bypass = async |tx: &mut AuditedTx<'_>| {
@@ -224,7 +224,7 @@ impl Store {
             bulk::append_audit(tx, &attribution.with("glass_broken", json!(true))).await
         };
 
-        Ok(self.transact(request, CommitMode::Apply, bypass).await?)
+        Ok(self.transact(spec, CommitMode::Apply, bypass).await?)
     }
 
     /// Approves or rejects the plan with this digest, as the session's role. An approved plan can
@@ -234,7 +234,7 @@ impl Store {
     /// awaits approval or the digest differs.
     pub async fn decide(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         attribution: &Attribution,
         digest: &str,
         decision: ApprovalDecision,
@@ -253,11 +253,11 @@ impl Store {
                 .bind(Json(attribution.record.clone()));
             tx.execute("record the approval decision", decide)
                 .await
-                .map_err(|error| with_decision_hints(error, decision, request.operation_id))?;
+                .map_err(|error| with_decision_hints(error, decision, spec.operation_id))?;
             Ok(())
         };
 
-        Ok(self.transact(request, CommitMode::Apply, decide).await?)
+        Ok(self.transact(spec, CommitMode::Apply, decide).await?)
     }
 }
 

@@ -28,10 +28,10 @@ queries! {
                (SELECT max(a.sequence) FROM whizbang_operator.audit AS a) AS last
         FROM whizbang_operator.audit_head AS h"];
 
-    DIFFERENCES = [include_str!("audit/differences.sql")];
+    FIND_MISMATCH = [include_str!("audit/differences.sql")];
 
     // The oldest operation without an audit record.
-    UNRECORDED = ["
+    FIND_UNRECORDED = ["
         SELECT o.operation_id
         FROM whizbang_operator.operations AS o
         WHERE NOT EXISTS (SELECT FROM whizbang_operator.audit AS a
@@ -44,18 +44,19 @@ queries! {
 #[derive(Clone, Debug, Default)]
 pub struct OperationFilter {
     pub services: Vec<String>,
-    /// Ran at this time or later.
+    /// Selects operations that ran at this time or later.
     pub since: Option<TimeBound>,
-    /// Ran at this time or earlier.
+    /// Selects operations that ran at this time or earlier.
     pub until: Option<TimeBound>,
-    /// Matches the actor or the OS user of whoever planned or applied it.
+    /// Matches the actor or the OS user who planned or applied the operation.
     pub actor: Option<Glob>,
     pub actions: Vec<String>,
     /// The id of an operation, message, dead letter or stream.
     pub target: Option<Uuid>,
     pub ticket: Option<Glob>,
     pub states: Vec<String>,
-    /// Selects only, or all but, the unattended runs that changed nothing.
+    /// If `Some(true)`, selects only the unattended runs that changed nothing. If `Some(false)`,
+    /// excludes them.
     pub idle: Option<bool>,
     /// Takes the newest operations of each actor in turn, instead of the newest overall.
     pub fair_to_actors: bool,
@@ -88,7 +89,7 @@ pub struct AuditedOperation {
     pub era: String,
     pub started_at: Instant,
     pub settled_at: Option<Instant>,
-    /// All items.
+    /// The total number of items. The next four fields break it down.
     pub matched: i64,
     /// Items changed.
     pub done: i64,
@@ -112,7 +113,7 @@ pub struct AuditedOperation {
 }
 
 impl AuditedOperation {
-    /// When it began to make changes, or when it was planned if it hasn't yet.
+    /// When the operation began to make changes, or when it was planned if it hasn't yet.
     pub fn ran_at(&self) -> Instant {
         self.applied_at.unwrap_or(self.started_at)
     }
@@ -133,7 +134,7 @@ pub async fn list(
 ) -> Result<Vec<AuditedOperation>> {
     tx.capabilities().require_operator_schema()?;
 
-    let list = statement(LIST)
+    let query = statement(LIST)
         .bind(after.map(|(time, _)| time))
         .bind(after.map(|(_, id)| id))
         .bind(limit)
@@ -149,12 +150,13 @@ pub async fn list(
         .bind(filter.idle)
         .bind(filter.fair_to_actors);
 
-    tx.rows("list the operations", list).await
+    tx.rows("list the operations", query).await
 }
 
+/// An item of an operation, as it was recorded.
 #[derive(Clone, Debug)]
 pub struct AuditedItem {
-    /// The id as it was given.
+    /// The id as the user gave it.
     pub named: String,
     pub source_table: Option<String>,
     pub message_id: Option<Uuid>,
@@ -163,9 +165,9 @@ pub struct AuditedItem {
     pub result: String,
     /// The code of the reason why the item was not done.
     pub code: Option<String>,
-    /// What was done or why not.
+    /// A description of the change, or of why it was not made.
     pub message: Option<String>,
-    /// The row as it was.
+    /// The row before the change.
     pub before: Option<Value>,
     /// The row's state after the change.
     pub after: Option<Value>,
@@ -193,19 +195,19 @@ impl FromRow<'_, PgRow> for AuditedItem {
     }
 }
 
-/// The first `limit` items of an operation. Row images include message bodies only if `bodies` is
-/// set.
+/// Fetches the first `limit` items of an operation that have one of `results`, or any result if
+/// that is empty. Saved rows include message bodies only if `include_bodies` is set.
 pub async fn items(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     limit: i64,
-    bodies: bool,
+    include_bodies: bool,
     results: &[String],
 ) -> Result<Vec<AuditedItem>> {
     let items = statement(ITEMS)
         .bind(operation)
         .bind(limit)
-        .bind(bodies)
+        .bind(include_bodies)
         .bind(non_empty(results.to_vec()));
     tx.rows("read the operation's items", items).await
 }
@@ -233,7 +235,7 @@ impl AuditRecord {
     }
 }
 
-/// The records after sequence number `after`, oldest first.
+/// Fetches the records after sequence number `after`, oldest first.
 pub async fn records(
     tx: &mut ReadTx<'_>,
     after: i64,
@@ -249,15 +251,15 @@ pub async fn records(
 /// The expected and the actual end of the chain.
 #[derive(Clone, Debug, FromRow)]
 pub struct ChainHead {
-    /// The expected last record.
+    /// The sequence number of the expected last record.
     pub sequence: i64,
     /// The expected hash of that record.
     pub hash: Vec<u8>,
-    /// The actual last record.
+    /// The sequence number of the actual last record.
     pub last: Option<i64>,
 }
 
-/// The head of the chain, or `None` if somebody deleted it.
+/// Fetches the head of the chain. Returns `None` if its row was deleted.
 pub async fn head(tx: &mut ReadTx<'_>) -> Result<Option<ChainHead>> {
     tx.capabilities().require_approvals()?;
     tx.optional("read the head of the audit log", statement(HEAD))
@@ -285,23 +287,23 @@ pub async fn difference(
     last: i64,
     verified_to: Option<i64>,
 ) -> Result<Option<AuditMismatch>> {
-    let compare = statement(DIFFERENCES)
+    let query = statement(FIND_MISMATCH)
         .bind(first)
         .bind(last)
         .bind(verified_to)
         .bind(None::<i32>);
-    tx.optional("compare the audit log with the operations", compare)
+    tx.optional("compare the audit log with the operations", query)
         .await
 }
 
-/// The [`head`] of the chain and its last `count` records.
+/// Fetches the head of the chain and its last `count` records.
 pub async fn end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<(ChainHead, Vec<AuditRecord>)>> {
-    const DOING: &str = "read the end of the audit log";
+    const ERROR_CONTEXT: &str = "read the end of the audit log";
 
     tx.capabilities().require_approvals()?;
-    let [head, records] = tx.batch(DOING, end_queries(count)).await?;
-    let records = read(DOING, &records)?;
-    let head: Option<ChainHead> = read(DOING, &head)?.pop();
+    let [head, records] = tx.batch(ERROR_CONTEXT, end_queries(count)).await?;
+    let records = read(ERROR_CONTEXT, &records)?;
+    let head: Option<ChainHead> = read(ERROR_CONTEXT, &head)?.pop();
     Ok(head.map(|head| (head, records)))
 }
 
@@ -313,25 +315,26 @@ fn end_queries(count: i32) -> [Statement; 2] {
     [statement(HEAD), last]
 }
 
-/// Runs [`difference`] on the last `count` records. Returns `None` after half a second.
+/// Runs [`difference`] on the last `count` records. The outer option is `None` if the query timed
+/// out, which it does after half a second.
 pub async fn difference_at_end(
     tx: &mut ReadTx<'_>,
     count: i32,
 ) -> Result<Option<Option<AuditMismatch>>> {
-    const DOING: &str = "compare the audit log with the operations";
+    const ERROR_CONTEXT: &str = "compare the audit log with the operations";
 
     let [rows] = tx
-        .batch_within(DOING, None, [difference_query(count)])
+        .batch_within(ERROR_CONTEXT, None, [difference_query(count)])
         .await?;
     match rows {
-        Some(rows) => Ok(Some(read(DOING, &rows)?.pop())),
+        Some(rows) => Ok(Some(read(ERROR_CONTEXT, &rows)?.pop())),
         None => Ok(None),
     }
 }
 
 fn difference_query(count: i32) -> Statement {
     // Trust the prune records of the whole chain, because only its end was verified here.
-    statement(DIFFERENCES)
+    statement(FIND_MISMATCH)
         .bind(None::<i64>)
         .bind(None::<i64>)
         .bind(None::<i64>)
@@ -354,11 +357,11 @@ pub fn chain_end_queries(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
     ]
 }
 
-/// The oldest operation without an audit record.
+/// Finds the oldest operation without an audit record.
 pub async fn unrecorded(tx: &mut ReadTx<'_>) -> Result<Option<Uuid>> {
-    let unrecorded = statement(UNRECORDED);
-    let found: Vec<Uuid> = tx
+    let unrecorded = statement(FIND_UNRECORDED);
+    let ids: Vec<Uuid> = tx
         .ids("look for operations without an audit record", unrecorded)
         .await?;
-    Ok(found.first().copied())
+    Ok(ids.first().copied())
 }

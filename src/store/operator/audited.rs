@@ -1,4 +1,4 @@
-//! Changes: a transaction that cannot commit without its audit record.
+//! Runs changes in transactions that cannot commit without their audit record.
 
 use std::time::Duration;
 
@@ -17,7 +17,11 @@ use crate::store::service::read::require_service;
 use crate::store::service::schema::privileges;
 use crate::store::service::writes::wakeups;
 
-/// How an operation ended.
+/// How many times to ask the server about a lost commit.
+const COMMIT_STATUS_ATTEMPTS: u32 = 10;
+const COMMIT_STATUS_INTERVAL: Duration = Duration::from_millis(500);
+
+/// The outcomes of a finished operation.
 #[derive(Clone, Debug)]
 pub struct OperationResult {
     pub operation_id: Uuid,
@@ -33,11 +37,11 @@ impl OperationResult {
 /// How to continue an operation after the work of its first transaction.
 #[derive(Clone, Debug)]
 pub enum TxDecision<T> {
-    /// Its members are kept as a plan, for [`Store::chunk`].
+    /// Save the operation's members as a plan, for [`Store::chunk`].
     SavePlan(T),
     /// All items were handled in this transaction. Holds their ordinals and outcomes.
     Done(Vec<i32>, Vec<ItemOutcome>),
-    /// Nothing is kept.
+    /// Roll back, and record nothing.
     RollBack(T),
 }
 
@@ -65,27 +69,27 @@ impl Store {
     /// written. If the connection is lost, the error (8) says whether the change was committed.
     pub async fn operate<T>(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         mode: CommitMode,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<TxDecision<T>>,
     ) -> Result<TxResult<T>> {
         let attempt = async |tx: &mut AuditedTx<'_>| {
-            operations::start(tx, request).await?;
-            let next = work(tx).await?;
-            record_next_step(tx, next, mode).await
+            operations::start(tx, spec).await?;
+            let decision = work(tx).await?;
+            record_decision(tx, decision, mode).await
         };
 
-        match self.transact(request, mode, attempt).await {
+        match self.transact(spec, mode, attempt).await {
             Ok(result) => Ok(result),
             Err(TxFailure::Work(error)) if needs_approver(&error) => {
                 Ok(TxResult::NeedsApprover(error))
             }
             Err(TxFailure::Work(error))
                 if mode == CommitMode::Apply
-                    && !request.named.is_empty()
-                    && leaves_record(&error) =>
+                    && !spec.named.is_empty()
+                    && should_record_failure(&error) =>
             {
-                if self.record_failure(request, &error).await.is_err() {
+                if self.record_failure(spec, &error).await.is_err() {
                     let _ = self.rollback().await;
                     return Err(error.hint("this failure could not be recorded in the audit log"));
                 }
@@ -98,7 +102,7 @@ impl Store {
     /// Like [`operate`](Self::operate), for `work` that always performs the whole operation.
     pub async fn mutate(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         mode: CommitMode,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<ItemOutcome>>,
     ) -> Result<OperationResult> {
@@ -110,7 +114,7 @@ impl Store {
             ))
         };
 
-        match self.operate(request, mode, perform).await? {
+        match self.operate(spec, mode, perform).await? {
             TxResult::Done(result) => Ok(result),
             TxResult::NeedsApprover(refusal) => Err(refusal),
             TxResult::Planned(..) | TxResult::RolledBack(()) => {
@@ -121,52 +125,51 @@ impl Store {
 
     /// Starts a parent operation. It is committed as running, with an audit record, so that it is
     /// visible if it never finishes.
-    pub async fn begin_operation(&mut self, request: &OperationSpec) -> Result<()> {
+    pub async fn begin_operation(&mut self, spec: &OperationSpec) -> Result<()> {
         let begin = async |tx: &mut AuditedTx<'_>| {
-            operations::start(tx, request).await?;
+            operations::start(tx, spec).await?;
             operations::append_audit(tx).await
         };
-        Ok(self.transact(request, CommitMode::Apply, begin).await?)
+        Ok(self.transact(spec, CommitMode::Apply, begin).await?)
     }
 
     /// Ends an operation from [`begin_operation`](Self::begin_operation) and writes its audit
     /// record.
     pub async fn end_operation(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         outcomes: &[ItemOutcome],
     ) -> Result<()> {
         let end = async |tx: &mut AuditedTx<'_>| operations::end(tx, outcomes).await;
-        Ok(self.transact(request, CommitMode::Apply, end).await?)
+        Ok(self.transact(spec, CommitMode::Apply, end).await?)
     }
 
     /// Runs `work` and commits, or rolls back in a dry run. This writes no audit record, so `work`
     /// must write any that is needed.
     pub(super) async fn transact<T>(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         mode: CommitMode,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<T, TxFailure> {
-        self.transact_with(TxAccess::Write, request, mode, work)
-            .await
+        self.transact_with(TxAccess::Write, spec, mode, work).await
     }
 
     /// Like [`transact`](Self::transact), with a choice of isolation.
     pub(super) async fn transact_with<T>(
         &mut self,
         access: TxAccess,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         mode: CommitMode,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<T, TxFailure> {
-        match self.attempt(access, request, mode, work).await {
+        match self.attempt(access, spec, mode, work).await {
             Ok(TxEnd::Finished(value)) => Ok(value),
             Ok(TxEnd::InDoubt {
                 error,
                 xid: Some(xid),
             }) => {
-                let error = self.explain_lost_commit(request, error, &xid).await;
+                let error = self.explain_lost_commit(spec, error, &xid).await;
                 Err(TxFailure::Commit(error))
             }
             Ok(TxEnd::InDoubt { error, xid: None }) => Err(TxFailure::Work(error)),
@@ -174,7 +177,7 @@ impl Store {
                 // The rollback may fail too, if the connection is gone. The first error is the one
                 // to report.
                 let _ = self.rollback().await;
-                let error = self.with_missing_grants(request.action, error).await;
+                let error = self.with_missing_grants(spec.action, error).await;
                 Err(TxFailure::Work(error))
             }
         }
@@ -187,17 +190,17 @@ impl Store {
             return error;
         }
 
-        let missing = self
+        let missing_grants = self
             .read(async |tx| privileges::missing_for(tx, action.name()).await)
             .await
             .unwrap_or_default();
-        if !missing.is_empty() && self.is_requester().await.unwrap_or_default() {
+        if !missing_grants.is_empty() && self.is_requester().await.unwrap_or_default() {
             return error.hint(
                 "this command can't be sent to a runner, so it needs a role with direct access",
             );
         }
 
-        for grant in missing {
+        for grant in missing_grants {
             error = error.hint(format!("ask the schema owner to run `{grant}`"));
         }
         error
@@ -207,7 +210,7 @@ impl Store {
     async fn attempt<T>(
         &mut self,
         access: TxAccess,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         mode: CommitMode,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<TxEnd<T>> {
@@ -215,12 +218,12 @@ impl Store {
         let schema = self.scope().single()?.map(str::to_owned);
         let progress = self.progress();
         let trust = self.trust();
-        let limits = self.limits();
+        let timeouts = self.limits();
 
         let read = self.begin(schema.as_deref(), access).await?;
-        progress.changing(request.operation_id);
+        progress.changing(spec.operation_id);
 
-        let mut tx = AuditedTx::new(read, request, mode);
+        let mut tx = AuditedTx::new(read, spec, mode);
         tx.trust = trust;
         require_service(tx.capabilities(), schema.as_deref())?;
         tx.capabilities().require_approvals()?;
@@ -252,21 +255,21 @@ impl Store {
         }
 
         progress.closed();
-        if request.action.changes_the_service() {
-            wakeups::queued(&mut tx, limits).await;
+        if spec.action.changes_the_service() {
+            wakeups::queued(&mut tx, timeouts).await;
         }
         Ok(TxEnd::Finished(value))
     }
 
     /// Records a failed change in a separate transaction.
-    async fn record_failure(&mut self, request: &OperationSpec, error: &Error) -> Result<()> {
+    async fn record_failure(&mut self, spec: &OperationSpec, error: &Error) -> Result<()> {
         let schema = self.scope().single()?.map(str::to_owned);
         let read = self.begin(schema.as_deref(), TxAccess::Write).await?;
-        let mut tx = AuditedTx::new(read, request, CommitMode::Apply);
-        operations::start(&mut tx, request).await?;
+        let mut tx = AuditedTx::new(read, spec, CommitMode::Apply);
+        operations::start(&mut tx, spec).await?;
 
-        let failed = |named: &String| ItemOutcome {
-            requested_id: named.clone(),
+        let failed_outcome = |requested_id: &String| ItemOutcome {
+            requested_id: requested_id.clone(),
             target: None,
             result: ItemResult::Failed,
             code: Some("operation-failed".to_owned()),
@@ -274,7 +277,7 @@ impl Store {
             warnings: Vec::new(),
             after: Value::Null,
         };
-        let outcomes: Vec<ItemOutcome> = request.named.iter().map(failed).collect();
+        let outcomes: Vec<ItemOutcome> = spec.named.iter().map(failed_outcome).collect();
         operations::settle(&mut tx, &outcomes, "failed", Some(&error.to_string())).await?;
         operations::append_audit(&mut tx).await?;
 
@@ -291,20 +294,20 @@ impl Store {
     /// Reconnects after a failed COMMIT and asks the server whether the transaction committed.
     pub(super) async fn explain_lost_commit(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         error: Error,
         xid: &str,
     ) -> Error {
         self.forget_connection();
-        let operation_id = request.operation_id;
+        let operation_id = spec.operation_id;
 
-        // In a bulk operation this was only one chunk, so say nothing about the others.
-        let (what, not_applied) = match self.progress().unfinished() {
+        // In a bulk operation the commit covered only one chunk, so the message names that chunk.
+        let (subject, not_applied) = match self.progress().unfinished() {
             Some(_) => ("the current chunk", "the current chunk was not applied"),
             None => ("the change", "nothing was changed"),
         };
 
-        for _ in 0..10 {
+        for _ in 0..COMMIT_STATUS_ATTEMPTS {
             let status = self
                 .read_bare(async |tx| operations::transaction_status(tx, xid).await)
                 .await;
@@ -313,7 +316,7 @@ impl Store {
                 Ok(Some("committed")) => {
                     return Error::new(
                         ExitStatus::Unavailable,
-                        format!("the connection was lost, but {what} was committed"),
+                        format!("the connection was lost, but {subject} was committed"),
                     )
                     .hint(format!(
                         "run {} to see what was done",
@@ -329,7 +332,7 @@ impl Store {
                         None => lost.hint("run the same command again"),
                     };
                 }
-                _ => tokio::time::sleep(Duration::from_millis(500)).await,
+                _ => tokio::time::sleep(COMMIT_STATUS_INTERVAL).await,
             }
         }
 
@@ -345,13 +348,13 @@ impl Store {
     }
 }
 
-/// Records what the work of an operation's first transaction decided.
-async fn record_next_step<T>(
+/// Carries out and records the decision of an operation's first transaction.
+async fn record_decision<T>(
     tx: &mut AuditedTx<'_>,
-    next: TxDecision<T>,
+    decision: TxDecision<T>,
     mode: CommitMode,
 ) -> Result<TxResult<T>> {
-    match next {
+    match decision {
         TxDecision::SavePlan(value) => {
             let plan = bulk::save_plan(tx).await?;
             if plan.members == 0 {
@@ -405,9 +408,9 @@ impl CommitFailure {
 
 /// How a transaction failed.
 pub(in crate::store) enum TxFailure {
-    /// Before COMMIT: nothing was changed.
+    /// The transaction failed before COMMIT, so nothing was changed.
     Work(Error),
-    /// COMMIT got no response. The error says what the server knows about the transaction.
+    /// COMMIT got no response. The error reports whether the server committed the transaction.
     Commit(Error),
 }
 
@@ -421,7 +424,7 @@ impl From<TxFailure> for Error {
 
 /// Whether this failure is recorded. Usage errors, configuration errors and a missing approval come
 /// before the change. After a schema or audit error the record could not be written.
-fn leaves_record(error: &Error) -> bool {
+fn should_record_failure(error: &Error) -> bool {
     !matches!(
         error.status(),
         ExitStatus::Usage

@@ -27,7 +27,7 @@ queries! {
         ORDER BY o.parameters ->> 'check', o.started_at DESC, o.operation_id DESC"];
 }
 
-/// Parked rows that have not moved although their time has come.
+/// Parked rows that are still unclaimed although they are due.
 #[derive(Clone, Copy, Debug, FromRow)]
 pub struct OverdueRows {
     pub rows: i64,
@@ -41,7 +41,7 @@ pub struct OverdueRows {
 pub async fn parked_overdue(tx: &mut ReadTx<'_>) -> Result<OverdueRows> {
     require_readable_audit_log(tx)?;
     let query = parked_overdue_query(tx);
-    single_row(tx, "look for parked rows that are overdue", query).await
+    fetch_single_row(tx, "look for parked rows that are overdue", query).await
 }
 
 /// The query of [`parked_overdue`], for prefetching.
@@ -73,9 +73,9 @@ pub struct ApprovalCounts {
     /// When `first_waiting` was planned.
     pub since: Option<Instant>,
     pub first_waiting: Option<Uuid>,
-    /// How many bypassed approval.
+    /// The number of operations that bypassed approval ("broke the glass").
     pub broken: i64,
-    /// The latest operation that did so.
+    /// The latest operation that bypassed approval.
     pub last_broken: Option<Uuid>,
     /// Who planned `last_broken`.
     pub broken_by: Option<String>,
@@ -85,7 +85,7 @@ pub async fn approvals(tx: &mut ReadTx<'_>) -> Result<ApprovalCounts> {
     require_readable_audit_log(tx)?;
     tx.capabilities().require_approvals()?;
     let query = approvals_query(tx);
-    single_row(tx, "look for approvals", query).await
+    fetch_single_row(tx, "look for approvals", query).await
 }
 
 /// The query of [`approvals`], for prefetching.
@@ -97,21 +97,21 @@ pub fn approvals_query(tx: &ReadTx<'_>) -> Statement {
     }
 }
 
-/// An unfinished bulk operation that nobody is working on.
+/// An unfinished bulk operation that no process is working on.
 #[derive(Clone, Debug, FromRow)]
 pub struct InterruptedOperation {
     pub operation_id: Uuid,
     pub action: String,
     pub pending: i64,
-    /// When it last made progress.
+    /// When the operation last made progress.
     pub last_at: Instant,
 }
 
-/// Returns nothing if this role may not read the audit log.
+/// Lists the interrupted operations. The list is empty if this role may not read the audit log.
 pub async fn interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<InterruptedOperation>> {
-    const DOING: &str = "look for interrupted operations";
-    let [rows] = tx.batch(DOING, [interrupted_query(tx)]).await?;
-    read(DOING, &rows)
+    const ERROR_CONTEXT: &str = "look for interrupted operations";
+    let [rows] = tx.batch(ERROR_CONTEXT, [interrupted_query(tx)]).await?;
+    read(ERROR_CONTEXT, &rows)
 }
 
 /// The query of [`interrupted`], for prefetching.
@@ -123,7 +123,7 @@ pub fn interrupted_query(tx: &ReadTx<'_>) -> Statement {
     }
 }
 
-/// A query about this service, or an empty statement if this role may not read the audit log.
+/// Binds the service to `sql`. Returns an empty statement if this role may not read the audit log.
 fn service_query(tx: &ReadTx<'_>, sql: Query) -> Statement {
     if tx.capabilities().operations_readable {
         statement(sql).bind(tx.service())
@@ -132,17 +132,21 @@ fn service_query(tx: &ReadTx<'_>, sql: Query) -> Statement {
     }
 }
 
-async fn single_row<T>(tx: &mut ReadTx<'_>, doing: &str, query: Statement) -> Result<T>
+async fn fetch_single_row<T>(
+    tx: &mut ReadTx<'_>,
+    error_context: &str,
+    query: Statement,
+) -> Result<T>
 where
     T: for<'r> FromRow<'r, PgRow>,
 {
-    let [rows] = tx.batch(doing, [query]).await?;
-    read(doing, &rows)?
+    let [rows] = tx.batch(error_context, [query]).await?;
+    read(error_context, &rows)?
         .pop()
         .ok_or_else(|| Error::bug("a query that should return one row returned none"))
 }
 
-/// A record that somebody silenced a check.
+/// A record that an operator silenced a check.
 #[derive(Clone, Debug, FromRow)]
 pub struct Acknowledgement {
     pub actor: String,
@@ -152,11 +156,12 @@ pub struct Acknowledgement {
     pub parameters: Value,
 }
 
-/// The latest acknowledgement of each check. Empty if this role may not read the audit log.
+/// Fetches the latest acknowledgement of each check, or none if this role may not read the audit
+/// log.
 pub async fn acknowledged(tx: &mut ReadTx<'_>) -> Result<Vec<Acknowledgement>> {
-    const DOING: &str = "look for acknowledgements";
-    let [latest] = tx.batch(DOING, [acknowledged_query(tx)]).await?;
-    read(DOING, &latest)
+    const ERROR_CONTEXT: &str = "look for acknowledgements";
+    let [rows] = tx.batch(ERROR_CONTEXT, [acknowledged_query(tx)]).await?;
+    read(ERROR_CONTEXT, &rows)
 }
 
 /// The query of [`acknowledged`], for prefetching.

@@ -21,7 +21,7 @@ use crate::store::service::sagas::library::{self, OwningSaga};
 queries! {
     // The text at a path in the metadata of dead letters. Those without one are omitted.
     // $1 dead letters  $2 path, outermost key first
-    LETTER_TEXTS = ["
+    METADATA_TEXTS = ["
         SELECT found.dead_letter_id, found.text
           FROM (SELECT d.dead_letter_id,
                        coalesce(d.metadata #>> $2, d.envelope -> 'metadata' #>> $2) AS text
@@ -31,55 +31,60 @@ queries! {
         needs: ["wh_dead_letters"];
 }
 
-/// Which sagas to look for.
+/// The options for looking up the sagas of dead letters.
 #[derive(Clone, Copy)]
 pub struct SagaLookup<'d> {
     pub configured: &'d [SagaDefinition],
-    /// Also look for the library's sagas that are not configured.
+    /// Whether to also look for the library's sagas that are not configured.
     pub library: bool,
-    /// Report a kind of saga whose query fails as unknown, instead of failing.
+    /// Whether a failed saga query yields an unknown status instead of an error.
     pub may_be_unknown: bool,
 }
 
-/// Maps dead letters, each given with its stream, to their sagas. Those without a saga are omitted.
+/// Finds the sagas of dead letters, which are given as `(dead letter id, stream id)`. Dead letters
+/// without a saga are omitted.
 ///
 /// If a configured query fails, [`query_failure`] describes the error.
 pub async fn by_dead_letter(
     tx: &mut ReadTx<'_>,
-    sought: SagaLookup<'_>,
-    letters: &[(Uuid, Option<Uuid>)],
+    lookup: SagaLookup<'_>,
+    dead_letters: &[(Uuid, Option<Uuid>)],
 ) -> Result<BTreeMap<Uuid, MessageSagas>> {
-    let mut by_letter: BTreeMap<Uuid, MessageSagas> = BTreeMap::new();
+    let mut sagas_by_dead_letter: BTreeMap<Uuid, MessageSagas> = BTreeMap::new();
     // The list is empty when there are only projection items, for example, which never depend on a
     // saga.
-    if letters.is_empty() {
-        return Ok(by_letter);
+    if dead_letters.is_empty() {
+        return Ok(sagas_by_dead_letter);
     }
 
-    let owners = if sought.library
-        || sought
+    let owners = if lookup.library
+        || lookup
             .configured
             .iter()
             .any(SagaDefinition::is_library_saga)
     {
-        library_owners(tx, letters).await?
+        fetch_library_owners(tx, dead_letters).await?
     } else {
         Ok(SagaOwners::new())
     };
 
-    if sought.library {
-        for (letter, stream) in with_streams(letters) {
-            if let Some(warning) = library_warning(&owners, sought.configured, stream) {
-                by_letter.entry(letter).or_default().warnings.push(warning);
+    if lookup.library {
+        for (dead_letter, stream) in with_streams(dead_letters) {
+            if let Some(warning) = library_warning(&owners, lookup.configured, stream) {
+                sagas_by_dead_letter
+                    .entry(dead_letter)
+                    .or_default()
+                    .warnings
+                    .push(warning);
             }
         }
     }
 
-    for definition in sought.configured {
+    for definition in lookup.configured {
         let Some(messages) = &definition.messages else {
             continue;
         };
-        let saga_ids = saga_ids(tx, messages, &owners, letters).await?;
+        let saga_ids = find_saga_ids(tx, messages, &owners, dead_letters).await?;
 
         // Run the query even without ids, so that a broken one is noticed with the first messages.
         let statuses = match &owners {
@@ -89,7 +94,7 @@ pub async fn by_dead_letter(
             _ => read_statuses(tx, definition, &distinct_ids(&saga_ids)).await?,
         };
         let statuses = match statuses {
-            Err(error) if !sought.may_be_unknown => {
+            Err(error) if !lookup.may_be_unknown => {
                 let unknown = "which sagas are closed (their messages must not run again)";
                 return Err(query_failure(
                     error,
@@ -100,50 +105,57 @@ pub async fn by_dead_letter(
             statuses => statuses.map_err(|error| error.with_causes()),
         };
 
-        for (letter, saga_id) in saga_ids {
-            let standing = match &statuses {
+        for (dead_letter, saga_id) in saga_ids {
+            let status = match &statuses {
                 Ok(statuses) => match find_status(statuses, &saga_id) {
                     Some(status) => Ok(status),
                     // The stream or message belongs to no saga of this kind.
                     None => continue,
                 },
-                Err(why) => Err(why.clone()),
+                Err(reason) => Err(reason.clone()),
             };
             let saga = MessageSaga {
                 saga: definition.name.clone(),
                 saga_id,
-                status: standing,
+                status,
             };
-            by_letter.entry(letter).or_default().configured.push(saga);
+            sagas_by_dead_letter
+                .entry(dead_letter)
+                .or_default()
+                .configured
+                .push(saga);
         }
     }
 
-    Ok(by_letter)
+    Ok(sagas_by_dead_letter)
 }
 
 /// The dead letters that have a stream, each with its stream.
-fn with_streams(letters: &[(Uuid, Option<Uuid>)]) -> impl Iterator<Item = (Uuid, Uuid)> {
-    letters
+fn with_streams(dead_letters: &[(Uuid, Option<Uuid>)]) -> impl Iterator<Item = (Uuid, Uuid)> {
+    dead_letters
         .iter()
-        .filter_map(|&(letter, stream)| Some((letter, stream?)))
+        .filter_map(|&(dead_letter, stream)| Some((dead_letter, stream?)))
 }
 
 /// Pairs dead letters with the id of the saga that each may belong to.
-async fn saga_ids(
+async fn find_saga_ids(
     tx: &mut ReadTx<'_>,
     messages: &SagaMessageMatch,
     owners: &Result<SagaOwners>,
-    letters: &[(Uuid, Option<Uuid>)],
+    dead_letters: &[(Uuid, Option<Uuid>)],
 ) -> Result<Vec<(Uuid, String)>> {
     match (messages, owners) {
-        (SagaMessageMatch::Metadata(path), _) => metadata_texts(tx, letters, path).await,
-        (SagaMessageMatch::Items, Ok(owners)) => Ok(with_streams(letters)
-            .filter_map(|(letter, stream)| Some((letter, owners.get(&stream)?.saga_id.clone())))
+        (SagaMessageMatch::Metadata(path), _) => fetch_metadata_texts(tx, dead_letters, path).await,
+        (SagaMessageMatch::Items, Ok(owners)) => Ok(with_streams(dead_letters)
+            .filter_map(|(dead_letter, stream)| {
+                Some((dead_letter, owners.get(&stream)?.saga_id.clone()))
+            })
             .collect()),
-        // Without the owners, any of the streams may be an item's, so they are all unknown.
+        // If the owners could not be read, any stream may belong to a saga item, so all are
+        // returned and get an unknown status.
         (SagaMessageMatch::Items, Err(_)) | (SagaMessageMatch::Stream, _) => {
-            Ok(with_streams(letters)
-                .map(|(letter, stream)| (letter, stream.to_string()))
+            Ok(with_streams(dead_letters)
+                .map(|(dead_letter, stream)| (dead_letter, stream.to_string()))
                 .collect())
         }
     }
@@ -159,11 +171,14 @@ fn distinct_ids(saga_ids: &[(Uuid, String)]) -> Vec<String> {
 /// The library's sagas, by stream.
 type SagaOwners = BTreeMap<Uuid, OwningSaga>;
 
-async fn library_owners(
+async fn fetch_library_owners(
     tx: &mut ReadTx<'_>,
-    letters: &[(Uuid, Option<Uuid>)],
+    dead_letters: &[(Uuid, Option<Uuid>)],
 ) -> Result<Result<SagaOwners>> {
-    let streams = letters.iter().filter_map(|(_, stream)| *stream).collect();
+    let streams = dead_letters
+        .iter()
+        .filter_map(|(_, stream)| *stream)
+        .collect();
     let owners = library::with_tables(tx, Some(library::QUICK_TIMEOUT), async |tx, tables| {
         tables.owners(tx, streams).await
     })
@@ -177,7 +192,7 @@ async fn library_owners(
     }))
 }
 
-/// A warning if the stream's saga has ended or was abandoned, unless that saga is configured.
+/// Builds a warning if the stream's saga has ended or was abandoned, unless it is configured.
 fn library_warning(
     owners: &Result<SagaOwners>,
     configured: &[SagaDefinition],
@@ -220,13 +235,13 @@ struct MetadataText {
     text: String,
 }
 
-async fn metadata_texts(
+async fn fetch_metadata_texts(
     tx: &mut ReadTx<'_>,
-    letters: &[(Uuid, Option<Uuid>)],
+    dead_letters: &[(Uuid, Option<Uuid>)],
     path: &[String],
 ) -> Result<Vec<(Uuid, String)>> {
-    let ids: Vec<Uuid> = letters.iter().map(|(id, _)| *id).collect();
-    let query = statement(LETTER_TEXTS).bind(ids).bind(path.to_vec());
+    let ids: Vec<Uuid> = dead_letters.iter().map(|(id, _)| *id).collect();
+    let query = statement(METADATA_TEXTS).bind(ids).bind(path.to_vec());
     let texts: Vec<MetadataText> = tx.rows("find the messages' sagas", query).await?;
     Ok(texts
         .into_iter()
@@ -236,7 +251,7 @@ async fn metadata_texts(
 
 type SagaStatuses = BTreeMap<String, SagaStatus>;
 
-/// Tries the id as written, then in PostgreSQL's UUID format.
+/// Looks up a saga's status by the id as written, and then by the id in PostgreSQL's UUID format.
 fn find_status(statuses: &SagaStatuses, saga_id: &str) -> Option<SagaStatus> {
     let canonical = || {
         parse_uuid(saga_id)
@@ -246,7 +261,7 @@ fn find_status(statuses: &SagaStatuses, saga_id: &str) -> Option<SagaStatus> {
     statuses.get(saga_id).or_else(canonical).copied()
 }
 
-/// The states of these sagas. The inner error comes from the configured query.
+/// Reads the statuses of these sagas. The inner error comes from the configured query.
 async fn read_statuses(
     tx: &mut ReadTx<'_>,
     definition: &SagaDefinition,
@@ -268,9 +283,9 @@ async fn read_statuses(
     // compensate it.
     let ids: Vec<String> = statuses.keys().cloned().collect();
     for repair in repairs::for_sagas(tx, &definition.name, Some(&ids)).await? {
-        let compensating = repair.repair == SagaRepair::Compensate && repair.state.is_open();
+        let is_compensating = repair.repair == SagaRepair::Compensate && repair.state.is_open();
         if let Some(status) = statuses.get_mut(&repair.saga_id)
-            && compensating
+            && is_compensating
             && status.terminal() != Some(true)
         {
             *status = SagaStatus::Compensating;

@@ -22,17 +22,17 @@ queries! {
         SELECT e.stream_id, e.images FROM whizbang_operator.erase_items($1, $2::uuid[]) AS e"];
 }
 
-/// What is left of a purged stream.
+/// The amount of data that remains of a purged stream.
 #[derive(Clone, Copy, Debug, FromRow)]
 pub struct StreamLeftovers {
     pub stream_id: Uuid,
     pub dead_letters: i64,
-    /// The items of the audit log that have a copy of a row.
+    /// The number of audit log items that hold a copy of a row.
     pub saved_rows: i64,
 }
 
-/// Counts the leftovers of those of `streams` that were purged. Without `streams`, finds all purged
-/// streams that have any.
+/// Counts the remaining data of each purged stream among `streams`. If `streams` is `None`, finds
+/// all purged streams that have any.
 pub async fn leftovers(
     tx: &mut ReadTx<'_>,
     streams: Option<&[Uuid]>,
@@ -41,10 +41,10 @@ pub async fn leftovers(
         return Ok(Vec::new());
     }
 
-    let find = statement(LEFTOVERS)
+    let query = statement(LEFTOVERS)
         .bind(streams.map(<[Uuid]>::to_vec))
         .bind(tx.service());
-    tx.rows("find the remaining data of purged streams", find)
+    tx.rows("find the remaining data of purged streams", query)
         .await
 }
 

@@ -1,4 +1,4 @@
-//! Findings, which invariant checks record and people resolve.
+//! Stores the findings that invariant checks record and operators resolve.
 //!
 //! A check is not an operation, because it decides nothing and only stores what its query saw. It
 //! has its own write path, limited to these tables. Resolving a finding is an ordinary audited
@@ -33,13 +33,13 @@ queries! {
         SELECT pg_advisory_xact_lock(hashtext('whizbang-cli findings'),
                                      hashtext($1 || ' ' || $2))"];
 
-    CHECKED = [include_str!("findings/checked.sql")];
-    RECORD = [include_str!("findings/record.sql")];
+    RECORD_CHECK = [include_str!("findings/checked.sql")];
+    RECORD_FINDINGS = [include_str!("findings/record.sql")];
     LIST = [include_str!("findings/list.sql")];
 
     // Looks up findings by id, key or saga.
     // $1 services  $2 ids  $3 keys and sagas
-    NAMED = ["
+    LOOK_UP = ["
         SELECT f.*, whizbang_operator.money_at_risk(f.details) AS needs_approval
         FROM whizbang_operator.findings AS f
         WHERE ($1::text[] IS NULL OR f.service = ANY ($1))
@@ -48,7 +48,7 @@ queries! {
 
     // The history of some findings, oldest first.
     // $1 findings
-    CHANGES = ["
+    HISTORY = ["
         SELECT c.finding_id, c.at, c.change, c.details, c.operation_id, o.actor, o.reason
         FROM whizbang_operator.finding_changes AS c
         LEFT JOIN whizbang_operator.operations AS o ON o.operation_id = c.operation_id
@@ -150,20 +150,20 @@ async fn record(
     tx.raw_rows("wait for a concurrent check of the invariant", lock)
         .await?;
 
-    let run = statement(CHECKED)
+    let record_run = statement(RECORD_CHECK)
         .bind(service.to_owned())
         .bind(invariant.name.clone())
         .bind(check.at)
         .bind(check.verdict.name())
         .bind(i64::try_from(violations.len()).unwrap_or(i64::MAX))
         .bind(check.error.map(str::to_owned));
-    tx.raw_rows("record the check", run).await?;
+    tx.raw_rows("record the check", record_run).await?;
 
     if check.verdict == InvariantVerdict::Unknown {
         return Ok(Vec::new());
     }
 
-    let record = statement(RECORD)
+    let record = statement(RECORD_FINDINGS)
         .bind(service.to_owned())
         .bind(invariant.name.clone())
         .bind(invariant.saga.clone())
@@ -190,9 +190,9 @@ pub struct FindingFilter {
     pub severities: Vec<String>,
     /// Saga names or ids.
     pub sagas: Vec<String>,
-    /// First seen since then.
+    /// Selects findings that were first seen since this time.
     pub since: Option<TimeBound>,
-    /// First seen before then.
+    /// Selects findings that were first seen before this time.
     pub until: Option<TimeBound>,
 }
 
@@ -256,7 +256,7 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<InvariantFinding>> {
     tx.capabilities().require_findings()?;
-    let list = statement(LIST)
+    let query = statement(LIST)
         .bind(after.map(|(time, _)| time))
         .bind(after.map(|(_, id)| id))
         .bind(limit)
@@ -268,7 +268,7 @@ pub async fn list(
         .bind(filter.since.as_ref().map(|bound| bound.resolve(tx.now())))
         .bind(filter.until.as_ref().map(|bound| bound.resolve(tx.now())))
         .bind(order == TimeOrder::Newest);
-    let rows: Vec<FindingRow> = tx.rows("list the findings", list).await?;
+    let rows: Vec<FindingRow> = tx.rows("list the findings", query).await?;
 
     Ok(rows.into_iter().map(InvariantFinding::from).collect())
 }
@@ -281,18 +281,18 @@ pub async fn look_up(
     keys: &[String],
 ) -> Result<Vec<InvariantFinding>> {
     tx.capabilities().require_findings()?;
-    let find = statement(NAMED)
+    let query = statement(LOOK_UP)
         .bind(non_empty(services.to_vec()))
         .bind(ids.to_vec())
         .bind(keys.to_vec());
-    let rows: Vec<FindingRow> = tx.rows("look up the findings", find).await?;
+    let rows: Vec<FindingRow> = tx.rows("look up the findings", query).await?;
     Ok(rows.into_iter().map(InvariantFinding::from).collect())
 }
 
-/// The history of these findings, oldest first.
+/// Fetches the history of these findings, oldest first.
 pub async fn changes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<FindingChange>> {
-    let find = statement(CHANGES).bind(ids.to_vec());
-    tx.rows("read the findings' history", find).await
+    let query = statement(HISTORY).bind(ids.to_vec());
+    tx.rows("read the findings' history", query).await
 }
 
 columns!(FindingChange {
@@ -305,7 +305,7 @@ columns!(FindingChange {
     reason
 });
 
-/// A saga's findings and their history. Empty if our schema has no findings table.
+/// Fetches a saga's findings and their history. Both are empty if our schema has no findings table.
 pub async fn for_saga(
     tx: &mut ReadTx<'_>,
     saga: &str,
@@ -316,13 +316,13 @@ pub async fn for_saga(
     }
 
     let service = tx.capabilities().service.clone();
-    let mut found = look_up(tx, &[service], &[], &[saga_id.to_owned()]).await?;
+    let mut findings = look_up(tx, &[service], &[], &[saga_id.to_owned()]).await?;
     // Two kinds of saga may have the same ids.
-    found.retain(|finding| finding.saga.as_deref().is_none_or(|name| name == saga));
+    findings.retain(|finding| finding.saga.as_deref().is_none_or(|name| name == saga));
 
-    let ids: Vec<Uuid> = found.iter().map(|finding| finding.finding_id).collect();
+    let ids: Vec<Uuid> = findings.iter().map(|finding| finding.finding_id).collect();
     let changes = changes(tx, &ids).await?;
-    Ok((found, changes))
+    Ok((findings, changes))
 }
 
 /// The result of an invariant's last check.
@@ -332,11 +332,11 @@ pub struct LastCheck {
     pub checked_at: Instant,
     /// `holds`, `violated` or `unknown`.
     pub verdict: String,
-    /// How many keys violated it.
+    /// The number of keys that violated the invariant.
     pub violations: i64,
     /// Why the verdict is unknown.
     pub error: Option<String>,
-    /// When a check last found that it holds.
+    /// When a check last found that the invariant holds.
     pub held_at: Option<Instant>,
     /// The number of open findings.
     pub open: i64,
@@ -344,15 +344,15 @@ pub struct LastCheck {
     pub critical: i64,
 }
 
-/// The latest recorded check of each of the service's invariants.
+/// Fetches the latest recorded check of each of the service's invariants.
 pub async fn last_checks(tx: &mut ReadTx<'_>) -> Result<Vec<LastCheck>> {
-    const DOING: &str = "read the last checks";
+    const ERROR_CONTEXT: &str = "read the last checks";
 
     if !tx.capabilities().findings {
         return Ok(Vec::new());
     }
-    let [checks] = tx.batch(DOING, [last_checks_query(tx)]).await?;
-    read(DOING, &checks)
+    let [checks] = tx.batch(ERROR_CONTEXT, [last_checks_query(tx)]).await?;
+    read(ERROR_CONTEXT, &checks)
 }
 
 /// The query of [`last_checks`], for prefetching.
@@ -377,14 +377,14 @@ pub async fn resolve(
     evidence: &str,
 ) -> Result<BTreeSet<Uuid>> {
     let ids = column(items, |(_, finding)| finding.finding_id);
-    let before = statement(RECORD_BEFORE)
+    let save_before = statement(RECORD_BEFORE)
         .bind(tx.operation_id())
         .bind(column(items, |&(ordinal, _)| ordinal))
         .bind(ids.clone());
-    let recorded = tx
-        .execute("save the findings' previous state", before)
+    let saved_count = tx
+        .execute("save the findings' previous state", save_before)
         .await?;
-    if recorded != items.len() as u64 {
+    if saved_count != items.len() as u64 {
         return Err(Error::bug("a locked finding no longer exists"));
     }
 

@@ -1,4 +1,5 @@
-//! Records rows as they were before a change. They are copied inside the database.
+//! Saves *before-images*: copies of rows as they were before a change. The rows are copied inside
+//! the database.
 
 use uuid::Uuid;
 
@@ -61,15 +62,16 @@ pub async fn save_dead_letters(
         .bind(tx.operation_id())
         .bind(column(items, |&(ordinal, ..)| ordinal))
         .bind(column(items, |&(_, id, _)| id))
-        .bind(column(items, |(.., table)| static_name(table)));
+        .bind(column(items, |(.., table)| static_table_name(table)));
 
     tx.execute("save the dead letters' previous state", record)
         .await
         .map(drop)
 }
 
-/// Our own copy of a table's name, which saves the round trip of binding it.
-fn static_name(table: &str) -> Option<&'static str> {
+/// Returns a table's name as a `'static` string. That can be inlined into the statement, which
+/// saves a round trip.
+fn static_table_name(table: &str) -> Option<&'static str> {
     SourceTable::ALL
         .into_iter()
         .map(SourceTable::name)

@@ -21,7 +21,7 @@ pub mod retention;
 pub mod undo;
 mod view_log;
 
-/// One value of each row, as an array parameter for `unnest`.
+/// Collects one value from each row, as an array parameter for `unnest`.
 fn column<'r, R, V>(rows: &'r [R], value: impl Fn(&'r R) -> V) -> Vec<V> {
     rows.iter().map(value).collect()
 }

@@ -14,18 +14,32 @@ queries! {
 }
 
 impl Store {
-    /// Returns what a job has posted, after storing `posted` if it is given. Fails if nothing could
-    /// be stored.
-    pub async fn notification_state(
+    /// Loads the alerts that a job has posted. Fails if the state could not be saved either.
+    pub async fn load_notification_state(&mut self, job: &str) -> Result<PostedAlerts> {
+        self.update_notification_state(job, None).await
+    }
+
+    pub async fn save_notification_state(
+        &mut self,
+        job: &str,
+        posted: &PostedAlerts,
+    ) -> Result<()> {
+        self.update_notification_state(job, Some(posted))
+            .await
+            .map(drop)
+    }
+
+    /// Stores `posted` if it is given, and returns the current state.
+    async fn update_notification_state(
         &mut self,
         job: &str,
         posted: Option<&PostedAlerts>,
     ) -> Result<PostedAlerts> {
-        let store = statement(STATE)
+        let query = statement(STATE)
             .bind(job.to_owned())
             .bind(posted.cloned().map(Json));
 
-        match self.unaudited("store the notification state", store).await {
+        match self.unaudited("store the notification state", query).await {
             Ok(mut rows) => Ok(rows.pop().map(|(Json(state),)| state).unwrap_or_default()),
             Err(error) if error.status() == ExitStatus::Schema => Err(older_schema()),
             Err(error) => Err(error),

@@ -46,7 +46,7 @@ queries! {
     TRANSACTION_STATUS = ["SELECT pg_xact_status($1::xid8) AS status"];
 }
 
-// What a statement was doing, for error messages.
+// The contexts for error messages.
 const RECORDING_TOTALS: &str = "record the totals";
 const GETTING_XID: &str = "get the transaction id";
 
@@ -59,7 +59,8 @@ impl AuditedTx<'_> {
     }
 }
 
-pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &OperationSpec) -> Result<()> {
+/// Inserts the record of a new operation.
+pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, spec: &OperationSpec) -> Result<()> {
     let service = tx.capabilities().service.clone();
     // A migration may find no service.
     let era = if service.is_empty() {
@@ -69,26 +70,26 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &OperationS
     };
 
     let start = statement(START)
-        .bind(request.operation_id)
-        .bind(request.actor.parent_operation)
-        .bind(request.action.name())
+        .bind(spec.operation_id)
+        .bind(spec.actor.parent_operation)
+        .bind(spec.action.name())
         .bind(service)
-        .bind(request.actor.name.clone())
-        .bind(request.actor.os_user.clone())
-        .bind(request.actor.host.clone())
-        .bind(request.reason.clone())
-        .bind(request.ticket.clone())
-        .bind(Json(request.selection.clone()))
-        .bind(Json(request.parameters.clone()))
-        .bind(request.argv.clone())
+        .bind(spec.actor.name.clone())
+        .bind(spec.actor.os_user.clone())
+        .bind(spec.actor.host.clone())
+        .bind(spec.reason.clone())
+        .bind(spec.ticket.clone())
+        .bind(Json(spec.selection.clone()))
+        .bind(Json(spec.parameters.clone()))
+        .bind(spec.argv.clone())
         .bind(env!("CARGO_PKG_VERSION"))
         .bind(era)
-        .bind(request.actor.environment.clone());
+        .bind(spec.actor.environment.clone());
 
     tx.execute("start recording the change", start)
         .await
         .map_err(|error| audit_failure(tx, error))?;
-    tx.parameters_recorded = *tx.parameters() == request.parameters;
+    tx.parameters_recorded = *tx.parameters() == spec.parameters;
     Ok(())
 }
 
@@ -127,7 +128,7 @@ pub(in crate::store) async fn settle(
     write_totals(tx, totals).await
 }
 
-/// The ordinals of items that were named explicitly.
+/// Numbers items that were named explicitly, starting at 0.
 pub(super) fn ordinals(outcomes: &[ItemOutcome]) -> Vec<i32> {
     (0..).take(outcomes.len()).collect()
 }
@@ -225,7 +226,7 @@ fn source_table(outcome: &ItemOutcome) -> Option<String> {
 }
 
 /// Fully records done items, with their dead letters as before-images. Call this before changing
-/// the dead letters. A missing one is a bug (70).
+/// the dead letters. A missing dead letter is a bug (70).
 pub async fn record_done(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, Uuid, &ItemOutcome)],
@@ -241,11 +242,11 @@ pub async fn record_done(
         .bind(column(&outcomes, |outcome| Json(&outcome.after)))
         .bind(tx.chunk());
 
-    let recorded = tx
+    let recorded_count = tx
         .execute("record the results", record)
         .await
         .map_err(|error| audit_failure(tx, error))?;
-    if recorded != items.len() as u64 {
+    if recorded_count != items.len() as u64 {
         return Err(Error::bug(
             "a completed item's dead letter no longer exists",
         ));
@@ -257,10 +258,10 @@ pub async fn record_done(
 
 /// Ends an operation that was committed as running, with its audit record.
 pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[ItemOutcome]) -> Result<()> {
-    let failed = outcomes
+    let has_failure = outcomes
         .iter()
         .any(|outcome| outcome.result == ItemResult::Failed);
-    let state = if failed { "failed" } else { "settled" };
+    let state = if has_failure { "failed" } else { "settled" };
 
     settle(tx, outcomes, state, None).await?;
     append_audit(tx).await
@@ -292,10 +293,10 @@ struct TransactionId {
     xid: String,
 }
 
-/// The id to pass to [`transaction_status`].
+/// Fetches the id of the current transaction, for [`transaction_status`].
 pub(super) async fn transaction_id(tx: &mut AuditedTx<'_>) -> Result<String> {
-    let current = statement(TRANSACTION_ID);
-    let transaction: TransactionId = tx.row(GETTING_XID, current).await?;
+    let query = statement(TRANSACTION_ID);
+    let transaction: TransactionId = tx.row(GETTING_XID, query).await?;
     Ok(transaction.xid)
 }
 

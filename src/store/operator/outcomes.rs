@@ -28,11 +28,11 @@ queries! {
     PERSPECTIVE = [include_str!("outcomes/perspective.sql")];
 
     // The message types that have a handler.
-    HANDLED = ["SELECT DISTINCT a.message_type AS text FROM wh_message_associations AS a"],
+    HANDLED_TYPES = ["SELECT DISTINCT a.message_type AS text FROM wh_message_associations AS a"],
         needs: ["wh_message_associations"];
 }
 
-/// One item, and what became of its message.
+/// One item, with the current state of its message.
 #[derive(Clone, Debug)]
 pub struct ItemFate {
     pub ordinal: i32,
@@ -41,7 +41,7 @@ pub struct ItemFate {
     pub evidence: Option<FateEvidence>,
     /// The message's newest dead letter since the operation.
     pub dead_letter_id: Option<Uuid>,
-    /// The number of its dead letters since the operation.
+    /// The number of the message's dead letters since the operation.
     pub incarnations: i64,
     /// The start of the error of the newest dead letter, or of the waiting row.
     pub error: Option<String>,
@@ -61,7 +61,7 @@ struct ReleasedItem {
     open: bool,
     /// Maintenance marked the dead letter as recovered without running it (facts §1.17).
     never_ran: bool,
-    /// The service was asked to requeue it.
+    /// The service was asked to requeue the message.
     handed_over: bool,
     recovery_status: Option<i32>,
     incarnations: i64,
@@ -74,15 +74,18 @@ impl ReleasedItem {
     }
 }
 
-/// What the work table and related tables show about an item's message.
+/// The traces of an item's message in its work table and related tables.
 #[derive(FromRow)]
 struct WorkRowTrace {
     ordinal: i32,
+    /// Whether the row is still waiting to be processed.
     waits: bool,
+    /// Whether the row exists.
     is_there: bool,
     failed: Option<bool>,
     attempts: Option<i32>,
     error: Option<String>,
+    /// Whether a stored event or a projection's cursor shows that the message ran.
     evident: bool,
 }
 
@@ -102,13 +105,14 @@ struct HandledType {
     text: String,
 }
 
-/// The fates of an operation's done items in order, optionally only those below ordinal `below`.
+/// Determines the fates of an operation's done items, in order. If `below` is given, only items
+/// with a lower ordinal are included.
 pub async fn item_fates(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     below: Option<i32>,
 ) -> Result<Vec<ItemFate>> {
-    const DOING: &str = "read the item outcomes";
+    const ERROR_CONTEXT: &str = "read the item outcomes";
 
     tx.capabilities().require_dead_letters()?;
 
@@ -118,23 +122,23 @@ pub async fn item_fates(
             .bind(below)
             .bind(ERROR_TEXT_LENGTH)
     };
-    let items: Vec<ReleasedItem> = tx.rows(DOING, query(ITEMS)).await?;
+    let items: Vec<ReleasedItem> = tx.rows(ERROR_CONTEXT, query(ITEMS)).await?;
     let mut rows: BTreeMap<i32, WorkRowTrace> = BTreeMap::new();
     for sql in [OUTBOX, INBOX, PERSPECTIVE] {
-        let table_rows: Vec<WorkRowTrace> = tx.rows(DOING, query(sql)).await?;
+        let table_rows: Vec<WorkRowTrace> = tx.rows(ERROR_CONTEXT, query(sql)).await?;
         rows.extend(table_rows.into_iter().map(|row| (row.ordinal, row)));
     }
 
     // A message that left no trace in its table may have left one elsewhere.
-    let gone: Vec<&ReleasedItem> = items
+    let untraced_items: Vec<&ReleasedItem> = items
         .iter()
         .filter(|item| {
             rows.get(&item.ordinal)
                 .is_none_or(|row| !row.is_there && !row.evident)
         })
         .collect();
-    let handled = handled_by_receptors(tx, &gone).await?;
-    let deletions = deletion_rules(tx, &gone).await?;
+    let handled_ids = handled_by_receptors(tx, &untraced_items).await?;
+    let deletions = fetch_deletion_rules(tx, &untraced_items).await?;
 
     // If messages stay linked to their dead letters, the status shows whether the service finished
     // with them.
@@ -147,7 +151,13 @@ pub async fn item_fates(
         } else {
             None
         };
-        fates.push(item_fate(item, row, linked_status, &handled, &deletions));
+        fates.push(item_fate(
+            item,
+            row,
+            linked_status,
+            &handled_ids,
+            &deletions,
+        ));
     }
     Ok(fates)
 }
@@ -156,40 +166,41 @@ fn item_fate(
     item: ReleasedItem,
     row: Option<WorkRowTrace>,
     linked_status: Option<RecoveryStatus>,
-    handled: &BTreeSet<Uuid>,
+    handled_ids: &BTreeSet<Uuid>,
     deletions: &DeletionRules,
 ) -> ItemFate {
     // A recovery that links the message stores an outbox event before it is sent, so the event
     // proves nothing.
-    let by_recovery = linked_status.is_some() && item.source_table.as_deref() == Some("outbox");
-    let evidence = if row.as_ref().is_some_and(|row| row.evident) && !by_recovery {
+    let is_stored_by_recovery =
+        linked_status.is_some() && item.source_table.as_deref() == Some("outbox");
+    let evidence = if row.as_ref().is_some_and(|row| row.evident) && !is_stored_by_recovery {
         match item.source_table.as_deref() {
             Some("perspective") => Some(FateEvidence::Cursor),
             _ => Some(FateEvidence::Event),
         }
-    } else if handled.contains(&item.message_id) {
+    } else if handled_ids.contains(&item.message_id) {
         Some(FateEvidence::Receptor)
     } else {
         None
     };
 
-    let asked = match linked_status {
+    let requested_recovery = match linked_status {
         _ if item.never_ran => Some(false),
         _ if !item.handed_over => None,
         Some(RecoveryStatus::PENDING) => Some(true),
         Some(RecoveryStatus::HELD | RecoveryStatus::GIVEN_UP) => Some(false),
         _ => None,
     };
-    let recovering = linked_status == Some(RecoveryStatus::RECOVERING);
+    let is_recovering = linked_status == Some(RecoveryStatus::RECOVERING);
     let observed = OutcomeEvidence {
-        requested_recovery: asked,
-        dead: item.dead_letter_id.is_some() && (item.open || item.never_ran) && !recovering,
+        requested_recovery,
+        dead: item.dead_letter_id.is_some() && (item.open || item.never_ran) && !is_recovering,
         has_work_row: row.as_ref().is_some_and(|row| row.is_there),
         waits: row.as_ref().is_some_and(|row| row.waits),
         failed: row.as_ref().is_some_and(|row| row.has_failed_since(&item)),
         evidence,
         settled: linked_status == Some(RecoveryStatus::RECOVERED),
-        may_be_deleted: recovering || deletions.may_have_deleted(&item),
+        may_be_deleted: is_recovering || deletions.may_have_deleted(&item),
     };
     let (fate, evidence) = observed.fate();
 
@@ -209,10 +220,10 @@ fn item_fate(
     }
 }
 
-/// The messages among `gone` that a receptor has handled since the operation began.
+/// Finds the messages of `untraced_items` that a receptor has handled since the operation began.
 async fn handled_by_receptors(
     tx: &mut ReadTx<'_>,
-    gone: &[&ReleasedItem],
+    untraced_items: &[&ReleasedItem],
 ) -> Result<BTreeSet<Uuid>> {
     if !tx
         .capabilities()
@@ -220,44 +231,47 @@ async fn handled_by_receptors(
     {
         return Ok(BTreeSet::new());
     }
-    let Some(since) = gone.iter().map(|item| item.started_at).min() else {
+    let Some(since) = untraced_items.iter().map(|item| item.started_at).min() else {
         return Ok(BTreeSet::new());
     };
 
-    let ids: Vec<Uuid> = gone.iter().map(|item| item.message_id).collect();
-    let find = statement(RECEPTORS).bind(ids).bind(since);
-    tx.ids("check what receptors have handled", find).await
+    let ids: Vec<Uuid> = untraced_items.iter().map(|item| item.message_id).collect();
+    let query = statement(RECEPTORS).bind(ids).bind(since);
+    tx.ids("check what receptors have handled", query).await
 }
 
 /// The rules by which the service deletes unhandled messages (facts §6.11).
 struct DeletionRules {
     /// The message types that have a handler, or `None` if unknown.
-    handled: Option<BTreeSet<String>>,
+    handled_types: Option<BTreeSet<String>>,
     /// Messages requeued before this time are past the inbox retention.
-    before: Instant,
+    expired_before: Instant,
 }
 
 impl DeletionRules {
     fn may_have_deleted(&self, item: &ReleasedItem) -> bool {
-        let may_lack_handler = match (&item.message_type, &self.handled) {
+        let may_lack_handler = match (&item.message_type, &self.handled_types) {
             (None, _) => true,
-            (Some(message_type), Some(handled)) => !handled.contains(message_type),
+            (Some(message_type), Some(handled_types)) => !handled_types.contains(message_type),
             (Some(_), None) => false,
         };
-        item.is_in_inbox() && (item.started_at < self.before || may_lack_handler)
+        item.is_in_inbox() && (item.started_at < self.expired_before || may_lack_handler)
     }
 }
 
-async fn deletion_rules(tx: &mut ReadTx<'_>, gone: &[&ReleasedItem]) -> Result<DeletionRules> {
-    let mut handled = None;
-    if gone.iter().any(|item| item.is_in_inbox())
+async fn fetch_deletion_rules(
+    tx: &mut ReadTx<'_>,
+    untraced_items: &[&ReleasedItem],
+) -> Result<DeletionRules> {
+    let mut handled_types = None;
+    if untraced_items.iter().any(|item| item.is_in_inbox())
         && tx.capabilities().table("wh_message_associations")
     {
-        let find = statement(HANDLED);
-        let found: Vec<HandledType> = tx.rows("check which messages were handled", find).await?;
+        let query = statement(HANDLED_TYPES);
+        let rows: Vec<HandledType> = tx.rows("check which messages were handled", query).await?;
         // An empty registry says nothing about any type.
-        if !found.is_empty() {
-            handled = Some(found.into_iter().map(|row| row.text).collect());
+        if !rows.is_empty() {
+            handled_types = Some(rows.into_iter().map(|row| row.text).collect());
         }
     }
 
@@ -268,7 +282,7 @@ async fn deletion_rules(tx: &mut ReadTx<'_>, gone: &[&ReleasedItem]) -> Result<D
     };
 
     Ok(DeletionRules {
-        handled,
-        before: tx.now().saturating_sub(retention),
+        handled_types,
+        expired_before: tx.now().saturating_sub(retention),
     })
 }

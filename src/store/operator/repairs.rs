@@ -23,14 +23,14 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::{configured, sagas};
 
 queries! {
-    OF_SAGAS = [include_str!("repairs/of_sagas.sql")];
-    HELD = [include_str!("repairs/held.sql")];
+    LIST_FOR_SAGAS = [include_str!("repairs/of_sagas.sql")];
+    LIST_HOLDS = [include_str!("repairs/held.sql")];
 
     // Marks an SQL repair as made, in the transaction that makes it. A command is marked as about
     // to start, after which its progress is unknown. Does nothing if another session has taken over
     // the repair.
     // $1 key  $2 operation that began it  $3 whether a command makes it
-    GO_AHEAD = ["
+    MARK_IN_EFFECT = ["
         UPDATE whizbang_operator.repairs AS r SET
             state = CASE WHEN $3 THEN 'started' ELSE 'made' END, outside = $3,
             changed_at = clock_timestamp()
@@ -39,7 +39,7 @@ queries! {
     // Ends an attempt that had no effect, because it was interrupted early or this operation
     // abandoned it.
     // $1 key  $2 operation  $3 the state to leave the repair in  $4 reason
-    LET_GO = ["
+    ABANDON = ["
         UPDATE whizbang_operator.repairs AS r SET
             state = $3, why = $4, changed_at = clock_timestamp()
         WHERE r.repair_key = $1 AND r.state = 'started'
@@ -48,7 +48,7 @@ queries! {
     // Records the result of an attempt, unless another session has taken over the repair.
     // $1 key  $2 operation  $3 state  $4 undone  $5 remains  $6 why
     // $7 the operation that tried it before
-    END = ["
+    RECORD_RESULT = ["
         UPDATE whizbang_operator.repairs AS r SET
             state = $3, undone = $4, remains = $5, why = $6, changed_at = clock_timestamp(),
             operation_id = $2
@@ -100,14 +100,14 @@ columns!(RepairRow {
 
 impl RepairRow {
     fn parse(self) -> Result<RecordedRepair> {
-        let unknown = |word: &str| Error::schema(format!("unknown repair '{word}'"));
+        let unknown_error = |name: &str| Error::schema(format!("unknown repair '{name}'"));
         Ok(RecordedRepair {
             repair: repair::SagaRepair::from_name(&self.action)
-                .ok_or_else(|| unknown(&self.action))?,
+                .ok_or_else(|| unknown_error(&self.action))?,
             state: RepairState::ALL
                 .into_iter()
                 .find(|state| state.name() == self.state)
-                .ok_or_else(|| unknown(&self.state))?,
+                .ok_or_else(|| unknown_error(&self.state))?,
             key: self.repair_key,
             saga_id: self.saga_id,
             invariant: self.invariant,
@@ -124,10 +124,11 @@ impl RepairRow {
     }
 }
 
-/// The repairs of one kind of saga, oldest first: those of the sagas `ids`, or else all open ones.
+/// Fetches the repairs of one kind of saga, oldest first. If `ids` is given, these are the repairs
+/// of those sagas, and otherwise all open repairs.
 ///
-/// Empty if our schema has no repairs table. Fails with schema (7) on a repair from a newer
-/// program.
+/// The list is empty if our schema has no repairs table. Fails with schema (7) on a repair from a
+/// newer version of whizbang.
 pub async fn for_sagas(
     tx: &mut ReadTx<'_>,
     saga: &str,
@@ -138,11 +139,11 @@ pub async fn for_sagas(
     }
 
     let service = tx.capabilities().service.clone();
-    let find = statement(OF_SAGAS)
+    let query = statement(LIST_FOR_SAGAS)
         .bind(service)
         .bind(saga.to_owned())
         .bind(ids.map(<[String]>::to_vec));
-    let rows: Vec<RepairRow> = tx.rows("look up the repairs", find).await?;
+    let rows: Vec<RepairRow> = tx.rows("look up the repairs", query).await?;
     rows.into_iter().map(RepairRow::parse).collect()
 }
 
@@ -152,16 +153,17 @@ pub struct RepairHold {
     pub operation_id: Uuid,
     /// `promote`, `park` or `hold`.
     pub action: String,
-    /// The ids that it was given.
+    /// The ids that the operation was given.
     pub ids: Vec<Uuid>,
 }
 
-/// The holds of a repair attempt that are still in place, newest first.
+/// Lists the holds of a repair attempt that are still in place, newest first.
 pub async fn held_by(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<RepairHold>> {
-    let query = statement(HELD).bind(operation);
+    let query = statement(LIST_HOLDS).bind(operation);
     tx.rows("look up the repair's holds", query).await
 }
 
+/// The inputs for one attempt at a repair.
 #[derive(Clone, Copy, Debug)]
 pub struct RepairAttempt<'b> {
     pub key: &'b RepairKey,
@@ -178,7 +180,7 @@ pub struct RepairAttempt<'b> {
 /// Why a repair was not started. Nothing was changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RepairRefusal {
-    /// Stable, kebab-case.
+    /// A stable, kebab-case name for the reason.
     pub code: &'static str,
     /// The reason, as a sentence fragment.
     pub why: String,
@@ -195,15 +197,15 @@ impl RepairRefusal {
 
 impl Store {
     /// Commits a repair as started, unless the saga has changed since the decision or another
-    /// session was first.
+    /// session has started the repair first.
     pub async fn start_repair(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         attempt: RepairAttempt<'_>,
     ) -> Result<Option<RepairRefusal>> {
         let Some(attribution) = attempt.planned else {
             let start = async |tx: &mut AuditedTx<'_>| start(tx, attempt).await;
-            return Ok(self.transact(request, CommitMode::Apply, start).await?);
+            return Ok(self.transact(spec, CommitMode::Apply, start).await?);
         };
 
         // Roll back on a refusal, so that the approval is not consumed.
@@ -211,7 +213,7 @@ impl Store {
             Some(refusal) => Err(Error::conflict(refusal.why)),
             None => Ok(None),
         };
-        self.use_approval(request, attribution, start).await
+        self.use_approval(spec, attribution, start).await
     }
 
     /// Runs an SQL repair and records it in the same transaction. For a command, only records that
@@ -221,12 +223,12 @@ impl Store {
     /// they cause a conflict (6). A failure changes nothing.
     pub async fn make_repair(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         attempt: RepairAttempt<'_>,
         call: &SagaCall,
     ) -> Result<Result<(), RepairRefusal>> {
         let key = attempt.key.id();
-        let outside = matches!(call.callee, SagaCallee::Command(_));
+        let is_external = matches!(call.callee, SagaCallee::Command(_));
         let make = async |tx: &mut AuditedTx<'_>| {
             if attempt.planned.is_some() {
                 // A cancellation either comes first and stops the repair, or waits and finds its
@@ -238,10 +240,10 @@ impl Store {
                 return Ok(Err(refusal));
             }
 
-            let go_ahead = statement(GO_AHEAD)
+            let go_ahead = statement(MARK_IN_EFFECT)
                 .bind(key)
                 .bind(tx.operation_id())
-                .bind(outside);
+                .bind(is_external);
             if tx.execute("record the repair", go_ahead).await? == 0 {
                 return Ok(Err(RepairRefusal::new(
                     "locked",
@@ -261,20 +263,20 @@ impl Store {
         };
 
         Ok(self
-            .transact_with(TxAccess::Fenced, request, CommitMode::Apply, make)
+            .transact_with(TxAccess::Fenced, spec, CommitMode::Apply, make)
             .await?)
     }
 
     /// Ends a repair attempt that had no effect, leaving the repair in `state`.
     pub async fn abandon_repair(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         key: Uuid,
         state: RepairState,
         why: &str,
     ) -> Result<()> {
         let abandon = async |tx: &mut AuditedTx<'_>| {
-            let end = statement(LET_GO)
+            let end = statement(ABANDON)
                 .bind(key)
                 .bind(tx.operation_id())
                 .bind(state.name())
@@ -283,7 +285,7 @@ impl Store {
                 .await
         };
 
-        self.transact(request, CommitMode::Apply, abandon).await?;
+        self.transact(spec, CommitMode::Apply, abandon).await?;
         Ok(())
     }
 
@@ -294,21 +296,21 @@ impl Store {
     /// answers go into the audit record itself, which is never pruned.
     pub async fn end_repair(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         key: Uuid,
         result: Option<(&repair::RepairResult, Uuid)>,
         outcome: &ItemOutcome,
         attribution: &Attribution,
-        planned: bool,
+        is_planned: bool,
     ) -> Result<()> {
         let attribution = &attribution.with("probes", outcome.after["probes"].clone());
 
-        if planned {
+        if is_planned {
             let perform = async |tx: &mut AuditedTx<'_>| {
                 record_result(tx, key, result).await?;
                 Ok(vec![outcome.clone()])
             };
-            return self.perform(request, attribution, perform).await.map(drop);
+            return self.perform(spec, attribution, perform).await.map(drop);
         }
 
         let state = if outcome.result == ItemResult::Failed {
@@ -321,7 +323,7 @@ impl Store {
             operations::settle(tx, std::slice::from_ref(outcome), state, None).await?;
             bulk::append_audit(tx, attribution).await
         };
-        Ok(self.transact(request, CommitMode::Apply, end).await?)
+        Ok(self.transact(spec, CommitMode::Apply, end).await?)
     }
 }
 
@@ -335,7 +337,7 @@ async fn record_result(
         return Ok(());
     };
 
-    let end = statement(END)
+    let end = statement(RECORD_RESULT)
         .bind(key)
         .bind(tx.operation_id())
         .bind(result.state.name())
@@ -348,9 +350,9 @@ async fn record_result(
 }
 
 /// Fails with conflict (6) if the operation is a repair that may have taken effect.
-pub async fn require_no_effect(tx: &mut ReadTx<'_>, request: &OperationSpec) -> Result<()> {
-    let id = request.operation_id;
-    if !request.action.is_repair() {
+pub async fn require_no_effect(tx: &mut ReadTx<'_>, spec: &OperationSpec) -> Result<()> {
+    let id = spec.operation_id;
+    if !spec.action.is_repair() {
         return Ok(());
     }
 
@@ -371,7 +373,7 @@ pub async fn require_no_effect(tx: &mut ReadTx<'_>, request: &OperationSpec) -> 
     )
 }
 
-/// Records that a repair begins, or says why it does not.
+/// Records that a repair begins. Returns a refusal if it may not.
 async fn start(
     tx: &mut AuditedTx<'_>,
     attempt: RepairAttempt<'_>,
@@ -416,9 +418,9 @@ async fn refuse_if_changed(
     attempt: RepairAttempt<'_>,
 ) -> Result<Option<RepairRefusal>> {
     let ids = [attempt.saga.saga_id.clone()];
-    let found = sagas::find_in_savepoint(tx, attempt.definition, &ids).await??;
+    let current_sagas = sagas::find_in_savepoint(tx, attempt.definition, &ids).await??;
 
-    let why = match found.as_slice() {
+    let why = match current_sagas.as_slice() {
         [] => "the saga no longer exists".to_owned(),
         [_, _, ..] => {
             let why = format!(

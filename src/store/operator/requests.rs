@@ -1,5 +1,5 @@
-//! Requests and runners (migration 15). None of this is in the audit log, which records the
-//! operations that result.
+//! Stores requests and runners (migration 15). They are not in the audit log, which records only
+//! the resulting operations.
 
 use std::time::Duration;
 
@@ -80,6 +80,7 @@ queries! {
         WHERE q.request_id = $1"];
 }
 
+/// The state of a service's runners and of the requests that wait for them.
 #[derive(Clone, Debug, Default, FromRow)]
 pub struct RunnerSummary {
     pub alive: i64,
@@ -91,7 +92,7 @@ pub struct RunnerSummary {
 }
 
 impl RunnerSummary {
-    /// A summary, such as `2 runners are alive, 1 request is waiting`.
+    /// Describes the runners, as in `2 runners are alive, 1 request is waiting`.
     pub fn sentence(&self, now: Instant) -> String {
         let runners = match (self.alive, self.seen_at) {
             (_, None) => "no runner has registered".to_owned(),
@@ -109,17 +110,17 @@ impl RunnerSummary {
 
 #[derive(FromRow)]
 pub struct RequestStatus {
-    /// `waiting`, `running`, `finished`, `cancelled` or `expired`.
+    /// `waiting`, `running_ids`, `finished`, `cancelled` or `expired`.
     pub state: String,
-    /// Whether it is still waiting after its expiry time.
+    /// Whether the request is still waiting after its expiry time.
     pub is_overdue: bool,
-    /// Whether it ends with its current runner.
+    /// Whether the request ends with its current runner, instead of being taken over.
     pub is_abandoned: bool,
     pub outcome: Option<Json<RunnerReply>>,
 }
 
 impl RequestStatus {
-    /// Why the request has no operation.
+    /// Explains why the request has no operation.
     pub fn describe(&self) -> String {
         let error = self.outcome.as_ref().and_then(|reply| reply.error.clone());
         match self.state.as_str() {
@@ -137,7 +138,7 @@ pub struct RunnerRegistration {
     pub service: String,
     pub host: String,
     pub environment: Option<String>,
-    /// How long it counts as alive after each heartbeat.
+    /// How long the runner counts as alive after each heartbeat.
     pub lifetime: Duration,
 }
 
@@ -145,12 +146,12 @@ pub struct RunnerRegistration {
 #[derive(FromRow)]
 pub struct ClaimedRequest {
     pub request_id: Uuid,
-    /// The operation that it starts or continues.
+    /// The operation that the request starts or continues.
     pub operation_id: Uuid,
     pub database_role: String,
-    /// How many times it has been claimed, including this time.
+    /// How many times the request has been claimed, including this time.
     pub attempts: i32,
-    /// The requester may have sent any JSON, so it is parsed later.
+    /// The command as unparsed JSON, because the requester may have sent anything.
     pub command: String,
 }
 
@@ -163,7 +164,7 @@ pub fn runners_query(tx: &ReadTx<'_>) -> Statement {
     }
 }
 
-/// Finds no runners if the schema is too old to have any.
+/// Summarizes the service's runners. If the schema is too old for runners, there are none.
 pub async fn runners(tx: &mut ReadTx<'_>) -> Result<RunnerSummary> {
     let query = runners_query(tx);
     let runners = tx.optional("look for runners", query).await?;
@@ -179,7 +180,7 @@ pub async fn status(tx: &mut ReadTx<'_>, request: Uuid) -> Result<Option<Request
 }
 
 impl Store {
-    /// Returns the request's id, or `None` if no runner is alive.
+    /// Submits a request for a runner. Returns its id, or `None` if no runner is alive.
     pub async fn submit_request(
         &mut self,
         service: &str,
@@ -192,7 +193,7 @@ impl Store {
         Ok(rows.pop().and_then(|(id,)| id))
     }
 
-    /// Returns true if the request has changed nothing, and now never will.
+    /// Cancels a request. Returns true if it has changed nothing, and now never will.
     pub async fn cancel_request(&mut self, request: Uuid) -> Result<bool> {
         let cancel = statement(CANCEL).bind(request);
         let rows: Vec<(bool,)> = self.unaudited("cancel the request", cancel).await?;
@@ -200,19 +201,18 @@ impl Store {
     }
 
     /// Keeps runners from starting or taking over this role's requests for an operation. Returns
-    /// whether it had any.
+    /// whether there were any.
     pub async fn abandon_request(&mut self, operation: Uuid) -> Result<bool> {
         let abandon = statement(ABANDON).bind(operation);
         let rows: Vec<(bool,)> = self.unaudited("stop the request", abandon).await?;
         Ok(rows == [(true,)])
     }
 
-    /// Renews the runner's heartbeat, and claims up to `capacity` requests besides those that it is
-    /// `running`.
+    /// Renews the runner's heartbeat, and claims up to `capacity` requests besides `running_ids`.
     pub async fn poll_requests(
         &mut self,
         runner: &RunnerRegistration,
-        running: Vec<Uuid>,
+        running_ids: Vec<Uuid>,
         capacity: usize,
     ) -> Result<Vec<ClaimedRequest>> {
         let poll = statement(POLL)
@@ -221,7 +221,7 @@ impl Store {
             .bind(runner.host.clone())
             .bind(runner.environment.clone())
             .bind(i32::try_from(runner.lifetime.as_secs()).unwrap_or(i32::MAX))
-            .bind(running)
+            .bind(running_ids)
             .bind(i32::try_from(capacity).unwrap_or_default());
 
         self.unaudited("poll for requests", poll).await
@@ -257,15 +257,19 @@ impl Store {
     }
 
     /// Runs and commits one statement on those of our tables that are outside the audit log.
-    pub(super) async fn unaudited<T>(&mut self, doing: &str, statement: Statement) -> Result<Vec<T>>
+    pub(super) async fn unaudited<T>(
+        &mut self,
+        error_context: &str,
+        statement: Statement,
+    ) -> Result<Vec<T>>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
         let write = async {
             let mut tx = self.begin(None, TxAccess::Write).await?;
             tx.capabilities().require_operator_schema()?;
-            let rows = tx.rows(doing, statement).await?;
-            tx.control(doing, "COMMIT").await?;
+            let rows = tx.rows(error_context, statement).await?;
+            tx.control(error_context, "COMMIT").await?;
             Ok(rows)
         };
         let result: Result<Vec<T>> = write.await;

@@ -1,4 +1,5 @@
-//! Finds and prunes old row images. Operations, items, totals and the audit chain are kept.
+//! Finds and prunes old *images*, which are the rows that items saved from before and after their
+//! change. Operations, items, totals and the audit chain are kept.
 //!
 //! Code that reads an item's `before` or `after` must tell the user if they were pruned. Images
 //! that an open operation needs are never pruned: see [`needed`].
@@ -17,8 +18,8 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
-    PARTS = [include_str!("retention/parts.sql")];
-    NEEDED = [include_str!("retention/needed.sql")];
+    PRUNABLE_PARTS = [include_str!("retention/parts.sql")];
+    NEEDED_IMAGES = [include_str!("retention/needed.sql")];
 
     // Prunes the row images of parts of operations.
     // $1 the operation that prunes  $2 minimum seconds since the pruned operations ended
@@ -32,7 +33,7 @@ queries! {
     // How many of an operation's images were pruned, and the time and operation of the latest
     // prune.
     // $1 operation
-    PRUNED = ["
+    PRUNE_SUMMARY = ["
         SELECT p.pruned_by, p.pruned_at, (sum(p.images) OVER ())::bigint AS images
         FROM whizbang_operator.pruned AS p
         WHERE p.operation_id = $1 AND p.images > 0
@@ -47,7 +48,7 @@ pub type PartKey = (Uuid, Option<i32>);
 #[derive(Clone, Debug, FromRow)]
 pub struct OperationPart {
     pub operation_id: Uuid,
-    /// The chunk; `None` where one transaction did it all.
+    /// The chunk, or `None` if the whole operation ran in one transaction.
     pub chunk: Option<i32>,
     /// How many items have images.
     pub images: i64,
@@ -96,15 +97,15 @@ impl std::fmt::Display for PruneSummary {
     }
 }
 
-/// The parts that still have images, from operations that ended at least `older_than` ago, oldest
-/// first.
+/// Lists the parts that still have images, from operations that ended at least `older_than` ago,
+/// oldest first.
 pub async fn parts(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Vec<OperationPart>> {
     tx.capabilities().require_approvals()?;
     let service = tx.capabilities().service.clone();
-    let find = statement(PARTS)
+    let query = statement(PRUNABLE_PARTS)
         .bind(service)
         .bind(older_than.as_secs_f64());
-    tx.rows("find saved rows to prune", find).await
+    tx.rows("find saved rows to prune", query).await
 }
 
 #[derive(FromRow)]
@@ -114,16 +115,17 @@ struct NeededImage {
     ordinal: i32,
 }
 
-/// The ordinals of items whose images are still needed, because their messages are waiting or dead.
+/// Finds the ordinals of the items whose images are still needed, because their messages are
+/// waiting or dead-lettered.
 pub async fn needed(tx: &mut ReadTx<'_>, parts: &[PartKey]) -> Result<BTreeMap<PartKey, Vec<i32>>> {
-    let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
-    let find = statement(NEEDED).bind(ids).bind(chunks);
-    let found: Vec<NeededImage> = tx
-        .rows("check which saved rows are still needed", find)
+    let (operation_ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
+    let query = statement(NEEDED_IMAGES).bind(operation_ids).bind(chunks);
+    let images: Vec<NeededImage> = tx
+        .rows("check which saved rows are still needed", query)
         .await?;
 
     let mut needed: BTreeMap<PartKey, Vec<i32>> = BTreeMap::new();
-    for item in found {
+    for item in images {
         needed
             .entry((item.operation_id, item.chunk))
             .or_default()
@@ -145,11 +147,11 @@ pub async fn prune(
         .flat_map(|((operation, _), items)| items.iter().map(|item| (*operation, *item)));
     let (keep_operations, keep_ordinals): (Vec<Uuid>, Vec<i32>) = keep.unzip();
 
-    let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
+    let (operation_ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
     let prune = statement(PRUNE)
         .bind(tx.operation_id())
         .bind(older_than.as_secs_f64())
-        .bind(ids)
+        .bind(operation_ids)
         .bind(chunks)
         .bind(keep_operations)
         .bind(keep_ordinals);
@@ -157,7 +159,8 @@ pub async fn prune(
     tx.rows("prune the saved rows", prune).await
 }
 
-/// Returns `None` if nothing was pruned, or if our schema predates pruning.
+/// Summarizes the prunes of an operation. Returns `None` if nothing was pruned, or if our schema
+/// predates pruning.
 pub async fn pruned(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<PruneSummary>> {
     tx.optional("check what was pruned", pruned_query(tx, operation))
         .await
@@ -166,7 +169,7 @@ pub async fn pruned(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Prune
 /// The query behind [`pruned`], for prefetching.
 pub fn pruned_query(tx: &ReadTx<'_>, operation: Uuid) -> Statement {
     let sql = if tx.capabilities().operator_retention {
-        PRUNED
+        PRUNE_SUMMARY
     } else {
         NOTHING
     };

@@ -31,7 +31,7 @@ queries! {
 #[derive(Clone, Debug)]
 pub struct DoneItem {
     pub ordinal: i32,
-    /// The table as the record has it: `outbox`, `inbox`, `perspective`, `broker`.
+    /// The recorded source table: `outbox`, `inbox`, `perspective` or `broker`.
     pub source_table: String,
     /// The work table that the message is or was in.
     pub work_table: Option<WorkTable>,
@@ -48,11 +48,11 @@ pub struct DoneItem {
     pub has_image: bool,
     /// Whether the record has the dead letter's state after the change.
     pub has_left: bool,
-    /// The schedule that the row was given.
+    /// The time for which the operation scheduled the row.
     pub scheduled_after: Option<Instant>,
     /// The recorded changes to other tables.
     pub side_effects: Option<Value>,
-    /// The work row as it was before; `None` where the item is about a dead letter.
+    /// The work row before the change, or `None` if the item is about a dead letter.
     pub row: Option<WorkRow>,
 }
 
@@ -91,7 +91,8 @@ impl FromRow<'_, PgRow> for DoneItem {
     }
 }
 
-/// What `operation` did to `ids`, which are messages if `by_message` and dead letters otherwise.
+/// Fetches the changes that `operation` made to `ids`, which are messages if `by_message` and dead
+/// letters otherwise.
 pub async fn done(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
@@ -115,19 +116,19 @@ pub struct LastChange {
     pub is_older: bool,
 }
 
-/// The actor's last change to the service that is neither an undo nor undone, and their last
+/// Finds the actor's last change to the service that is neither an undo nor undone, and their last
 /// operation that is still waiting or was interrupted. The change may not be undoable.
 pub async fn last_change(
     tx: &mut ReadTx<'_>,
     actor: &str,
 ) -> Result<(Option<LastChange>, Option<Uuid>)> {
     tx.capabilities().require_approvals()?;
-    let find = statement(LAST_CHANGE)
+    let query = statement(LAST_CHANGE)
         .bind(actor.to_owned())
         .bind(tx.service())
         .bind(tx.capabilities().is_requester);
     let (id, is_older, unfinished): (Option<Uuid>, Option<bool>, Option<Uuid>) =
-        tx.row("find the last change", find).await?;
+        tx.row("find the last change", query).await?;
 
     let change = id
         .zip(is_older)
@@ -142,7 +143,7 @@ pub fn requeued_since_query(operation: Uuid, streams: &BTreeSet<Uuid>) -> Statem
         .bind(Vec::from_iter(streams.iter().copied()))
 }
 
-/// For each of these streams, the latest operation that has requeued other messages since
+/// Finds, for each of these streams, the latest operation that has requeued other messages since
 /// `operation`.
 pub async fn requeued_since(
     tx: &mut ReadTx<'_>,
@@ -154,34 +155,38 @@ pub async fn requeued_since(
     }
 
     let query = requeued_since_query(operation, streams);
-    let found: Vec<(Uuid, Uuid)> = tx
+    let rows: Vec<(Uuid, Uuid)> = tx
         .rows("look for later changes to the streams", query)
         .await?;
-    Ok(found.into_iter().collect())
+    Ok(rows.into_iter().collect())
 }
 
-/// The items whose events the service added to the event store during recovery.
+/// Finds the items whose events the service added to the event store during recovery.
 pub async fn events_added(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
-    items: &[i32],
+    item_ordinals: &[i32],
 ) -> Result<BTreeSet<i32>> {
-    if items.is_empty() || !tx.capabilities().recovery().follows_message {
+    if item_ordinals.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeSet::new());
     }
 
-    let find = items_query(EVENTS_ADDED, operation, items);
-    ordinals(tx, "check for events that will remain", find).await
+    let query = items_query(EVENTS_ADDED, operation, item_ordinals);
+    ordinals(tx, "check for events that will remain", query).await
 }
 
-/// The items whose projections the service told to rewind during recovery.
-pub async fn rewinds(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -> Result<BTreeSet<i32>> {
-    if items.is_empty() || !tx.capabilities().recovery().follows_message {
+/// Finds the items whose projections the service told to rewind during recovery.
+pub async fn rewinds(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    item_ordinals: &[i32],
+) -> Result<BTreeSet<i32>> {
+    if item_ordinals.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeSet::new());
     }
 
-    let find = items_query(REWINDS, operation, items);
-    ordinals(tx, "look for projections that will rewind", find).await
+    let query = items_query(REWINDS, operation, item_ordinals);
+    ordinals(tx, "look for projections that will rewind", query).await
 }
 
 /// Reads the id of the reverted operation from an undo's parameters.

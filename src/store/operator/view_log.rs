@@ -1,5 +1,5 @@
 //! Records who viewed message contents, if the policy requires it. Our schema decides and writes
-//! the record (migration 12), so that read-only roles leave one too.
+//! the record (migration 12), so that views by read-only roles are recorded too.
 
 use serde_json::json;
 use sqlx::FromRow;
@@ -29,10 +29,10 @@ impl Store {
     pub async fn record_view(
         &mut self,
         service: &str,
-        request: &OperationSpec,
-        messages: Option<u64>,
+        spec: &OperationSpec,
+        message_count: Option<u64>,
     ) -> Result<()> {
-        let result = self.try_to_record(service, request, messages).await;
+        let result = self.try_to_record(service, spec, message_count).await;
         if result.is_ok() {
             self.progress().closed();
         } else {
@@ -45,8 +45,8 @@ impl Store {
     async fn try_to_record(
         &mut self,
         service: &str,
-        request: &OperationSpec,
-        messages: Option<u64>,
+        spec: &OperationSpec,
+        message_count: Option<u64>,
     ) -> Result<()> {
         // With a single service, take its name from the scope. If dead letters are shared,
         // `service` may name another schema.
@@ -56,7 +56,7 @@ impl Store {
             self.scope().single()?.map(str::to_owned)
         };
         let read = self.begin(schema.as_deref(), TxAccess::Write).await?;
-        let mut tx = AuditedTx::new(read, request, CommitMode::Apply);
+        let mut tx = AuditedTx::new(read, spec, CommitMode::Apply);
 
         let capabilities = tx.capabilities();
         capabilities.require_operator_schema()?;
@@ -74,9 +74,9 @@ impl Store {
             "" => (service, ""),
             chosen => (chosen, capabilities.era()),
         };
-        let OperationSpec { actor, .. } = request;
+        let OperationSpec { actor, .. } = spec;
         let view = json!({
-            "operation_id": request.operation_id,
+            "operation_id": spec.operation_id,
             "parent_id": actor.parent_operation,
             "service": service,
             "era": era,
@@ -84,16 +84,16 @@ impl Store {
             "actor": actor.name,
             "os_user": actor.os_user,
             "host": actor.host,
-            "reason": request.reason,
-            "ticket": request.ticket,
-            "selection": request.selection,
-            "argv": request.argv,
+            "reason": spec.reason,
+            "ticket": spec.ticket,
+            "selection": spec.selection,
+            "argv": spec.argv,
             "tool_version": env!("CARGO_PKG_VERSION"),
         });
 
         let record = statement(RECORD)
             .bind(Json(view))
-            .bind(messages.map(|count| i64::try_from(count).unwrap_or(i64::MAX)));
+            .bind(message_count.map(|count| i64::try_from(count).unwrap_or(i64::MAX)));
         let ViewRecorded { recorded } =
             tx.row("record the payload view", record)
                 .await
@@ -102,7 +102,7 @@ impl Store {
                     _ => error,
                 })?;
 
-        let end = if recorded { "COMMIT" } else { "ROLLBACK" };
-        tx.control("record the payload view", end).await
+        let end_statement = if recorded { "COMMIT" } else { "ROLLBACK" };
+        tx.control("record the payload view", end_statement).await
     }
 }

@@ -1,4 +1,5 @@
-//! Pacing of bulk operations: the canary members that run first, and the workers' backlog.
+//! Paces bulk operations: chooses the canary members that run first, and measures the workers'
+//! backlog.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,7 @@ queries! {
     // Moves members to the front by giving them negative ordinals, below any that were moved there
     // earlier.
     // $1 operation  $2 ordinals
-    TO_FRONT = ["
+    MOVE_TO_FRONT = ["
         UPDATE whizbang_operator.members AS m
         SET ordinal = chosen.place - cardinality($2::int[]) - 1
             + (SELECT least(min(i.ordinal), 0)
@@ -30,7 +31,7 @@ queries! {
     // The progress of a canary: its remaining members, its done items, whether later members were
     // started, and the lowest item ordinal, below which a further canary goes.
     // $1 operation  $2 the canary is below this ordinal
-    CANARY = ["
+    CANARY_PROGRESS = ["
         SELECT (SELECT count(*) FROM whizbang_operator.members AS m
                 WHERE m.operation_id = $1 AND m.ordinal < $2) AS left_to_do,
                (SELECT count(*) FROM whizbang_operator.items AS i
@@ -42,7 +43,7 @@ queries! {
 
     // The largest number of due rows in any one work table, capped at a limit.
     // $1 limit
-    WAITING = ["
+    COUNT_BACKLOG = ["
         SELECT greatest(
             (SELECT count(*) FROM (SELECT FROM outbox_rows AS w
                 WHERE w.processed_at IS NULL
@@ -60,7 +61,7 @@ queries! {
 
     // Records how many members a plan judged, and how many of those were ready.
     // $1 operation  $2 judged  $3 ready
-    JUDGED = ["
+    SAVE_JUDGED_COUNTS = ["
         UPDATE whizbang_operator.operations SET judged = $2, ready = $3 WHERE operation_id = $1"];
 }
 
@@ -78,7 +79,7 @@ pub struct CanaryProgress {
     pub done: i64,
     /// Whether members outside the canary were started, which means that the canary passed.
     pub passed: bool,
-    /// A further canary gets ordinals below this one.
+    /// The lowest ordinal so far. A further canary gets ordinals below this one.
     pub first: i32,
 }
 
@@ -87,10 +88,10 @@ pub struct CanaryProgress {
 pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> {
     let count = count as usize;
     let mut by_signature: BTreeMap<Option<ErrorSignature>, Vec<i32>> = BTreeMap::new();
-    let find = statement(CANARY_CANDIDATES)
+    let query = statement(CANARY_CANDIDATES)
         .bind(tx.operation_id())
         .bind(ERROR_TEXT_LENGTH);
-    tx.each("look for a canary", find, |row: CanaryCandidate| {
+    tx.each("look for a canary", query, |row: CanaryCandidate| {
         let ordinals = by_signature
             .entry(row.text.as_deref().and_then(signature))
             .or_default();
@@ -113,25 +114,27 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
     chosen.truncate(count);
     chosen.sort_unstable();
 
-    let moved = chosen.len();
-    let to_front = statement(TO_FRONT).bind(tx.operation_id()).bind(chosen);
+    let moved_count = chosen.len();
+    let to_front = statement(MOVE_TO_FRONT)
+        .bind(tx.operation_id())
+        .bind(chosen);
     tx.execute("move the canary to the front", to_front).await?;
-    Ok(moved)
+    Ok(moved_count)
 }
 
-/// The progress of the canary below ordinal `below`, which is 0 or the first ordinal of the
+/// Fetches the progress of the canary below ordinal `below`, which is 0 or the first ordinal of the
 /// previous canary.
 pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<CanaryProgress> {
-    let query = statement(CANARY).bind(operation).bind(below);
+    let query = statement(CANARY_PROGRESS).bind(operation).bind(below);
     tx.row("read the canary", query).await
 }
 
 impl Store {
     /// Runs `choose_canary` in its own transaction, to add canary members to an operation that is
     /// already planned.
-    pub async fn choose_canary(&mut self, request: &OperationSpec, count: u32) -> Result<usize> {
+    pub async fn choose_canary(&mut self, spec: &OperationSpec, count: u32) -> Result<usize> {
         let choose = async |tx: &mut AuditedTx<'_>| choose_canary(tx, count).await;
-        Ok(self.transact(request, CommitMode::Apply, choose).await?)
+        Ok(self.transact(spec, CommitMode::Apply, choose).await?)
     }
 }
 
@@ -140,20 +143,20 @@ struct WaitingCount {
     waiting: i64,
 }
 
-/// The largest number of due rows in any one work table, capped at `limit`.
+/// Counts the due rows in the work table that has the most, up to `limit`.
 pub async fn waiting(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
-    let count = statement(WAITING).bind(limit);
-    let counted: WaitingCount = tx.row("count the waiting items", count).await?;
-    Ok(counted.waiting)
+    let query = statement(COUNT_BACKLOG).bind(limit);
+    let row: WaitingCount = tx.row("count the waiting items", query).await?;
+    Ok(row.waiting)
 }
 
 /// Records how many members the plan judged, and how many of those were ready.
 pub async fn save_judged_counts(tx: &mut AuditedTx<'_>, judged: i64, ready: i64) -> Result<()> {
-    let keep = statement(JUDGED)
+    let update = statement(SAVE_JUDGED_COUNTS)
         .bind(tx.operation_id())
         .bind(judged)
         .bind(ready);
-    tx.execute("save the plan's item counts", keep)
+    tx.execute("save the plan's item counts", update)
         .await
         .map(drop)
 }

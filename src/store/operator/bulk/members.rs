@@ -1,4 +1,4 @@
-//! How the members of an operation are selected.
+//! Describes how the members of an operation are selected.
 
 use uuid::Uuid;
 
@@ -11,6 +11,7 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::Statement;
 use crate::store::service::filters::{self, FilterContext, verdict_filter};
 
+/// The source of an operation's members.
 #[derive(Clone, Debug)]
 pub enum MemberSelection {
     /// The dead letters that pass a filter.
@@ -32,7 +33,7 @@ pub enum MemberSelection {
     /// The items that another operation changed.
     DoneBy {
         operation: Uuid,
-        /// Whether its items are named by their message rather than by their dead letter.
+        /// Whether the items are identified by their message rather than by their dead letter.
         by_message: bool,
     },
 }
@@ -51,13 +52,13 @@ impl MemberSelection {
 
     /// Makes a filter on dead letters select messages to run again, with one dead letter for each.
     ///
-    /// Messages that were already recovered are left out, unless `again` is set or the filter has
-    /// `--status`.
+    /// Messages that were already recovered are left out, unless `include_recovered` is set or the
+    /// filter has `--status`.
     #[must_use]
-    pub fn one_per_message(mut self, again: bool) -> Self {
-        if let Self::DeadLetters(letters) = &mut self {
-            letters.one_per_message = true;
-            letters.with_recovered = again || !letters.filter.statuses.is_empty();
+    pub fn one_per_message(mut self, include_recovered: bool) -> Self {
+        if let Self::DeadLetters(matching) = &mut self {
+            matching.one_per_message = true;
+            matching.include_recovered = include_recovered || !matching.filter.statuses.is_empty();
         }
         self
     }
@@ -66,12 +67,12 @@ impl MemberSelection {
     #[must_use]
     pub fn without(mut self, no_ops: impl IntoIterator<Item = NoOp>) -> Self {
         match &mut self {
-            Self::DeadLetters(letters) => {
-                let statuses = &letters.filter.statuses;
+            Self::DeadLetters(matching) => {
+                let statuses = &matching.filter.statuses;
                 let unrequested = no_ops
                     .into_iter()
                     .filter(|state| !state.is_asked_for(statuses));
-                letters.no_ops.extend(unrequested);
+                matching.no_ops.extend(unrequested);
             }
             Self::WorkRows(rows) => rows.no_ops.extend(no_ops),
             _ => {}
@@ -79,22 +80,23 @@ impl MemberSelection {
         self
     }
 
-    /// The states that are left out.
+    /// The states that are left out because the change would do nothing to them.
     pub fn no_ops(&self) -> &[NoOp] {
         match self {
-            Self::DeadLetters(letters) => &letters.no_ops,
+            Self::DeadLetters(matching) => &matching.no_ops,
             Self::WorkRows(rows) => &rows.no_ops,
             _ => &[],
         }
     }
 }
 
+/// A dead-letter filter, with the further restrictions that a change adds.
 #[derive(Clone, Debug)]
 pub struct MatchingLetters {
     filter: DeadLetterFilter,
     no_ops: Vec<NoOp>,
     one_per_message: bool,
-    with_recovered: bool,
+    include_recovered: bool,
 }
 
 impl MatchingLetters {
@@ -103,7 +105,7 @@ impl MatchingLetters {
             filter,
             no_ops: Vec::new(),
             one_per_message: false,
-            with_recovered: true,
+            include_recovered: true,
         }
     }
 
@@ -111,12 +113,13 @@ impl MatchingLetters {
     pub(super) async fn bind(&self, tx: &mut ReadTx<'_>, query: Query) -> Result<Statement> {
         let statement = bind_filter(tx, query, &self.filter).await?;
         Ok(statement
-            .bind(names(&self.no_ops))
+            .bind(no_op_names(&self.no_ops))
             .bind(self.one_per_message)
-            .bind(self.with_recovered))
+            .bind(self.include_recovered))
     }
 }
 
+/// A work-row filter, with the states that a change leaves out.
 #[derive(Clone, Debug)]
 pub struct MatchingRows {
     filter: WorkFilter,
@@ -127,7 +130,8 @@ impl MatchingRows {
     /// Binds the parameters of the filter and of `work_row_no_op.sql`.
     pub(super) async fn bind(&self, tx: &mut ReadTx<'_>, query: Query) -> Result<Statement> {
         let admitted = verdict_filter::work_rows(tx, &self.filter).await?;
-        Ok(filters::work_rows(query, &self.filter, &admitted, tx.now()).bind(names(&self.no_ops)))
+        Ok(filters::work_rows(query, &self.filter, &admitted, tx.now())
+            .bind(no_op_names(&self.no_ops)))
     }
 }
 
@@ -138,7 +142,8 @@ pub(super) async fn bind_filter(
     filter: &DeadLetterFilter,
 ) -> Result<Statement> {
     tx.capabilities().require_dead_letters()?;
-    let (admitted, _) = verdict_filter::dead_letters(tx, filter, false).await?;
+    let count_verdicts = false;
+    let (admitted, _) = verdict_filter::dead_letters(tx, filter, count_verdicts).await?;
     Ok(filters::dead_letters(
         query,
         filter,
@@ -147,6 +152,6 @@ pub(super) async fn bind_filter(
     ))
 }
 
-fn names(no_ops: &[NoOp]) -> Vec<&'static str> {
+fn no_op_names(no_ops: &[NoOp]) -> Vec<&'static str> {
     no_ops.iter().map(|state| state.name()).collect()
 }

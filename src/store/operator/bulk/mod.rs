@@ -1,8 +1,9 @@
-//! Bulk operations. One statement selects and stores the members, which are then processed in
-//! chunks. Each chunk has its own transaction and audit record.
+//! Runs bulk operations. One statement selects and stores the *members*, which are the items that
+//! remain to be processed, each with an *ordinal* that gives its position. The members are then
+//! processed in chunks, and each chunk has its own transaction and audit record.
 //!
-//! The remaining members are the remaining work. A claim is only a row lock, so another process can
-//! resume immediately after kill -9 or a lost connection.
+//! A claim on members is only a row lock, so another process can resume immediately after kill -9
+//! or a lost connection.
 
 mod canary;
 mod members;
@@ -38,7 +39,7 @@ use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
 
 queries! {
-    // Takes the lock of `SHARE` exclusively, which waits for running chunks.
+    // Takes the lock of `LOCK_SHARED` exclusively, which waits for running chunks.
     // $1 operation
     pub(in crate::store) STOP = ["
         SELECT pg_advisory_xact_lock(hashtext('whizbang_operator.operation'),
@@ -55,7 +56,7 @@ queries! {
     // Finishes planning an operation. Our schema counts the members, computes the plan's digest and
     // decides whether it needs approval.
     // $1 operation  $2 parameters
-    PLAN = ["
+    SAVE_PLAN = ["
         UPDATE whizbang_operator.operations AS o SET state = 'planned', parameters = $2
         WHERE o.operation_id = $1
         RETURNING o.matched AS members, o.plan_digest AS digest,
@@ -66,7 +67,7 @@ queries! {
     // form avoids the service's one-key locks. Parallel scans are disabled so that a chunk takes no
     // extra CPUs from the service.
     // $1 operation
-    SHARE = ["
+    LOCK_SHARED = ["
         SELECT pg_advisory_xact_lock_shared(hashtext('whizbang_operator.operation'),
                                             hashtext($1::uuid::text)),
                set_config('max_parallel_workers_per_gather', '0', true)"];
@@ -82,7 +83,7 @@ queries! {
     // Removes a chunk's members from the remaining work. The redundant range is for the planner,
     // which does not know how many members remain and would otherwise read them all.
     // $1 operation  $2 ordinals  $3 the first  $4 the last
-    TAKE_OUT = ["
+    REMOVE_MEMBERS = ["
         DELETE FROM whizbang_operator.members AS m
         WHERE m.operation_id = $1 AND m.ordinal = ANY ($2) AND m.ordinal BETWEEN $3 AND $4"];
 
@@ -104,6 +105,7 @@ queries! {
 /// A planned operation.
 #[derive(Clone, Debug, FromRow)]
 pub struct SavedPlan {
+    /// The number of members.
     pub members: i64,
     /// A hash of the action, parameters and members.
     pub digest: String,
@@ -119,7 +121,7 @@ pub struct Attribution {
 }
 
 impl Attribution {
-    /// A copy with one more field in its audit record.
+    /// Returns a copy with one more field in its audit record.
     pub(super) fn with(&self, field: &str, value: Value) -> Self {
         let mut record = self.record.clone();
         if let Some(fields) = record.as_object_mut() {
@@ -138,7 +140,8 @@ pub struct MemberClaim {
     pub table: Option<WorkTable>,
 }
 
-/// Up to `size` ordinals, from the first member at or after `from`, and before `below`.
+/// A range of up to `size` ordinals. It starts with the first member at or after `from`, and ends
+/// before `below`.
 #[derive(Clone, Copy, Debug)]
 pub struct OrdinalWindow {
     pub from: i32,
@@ -152,7 +155,7 @@ pub struct ChunkResult {
     /// The operation's totals after this chunk. `None` if no item was settled, for example because
     /// other sessions hold the rows or are working on earlier parts of their streams.
     pub tally: Option<ItemTally>,
-    /// Where the next search for members begins.
+    /// The ordinal at which the next search for members begins.
     pub next: i32,
 }
 
@@ -164,7 +167,7 @@ struct OperationMember {
 }
 
 impl MemberClaim {
-    /// A claim for a few explicit ids, in the given order.
+    /// Creates a claim for a few explicit ids, in the given order.
     pub fn from_ids(ids: &[Uuid]) -> Self {
         Self {
             ordinals: (0..).take(ids.len()).collect(),
@@ -173,7 +176,7 @@ impl MemberClaim {
         }
     }
 
-    /// The members must all have the same table, or no known table.
+    /// Creates a claim for members that all have the same table, or no known table.
     fn from_members(members: &[OperationMember]) -> Self {
         let table = members
             .first()
@@ -207,8 +210,8 @@ impl MemberClaim {
     }
 }
 
-/// The leading members that share a table. Tables are kept apart because the same id may exist in
-/// two.
+/// Returns the leading members that share a table. Tables are kept apart because the same id may
+/// exist in two.
 fn same_table_prefix<T>(members: &[T], table: impl Fn(&T) -> Option<&str>) -> &[T] {
     let first = members.first().and_then(&table);
     let end = members
@@ -229,27 +232,28 @@ struct ClaimRow {
 
 /// Removes all members so that this transaction can process them. Each claim covers one work table.
 pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<MemberClaim>> {
-    let take = statement(TAKE_ALL).bind(tx.operation_id());
-    let members: Vec<OperationMember> = tx.rows("claim the operation's items", take).await?;
+    let delete = statement(TAKE_ALL).bind(tx.operation_id());
+    let members: Vec<OperationMember> = tx.rows("claim the operation's items", delete).await?;
     Ok(MemberClaim::per_table(members))
 }
 
 /// Finishes planning the transaction's operation.
 pub(in crate::store) async fn save_plan(tx: &mut AuditedTx<'_>) -> Result<SavedPlan> {
-    let keep = statement(PLAN)
+    let update = statement(SAVE_PLAN)
         .bind(tx.operation_id())
         .bind(Json(tx.parameters().clone()));
-    tx.row("save the plan", keep).await
+    tx.row("save the plan", update).await
 }
 
 impl Store {
     /// Processes the next chunk. Returns `None` if no member is left in the window.
     ///
-    /// `work` returns one outcome per member, in order, and pending ones stay members. Fails with
-    /// conflict (6) if the operation has ended meanwhile. Any failure rolls back the whole chunk.
+    /// `work` returns one outcome per member, in order. Members whose outcome is pending remain for
+    /// a later chunk. Fails with conflict (6) if the operation has ended meanwhile. Any failure
+    /// rolls back the whole chunk.
     pub async fn chunk(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         attribution: &Attribution,
         window: OrdinalWindow,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>, &MemberClaim) -> Result<Vec<ItemOutcome>>,
@@ -270,7 +274,7 @@ impl Store {
             Ok(Some(ChunkResult { tally, next }))
         };
 
-        Ok(self.transact(request, CommitMode::Apply, process).await?)
+        Ok(self.transact(spec, CommitMode::Apply, process).await?)
     }
 
     /// Cancels the rest of an operation and returns its totals. Fails with conflict (6) if it has
@@ -278,16 +282,16 @@ impl Store {
     /// timeout.
     pub async fn cancel_operation(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         attribution: &Attribution,
     ) -> Result<ItemTally> {
-        self.unreserve(request, attribution).await?;
+        self.unreserve(spec, attribution).await?;
 
         let cancel = async |tx: &mut AuditedTx<'_>| {
             let stop = statement(STOP).bind(tx.operation_id());
             tx.execute("wait for chunks in progress", stop).await?;
             lock_operation(tx).await?;
-            repairs::require_no_effect(tx, request).await?;
+            repairs::require_no_effect(tx, spec).await?;
 
             let cancel = statement(CANCEL).bind(tx.operation_id());
             tx.execute("cancel the remaining items", cancel).await?;
@@ -298,7 +302,7 @@ impl Store {
                 .await?
                 .ok_or_else(|| Error::bug("the operation no longer exists"))
         };
-        Ok(self.transact(request, CommitMode::Apply, cancel).await?)
+        Ok(self.transact(spec, CommitMode::Apply, cancel).await?)
     }
 }
 
@@ -308,20 +312,20 @@ async fn claim_next(
     tx: &mut AuditedTx<'_>,
     window: OrdinalWindow,
 ) -> Result<Option<(MemberClaim, i32)>> {
-    const DOING: &str = "claim the next items";
+    const ERROR_CONTEXT: &str = "claim the next items";
 
     let operation = tx.operation_id();
     let limit = i32::try_from(window.size).unwrap_or(i32::MAX);
 
     // Before claiming, wait for any session that is ending the operation.
-    let share = statement(SHARE).bind(operation);
+    let share = statement(LOCK_SHARED).bind(operation);
     let claim = statement(CLAIM)
         .bind(operation)
         .bind(window.from)
         .bind(limit)
         .bind(window.below.unwrap_or(i32::MAX));
-    let [_, rows] = tx.batch(DOING, [share, claim]).await?;
-    let rows: Vec<ClaimRow> = read(DOING, &rows)?;
+    let [_, rows] = tx.batch(ERROR_CONTEXT, [share, claim]).await?;
+    let rows: Vec<ClaimRow> = read(ERROR_CONTEXT, &rows)?;
     let Some(first_row) = rows.first() else {
         return Ok(None);
     };
@@ -352,7 +356,7 @@ async fn claim_next(
 }
 
 /// Records the outcomes that are not pending, and returns the operation's totals. If all are
-/// pending, the transaction keeps nothing.
+/// pending, the transaction is rolled back.
 async fn finish_chunk(
     tx: &mut AuditedTx<'_>,
     attribution: &Attribution,
@@ -397,8 +401,8 @@ pub(in crate::store) async fn settle(
     };
 
     let operation = tx.operation_id();
-    let doing = "record the totals";
-    let take_out = statement(TAKE_OUT)
+    let error_context = "record the totals";
+    let remove_members = statement(REMOVE_MEMBERS)
         .bind(operation)
         .bind(ordinals)
         .bind(ordinals.first().copied().unwrap_or_default())
@@ -410,28 +414,28 @@ pub(in crate::store) async fn settle(
         .bind(count(ItemResult::Done))
         .bind(count(ItemResult::Skipped))
         .bind(count(ItemResult::Failed));
-    let [_, totals] = tx.batch(doing, [take_out, end]).await?;
-    let totals: Vec<OperationTotals> = read(doing, &totals)?;
+    let [_, totals] = tx.batch(error_context, [remove_members, end]).await?;
+    let totals: Vec<OperationTotals> = read(error_context, &totals)?;
     let Some(totals) = totals.first() else {
-        return Err(has_ended(operation));
+        return Err(already_ended_error(operation));
     };
 
     append_audit(tx, attribution).await?;
     Ok(totals.tally())
 }
 
-/// Locks the operation, unless it has ended.
+/// Locks the operation. Fails with conflict (6) if it has ended.
 pub(super) async fn lock_operation(tx: &mut AuditedTx<'_>) -> Result<()> {
     let operation = tx.operation_id();
     let lock = statement(LOCK_OPERATION).bind(operation);
     let locked: Vec<Uuid> = tx.ids("read the operation", lock).await?;
     if locked.is_empty() {
-        return Err(has_ended(operation));
+        return Err(already_ended_error(operation));
     }
     Ok(())
 }
 
-fn has_ended(operation: Uuid) -> Error {
+fn already_ended_error(operation: Uuid) -> Error {
     Error::new(
         ExitStatus::Conflict,
         "the operation has already completed or been cancelled",

@@ -1,4 +1,5 @@
-//! Counts the matches of a filter that a change leaves out, because it has nothing to do for them.
+//! Counts the rows that match a filter but are left out of a change, because it would do nothing to
+//! them.
 
 use super::MemberSelection;
 use crate::domain::no_op::NoOpCounts;
@@ -19,19 +20,19 @@ queries! {
 }
 
 pub async fn count_no_ops(tx: &mut ReadTx<'_>, members: &MemberSelection) -> Result<NoOpCounts> {
-    let count = match members {
-        MemberSelection::DeadLetters(letters) => letters.bind(tx, DEAD_LETTERS).await?,
+    let query = match members {
+        MemberSelection::DeadLetters(matching) => matching.bind(tx, DEAD_LETTERS).await?,
         MemberSelection::WorkRows(rows) => rows.bind(tx, WORK_ROWS).await?,
         _ => return Ok(NoOpCounts::default()),
     };
-    let found: Vec<(String, i64)> = tx
-        .rows("count the matches that need no change", count)
+    let counts: Vec<(String, i64)> = tx
+        .rows("count the matches that need no change", query)
         .await?;
 
-    // Each work table has rows of its own in the result.
+    // The query returns separate counts for each work table, so they have to be added up.
     let mut totals = Vec::new();
     for &state in members.no_ops() {
-        let total: u64 = found
+        let total: u64 = counts
             .iter()
             .filter(|(name, _)| name == state.name())
             .map(|(_, count)| count.unsigned_abs())

@@ -1,4 +1,4 @@
-//! The progress and results of bulk operations.
+//! Reads the progress and results of bulk operations.
 
 use serde_json::Value;
 use sqlx::FromRow;
@@ -34,7 +34,7 @@ pub async fn totals(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<ItemT
 #[derive(Clone, Debug, FromRow)]
 pub struct ResultGroup {
     pub result: String,
-    /// The reason why they were not done.
+    /// The code of the reason why the items were not done.
     pub code: Option<String>,
     pub count: i64,
     /// The message of the first item.
@@ -58,6 +58,7 @@ pub async fn results(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<ResultG
     tx.rows("read the items", results).await
 }
 
+/// An operation with its progress and approval state.
 #[derive(Clone, Debug, FromRow)]
 pub struct OperationProgress {
     pub action: String,
@@ -65,7 +66,7 @@ pub struct OperationProgress {
     pub service: String,
     /// `awaiting-approval`, `planned`, `running`, `settled`, `refused`, `failed` or `cancelled`.
     pub state: String,
-    /// Who planned it.
+    /// The actor who planned the operation.
     pub actor: String,
     /// The planner's database role.
     pub database_role: String,
@@ -75,9 +76,9 @@ pub struct OperationProgress {
     /// The options of the verb.
     #[sqlx(json)]
     pub parameters: Value,
-    /// When it was planned.
+    /// When the operation was planned.
     pub started_at: Instant,
-    /// When and by whom it was first applied. Until then, these are about its planning.
+    /// When and by whom the operation was first applied or, until then, planned.
     pub ran_at: Instant,
     pub ran_by: String,
     /// How many items the plan judged, and how many of these it found ready.
@@ -92,7 +93,7 @@ pub struct OperationProgress {
     pub plan_digest: Option<String>,
     /// When the required approval was bypassed.
     pub glass_broken_at: Option<Instant>,
-    /// Whether it needs an approval, possibly a renewed one, before it may continue.
+    /// Whether the operation needs an approval, possibly a renewed one, before it may continue.
     pub awaits: bool,
     /// The approver's decision: `approved` or `rejected`.
     pub decision: Option<String>,
@@ -138,6 +139,6 @@ impl OperationProgress {
 
 pub async fn operation(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<OperationProgress>> {
     tx.capabilities().require_approvals()?;
-    let find = statement(OPERATION).bind(id);
-    tx.optional("read the operation", find).await
+    let query = statement(OPERATION).bind(id);
+    tx.optional("read the operation", query).await
 }

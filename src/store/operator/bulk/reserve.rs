@@ -29,8 +29,8 @@ queries! {
 /// The start of the note on a reserved dead letter.
 const NOTE_PREFIX: &str = "reserved for operation";
 /// The chunk number of audit records that cover no items.
-const NO_ITEMS: i32 = i32::MIN;
-/// Members per transaction.
+const CHUNK_WITHOUT_ITEMS: i32 = i32::MIN;
+/// The number of members per transaction.
 const BATCH_SIZE: i64 = 500;
 
 /// Returns the dead letters among `ids` that an operation has reserved and will eventually release.
@@ -39,10 +39,10 @@ pub async fn reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
         return Ok(BTreeSet::new());
     }
 
-    let find = statement(DISPOSITIONS_RESERVED)
+    let query = statement(DISPOSITIONS_RESERVED)
         .bind(ids.to_vec())
         .bind(format!("%: {NOTE_PREFIX} %"));
-    tx.ids("read the reservations", find).await
+    tx.ids("read the reservations", query).await
 }
 
 impl Store {
@@ -50,30 +50,30 @@ impl Store {
     /// After a failure, those already reserved stay so until the operation ends.
     pub async fn reserve(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         attribution: &Attribution,
     ) -> Result<usize> {
-        let mut from = i32::MIN;
-        let mut held = 0;
+        let mut next_ordinal = i32::MIN;
+        let mut reserved_count = 0;
         loop {
             let reserve = async |tx: &mut AuditedTx<'_>| {
                 tx.require_usable_schema().await?;
-                let text = format!("{NOTE_PREFIX} {}", request.operation_id);
-                let entry = OperatorNote {
-                    actor: &request.actor.name,
+                let text = format!("{NOTE_PREFIX} {}", spec.operation_id);
+                let note = OperatorNote {
+                    actor: &spec.actor.name,
                     text: &text,
                 };
-                let batch = reservations::reserve(tx, from, BATCH_SIZE, entry).await?;
-                audit_count(tx, attribution, "reserved", batch.held).await?;
+                let batch = reservations::reserve(tx, next_ordinal, BATCH_SIZE, note).await?;
+                append_count_to_audit(tx, attribution, "reserved", batch.held).await?;
                 Ok(batch)
             };
 
-            let batch = self.transact(request, CommitMode::Apply, reserve).await?;
-            held += batch.held;
+            let batch = self.transact(spec, CommitMode::Apply, reserve).await?;
+            reserved_count += batch.held;
 
             match batch.last {
-                Some(last) => from = last.saturating_add(1),
-                None => return Ok(held),
+                Some(last) => next_ordinal = last.saturating_add(1),
+                None => return Ok(reserved_count),
             }
         }
     }
@@ -82,16 +82,17 @@ impl Store {
     /// session has them locked.
     pub(super) async fn unreserve(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         attribution: &Attribution,
     ) -> Result<()> {
         loop {
             let unreserve = async |tx: &mut AuditedTx<'_>| {
-                let (members, given_back) = reservations::release(tx, None, BATCH_SIZE).await?;
-                audit_count(tx, attribution, "given_back", given_back).await?;
-                Ok(members)
+                let (member_count, released_count) =
+                    reservations::release(tx, None, BATCH_SIZE).await?;
+                append_count_to_audit(tx, attribution, "given_back", released_count).await?;
+                Ok(member_count)
             };
-            if self.transact(request, CommitMode::Apply, unreserve).await? == 0 {
+            if self.transact(spec, CommitMode::Apply, unreserve).await? == 0 {
                 return Ok(());
             }
         }
@@ -109,7 +110,7 @@ pub(super) async fn release_claimed(tx: &mut AuditedTx<'_>, ordinals: &[i32]) ->
         .map(drop)
 }
 
-async fn audit_count(
+async fn append_count_to_audit(
     tx: &mut AuditedTx<'_>,
     attribution: &Attribution,
     field: &str,
@@ -119,6 +120,6 @@ async fn audit_count(
         return Ok(());
     }
 
-    tx.begin_chunk(NO_ITEMS);
+    tx.begin_chunk(CHUNK_WITHOUT_ITEMS);
     append_audit(tx, &attribution.with(field, json!(count))).await
 }

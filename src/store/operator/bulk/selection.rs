@@ -75,13 +75,15 @@ queries! {
         FROM passing AS p
         WHERE ", include_str!("work_row_no_op.sql"), " IS NULL"), ") AS c");
 
+    // Removes the given members.
     // $1 operation  $2 ids
-    DROP_AMONG = ["
+    DROP_MEMBERS = ["
         DELETE FROM whizbang_operator.members AS m
         WHERE m.operation_id = $1 AND m.id = ANY ($2::uuid[])"];
 
+    // Removes all members except the given ones.
     // $1 operation  $2 the ids to keep  $3 their work tables, or empty texts
-    DROP_OTHERS = ["
+    DROP_OTHER_MEMBERS = ["
         DELETE FROM whizbang_operator.members AS m
         WHERE m.operation_id = $1 AND NOT EXISTS (
             SELECT FROM unnest($2::uuid[], $3::text[]) AS kept (id, source_table)
@@ -98,13 +100,13 @@ const IDS_PER_STATEMENT: usize = 20_000;
 /// run.
 pub async fn choose(
     tx: &mut AuditedTx<'_>,
-    members: &MemberSelection,
+    selection: &MemberSelection,
     action: ChangeAction,
 ) -> Result<u64> {
     let operation = tx.operation_id();
-    let select = match members {
+    let select = match selection {
         MemberSelection::Ids(ids) => return choose_ids(tx, ids, action).await,
-        members => selection(tx, operation, members, action).await?,
+        selection => selection_statement(tx, operation, selection, action).await?,
     };
     tx.execute("select the items", select).await
 }
@@ -145,24 +147,24 @@ async fn choose_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: ChangeAction) 
 /// privilege.
 pub async fn matches(
     tx: &mut ReadTx<'_>,
-    members: &MemberSelection,
+    selection: &MemberSelection,
     action: ChangeAction,
 ) -> Result<Vec<MemberClaim>> {
-    if let MemberSelection::Ids(ids) = members {
+    if let MemberSelection::Ids(ids) = selection {
         return Ok(vec![MemberClaim::from_ids(ids)]);
     }
 
     // Every selection is an INSERT .. SELECT with the same leading columns.
-    let select = selection(tx, Uuid::nil(), members, action)
+    let select = selection_statement(tx, Uuid::nil(), selection, action)
         .await?
         .without_insert();
-    let mut found = Vec::new();
+    let mut selected = Vec::new();
     tx.each("select the items", select, |SelectedMember(member)| {
-        found.push(member);
+        selected.push(member);
     })
     .await?;
 
-    Ok(MemberClaim::per_table(found))
+    Ok(MemberClaim::per_table(selected))
 }
 
 /// A member as a selection would insert it: operation, ordinal, id, table and, except in an undo,
@@ -187,13 +189,13 @@ impl FromRow<'_, PgRow> for SelectedMember {
 
 /// Removes these members, and returns how many there were.
 pub async fn drop_members(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<u64> {
-    let delete = statement(DROP_AMONG)
+    let delete = statement(DROP_MEMBERS)
         .bind(tx.operation_id())
         .bind(ids.to_vec());
     tx.execute("leave out the refused items", delete).await
 }
 
-/// Removes all other members, and returns how many there were.
+/// Removes all members except `kept`, and returns how many it removed.
 pub async fn keep_members(
     tx: &mut AuditedTx<'_>,
     kept: &[(Option<WorkTable>, Uuid)],
@@ -202,22 +204,22 @@ pub async fn keep_members(
     let tables = column(kept, |(table, _)| {
         table.map(WorkTable::wh_name).unwrap_or_default().to_owned()
     });
-    let delete = statement(DROP_OTHERS)
+    let delete = statement(DROP_OTHER_MEMBERS)
         .bind(tx.operation_id())
         .bind(ids)
         .bind(tables);
     tx.execute("exclude the unconfirmed items", delete).await
 }
 
-/// The statement that stores the members, unless they are explicit ids.
-async fn selection(
+/// Builds the statement that stores the members. This does not handle explicit ids.
+async fn selection_statement(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
-    members: &MemberSelection,
+    selection: &MemberSelection,
     action: ChangeAction,
 ) -> Result<Statement> {
-    let last_first = action == ChangeAction::Promote;
-    Ok(match members {
+    let is_reversed = action == ChangeAction::Promote;
+    Ok(match selection {
         MemberSelection::Ids(_) => return Err(Error::bug("explicit ids need no selection")),
         MemberSelection::Quarantined(stream) => statement(CHOOSE_QUARANTINED)
             .bind(operation)
@@ -234,16 +236,17 @@ async fn selection(
             .bind(operation)
             .bind(*undone)
             .bind(*by_message),
-        MemberSelection::DeadLetters(letters) => {
-            letters.bind(tx, CHOOSE_DEAD_LETTERS).await?.bind(operation)
-        }
+        MemberSelection::DeadLetters(matching) => matching
+            .bind(tx, CHOOSE_DEAD_LETTERS)
+            .await?
+            .bind(operation),
         MemberSelection::Swept(filter, generation) => {
-            let left_alone = dispositions::statuses_skipped_by_sweep(tx);
+            let skipped_statuses = dispositions::statuses_skipped_by_sweep(tx);
             bind_filter(tx, CHOOSE_SWEPT, filter)
                 .await?
                 .bind(operation)
                 .bind(generation.clone())
-                .bind(left_alone)
+                .bind(skipped_statuses)
         }
         MemberSelection::Finished(filter) => bind_filter(tx, CHOOSE_FINISHED, filter)
             .await?
@@ -253,6 +256,6 @@ async fn selection(
             .bind(tx, WORK_ROW_KEYS)
             .await?
             .bind(operation)
-            .bind(last_first),
+            .bind(is_reversed),
     })
 }

@@ -22,7 +22,7 @@ use crate::store::service::writes::dispositions;
 queries! {
     // Counts an operation's members and their streams.
     // $1 operation
-    COUNT = ["
+    COUNT_MEMBERS = ["
         SELECT count(*) AS members, count(DISTINCT m.stream_id) AS streams
         FROM whizbang_operator.members AS m
         WHERE m.operation_id = $1"];
@@ -42,8 +42,8 @@ queries! {
     MEMBERS_DEAD_LETTERS = [include_str!("summary/members_dead_letters.sql")],
         needs: ["wh_dead_letters"];
 
-    // Like `LOOK_DEAD_LETTERS`, for one work table.
-    LOOK_WORK_ROWS = on_work_rows(concat!("
+    // Like `COUNT_DEAD_LETTER_KINDS`, for one work table.
+    COUNT_WORK_ROW_KINDS = on_work_rows(concat!("
         SELECT p.source_table, p.failure_reason,
                coalesce(p.message_type, p.perspective_name) AS message_type,
                count(*) AS count, min(p.created_at) AS oldest_at, max(p.created_at) AS newest_at
@@ -51,7 +51,8 @@ queries! {
         WHERE ", include_str!("work_row_no_op.sql"), " IS NULL
         GROUP BY 1, 2, 3"));
 
-    LOOK_DEAD_LETTERS = [PASSING, MATCHING, include_str!("summary/summarize_dead_letters.sql")],
+    COUNT_DEAD_LETTER_KINDS =
+        [PASSING, MATCHING, include_str!("summary/summarize_dead_letters.sql")],
         needs: ["wh_dead_letters"];
     PAGE = [include_str!("summary/page.sql")];
 }
@@ -63,8 +64,8 @@ pub struct SelectionSize {
 }
 
 pub async fn size(tx: &mut AuditedTx<'_>) -> Result<SelectionSize> {
-    let count = statement(COUNT).bind(tx.operation_id());
-    tx.row("count the selected items", count).await
+    let query = statement(COUNT_MEMBERS).bind(tx.operation_id());
+    tx.row("count the selected items", query).await
 }
 
 /// A breakdown of an operation's members.
@@ -180,10 +181,13 @@ impl MemberSummaryBuilder {
     }
 }
 
-/// Summarises the stored members in one pass. `members` tells whether they are work rows or dead
-/// letters.
-pub async fn summarize(tx: &mut AuditedTx<'_>, members: &MemberSelection) -> Result<MemberSummary> {
-    let query = match members {
+/// Summarises the stored members in one pass. `selection` determines whether they are work rows or
+/// dead letters.
+pub async fn summarize(
+    tx: &mut AuditedTx<'_>,
+    selection: &MemberSelection,
+) -> Result<MemberSummary> {
+    let query = match selection {
         MemberSelection::WorkRows(_)
         | MemberSelection::Quarantined(_)
         | MemberSelection::Tails(..) => {
@@ -218,15 +222,17 @@ struct MemberGroup {
 /// members can only be counted after they are stored.
 pub async fn count_by_kind(
     tx: &mut ReadTx<'_>,
-    members: &MemberSelection,
+    selection: &MemberSelection,
 ) -> Result<Option<MemberKinds>> {
-    let all_of = |filter: &DeadLetterFilter| MatchingLetters::new(filter.clone());
-    let (letters, sweep, finished) = match members {
-        MemberSelection::DeadLetters(letters) => (letters.as_ref().clone(), None, false),
-        MemberSelection::Swept(filter, generation) => (all_of(filter), Some(generation), false),
-        MemberSelection::Finished(filter) => (all_of(filter), None, true),
+    let matching_filter = |filter: &DeadLetterFilter| MatchingLetters::new(filter.clone());
+    let (matching, sweep_generation, only_finished) = match selection {
+        MemberSelection::DeadLetters(matching) => (matching.as_ref().clone(), None, false),
+        MemberSelection::Swept(filter, generation) => {
+            (matching_filter(filter), Some(generation), false)
+        }
+        MemberSelection::Finished(filter) => (matching_filter(filter), None, true),
         MemberSelection::WorkRows(rows) => {
-            let query = rows.bind(tx, LOOK_WORK_ROWS).await?;
+            let query = rows.bind(tx, COUNT_WORK_ROW_KINDS).await?;
             return count_kinds(tx, query).await.map(Some);
         }
         MemberSelection::Ids(_)
@@ -236,12 +242,12 @@ pub async fn count_by_kind(
         | MemberSelection::DoneBy { .. } => return Ok(None),
     };
 
-    let query = letters
-        .bind(tx, LOOK_DEAD_LETTERS)
+    let query = matching
+        .bind(tx, COUNT_DEAD_LETTER_KINDS)
         .await?
-        .bind(sweep.cloned())
+        .bind(sweep_generation.cloned())
         .bind(dispositions::statuses_skipped_by_sweep(tx))
-        .bind(finished);
+        .bind(only_finished);
     count_kinds(tx, query).await.map(Some)
 }
 
@@ -255,8 +261,8 @@ async fn count_kinds(tx: &mut ReadTx<'_>, query: Statement) -> Result<MemberKind
         .collect())
 }
 
-/// Returns a window of `limit` ordinals, starting with the first member at or after `from`, and the
-/// ordinal to continue from.
+/// Reads the members in a window of `limit` ordinals, starting with the first at or after `from`.
+/// Returns them with the ordinal to continue from.
 pub async fn page(tx: &mut AuditedTx<'_>, from: i32, limit: i64) -> Result<(MemberClaim, i32)> {
     let page = statement(PAGE)
         .bind(tx.operation_id())

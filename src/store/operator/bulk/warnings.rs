@@ -1,4 +1,4 @@
-//! Warnings about a whole plan of dead letters, as opposed to objections to single ones.
+//! Builds warnings about a whole plan of dead letters, as opposed to objections to single items.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ use crate::store::service::writes::promotion;
 queries! {
     // Counts the members that arrived so often that the service may treat them as poison.
     // $1 operation  $2 arrivals
-    SEEN_OFTEN = ["
+    COUNT_FREQUENT_ARRIVALS = ["
         SELECT count(*) AS count
         FROM whizbang_operator.members AS m
         JOIN wh_message_deduplication AS seen ON seen.message_id = m.message_id
@@ -76,7 +76,7 @@ pub fn statuses(kinds: &MemberKinds, recovery: RecoveryRules) -> PlanWarnings {
         .collect()
 }
 
-/// The warnings for the transaction's operation, whose members are dead letters.
+/// Collects the warnings for the transaction's operation, whose members must be dead letters.
 pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<PlanWarnings> {
     let mut warnings = PlanWarnings::new();
     warnings.extend(poison_warning(tx).await?);
@@ -92,7 +92,7 @@ async fn poison_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String, i64)>>
         return Ok(None);
     }
 
-    let query = statement(SEEN_OFTEN)
+    let query = statement(COUNT_FREQUENT_ARRIVALS)
         .bind(tx.operation_id())
         .bind(POISON_ARRIVALS);
     let MemberCount { count } = tx.row("read the delivery counts", query).await?;
@@ -108,26 +108,28 @@ async fn poison_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String, i64)>>
 }
 
 async fn old_instances_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String, i64)>> {
-    let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
-    let Some(newest) = promotion::generation(tx).await? else {
+    let live_instances: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
+    let Some(newest_generation) = promotion::generation(tx).await? else {
         return Ok(None);
     };
-    if live.is_empty() {
+    if live_instances.is_empty() {
         return Ok(None);
     }
 
-    let query = statement(OLD_INSTANCES).bind(live).bind(newest.clone());
-    let old: Vec<Uuid> = tx.ids("read the instances' generations", query).await?;
-    if old.is_empty() {
+    let query = statement(OLD_INSTANCES)
+        .bind(live_instances)
+        .bind(newest_generation.clone());
+    let outdated_instances: Vec<Uuid> = tx.ids("read the instances' generations", query).await?;
+    if outdated_instances.is_empty() {
         return Ok(None);
     }
 
     let warning = format!(
-        "live instances that record dead letters under a generation older than {newest}, \
-         so a fix is not fully deployed"
+        "live instances that record dead letters under a generation older than \
+         {newest_generation}, so a fix is not fully deployed"
     );
     Ok(Some((
         warning,
-        i64::try_from(old.len()).unwrap_or(i64::MAX),
+        i64::try_from(outdated_instances.len()).unwrap_or(i64::MAX),
     )))
 }

@@ -35,10 +35,10 @@ pub use plan::script;
 pub use stand_alone::{StandAlonePlan, StandAloneTask, stand_alone};
 
 queries! {
-    FOUND = [include_str!("found.sql")];
+    EXISTING_SCHEMAS = [include_str!("found.sql")];
 
     // The migrations that were applied, in their order.
-    APPLIED = ["
+    APPLIED_MIGRATIONS = ["
         SELECT version, description, success, checksum, installed_on
         FROM whizbang_operator._sqlx_migrations
         ORDER BY version"];
@@ -48,7 +48,8 @@ queries! {
 
     // Makes the migrations and their bookkeeping go into our schema. pg_temp comes last, so that a
     // function that keeps this path never finds a caller's temporary table first.
-    ENTER = ["SELECT set_config('search_path', 'whizbang_operator, pg_temp', true)"];
+    ENTER_OPERATOR_SCHEMA =
+        ["SELECT set_config('search_path', 'whizbang_operator, pg_temp', true)"];
 
     // Stores the name of the stand-alone schema for `CREATE_SERVICE` and `ENTER_SERVICE`.
     // $1 schema
@@ -112,15 +113,15 @@ impl MigrationStatus {
             .filter(|migration| migration.state == MigrationState::Pending)
     }
 
-    /// Fails with schema (7) if a newer program migrated the database or a migration was edited.
+    /// Fails with schema (7) if a newer whizbang migrated the database or a migration was edited.
     pub fn require_known(&self) -> Result<()> {
-        let first = |state| {
+        let first_in_state = |state| {
             self.migrations
                 .iter()
                 .find(|migration| migration.state == state)
         };
 
-        if let Some(unknown) = first(MigrationState::Unknown) {
+        if let Some(unknown) = first_in_state(MigrationState::Unknown) {
             return Err(Error::schema(format!(
                 "migration {} of schema whizbang_operator was applied by a newer version of \
                  whizbang",
@@ -129,7 +130,7 @@ impl MigrationStatus {
             .hint("upgrade whizbang"));
         }
 
-        if let Some(changed) = first(MigrationState::Changed) {
+        if let Some(changed) = first_in_state(MigrationState::Changed) {
             return Err(Error::schema(format!(
                 "migration {} of schema whizbang_operator differs from the one in this version of \
                  whizbang",
@@ -144,8 +145,8 @@ impl MigrationStatus {
     }
 }
 
-/// The migrations of our schema. sqlx's session lock is off because we take a transaction lock
-/// ourselves.
+/// Creates the migrator for our schema. sqlx's session lock is off because we take a transaction
+/// lock ourselves.
 fn operator_migrator() -> Migrator {
     let mut migrator = sqlx::migrate!("migrations/operator");
     migrator.set_locking(false);
@@ -153,11 +154,13 @@ fn operator_migrator() -> Migrator {
 }
 
 pub async fn status(tx: &mut ReadTx<'_>) -> Result<MigrationStatus> {
-    let found: ExistingSchemas = tx.row("look for the schemas", statement(FOUND)).await?;
+    let schemas: ExistingSchemas = tx
+        .row("look for the schemas", statement(EXISTING_SCHEMAS))
+        .await?;
     let mut applied: BTreeMap<i64, AppliedMigration> = BTreeMap::new();
-    if found.bookkeeping_exists {
+    if schemas.bookkeeping_exists {
         let rows: Vec<AppliedMigration> = tx
-            .rows("read the applied migrations", statement(APPLIED))
+            .rows("read the applied migrations", statement(APPLIED_MIGRATIONS))
             .await?;
         applied = rows.into_iter().map(|row| (row.version, row)).collect();
     }
@@ -192,9 +195,9 @@ pub async fn status(tx: &mut ReadTx<'_>) -> Result<MigrationStatus> {
     migrations.sort_by_key(|migration| migration.version);
 
     Ok(MigrationStatus {
-        schema_exists: found.schema_exists,
+        schema_exists: schemas.schema_exists,
         migrations,
-        whizbang_tables: found.whizbang_tables,
+        whizbang_tables: schemas.whizbang_tables,
     })
 }
 
@@ -217,20 +220,20 @@ struct AppliedMigration {
 /// Applies our pending migrations in one transaction, without an audit record. This is for
 /// databases that are not in use yet. Operators use [`Store::migrate`].
 pub async fn apply(connection: &mut PgConnection) -> Result<()> {
-    let doing = "create schema whizbang_operator";
+    let error_context = "create schema whizbang_operator";
     let mut transaction = connection
         .begin()
         .await
-        .map_err(|error| failure(doing, error))?;
+        .map_err(|error| failure(error_context, error))?;
 
-    lock(&mut transaction).await?;
+    lock_migrations(&mut transaction).await?;
     let schema_exists = false;
-    create_operator(&mut transaction, schema_exists).await?;
+    migrate_operator_schema(&mut transaction, schema_exists).await?;
 
     transaction
         .commit()
         .await
-        .map_err(|error| failure(doing, error))
+        .map_err(|error| failure(error_context, error))
 }
 
 /// Creates the stand-alone Whizbang schema up to `shape` in the first schema of the search path.
@@ -252,28 +255,28 @@ async fn apply_files(
     Ok(())
 }
 
-async fn run(connection: &mut PgConnection, doing: &str, sql: Query) -> Result<()> {
+async fn execute_raw(connection: &mut PgConnection, error_context: &str, sql: Query) -> Result<()> {
     sqlx::raw_sql(sqlx::AssertSqlSafe(sql.text()))
         .execute(connection)
         .await
         .map(drop)
-        .map_err(|error| failure(doing, error))
+        .map_err(|error| failure(error_context, error))
 }
 
-async fn lock(connection: &mut PgConnection) -> Result<()> {
-    run(connection, "wait for another `migrate run`", LOCK).await
+async fn lock_migrations(connection: &mut PgConnection) -> Result<()> {
+    execute_raw(connection, "wait for another `migrate run`", LOCK).await
 }
 
 /// Creates and migrates our schema inside the caller's transaction, where sqlx's own transactions
 /// become savepoints.
-async fn create_operator(connection: &mut PgConnection, schema_exists: bool) -> Result<()> {
-    let doing = "create schema whizbang_operator";
+async fn migrate_operator_schema(connection: &mut PgConnection, schema_exists: bool) -> Result<()> {
+    let error_context = "create schema whizbang_operator";
     if !schema_exists {
         // Even IF NOT EXISTS requires the privilege to create the schema.
-        run(connection, doing, CREATE_SCHEMA).await?;
+        execute_raw(connection, error_context, CREATE_SCHEMA).await?;
     }
 
-    run(connection, doing, ENTER).await?;
+    execute_raw(connection, error_context, ENTER_OPERATOR_SCHEMA).await?;
     operator_migrator()
         .run_direct(None, connection, false)
         .await
@@ -287,18 +290,18 @@ async fn migrate_whizbang(
     schema: &str,
     from: Option<SchemaShape>,
 ) -> Result<()> {
-    let doing = format!("create schema {schema}");
+    let error_context = format!("create schema {schema}");
     bare(CHOOSE_SERVICE)
         .bind(schema.to_owned())
         .execute(&mut *connection)
         .await
-        .map_err(|error| failure(&doing, error))?;
+        .map_err(|error| failure(&error_context, error))?;
 
     if from.is_none() && schema != "public" {
-        run(connection, &doing, CREATE_SERVICE).await?;
+        execute_raw(connection, &error_context, CREATE_SERVICE).await?;
     }
 
-    run(connection, &doing, ENTER_SERVICE).await?;
+    execute_raw(connection, &error_context, ENTER_SERVICE).await?;
     apply_files(connection, from, SchemaShape::NEWEST).await
 }
 
@@ -323,10 +326,10 @@ impl Store {
     /// another run outlasts the lock timeout.
     pub async fn migrate(
         &mut self,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         with_service: bool,
     ) -> Result<OperationResult> {
-        let limits = self.limits();
+        let timeouts = self.limits();
         let progress = self.progress();
         let service = self.scope().single().ok().flatten().map(str::to_owned);
         let service = service.as_deref();
@@ -341,10 +344,10 @@ impl Store {
         let (now, backend, capabilities) =
             session::probe_schema(&mut transaction, "", PROBE, wanted).await?;
         progress.opened(backend);
-        progress.changing(request.operation_id);
-        lock(&mut transaction).await?;
+        progress.changing(spec.operation_id);
+        lock_migrations(&mut transaction).await?;
 
-        let mut tx = read_tx(&mut transaction, now, capabilities, limits).await?;
+        let mut tx = to_read_tx(&mut transaction, now, capabilities, timeouts).await?;
         let status = status(&mut tx).await?;
         status.require_known()?;
         let stand_alone = if with_service {
@@ -357,7 +360,7 @@ impl Store {
             .await
             .map_err(with_dba_hint)?;
         let result = OperationResult {
-            operation_id: request.operation_id,
+            operation_id: spec.operation_id,
             outcomes,
         };
 
@@ -378,13 +381,13 @@ impl Store {
             schema,
             search_path,
         };
-        let xid = record_migration(&mut transaction, wanted, limits, request, &result).await?;
+        let xid = record_migration(&mut transaction, wanted, timeouts, spec, &result).await?;
 
         progress.committing();
         if let Err(error) = transaction.commit().await {
             let CommitFailure { error, in_doubt } = CommitFailure::new(error);
             if in_doubt {
-                return Err(self.explain_lost_commit(request, error, &xid).await);
+                return Err(self.explain_lost_commit(spec, error, &xid).await);
             }
             return Err(error);
         }
@@ -406,16 +409,16 @@ impl Store {
 }
 
 /// Wraps the migration's open transaction, and applies the session's settings to it.
-async fn read_tx(
+async fn to_read_tx(
     connection: &mut PgConnection,
     now: Instant,
     capabilities: Capabilities,
-    limits: StoreTimeouts,
+    timeouts: StoreTimeouts,
 ) -> Result<ReadTx<'_>> {
     let mut tx = ReadTx {
         bounds: ScanBounds::default(),
         denied: Default::default(),
-        queue: session::settings(&capabilities, limits),
+        queue: session::settings(&capabilities, timeouts),
         connection,
         capabilities,
         fit: PROBE.fit,
@@ -431,21 +434,21 @@ async fn read_tx(
 async fn record_migration(
     connection: &mut PgConnection,
     wanted: session::WantedService<'_>,
-    limits: StoreTimeouts,
-    request: &OperationSpec,
+    timeouts: StoreTimeouts,
+    spec: &OperationSpec,
     result: &OperationResult,
 ) -> Result<String> {
     // The migrations have changed the schemas, so their capabilities must be read again.
     let (now, _, capabilities) = session::probe_schema(connection, "", PROBE, wanted).await?;
-    let read = read_tx(connection, now, capabilities, limits).await?;
-    let mut tx = AuditedTx::new(read, request, CommitMode::Apply);
+    let read = to_read_tx(connection, now, capabilities, timeouts).await?;
+    let mut tx = AuditedTx::new(read, spec, CommitMode::Apply);
 
     let state = if result.tally().done == 0 {
         "refused"
     } else {
         "settled"
     };
-    operations::start(&mut tx, request).await?;
+    operations::start(&mut tx, spec).await?;
     operations::settle(&mut tx, &result.outcomes, state, None).await?;
 
     let xid = operations::transaction_id(&mut tx).await?;
@@ -468,21 +471,21 @@ async fn apply_pending(
             }
             StandAloneTask::Nothing | StandAloneTask::Refuse { .. } => {}
         }
-        let done = true;
-        outcomes.extend(plan.outcome(done));
+        let is_done = true;
+        outcomes.extend(plan.outcome(is_done));
     }
 
     if stand_alone.is_some_and(StandAlonePlan::is_refused) {
         outcomes.extend(status.pending().map(skipped_outcome));
     } else if status.pending().next().is_some() {
-        create_operator(connection, status.schema_exists).await?;
+        migrate_operator_schema(connection, status.schema_exists).await?;
         outcomes.extend(status.pending().map(applied_outcome));
     }
 
     Ok(outcomes)
 }
 
-/// The migration's name in the report.
+/// Formats the migration's name for the report.
 pub fn item_name(migration: &Migration) -> String {
     format!("{:04} {}", migration.version, migration.description)
 }

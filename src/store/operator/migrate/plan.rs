@@ -1,4 +1,4 @@
-//! The pending migrations as one script for a DBA. It is printed, never run by this program.
+//! Renders the pending migrations as one script for a DBA. whizbang prints it, but never runs it.
 
 use std::fmt::Write;
 
@@ -11,7 +11,7 @@ use crate::store::service::schema::whizbang_schema::{self, SchemaShape};
 
 /// Stops the script if an instance is alive. The service may have started since the script was
 /// printed.
-const NO_SERVICE: &str = "DO $$
+const ABORT_IF_SERVICE_RUNS: &str = "DO $$
 BEGIN
     IF EXISTS (SELECT FROM wh_service_instances \
         WHERE last_heartbeat_at > now() - interval '10 minutes') THEN
@@ -55,7 +55,7 @@ pub fn script(status: &MigrationStatus, stand_alone: Option<&StandAlonePlan>) ->
     Ok(text)
 }
 
-/// The statements that create or upgrade the stand-alone schema. Empty if it is up to date.
+/// Renders the statements that create or upgrade the stand-alone schema, if it is not up to date.
 fn service_section(plan: &StandAlonePlan) -> Result<String> {
     let schema = quoted(&plan.schema);
     let (from, mut text) = match &plan.task {
@@ -78,7 +78,7 @@ fn service_section(plan: &StandAlonePlan) -> Result<String> {
             format!(
                 "\n-- Upgrade an older Whizbang schema, keeping its data.\n\
                  SET LOCAL search_path = {schema}, pg_temp;\n\
-                 {NO_SERVICE}"
+                 {ABORT_IF_SERVICE_RUNS}"
             ),
         ),
     };
@@ -89,7 +89,7 @@ fn service_section(plan: &StandAlonePlan) -> Result<String> {
     Ok(text)
 }
 
-/// The statements that apply our pending migrations. Empty if there are none.
+/// Renders the statements that apply our pending migrations, if there are any.
 fn operator_section(status: &MigrationStatus) -> String {
     let pending: Vec<i64> = status
         .pending()
@@ -115,7 +115,7 @@ fn operator_section(status: &MigrationStatus) -> String {
     text
 }
 
-/// A migration, followed by the row that marks it as applied.
+/// Renders a migration, followed by the statement that marks it as applied.
 fn migration_section(migration: &SqlxMigration) -> String {
     let SqlxMigration {
         version,

@@ -1,5 +1,5 @@
-//! What `--stand-alone` does to a database: creates an empty Whizbang schema, or upgrades one that
-//! an earlier version of this program created.
+//! Plans `--stand-alone`, which creates an empty Whizbang schema, or upgrades one that an earlier
+//! version of this program created.
 
 use serde_json::Value;
 use sqlx::FromRow;
@@ -16,7 +16,7 @@ use crate::store::service::schema::whizbang_schema::SchemaShape;
 queries! {
     // The version mark that this program wrote when it created the schema. Returns no row if a
     // service has migrated the schema since.
-    MARK = ["
+    VERSION_MARK = ["
         SELECT v.library_version::text AS mark
         FROM wh_schema_versions AS v
         WHERE v.library_version LIKE 'stand-alone%'
@@ -54,22 +54,22 @@ struct SchemaMark {
     mark: String,
 }
 
-/// Plans for the schema `named`, which defaults to the existing one, or else `public`.
+/// Plans the migration of `requested_schema`, which defaults to the existing one, or else `public`.
 pub async fn stand_alone(
     tx: &mut ReadTx<'_>,
-    named: Option<&str>,
+    requested_schema: Option<&str>,
     status: &MigrationStatus,
 ) -> Result<StandAlonePlan> {
-    let existing = tx.capabilities().service.clone();
-    let schema = match named {
-        Some(named) => named.to_owned(),
-        None if existing.is_empty() => "public".to_owned(),
-        None => existing.clone(),
+    let existing_schema = tx.capabilities().service.clone();
+    let schema = match requested_schema {
+        Some(requested_schema) => requested_schema.to_owned(),
+        None if existing_schema.is_empty() => "public".to_owned(),
+        None => existing_schema.clone(),
     };
 
     let task = if status.whizbang_tables.is_empty() {
         StandAloneTask::Create
-    } else if schema != existing {
+    } else if schema != existing_schema {
         refuse_foreign_tables(&status.whizbang_tables)
     } else {
         task_for_existing(tx, status).await?
@@ -86,13 +86,13 @@ async fn task_for_existing(
     let has_bookkeeping = ["wh_schema_versions", "wh_schema_migrations"]
         .iter()
         .all(|table| tx.capabilities().table(table));
-    let marked: Option<SchemaMark> = if has_bookkeeping {
-        let query = statement(MARK);
+    let mark_row: Option<SchemaMark> = if has_bookkeeping {
+        let query = statement(VERSION_MARK);
         tx.optional("check who created the schema", query).await?
     } else {
         None
     };
-    let Some(SchemaMark { mark }) = marked else {
+    let Some(SchemaMark { mark }) = mark_row else {
         return Ok(refuse_foreign_tables(&status.whizbang_tables));
     };
 
@@ -133,7 +133,7 @@ impl StandAlonePlan {
         matches!(self.task, StandAloneTask::Refuse { .. })
     }
 
-    /// What the operator still has to do after an upgrade.
+    /// Lists the steps that the operator still has to take after an upgrade.
     fn warnings(&self) -> Vec<String> {
         match self.task {
             StandAloneTask::Upgrade(_) => {
@@ -146,9 +146,9 @@ impl StandAlonePlan {
         }
     }
 
-    /// The report item, as planned or as done. `None` if there is nothing to do.
-    pub fn outcome(&self, done: bool) -> Option<ItemOutcome> {
-        let (result, tense) = if done {
+    /// Builds the report item, as planned or as done. Returns `None` if there is nothing to do.
+    pub fn outcome(&self, is_done: bool) -> Option<ItemOutcome> {
+        let (result, tense) = if is_done {
             (ItemResult::Done, "")
         } else {
             (ItemResult::Pending, "would be ")
@@ -160,7 +160,7 @@ impl StandAlonePlan {
             }
             StandAloneTask::Create => (result, None, format!("{tense}created")),
             StandAloneTask::Upgrade(from) => {
-                let upgrade = upgrade_phrase(*from);
+                let upgrade = describe_upgrade(*from);
                 (
                     result,
                     None,
@@ -181,7 +181,7 @@ impl StandAlonePlan {
     }
 }
 
-fn upgrade_phrase(from: SchemaShape) -> String {
+fn describe_upgrade(from: SchemaShape) -> String {
     format!(
         "from the {} layout to the {} layout",
         from.month(),
