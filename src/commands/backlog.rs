@@ -1,5 +1,4 @@
-//! `whizbang backlog`: messages that are scheduled for later: how many, when they run, and why they
-//! wait.
+//! `whizbang backlog`: counts the messages that are scheduled for later, by due time and reason.
 
 use std::time::Duration;
 
@@ -34,13 +33,13 @@ impl BacklogArgs {
         let services = context.store.read_each(read).await?;
 
         let total: i64 = services.iter().map(|schedule| schedule.count()).sum();
-        let parked: i64 = services
+        let parked_count: i64 = services
             .iter()
-            .map(|schedule| schedule.waiting(WaitReason::Parked).count())
+            .map(|schedule| schedule.with_reason(WaitReason::Parked).count())
             .sum();
         context.emit(&KIND, &services, &Summary::new())?;
 
-        if parked > 0 {
+        if parked_count > 0 {
             let at_least = if context.store.left_out().is_empty() {
                 ""
             } else {
@@ -48,7 +47,7 @@ impl BacklogArgs {
             };
             context.console.note(&format!(
                 "{at_least}{} won't run until unparked; run {} to see the blocked streams",
-                counted(parked, "parked message", "parked messages"),
+                counted(parked_count, "parked message", "parked messages"),
                 command!("stream blocked")
             ));
         }
@@ -73,7 +72,7 @@ struct BacklogBucketRow {
 }
 
 struct DelayRow {
-    why: String,
+    description: String,
     delay: Option<Duration>,
     schedule: BacklogSchedule,
 }
@@ -83,13 +82,13 @@ impl BacklogSchedule {
         Self(self.0.iter().filter(|row| keep(row)).cloned().collect())
     }
 
-    /// The rows that become due by themselves, unlike those that are parked or wait to be grouped.
-    fn timed(&self) -> Self {
+    /// Keeps the rows that become due automatically, unlike parked and coalescing ones.
+    fn auto_scheduled(&self) -> Self {
         self.filter(|row| matches!(row.waits, WaitReason::BackOff | WaitReason::Planned))
     }
 
-    fn waiting(&self, waits: WaitReason) -> Self {
-        self.filter(|row| row.waits == waits)
+    fn with_reason(&self, reason: WaitReason) -> Self {
+        self.filter(|row| row.waits == reason)
     }
 
     fn in_table(&self, table: WorkTable) -> Self {
@@ -108,21 +107,21 @@ impl BacklogSchedule {
         self.0.iter().map(|row| row.latest).max()
     }
 
-    fn tables(&self) -> [BacklogTableRow; 3] {
+    fn table_rows(&self) -> [BacklogTableRow; 3] {
         WorkTable::ALL.map(|table| BacklogTableRow {
             table,
             schedule: self.in_table(table),
         })
     }
 
-    /// One row per time bucket, up to the last bucket that has messages.
-    fn spread(&self) -> Vec<BacklogBucketRow> {
-        let timed = self.timed();
-        let Some(last) = timed.0.iter().filter_map(|row| row.bucket).max() else {
+    /// Builds one row per time bucket, up to the last bucket that has messages.
+    fn bucket_rows(&self) -> Vec<BacklogBucketRow> {
+        let auto_scheduled = self.auto_scheduled();
+        let Some(last) = auto_scheduled.0.iter().filter_map(|row| row.bucket).max() else {
             return Vec::new();
         };
 
-        let in_bucket = |bucket: usize| timed.filter(|row| row.bucket == Some(bucket));
+        let in_bucket = |bucket: usize| auto_scheduled.filter(|row| row.bucket == Some(bucket));
         let max_count = (0..=last)
             .map(|bucket| in_bucket(bucket).count())
             .max()
@@ -137,74 +136,82 @@ impl BacklogSchedule {
             .collect()
     }
 
-    /// One row per back-off delay in use, and one for messages that the back-off rule does not
-    /// explain.
-    fn delays(&self) -> Vec<DelayRow> {
-        let settled = i32::try_from(SETTLED_AT).unwrap_or(i32::MAX);
+    /// Builds one row per backoff delay in use, plus one for explicitly scheduled messages.
+    fn delay_rows(&self) -> Vec<DelayRow> {
+        let capped_attempts = i32::try_from(SETTLED_AT).unwrap_or(i32::MAX);
         let mut rows = Vec::new();
-        for tries in 0..=settled {
+        for attempts in 0..=capped_attempts {
             let schedule =
-                self.filter(|row| row.waits == WaitReason::BackOff && row.tries == tries);
-            let later = if tries == settled { " or later" } else { "" };
-            let why = format!(
-                "{} backoff after attempt {tries}{later}",
-                exact(delay(tries))
+                self.filter(|row| row.waits == WaitReason::BackOff && row.tries == attempts);
+            let suffix = if attempts == capped_attempts {
+                " or later"
+            } else {
+                ""
+            };
+            let description = format!(
+                "{} backoff after attempt {attempts}{suffix}",
+                exact(delay(attempts))
             );
 
             rows.push(DelayRow {
-                why,
-                delay: Some(delay(tries)),
+                description,
+                delay: Some(delay(attempts)),
                 schedule,
             });
         }
 
         rows.push(DelayRow {
-            why: "scheduled by the service or an operator".to_owned(),
+            description: "scheduled by the service or an operator".to_owned(),
             delay: None,
-            schedule: self.waiting(WaitReason::Planned),
+            schedule: self.with_reason(WaitReason::Planned),
         });
         rows.retain(|row| row.schedule.count() > 0);
         rows
     }
 }
 
-const TABLES: &[Field<BacklogTableRow>] = &[
+const TABLE_COLUMNS: &[Field<BacklogTableRow>] = &[
     Column::new("table", "outbox, inbox or perspective").with_cell(|row| row.table.name().into()),
     Column::new(
         "scheduled",
         "number of messages scheduled to run automatically",
     )
     .align_right()
-    .with_cell(|row| row.schedule.timed().count().into()),
+    .with_cell(|row| row.schedule.auto_scheduled().count().into()),
     Column::new("next", "when the first one is due")
         .future_time()
-        .with_cell(|row| row.schedule.timed().earliest().into()),
+        .with_cell(|row| row.schedule.auto_scheduled().earliest().into()),
     Column::new("latest", "when the last one is due")
         .future_time()
         .medium_priority()
-        .with_cell(|row| row.schedule.timed().latest().into()),
+        .with_cell(|row| row.schedule.auto_scheduled().latest().into()),
     Column::new("back_off", "number waiting to retry after a failure")
         .align_right()
-        .with_cell(|row| row.schedule.waiting(WaitReason::BackOff).count().into()),
+        .with_cell(|row| row.schedule.with_reason(WaitReason::BackOff).count().into()),
     Column::new("planned", "number scheduled by the service or an operator")
         .align_right()
-        .with_cell(|row| row.schedule.waiting(WaitReason::Planned).count().into()),
+        .with_cell(|row| row.schedule.with_reason(WaitReason::Planned).count().into()),
     Column::new(
         "parked",
         "number of parked messages, which won't run until unparked",
     )
     .align_right()
-    .with_cell(|row| row.schedule.waiting(WaitReason::Parked).count().into()),
+    .with_cell(|row| row.schedule.with_reason(WaitReason::Parked).count().into()),
     Column::new(
         "coalescing",
         "number of messages waiting to be grouped; no action needed",
     )
     .align_right()
     .low_priority()
-    .with_cell(|row| row.schedule.waiting(WaitReason::Coalescing).count().into()),
+    .with_cell(|row| {
+        row.schedule
+            .with_reason(WaitReason::Coalescing)
+            .count()
+            .into()
+    }),
 ];
 
-const SPREAD: &[Field<BacklogBucketRow>] = &[
+const BUCKET_COLUMNS: &[Field<BacklogBucketRow>] = &[
     Column::new("due_in", "time until the messages are due")
         .with_cell(|row| ahead_name(row.bucket).into()),
     Column::new("count", "number of messages due in this period")
@@ -224,12 +231,12 @@ const SPREAD: &[Field<BacklogBucketRow>] = &[
         .with_cell(|row| row.schedule.in_table(WorkTable::Perspective).count().into()),
 ];
 
-const DELAYS: &[Field<DelayRow>] = &[
+const DELAY_COLUMNS: &[Field<DelayRow>] = &[
     Column::new(
         "why",
         "backoff after a failed attempt, or scheduled by the service or an operator",
     )
-    .with_cell(|row| row.why.clone().into()),
+    .with_cell(|row| row.description.clone().into()),
     Column::new(
         "delay",
         "backoff delay: 30s times 2^attempts, at most 5m; null if the messages did not fail",
@@ -257,33 +264,33 @@ pub static KIND: ReportKind<InService<BacklogSchedule>> = ReportKind {
             "scheduled",
             "number of messages scheduled to run automatically",
         )
-        .with_cell(|schedule| schedule.timed().count().into()),
+        .with_cell(|schedule| schedule.auto_scheduled().count().into()),
         Column::new("next", "when the first one is due")
             .future_time()
-            .with_cell(|schedule| schedule.timed().earliest().into()),
+            .with_cell(|schedule| schedule.auto_scheduled().earliest().into()),
         Column::new("latest", "when the last one is due")
             .future_time()
-            .with_cell(|schedule| schedule.timed().latest().into()),
+            .with_cell(|schedule| schedule.auto_scheduled().latest().into()),
         Column::new(
             "parked",
             "number of parked messages, which won't run until unparked",
         )
-        .with_cell(|schedule| schedule.waiting(WaitReason::Parked).count().into()),
+        .with_cell(|schedule| schedule.with_reason(WaitReason::Parked).count().into()),
         Column::new(
             "coalescing",
             "number of messages waiting to be grouped; no action needed",
         )
-        .with_cell(|schedule| schedule.waiting(WaitReason::Coalescing).count().into()),
-        Column::nested("tables", "breakdown by work table", &TABLES)
-            .with_cell(|schedule| NestedRows::new(TABLES, schedule.tables()).into()),
-        Column::nested("spread", "breakdown by due time", &SPREAD)
-            .with_cell(|schedule| NestedRows::new(SPREAD, schedule.spread()).into()),
+        .with_cell(|schedule| schedule.with_reason(WaitReason::Coalescing).count().into()),
+        Column::nested("tables", "breakdown by work table", &TABLE_COLUMNS)
+            .with_cell(|schedule| NestedRows::new(TABLE_COLUMNS, schedule.table_rows()).into()),
+        Column::nested("spread", "breakdown by due time", &BUCKET_COLUMNS)
+            .with_cell(|schedule| NestedRows::new(BUCKET_COLUMNS, schedule.bucket_rows()).into()),
         Column::nested(
             "delays",
             "breakdown by reason for waiting, excluding parked and coalescing messages",
-            &DELAYS,
+            &DELAY_COLUMNS,
         )
-        .with_cell(|schedule| NestedRows::new(DELAYS, schedule.delays()).into()),
+        .with_cell(|schedule| NestedRows::new(DELAY_COLUMNS, schedule.delay_rows()).into()),
     ],
     id: "service",
     shape: ReportShape::Record,

@@ -1,4 +1,4 @@
-//! `whizbang classify`: what to do about an error, and which rule says so.
+//! `whizbang classify`: recommends how to handle an error, and names the rule that matched.
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -32,7 +32,7 @@ use crate::store::ReadTx;
 use crate::store::service::filters::verdict_filter::{JudgedRow, deaths, note_guarantees};
 use crate::store::service::messages;
 
-/// How many characters of an error text are judged. Lists use the same limit.
+/// The number of leading characters of an error text that are classified. Lists use the same limit.
 const MAX_JUDGED_CHARS: usize = 4_000;
 /// The most bytes to read from standard input.
 const MAX_INPUT_BYTES: u64 = 16 * 1024 * 1024;
@@ -103,6 +103,12 @@ enum BreakerState {
     Open,
 }
 
+/// The parsed values of `--deadline`, `--breaker` and `--breaker-until`.
+struct RetryConstraints {
+    deadline: Option<Instant>,
+    breaker: Option<CircuitBreaker>,
+}
+
 struct ClassifiedMessage {
     location: MessageLocation,
     classification: ClassificationRow,
@@ -157,7 +163,7 @@ impl ClassifyArgs {
 
         // Reject a malformed time before any work is done. Only the syntax matters here, so any
         // clock will do.
-        self.deadline_and_breaker(Instant::from_unix_micros(0))?;
+        self.parse_constraints(Instant::from_unix_micros(0))?;
 
         if self.stdin {
             self.classify_stdin(context)
@@ -166,18 +172,15 @@ impl ClassifyArgs {
         }
     }
 
-    fn deadline_and_breaker(
-        &self,
-        now: Instant,
-    ) -> Result<(Option<Instant>, Option<CircuitBreaker>)> {
-        let time = |flag: &str, text: &Option<String>| {
+    fn parse_constraints(&self, now: Instant) -> Result<RetryConstraints> {
+        let parse_flag = |flag: &str, text: &Option<String>| {
             text.as_deref()
                 .map(|text| parse_time(text, now))
                 .transpose()
                 .map_err(|problem| Error::usage(format!("{flag}: {problem}")))
         };
 
-        let until = time("--breaker-until", &self.breaker_until)?;
+        let until = parse_flag("--breaker-until", &self.breaker_until)?;
         let breaker = match self.breaker {
             None if until.is_none() => None,
             Some(BreakerState::Closed) => Some(CircuitBreaker::Closed),
@@ -185,7 +188,8 @@ impl ClassifyArgs {
             _ => Some(CircuitBreaker::Open(until)),
         };
 
-        Ok((time("--deadline", &self.deadline)?, breaker))
+        let deadline = parse_flag("--deadline", &self.deadline)?;
+        Ok(RetryConstraints { deadline, breaker })
     }
 
     fn classify_stdin(self, context: &mut Context<'_>) -> Result<ExitStatus> {
@@ -204,7 +208,7 @@ impl ClassifyArgs {
             .char_indices()
             .nth(MAX_JUDGED_CHARS)
             .map_or(text.len(), |(end, _)| end);
-        let (deadline, breaker) = self.deadline_and_breaker(context.now())?;
+        let RetryConstraints { deadline, breaker } = self.parse_constraints(context.now())?;
         let case = FailureCase {
             message_type: self.facts.message_type.as_deref(),
             reason: self.facts.failure_reason,
@@ -236,36 +240,36 @@ impl ClassifyArgs {
         let ids = IdArgs {
             ids: self.ids.clone(),
         };
-        let named = ids.read(context.console)?;
-        let mut unknown: Vec<String> = named
+        let input = ids.read(context.console)?;
+        let mut warnings: Vec<String> = input
             .malformed
             .iter()
             .map(|word| format!("'{word}' is not a valid ID"))
             .collect();
         let mut rows = Vec::new();
         let mut seen = BTreeSet::new();
-        let mut any_known = false;
+        let mut any_found = false;
         let mut steps: Vec<NextStep> = Vec::new();
 
-        for id in named.ids {
-            let Some(found) = self.classify_id(context, id).await? else {
-                unknown.push(other_ids::explain(context, id).await?);
+        for id in input.ids {
+            let Some(classified) = self.classify_id(context, id).await? else {
+                warnings.push(other_ids::explain(context, id).await?);
                 continue;
             };
 
-            any_known = true;
-            if found.is_empty() {
+            any_found = true;
+            if classified.is_empty() {
                 context.console.note(&format!(
                     "nothing to classify: {id} has no work row or dead letter"
                 ));
             }
 
             if steps.is_empty()
-                && let Some(first) = found.first()
+                && let Some(first) = classified.first()
             {
                 steps.push(first.location.next_step());
             }
-            for message in found {
+            for message in classified {
                 if seen.insert(message.location) {
                     rows.push(message.classification);
                 }
@@ -273,11 +277,11 @@ impl ClassifyArgs {
         }
 
         let status = context.emit(&KIND, &rows, &Summary::new())?;
-        for warning in &unknown {
+        for warning in &warnings {
             context.console.warn(warning);
         }
         next_steps::print(context.console, &steps);
-        Ok(lookup_status(status, any_known, !unknown.is_empty()))
+        Ok(lookup_status(status, any_found, !warnings.is_empty()))
     }
 
     /// Classifies the message with this id, or else the messages of the operation with this id.
@@ -286,15 +290,15 @@ impl ClassifyArgs {
         context: &mut Context<'_>,
         id: Uuid,
     ) -> Result<Option<Vec<ClassifiedMessage>>> {
-        let mut found = self.classify_message(context, id).await?;
-        if found.is_none() {
+        let mut classified = self.classify_message(context, id).await?;
+        if classified.is_none() {
             for message_id in messages_of_operation(context, id).await? {
-                if let Some(more) = self.classify_message(context, message_id).await? {
-                    found.get_or_insert_default().extend(more);
+                if let Some(messages) = self.classify_message(context, message_id).await? {
+                    classified.get_or_insert_default().extend(messages);
                 }
             }
         }
-        Ok(found)
+        Ok(classified)
     }
 
     /// Judges a message's work rows and dead letters, or the one dead letter with this id, in each
@@ -331,16 +335,16 @@ impl ClassifyArgs {
         }
 
         let letters = trace.dead.iter().map(|incarnation| &incarnation.letter);
-        let (work, dead): (&[WorkRow], Vec<&DeadLetter>) =
+        let (work_rows, dead_letters): (&[WorkRow], Vec<&DeadLetter>) =
             match letters.clone().find(|letter| letter.dead_letter_id == id) {
                 Some(letter) => (&[], vec![letter]),
                 None => (&trace.work, letters.collect()),
             };
-        let arrivals = trace
+        let observation_count = trace
             .deduplication
             .and_then(|entry| entry.observation_count);
 
-        self.judge_all(tx, judge, work, &dead, arrivals)
+        self.judge_all(tx, judge, work_rows, &dead_letters, observation_count)
             .await
             .map(Some)
     }
@@ -349,15 +353,15 @@ impl ClassifyArgs {
         &self,
         tx: &mut ReadTx<'_>,
         judge: &Judge,
-        work: &[WorkRow],
-        dead: &[&DeadLetter],
-        arrivals: Option<i32>,
+        work_rows: &[WorkRow],
+        dead_letters: &[&DeadLetter],
+        observation_count: Option<i32>,
     ) -> Result<Vec<ClassifiedMessage>> {
-        let (deadline, breaker) = self.deadline_and_breaker(tx.now())?;
+        let RetryConstraints { deadline, breaker } = self.parse_constraints(tx.now())?;
 
         let mut locations = Vec::new();
         let mut subjects = Vec::new();
-        for row in work {
+        for row in work_rows {
             locations.push(MessageLocation::WorkRow {
                 service: tx.capabilities().service.clone(),
                 table: row.table.name(),
@@ -365,7 +369,7 @@ impl ClassifyArgs {
             });
             subjects.push(JudgedRow::from_work_row(row, tx));
         }
-        for letter in dead {
+        for letter in dead_letters {
             locations.push(MessageLocation::DeadLetter {
                 service: tx.capabilities().dead_letter_home().to_owned(),
                 id: letter.dead_letter_id,
@@ -375,18 +379,18 @@ impl ClassifyArgs {
         note_guarantees(tx, judge, &mut subjects).await?;
 
         let message_ids: Vec<Uuid> = subjects.iter().map(|subject| subject.message_id).collect();
-        let deaths = deaths(tx, &message_ids).await?;
+        let failure_history = deaths(tx, &message_ids).await?;
 
         let mut classified = Vec::new();
         for (location, subject) in locations.into_iter().zip(subjects) {
-            let before = deaths.earlier_tries(
+            let earlier_attempts = failure_history.earlier_tries(
                 subject.table,
                 subject.message_id,
                 subject.dead_letter_id,
                 subject.case.signature,
             );
             let case = FailureCase {
-                earlier_attempts: before,
+                earlier_attempts,
                 deadline,
                 breaker,
                 ..subject.case
@@ -396,7 +400,7 @@ impl ClassifyArgs {
                 table: Some(table_name(subject.table)),
                 message_id: Some(subject.message_id),
                 dead_letter_id: subject.dead_letter_id,
-                arrivals,
+                observation_count,
                 ..ClassificationRow::new(judge, &case)
             };
             classified.push(ClassifiedMessage {
@@ -408,13 +412,13 @@ impl ClassifyArgs {
     }
 }
 
-/// The verdict on one error, with the facts that it rests on.
+/// The verdict on one error, with the facts that it is based on.
 pub struct ClassificationRow {
     service: Option<String>,
     table: Option<String>,
     message_id: Option<Uuid>,
     dead_letter_id: Option<Uuid>,
-    arrivals: Option<i32>,
+    observation_count: Option<i32>,
     judgement: Option<Judgement>,
     limits: JudgementLimits,
     rules: Vec<TriedRule>,
@@ -425,7 +429,7 @@ pub struct ClassificationRow {
     signature: Option<String>,
     error: Option<String>,
     attempts: Option<i32>,
-    seen: Option<i64>,
+    same_error_count: Option<i64>,
     deadline: Option<Instant>,
     breaker: Option<CircuitBreaker>,
 }
@@ -438,7 +442,7 @@ impl ClassificationRow {
             table: None,
             message_id: None,
             dead_letter_id: None,
-            arrivals: None,
+            observation_count: None,
             judgement: judge.judge(case),
             limits: judge.limits_for(case.message_type),
             rules: judge.tried_rules(case),
@@ -453,7 +457,7 @@ impl ClassificationRow {
             signature: case.signature.map(|signature| signature.to_string()),
             error: case.error.map(first_line).map(str::to_owned),
             attempts: case.attempts,
-            seen: case.same_error_count(),
+            same_error_count: case.same_error_count(),
             deadline: case.deadline,
             breaker: case.breaker,
         }
@@ -498,11 +502,11 @@ fn rules_cell(row: &ClassificationRow) -> Cell {
     if row.rules.is_empty() {
         Cell::None
     } else {
-        NestedRows::new(TRIED_RULES, &row.rules).into()
+        NestedRows::new(TRIED_RULE_COLUMNS, &row.rules).into()
     }
 }
 
-const TRIED_RULES: &[Field<TriedRule>] = &[
+const TRIED_RULE_COLUMNS: &[Field<TriedRule>] = &[
     Column::new(
         "rule",
         "rule name; rules are listed in evaluation order, up to the one that matched",
@@ -581,7 +585,7 @@ pub static KIND: ReportKind<ClassificationRow> = ReportKind {
              table and signature, even if whizbang replayed them and the service has since deleted \
              them",
         )
-        .with_cell(|row| row.seen.into()),
+        .with_cell(|row| row.same_error_count.into()),
         Column::new(
             "seen_is_poison",
             "number of identical failures at which a message counts as poison",
@@ -597,14 +601,18 @@ pub static KIND: ReportKind<ClassificationRow> = ReportKind {
             "number of times the message was received, if the service tracks it; duplicates are \
              not failures and don't affect the verdict",
         )
-        .with_cell(|row| row.arrivals.into()),
+        .with_cell(|row| row.observation_count.into()),
         Column::new("deadline", "the deadline, if specified")
             .future_time()
             .with_cell(|row| row.deadline.into()),
         Column::new("breaker", "closed, half-open or open, if specified")
             .with_cell(|row| row.breaker.map(breaker_name).into()),
-        Column::nested("rules", "the rules that were evaluated", &TRIED_RULES)
-            .with_cell(rules_cell),
+        Column::nested(
+            "rules",
+            "the rules that were evaluated",
+            &TRIED_RULE_COLUMNS,
+        )
+        .with_cell(rules_cell),
     ],
     id: "message_id",
     shape: ReportShape::Record,

@@ -1,4 +1,4 @@
-//! `whizbang connect`: turns a connection string of a .NET service into a profile.
+//! `whizbang connect`: creates a profile from a .NET service's connection string.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::output::terminal::{self, AtomicFile, Console};
 use crate::settings::{ConnectTarget, DiscoveredConnection, Env, NewProfile, discover};
 use crate::store::{Store, StoreTimeouts};
 
-const TIMEOUT: Duration = Duration::from_secs(10);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Args, Clone, Debug)]
 pub struct ConnectArgs {
@@ -68,6 +68,7 @@ impl ConnectArgs {
                 .hint("pass `--name NAME --yes`"));
         }
 
+        // Validate `--columns` before prompting.
         console.layout().select_columns(&KIND)?;
 
         let connection = self.choose_connection(console, env)?;
@@ -96,11 +97,15 @@ impl ConnectArgs {
         } else {
             ServiceScope::Named(flags.schemas.clone())
         };
-        let services = list_services(&target, scope, flags.connect_timeout.unwrap_or(TIMEOUT))?;
+        let services = list_services(
+            &target,
+            scope,
+            flags.connect_timeout.unwrap_or(DEFAULT_TIMEOUT),
+        )?;
         profile.schema = Some(self.choose_schema(services)?);
         profile.environment = self.choose_environment(&profile.connection)?;
 
-        let (file, is_default) = save(&profile, env)?;
+        let ProfileLocation { file, is_default } = save_profile(&profile, env)?;
         let overview = if is_default {
             command!("overview")
         } else {
@@ -123,16 +128,16 @@ impl ConnectArgs {
     }
 
     fn choose_connection(&self, console: &mut Console, env: &Env) -> Result<DiscoveredConnection> {
-        let found = discover(&self.path, self.environment.as_deref(), env)?;
-        let mut candidates = found.candidates;
+        let discovery = discover(&self.path, self.environment.as_deref(), env)?;
+        let mut candidates = discovery.candidates;
         candidates.retain(|candidate| {
             self.connection
                 .as_ref()
                 .is_none_or(|name| name.eq_ignore_ascii_case(&candidate.name))
         });
 
-        // A skipped string may be the one that the service really uses.
-        for error in &found.skipped {
+        // Mention skipped connection strings, since one of them may be the one the service uses.
+        for error in &discovery.skipped {
             console.note(&format!("skipped: {}", error.with_causes()));
         }
 
@@ -149,7 +154,7 @@ impl ConnectArgs {
                 )
             })
             .collect();
-        let chosen = match labels.len() {
+        let index = match labels.len() {
             0 => return Err(self.no_connection_error()),
             1 => 0,
             _ if self.yes => {
@@ -162,16 +167,16 @@ impl ConnectArgs {
             _ => terminal::choose("Connection string", &labels)?,
         };
 
-        Ok(candidates.swap_remove(chosen))
+        Ok(candidates.swap_remove(index))
     }
 
     fn no_connection_error(&self) -> Error {
-        let named = match &self.connection {
+        let name_clause = match &self.connection {
             Some(name) => format!(" named {name}"),
             None => String::new(),
         };
         let message = format!(
-            "found no PostgreSQL connection string{named} in {}",
+            "found no PostgreSQL connection string{name_clause} in {}",
             self.path.display()
         );
         Error::new(ExitStatus::Empty, message)
@@ -179,7 +184,7 @@ impl ConnectArgs {
     }
 
     fn choose_schema(&self, mut services: Vec<String>) -> Result<String> {
-        let chosen = match services.len() {
+        let index = match services.len() {
             1 => 0,
             _ if self.yes => {
                 return Err(Error::usage(format!(
@@ -191,7 +196,7 @@ impl ConnectArgs {
             _ => terminal::choose("Service", &services)?,
         };
 
-        Ok(services.swap_remove(chosen))
+        Ok(services.swap_remove(index))
     }
 
     fn choose_environment(&self, connection: &DiscoveredConnection) -> Result<Option<String>> {
@@ -238,12 +243,12 @@ fn list_services(
             Error::new(ExitStatus::Failed, "could not start the runtime").because(error)
         })?;
 
-    let limits = StoreTimeouts {
+    let timeouts = StoreTimeouts {
         connect: timeout,
-        statement: TIMEOUT,
-        lock: TIMEOUT,
+        statement: DEFAULT_TIMEOUT,
+        lock: DEFAULT_TIMEOUT,
     };
-    let mut store = Store::new(target.clone(), limits, scope);
+    let mut store = Store::new(target.clone(), timeouts, scope);
 
     runtime.block_on(async {
         let capabilities = store
@@ -265,21 +270,31 @@ fn list_services(
     })
 }
 
-/// Returns the path of the file for display, and whether the profile is the default one.
-fn save(profile: &NewProfile, env: &Env) -> Result<(String, bool)> {
+struct ProfileLocation {
+    /// The path of the configuration file, formatted for display.
+    file: String,
+    is_default: bool,
+}
+
+/// Adds the profile to the configuration file, preserving the file's permissions.
+fn save_profile(profile: &NewProfile, env: &Env) -> Result<ProfileLocation> {
     let configuration = profile.added_to_configuration(env)?;
     let path = &configuration.path;
 
     // If this fails, creating the file reports why.
     let _ = path.parent().map(std::fs::create_dir_all);
-    let mut file = AtomicFile::create(path, true)?;
+    let overwrite = true;
+    let mut file = AtomicFile::create(path, overwrite)?;
     if let Ok(existing) = path.metadata() {
         file.set_permissions(existing.permissions())?;
     }
 
     file.write(&configuration.text)?;
     file.finish()?;
-    Ok((env.display(path), configuration.is_default))
+    Ok(ProfileLocation {
+        file: env.display(path),
+        is_default: configuration.is_default,
+    })
 }
 
 pub static KIND: ReportKind<SavedProfile> = ReportKind {

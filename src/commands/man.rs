@@ -1,4 +1,4 @@
-//! `whizbang man`: the manual pages, made from the command line's own definition.
+//! `whizbang man`: generates manual pages from the clap definitions.
 
 use std::path::{Path, PathBuf};
 
@@ -26,12 +26,12 @@ impl ManArgs {
         let name = page_name(&program, &self.command);
         let pages = pages(program)?;
 
-        if let Some(folder) = &self.dir {
-            write_pages(folder, &pages)?;
+        if let Some(dir) = &self.dir {
+            write_pages(dir, &pages)?;
             console.note(&format!(
                 "{} pages written to {}",
                 pages.len(),
-                folder.display()
+                dir.display()
             ));
             return Ok(ExitStatus::Ok);
         }
@@ -47,24 +47,24 @@ impl ManArgs {
     }
 }
 
-fn write_pages(folder: &Path, pages: &[ManPage]) -> Result<()> {
-    let failure = |cause| {
-        let message = format!("could not write the manual pages to {}", folder.display());
+fn write_pages(dir: &Path, pages: &[ManPage]) -> Result<()> {
+    let to_error = |cause| {
+        let message = format!("could not write the manual pages to {}", dir.display());
         Error::new(ExitStatus::Failed, message).because(cause)
     };
 
-    std::fs::create_dir_all(folder).map_err(failure)?;
+    std::fs::create_dir_all(dir).map_err(to_error)?;
     for page in pages {
-        std::fs::write(folder.join(&page.name), &page.text).map_err(failure)?;
+        std::fs::write(dir.join(&page.name), &page.text).map_err(to_error)?;
     }
     Ok(())
 }
 
-/// The file name of a command's page, resolving aliases.
-fn page_name(program: &clap::Command, words: &[String]) -> Option<String> {
+/// Returns the file name of a command's page, resolving aliases.
+fn page_name(program: &clap::Command, command_path: &[String]) -> Option<String> {
     let mut name = program.get_name().to_owned();
     let mut command = program;
-    for word in words {
+    for word in command_path {
         command = command.find_subcommand(word)?;
         name = format!("{name}-{}", command.get_name());
     }
@@ -83,11 +83,12 @@ pub struct ManPage {
 pub fn pages(mut program: clap::Command) -> Result<Vec<ManPage>> {
     program.build();
     let mut pages = Vec::new();
-    render(&program, &mut pages)?;
+    render_recursively(&program, &mut pages)?;
 
+    // The main page is rendered last.
     if let Some(main) = pages.last_mut() {
-        main.text.push_str(&exit_status());
-        main.text.push_str(&environment());
+        main.text.push_str(&exit_status_section());
+        main.text.push_str(&environment_section());
     }
 
     pages.sort_by(|a, b| a.name.cmp(&b.name));
@@ -95,12 +96,12 @@ pub fn pages(mut program: clap::Command) -> Result<Vec<ManPage>> {
 }
 
 /// Renders the pages of a command's subcommands, then its own.
-fn render(command: &clap::Command, pages: &mut Vec<ManPage>) -> Result<()> {
+fn render_recursively(command: &clap::Command, pages: &mut Vec<ManPage>) -> Result<()> {
     for subcommand in command
         .get_subcommands()
         .filter(|subcommand| !subcommand.is_hide_set())
     {
-        render(subcommand, pages)?;
+        render_recursively(subcommand, pages)?;
     }
 
     let bug = |cause: anyhow::Error| Error::bug("could not render a manual page").because(cause);
@@ -118,7 +119,7 @@ fn render(command: &clap::Command, pages: &mut Vec<ManPage>) -> Result<()> {
     Ok(())
 }
 
-fn exit_status() -> String {
+fn exit_status_section() -> String {
     let mut section = Roff::new();
     section.control("SH", ["EXIT STATUS"]);
     for (status, meaning) in ExitStatus::ALL {
@@ -135,7 +136,7 @@ fn exit_status() -> String {
     section.to_roff()
 }
 
-fn environment() -> String {
+fn environment_section() -> String {
     let mut section = Roff::new();
     section.control("SH", ["ENVIRONMENT"]);
     for variable in VARIABLES {

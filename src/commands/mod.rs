@@ -1,7 +1,7 @@
-//! The commands, with a folder for each noun and a file for each verb.
+//! The commands, with a directory for each noun and a file for each verb.
 //!
-//! A file holds the clap arguments, the `Kind` of its report, and `run`. The rules of the commands
-//! that change something are in `changes::verbs`.
+//! Each file holds the clap arguments, their `run` method and the report's `ReportKind`. The logic
+//! of the commands that make changes is in `changes::verbs`.
 
 pub mod audit;
 pub mod backlog;

@@ -1,4 +1,4 @@
-//! `whizbang park`: keeps work rows from being claimed.
+//! `whizbang park`: pauses work rows so that no instance claims them.
 
 use clap::Args;
 

@@ -1,5 +1,5 @@
-//! `whizbang promote`: moves work rows to the dead letters, where they block nothing and nothing is
-//! lost.
+//! `whizbang promote`: moves work rows to the dead letters, which unblocks their streams without
+//! losing the messages.
 
 use clap::Args;
 
@@ -69,7 +69,7 @@ pub struct PromoteArgs {
 impl PromoteArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         self.guards.restrict_to(self.selection.table());
-        let options = self.options()?;
+        let options = self.to_options()?;
 
         if self.failure_reason.is_some() && self.selection.ids.is_empty() {
             context.console.warn(
@@ -115,7 +115,7 @@ impl PromoteArgs {
         Ok(conclusion)
     }
 
-    fn options(&self) -> Result<PromoteOptions> {
+    fn to_options(&self) -> Result<PromoteOptions> {
         let generation = self.generation.as_deref().map(str::trim);
         if generation.is_some_and(|text| text.is_empty() || contains_control(text)) {
             let hint = format!(

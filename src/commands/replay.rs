@@ -57,10 +57,10 @@ impl ReplayArgs {
         if self.follow
             && let Some(operation) = conclusion.operation_id
         {
-            let outcome = OperationWatchArgs::first_try(operation)
+            let watch_status = OperationWatchArgs::until_first_attempt(operation)
                 .run(context)
                 .await?;
-            conclusion.status = worst([conclusion.status, outcome]);
+            conclusion.status = worst([conclusion.status, watch_status]);
         }
 
         Ok(conclusion)

@@ -1,5 +1,5 @@
-//! The arguments of `whizbang runner`. It executes command lines, so the rest is in the `cli`
-//! module.
+//! The arguments of `whizbang runner`. The implementation is in the `cli` module, because it
+//! dispatches other commands.
 
 use std::time::Duration;
 
@@ -23,11 +23,13 @@ pub struct RunnerArgs {
     pub interval: Duration,
 }
 
-/// A request stays valid until the next run, so a long interval would let a forgotten one run by
-/// surprise.
+/// The limit for `--interval`. A request stays valid until the next run, so a longer interval would
+/// let a forgotten request run unexpectedly.
+const MAX_INTERVAL_SECONDS: u64 = 3600;
+
 fn parse_interval(text: &str) -> Result<Duration, String> {
     let interval = parse_duration(text).map_err(|problem| problem.to_string())?;
-    if !(1..=3600).contains(&interval.as_secs()) {
+    if !(1..=MAX_INTERVAL_SECONDS).contains(&interval.as_secs()) {
         return Err("it must be between 1s and 1h".to_owned());
     }
     Ok(interval)

@@ -4,7 +4,7 @@ use clap::Args;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::operation::show::find;
+use super::operation::show::fetch_operation;
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::guards::rerun::RerunGuard;
@@ -71,10 +71,10 @@ impl UndoArgs {
                 id,
                 is_older: false,
             },
-            None => find_last(context).await?,
+            None => find_last_change(context).await?,
         };
         let id = target.id;
-        let operation = find(context, id).await?;
+        let operation = fetch_operation(context, id).await?;
 
         let (method, action) = check(id, &operation).map_err(|error| match self.id {
             Some(_) => error,
@@ -99,10 +99,9 @@ impl UndoArgs {
             operation: id,
             by_message: method.by_message(),
         };
-        let chosen = SelectedItems::new(members, json!({"operation": id}));
+        let items = SelectedItems::new(members, json!({"operation": id}));
 
-        let mut conclusion =
-            changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
+        let mut conclusion = changes::run(context, &verb, &items, &self.change, &self.bulk).await?;
         if let Some(previewed) = &mut conclusion.previewed {
             previewed.last_change = self.id.is_none().then_some(id);
         }
@@ -110,8 +109,10 @@ impl UndoArgs {
         Ok(conclusion)
     }
 
-    /// Says which change is about to be undone. With `--yes`, refuses to pick an older change by
-    /// default.
+    /// Prints which change is about to be undone.
+    ///
+    /// Fails under `--yes` if the default target is an older change, because rerunning a script
+    /// would otherwise undo one more change each time.
     fn announce(
         &self,
         context: &mut Context<'_>,
@@ -148,17 +149,17 @@ impl UndoArgs {
 }
 
 /// Finds the current actor's last change.
-async fn find_last(context: &mut Context<'_>) -> Result<LastChange> {
+async fn find_last_change(context: &mut Context<'_>) -> Result<LastChange> {
     let actor = context.actor()?.name;
     let read = async |tx: &mut ReadTx<'_>| last_change(tx, &actor).await;
     let (last, unfinished) = context.store.read(read).await?;
 
     // Operation ids sort by time. If the unfinished operation is itself the last change, `check`
     // reports that instead.
-    if let Some(later) = unfinished.filter(|id| last.is_none_or(|last| last.id < *id)) {
+    if let Some(unfinished_id) = unfinished.filter(|id| last.is_none_or(|last| last.id < *id)) {
         context.console.warn(&format!(
             "you have a more recent unfinished operation; resume it with {}",
-            command!("operation resume {later}")
+            command!("operation resume {unfinished_id}")
         ));
     }
 

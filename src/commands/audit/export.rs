@@ -1,4 +1,4 @@
-//! `whizbang audit export`: every record of the chain, oldest first, for a copy elsewhere.
+//! `whizbang audit export`: prints the audit log, oldest first, so that it can be archived.
 
 use clap::Args;
 
@@ -9,8 +9,8 @@ use crate::output::terminal::output_failure;
 use crate::session::context::Context;
 use crate::store::operator::audit::{self, AuditRecord};
 
-/// Records per query. This is small because record bodies can be long.
-const CHUNK: i64 = 100;
+/// Kept small because record bodies can be long.
+const RECORDS_PER_QUERY: i64 = 100;
 
 #[derive(Args, Clone, Debug)]
 pub struct AuditExportArgs {
@@ -22,27 +22,28 @@ pub struct AuditExportArgs {
 impl AuditExportArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let since = parse_bound("--since", self.since)?;
-        // A table is held in memory until its end and is not a faithful copy, so ndjson is the
-        // default.
+        // Default to ndjson, because table output is buffered in memory and is not an exact copy.
         if context.console.layout().format == Format::Table {
             context.console.layout_mut().format = Format::Ndjson;
         }
 
         let mut records = context
             .store
-            .read_bare(async |tx| audit::records(tx, 0, since.as_ref(), CHUNK).await)
+            .read_bare(async |tx| audit::records(tx, 0, since.as_ref(), RECORDS_PER_QUERY).await)
             .await?;
         context.adopt_server_clock();
 
         let Context { console, store, .. } = context;
         let mut writer = console.report(&KIND)?;
-        while let Some(last) = records.last().map(|record| record.sequence) {
+        while let Some(last_sequence) = records.last().map(|record| record.sequence) {
             for record in records {
                 writer.row(&KIND, &record).map_err(output_failure)?;
             }
 
             records = store
-                .read_bare(async |tx| audit::records(tx, last, since.as_ref(), CHUNK).await)
+                .read_bare(async |tx| {
+                    audit::records(tx, last_sequence, since.as_ref(), RECORDS_PER_QUERY).await
+                })
                 .await?;
         }
 
@@ -54,7 +55,7 @@ impl AuditExportArgs {
     }
 }
 
-fn hex(bytes: &[u8]) -> String {
+fn to_hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
@@ -74,12 +75,12 @@ pub static KIND: ReportKind<AuditRecord> = ReportKind {
             "previous_hash",
             "hash of the previous entry, in hexadecimal",
         )
-        .with_cell(|record| hex(&record.previous_hash).into()),
+        .with_cell(|record| to_hex(&record.previous_hash).into()),
         Column::new(
             "hash",
             "SHA-256 of the previous hash, sequence, newline and body, in hexadecimal",
         )
-        .with_cell(|record| hex(&record.hash).into()),
+        .with_cell(|record| to_hex(&record.hash).into()),
         Column::new("body", "the JSON text that was hashed")
             .with_cell(|record| record.body.clone().into()),
     ],

@@ -1,5 +1,7 @@
-//! `whizbang audit list`: who changed what, when and why. It needs only the `whizbang_operator`
-//! schema, not a service.
+//! `whizbang audit list`: lists who changed what, when and why.
+//!
+//! This needs only the `whizbang_operator` schema, not a service. An *idle* operation is an
+//! unattended run that changed nothing.
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
@@ -89,7 +91,7 @@ impl AuditListArgs {
             flags.target.is_some() || !flags.actions.is_empty() || !flags.states.is_empty();
         let hides_idle = context.console.layout().is_for_people() && !flags.all && !is_specific;
         let filter = OperationFilter {
-            services: named_services(context),
+            services: selected_services(context),
             since: parse_bound("--since", flags.since)?,
             until: parse_bound("--until", flags.until)?,
             actor: actor.map_err(|problem| Error::usage(format!("--actor: {problem}")))?,
@@ -106,24 +108,24 @@ impl AuditListArgs {
             ..filter.clone()
         };
 
-        let mut changes = OperationListing::new(
+        let mut operations = OperationListing::new(
             context,
             filter,
             self.sort,
             "No matching changes in the audit log.",
         );
-        let status = listing::run(context, &mut changes, &self.page).await?;
+        let status = listing::run(context, &mut operations, &self.page).await?;
 
-        let first_hidden = async |tx: &mut ReadTx<'_>| {
+        let read_first_hidden = async |tx: &mut ReadTx<'_>| {
             audit::list(tx, &idle_filter, TimeOrder::Newest, None, 1).await
         };
-        if hides_idle && !context.store.read_bare(first_hidden).await?.is_empty() {
+        if hides_idle && !context.store.read_bare(read_first_hidden).await?.is_empty() {
             context
                 .console
                 .note("unattended runs that changed nothing are hidden; use --all to show them");
         }
 
-        if changes.showed_own {
+        if operations.showed_own_change {
             context.next_step("to undo your last change", &command!("undo"));
         }
 
@@ -138,23 +140,23 @@ pub async fn operations(
     page: &PageArgs,
 ) -> Result<ExitStatus> {
     let filter = OperationFilter {
-        services: named_services(context),
+        services: selected_services(context),
         states,
         ..OperationFilter::default()
     };
     let empty_note = "No operations are awaiting approval, planned or running.";
-    let mut open = OperationListing::new(context, filter, TimeOrder::Newest, empty_note);
-    let status = listing::run(context, &mut open, page).await?;
+    let mut operations = OperationListing::new(context, filter, TimeOrder::Newest, empty_note);
+    let status = listing::run(context, &mut operations, page).await?;
 
-    if let Some((id, state)) = open.unfinished {
+    if let Some((id, state)) = operations.unfinished {
         next_steps::print(context.console, &steps_to_finish(id, &state));
     }
 
     Ok(status)
 }
 
-/// The services to filter by. An empty list matches every service.
-fn named_services(context: &Context<'_>) -> Vec<String> {
+/// Returns the services to filter by. An empty list matches every service.
+fn selected_services(context: &Context<'_>) -> Vec<String> {
     match context.store.scope() {
         ServiceScope::Named(services) => services.clone(),
         ServiceScope::Only | ServiceScope::All => Vec::new(),
@@ -176,11 +178,12 @@ struct OperationListing {
     order: TimeOrder,
     /// With `--wide`, columns replace the details below each row.
     wide: bool,
+    /// The name of the current actor, if it can be determined.
     actor: Option<String>,
     /// Whether a change of the current actor was shown.
-    showed_own: bool,
-    /// The id and state of the first running operation shown with pending items, or else of the
-    /// first open one.
+    showed_own_change: bool,
+    /// The id and state of the operation to suggest next steps for: the first one shown that has
+    /// pending items, with preference for a running one.
     unfinished: Option<(Uuid, String)>,
     empty_note: &'static str,
 }
@@ -197,15 +200,15 @@ impl OperationListing {
             order,
             wide: context.console.layout().wide,
             actor: context.actor().ok().map(|actor| actor.name),
-            showed_own: false,
+            showed_own_change: false,
             unfinished: None,
             empty_note,
         }
     }
 }
 
-/// The item counts of a settled operation, or the state of any other.
-fn result(row: &AuditedOperation) -> String {
+/// Formats the item counts of a settled operation, or the state of an unsettled one.
+fn format_result(row: &AuditedOperation) -> String {
     if row.state == "settled" {
         counts(row)
     } else {
@@ -213,15 +216,15 @@ fn result(row: &AuditedOperation) -> String {
     }
 }
 
-/// `5 replayed, 3 skipped`.
+/// Formats an operation's item counts, such as `5 replayed, 3 skipped`.
 pub(in crate::commands) fn counts(row: &AuditedOperation) -> String {
     if row.action == ChangeAction::Look.name() {
         return view_log::count(&row.selection);
     }
 
-    let past = row.action.parse().map_or("done", ChangeAction::past_tense);
+    let past_tense = row.action.parse().map_or("done", ChangeAction::past_tense);
     let counts = [
-        (row.done, past),
+        (row.done, past_tense),
         (row.skipped, "skipped"),
         (row.failed, "failed"),
         (row.pending, "not done"),
@@ -239,8 +242,8 @@ pub(in crate::commands) fn counts(row: &AuditedOperation) -> String {
     }
 }
 
-/// The lines below a row: the reason, any error, whether it was undone, and how to see more.
-fn details(row: &AuditedOperation) -> Vec<String> {
+/// Builds the lines below a row: the reason, any error, any later undo, and a command for details.
+fn detail_lines(row: &AuditedOperation) -> Vec<String> {
     let mut lines = vec![match &row.ticket {
         Some(ticket) => format!("{} ({ticket})", row.reason),
         None => row.reason.clone(),
@@ -297,7 +300,7 @@ impl listing::PagedList for OperationListing {
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<OperationCursor>>,
         limit: i64,
-        _shown: &ColumnSelection,
+        _columns: &ColumnSelection,
     ) -> Result<Vec<AuditedOperation>> {
         let after = after.map(|after| *after.key.key());
         audit::list(tx, &self.filter, self.order, after, limit).await
@@ -312,10 +315,10 @@ impl listing::PagedList for OperationListing {
     }
 
     fn note_shown(&mut self, row: &AuditedOperation) {
-        self.showed_own |=
+        self.showed_own_change |=
             row.action != ChangeAction::Look.name() && Some(row.ran_by()) == self.actor.as_deref();
 
-        let takes_precedence = self
+        let replaces_unfinished = self
             .unfinished
             .as_ref()
             .is_none_or(|(_, state)| row.state == "running" && state != "running");
@@ -323,7 +326,7 @@ impl listing::PagedList for OperationListing {
             row.state.as_str(),
             "awaiting-approval" | "planned" | "running"
         );
-        if takes_precedence && is_open && row.pending > 0 {
+        if replaces_unfinished && is_open && row.pending > 0 {
             self.unfinished = Some((row.operation_id, row.state.clone()));
         }
     }
@@ -341,9 +344,10 @@ pub struct OperationLine {
     with_details: bool,
 }
 
-/// Anybody can claim any actor, so show the role that the database saw. An actor is `NAME` or
-/// `NAME@HOST`.
-fn other_role(operation: &AuditedOperation) -> Option<String> {
+/// Returns `as ROLE` unless the actor (`NAME` or `NAME@HOST`) is named after the database role.
+///
+/// The actor is self-reported, whereas the role is authenticated.
+fn format_differing_role(operation: &AuditedOperation) -> Option<String> {
     let role = operation
         .applied_by_role
         .as_deref()
@@ -379,12 +383,12 @@ pub static KIND: ReportKind<InService<OperationLine>> = ReportKind {
             .with_cell(|line| line.operation.actor.clone().into()),
         Column::new("role", "the database role, if different from the actor")
             .table_only()
-            .with_cell(|line| other_role(&line.operation).into()),
+            .with_cell(|line| format_differing_role(&line.operation).into()),
         Column::new("action", "the action performed")
             .with_cell(|line| line.operation.action.clone().into()),
         Column::new("result", "summary of the item results")
             .table_only()
-            .with_cell(|line| result(&line.operation).into()),
+            .with_cell(|line| format_result(&line.operation).into()),
         Column::new(
             "state",
             "awaiting-approval, planned, running, settled (finished), refused (nothing was \
@@ -472,7 +476,11 @@ pub static KIND: ReportKind<InService<OperationLine>> = ReportKind {
             "the reason, whether the change was undone, and the command to see more",
         )
         .table_only()
-        .with_cell(|line| line.with_details.then(|| details(&line.operation)).into()),
+        .with_cell(|line| {
+            line.with_details
+                .then(|| detail_lines(&line.operation))
+                .into()
+        }),
     ],
     id: "operation_id",
     shape: ReportShape::Advice,

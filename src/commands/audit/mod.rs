@@ -1,4 +1,4 @@
-//! `whizbang audit ..`: who did what to which message, and whether the audit log is intact.
+//! `whizbang audit`: subcommands that read, verify and prune the audit log.
 
 pub mod export;
 pub mod list;

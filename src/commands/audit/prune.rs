@@ -1,7 +1,8 @@
 //! `whizbang audit prune`: deletes the saved rows of old operations.
 //!
-//! The audit log still says who did what to which message and why. It also proves that it was
-//! intact when it was pruned.
+//! After pruning, the audit log still records who changed which message and why, and can still be
+//! verified. An *image* is the saved rows of one item, and a *part* is the portion of an operation
+//! that is pruned as a unit (see [`OperationPart`]).
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -24,8 +25,8 @@ use crate::store::operator::retention::{self, OperationPart, PartKey, PrunedPart
 use crate::store::{AuditedTx, CommitMode, OperationResult, OperationSpec, ReadTx};
 
 /// Limits per transaction, which keep both the transaction and its audit record short.
-const MAX_IMAGES: i64 = 10_000;
-const MAX_PARTS: usize = 100;
+const MAX_IMAGES_PER_BATCH: i64 = 10_000;
+const MAX_PARTS_PER_BATCH: usize = 100;
 
 #[derive(Args, Clone, Debug)]
 #[command(
@@ -48,17 +49,22 @@ pub struct AuditPruneArgs {
 
 struct PrunePlan {
     service: String,
-    /// The parts to prune in chronological order, each with its number of deletable images.
-    parts: Vec<(OperationPart, i64)>,
+    /// The parts to prune, in chronological order.
+    parts: Vec<PrunablePart>,
     /// The number of images that must be kept, by reason.
-    kept: BTreeMap<String, i64>,
+    kept_by_reason: BTreeMap<String, i64>,
+}
+
+struct PrunablePart {
+    part: OperationPart,
+    deletable_images: i64,
 }
 
 impl AuditPruneArgs {
     /// Prunes the service's operations in batches. Each batch is one transaction and is recorded as
     /// its own operation.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let step = OneStepChange::new(context, ChangeAction::Prune, &self.change)?;
+        let change = OneStepChange::new(context, ChangeAction::Prune, &self.change)?;
         let older_than = self.retention_period(context)?;
 
         let plan = context
@@ -66,7 +72,7 @@ impl AuditPruneArgs {
             .read(async |tx| read_plan(tx, older_than).await)
             .await?;
 
-        for (reason, images) in &plan.kept {
+        for (reason, images) in &plan.kept_by_reason {
             let items = counted(*images, "item", "items");
             context
                 .console
@@ -74,12 +80,13 @@ impl AuditPruneArgs {
         }
 
         let age = json!({"older_than_seconds": older_than.as_secs()});
-        step.service(&plan.service)
+        change
+            .service(&plan.service)
             .items(planned_outcomes(&plan.parts))
             .selection(age.clone())
             .parameters(age)
-            .run(context, async |context, request| {
-                prune(context, request, &plan, older_than).await
+            .run(context, async |context, spec| {
+                prune(context, spec, &plan, older_than).await
             })
             .await
     }
@@ -112,36 +119,36 @@ fn configured_retention(context: &Context<'_>) -> Result<Duration> {
 
 async fn prune(
     context: &mut Context<'_>,
-    request: &OperationSpec,
+    spec: &OperationSpec,
     plan: &PrunePlan,
     older_than: Duration,
 ) -> Result<Conclusion> {
-    let mut done: Vec<PrunedPart> = Vec::new();
-    let mut operations = Vec::new();
-    for batch in batches(&plan.parts) {
+    let mut pruned_parts: Vec<PrunedPart> = Vec::new();
+    let mut operation_ids = Vec::new();
+    for batch in split_into_batches(&plan.parts) {
         let named = batch
             .iter()
             .map(|(operation, _)| operation.to_string())
             .collect();
-        let request = OperationSpec {
+        let spec = OperationSpec {
             operation_id: Uuid::now_v7(),
             named,
-            ..request.clone()
+            ..spec.clone()
         };
 
         let work = async |tx: &mut AuditedTx<'_>| {
             let pruned = retention::prune(tx, older_than, &batch).await?;
             let outcomes = pruned_outcomes(&pruned);
-            done.extend(pruned);
+            pruned_parts.extend(pruned);
             Ok(outcomes)
         };
 
-        let settled = context
+        let result = context
             .store
-            .mutate(&request, CommitMode::Apply, work)
+            .mutate(&spec, CommitMode::Apply, work)
             .await
             .map_err(|error| {
-                if operations.is_empty() {
+                if operation_ids.is_empty() {
                     return error;
                 }
                 error.hint(
@@ -150,20 +157,20 @@ async fn prune(
                 )
             })?;
 
-        operations.push(settled.operation_id);
+        operation_ids.push(result.operation_id);
     }
 
-    let settled = OperationResult {
-        operation_id: operations.last().copied().unwrap_or(request.operation_id),
-        outcomes: pruned_outcomes(&done),
+    let result = OperationResult {
+        operation_id: operation_ids.last().copied().unwrap_or(spec.operation_id),
+        outcomes: pruned_outcomes(&pruned_parts),
     };
-    let conclusion = OneStepChange::report(context, ChangeAction::Prune, &settled)?;
+    let conclusion = OneStepChange::report(context, ChangeAction::Prune, &result)?;
 
-    if operations.is_empty() {
+    if operation_ids.is_empty() {
         return Ok(context.status_of_list(0).into());
     }
-    if operations.len() > 1 {
-        let ids: Vec<String> = operations.iter().map(Uuid::to_string).collect();
+    if operation_ids.len() > 1 {
+        let ids: Vec<String> = operation_ids.iter().map(Uuid::to_string).collect();
         context.console.note(&format!(
             "pruned in {} operations: {}",
             ids.len(),
@@ -177,30 +184,35 @@ async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<PrunePla
     let mut plan = PrunePlan {
         service: tx.capabilities().service.clone(),
         parts: Vec::new(),
-        kept: BTreeMap::new(),
+        kept_by_reason: BTreeMap::new(),
     };
 
     let mut candidates = Vec::new();
     for part in retention::parts(tx, older_than).await? {
         match part.stays.as_deref() {
-            Some(code) => *plan.kept.entry(reason_to_keep(code)).or_default() += part.images,
+            Some(code) => {
+                *plan.kept_by_reason.entry(reason_to_keep(code)).or_default() += part.images
+            }
             None => candidates.push(part),
         }
     }
 
-    for batch in candidates.chunks(MAX_PARTS) {
+    for batch in candidates.chunks(MAX_PARTS_PER_BATCH) {
         let keys: Vec<PartKey> = batch.iter().map(OperationPart::key).collect();
-        let needed = retention::needed(tx, &keys).await?;
+        let needed_items = retention::needed(tx, &keys).await?;
         for part in batch {
-            let kept = needed
+            let kept_count = needed_items
                 .get(&part.key())
                 .map_or(0, |items| items.len() as i64);
-            if kept > 0 {
+            if kept_count > 0 {
                 let reason = "their messages are waiting or dead-lettered".to_owned();
-                *plan.kept.entry(reason).or_default() += kept;
+                *plan.kept_by_reason.entry(reason).or_default() += kept_count;
             }
-            if part.images > kept {
-                plan.parts.push((part.clone(), part.images - kept));
+            if part.images > kept_count {
+                plan.parts.push(PrunablePart {
+                    part: part.clone(),
+                    deletable_images: part.images - kept_count,
+                });
             }
         }
     }
@@ -220,30 +232,38 @@ fn reason_to_keep(code: &str) -> String {
 }
 
 /// Groups the parts into one batch per transaction.
-fn batches(parts: &[(OperationPart, i64)]) -> Vec<Vec<PartKey>> {
+fn split_into_batches(parts: &[PrunablePart]) -> Vec<Vec<PartKey>> {
     let mut batches: Vec<Vec<PartKey>> = Vec::new();
-    let mut room = 0;
-    for (part, images) in parts {
+    let mut remaining_images = 0;
+    for PrunablePart {
+        part,
+        deletable_images,
+    } in parts
+    {
         match batches.last_mut() {
-            Some(batch) if batch.len() < MAX_PARTS && *images <= room => batch.push(part.key()),
+            Some(batch)
+                if batch.len() < MAX_PARTS_PER_BATCH && *deletable_images <= remaining_images =>
+            {
+                batch.push(part.key())
+            }
             _ => {
                 batches.push(vec![part.key()]);
-                room = MAX_IMAGES;
+                remaining_images = MAX_IMAGES_PER_BATCH;
             }
         }
-        room -= images;
+        remaining_images -= deletable_images;
     }
 
     batches
 }
 
 /// Summarizes the plan as one outcome per operation.
-fn planned_outcomes(parts: &[(OperationPart, i64)]) -> Vec<ItemOutcome> {
+fn planned_outcomes(parts: &[PrunablePart]) -> Vec<ItemOutcome> {
     parts
-        .chunk_by(|(a, _), (b, _)| a.operation_id == b.operation_id)
+        .chunk_by(|a, b| a.part.operation_id == b.part.operation_id)
         .map(|parts| {
-            let (first, _) = &parts[0];
-            let images: i64 = parts.iter().map(|(_, images)| images).sum();
+            let first = &parts[0].part;
+            let images: i64 = parts.iter().map(|part| part.deletable_images).sum();
             let items = counted(images, "item", "items");
             let message = format!("would delete the saved rows of {items}");
             ItemOutcome::new(first.operation_id, ItemResult::Pending, message)
@@ -274,7 +294,7 @@ fn pruned_outcomes(pruned: &[PrunedPart]) -> Vec<ItemOutcome> {
         }
     }
 
-    totals.iter().map(PruneTotals::outcome).collect()
+    totals.iter().map(PruneTotals::to_outcome).collect()
 }
 
 /// The numbers of deleted and kept images, summed over the parts of one operation.
@@ -287,7 +307,7 @@ struct PruneTotals<'a> {
 }
 
 impl PruneTotals<'_> {
-    fn outcome(&self) -> ItemOutcome {
+    fn to_outcome(&self) -> ItemOutcome {
         let remainder = match (self.refusal, self.kept) {
             (Some(code), _) => format!("; kept the rest: {}", reason_to_keep(code)),
             (None, 0) => String::new(),

@@ -12,7 +12,7 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 ///
 /// Values are compared as stored but printed through `redact`, so a changed secret is listed
 /// without being revealed.
-pub fn changes(
+pub fn describe_changes(
     before: Option<&Value>,
     after: Option<&Value>,
     redact: impl Fn(&Value) -> Value,
@@ -23,7 +23,7 @@ pub fn changes(
 
     let mut changes = Vec::new();
     for (name, new) in after {
-        let Some(old) = column(before, name) else {
+        let Some(old) = before_value(before, name) else {
             continue;
         };
         if format_value(&old) != format_value(new) {
@@ -38,7 +38,7 @@ pub fn changes(
 
 /// Looks up a recorded field in the before-image, translating numeric codes to the names that the
 /// record uses.
-fn column(before: &Value, name: &str) -> Option<Value> {
+fn before_value(before: &Value, name: &str) -> Option<Value> {
     let number = |column: &str| {
         before
             .get(column)?
@@ -58,10 +58,11 @@ fn column(before: &Value, name: &str) -> Option<Value> {
     }
 }
 
-/// Formats a value for people. Times are normalized so that different notations compare equal.
+/// Formats a value for display. Times are normalized so that different notations compare equal.
 fn format_value(value: &Value) -> String {
     match value {
         Value::Null => "none".to_owned(),
+        // The reference time only matters for relative times, which the `T` check excludes.
         Value::String(text) => match parse_time(text, Instant::Infinity) {
             Ok(time) if text.contains('T') => time.rfc3339(),
             _ => text.clone(),
@@ -74,8 +75,8 @@ fn format_value(value: &Value) -> String {
 mod tests {
     use super::*;
 
-    fn changes(before: Option<&Value>, after: Option<&Value>) -> Vec<String> {
-        super::changes(before, after, Value::clone)
+    fn unredacted_changes(before: Option<&Value>, after: Option<&Value>) -> Vec<String> {
+        describe_changes(before, after, Value::clone)
     }
 
     #[test]
@@ -89,7 +90,7 @@ mod tests {
             "before": {"status": "pending"},
         });
         assert_eq!(
-            changes(Some(&before), Some(&after)),
+            unredacted_changes(Some(&before), Some(&after)),
             [
                 "status: pending → held",
                 "disposition: none → hold-indefinitely"
@@ -106,14 +107,15 @@ mod tests {
         ] {
             let before = json!({"failure_reason": number});
             assert!(
-                changes(Some(&before), Some(&json!({"failure_reason": name}))).is_empty(),
+                unredacted_changes(Some(&before), Some(&json!({"failure_reason": name})))
+                    .is_empty(),
                 "{name}"
             );
         }
 
         let after = json!({"failure_reason": "max-attempts-exceeded"});
         assert_eq!(
-            changes(Some(&json!({"failure_reason": 2})), Some(&after)),
+            unredacted_changes(Some(&json!({"failure_reason": 2})), Some(&after)),
             ["failure_reason: transport-exception → max-attempts-exceeded"]
         );
     }
@@ -122,18 +124,18 @@ mod tests {
     fn the_same_time_in_two_notations_is_no_change() {
         let before = json!({"scheduled_for": "2026-11-30T12:00:00.5+00:00", "status": 32769});
         let same = json!({"scheduled_for": "2026-11-30T12:00:00.500000Z", "status": 32769});
-        assert!(changes(Some(&before), Some(&same)).is_empty());
+        assert!(unredacted_changes(Some(&before), Some(&same)).is_empty());
 
         let parked = json!({"scheduled_for": "infinity"});
         assert_eq!(
-            changes(Some(&before), Some(&parked)),
+            unredacted_changes(Some(&before), Some(&parked)),
             ["scheduled_for: 2026-11-30T12:00:00.500000Z → infinity"]
         );
     }
 
     #[test]
     fn no_change_is_listed_if_an_image_is_missing() {
-        assert!(changes(None, Some(&json!({"scheduled_for": null}))).is_empty());
-        assert!(changes(Some(&json!({"a": 1})), None).is_empty());
+        assert!(unredacted_changes(None, Some(&json!({"scheduled_for": null}))).is_empty());
+        assert!(unredacted_changes(Some(&json!({"a": 1})), None).is_empty());
     }
 }

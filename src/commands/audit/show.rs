@@ -1,4 +1,4 @@
-//! `whizbang audit show`: operations with what they did to each item.
+//! `whizbang audit show`: shows operations and their effect on each item.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use clap::Args;
 use serde_json::{Map, Value};
 use uuid::Uuid;
 
-use super::row_changes::changes;
+use super::row_changes::describe_changes;
 use crate::base::text::counted;
 use crate::changes::consent::approver;
 use crate::domain::change::ChangeAction;
@@ -60,48 +60,48 @@ impl AuditShowArgs {
     /// Shows the given operations, or those that touched the given messages, dead letters or
     /// streams.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let named = self.ids.read(context.console)?;
-        let mut unknown = named.malformed.clone();
-        let mut shown: Vec<RecordedOperation> = Vec::new();
-        for &id in &named.ids {
-            let found = self.find(context, id).await?;
-            if found.is_empty() {
-                unknown.push(id.to_string());
+        let input = self.ids.read(context.console)?;
+        let mut unknown_ids = input.malformed.clone();
+        let mut operations: Vec<RecordedOperation> = Vec::new();
+        for &id in &input.ids {
+            let matches = self.fetch_operations(context, id).await?;
+            if matches.is_empty() {
+                unknown_ids.push(id.to_string());
             }
 
-            for recorded in found {
+            for recorded in matches {
                 // Two ids may have been changed by one operation.
                 let operation_id = recorded.operation.operation_id;
-                if shown
+                if operations
                     .iter()
                     .all(|other| other.operation.operation_id != operation_id)
                 {
-                    shown.push(recorded);
+                    operations.push(recorded);
                 }
             }
         }
-        let any_found = !shown.is_empty();
+        let any_found = !operations.is_empty();
 
         if self.message_ids {
-            print_message_ids(context, &shown)?;
-            return Ok(warn_of_unknown(
+            print_message_ids(context, &operations)?;
+            return Ok(warn_about_unknown_ids(
                 context,
                 ExitStatus::Ok,
                 any_found,
-                &unknown,
+                &unknown_ids,
             ));
         }
 
         let payload = PayloadFormatter::for_audit_log(&context.settings, self.raw);
         if self.raw {
-            Self::exposed_messages(&shown)
+            Self::exposed_messages(&operations)
                 .record(context, &self.look.action_reason(&context.settings))
                 .await;
         }
 
-        let undoable = undoable_change(&shown);
-        let notes = self.notes(&shown);
-        let rows: Vec<OperationRow> = shown
+        let undoable_id = undoable_change(&operations);
+        let notes = self.notes(&operations);
+        let rows: Vec<OperationRow> = operations
             .into_iter()
             .map(|recorded| recorded.into_row(&payload))
             .collect();
@@ -110,33 +110,38 @@ impl AuditShowArgs {
         for note in notes {
             context.console.note(&note);
         }
-        if let Some(id) = undoable {
+        if let Some(id) = undoable_id {
             context.next_step("to undo it", &command!("undo {id}"));
         }
 
-        Ok(warn_of_unknown(context, status, any_found, &unknown))
+        Ok(warn_about_unknown_ids(
+            context,
+            status,
+            any_found,
+            &unknown_ids,
+        ))
     }
 
-    /// The notes below the report: approvals first, then whatever the rows leave out.
-    fn notes(&self, shown: &[RecordedOperation]) -> Vec<String> {
+    /// Builds the notes below the report: approvals first, then details that the rows omit.
+    fn notes(&self, operations: &[RecordedOperation]) -> Vec<String> {
         let mut notes = Vec::new();
-        for recorded in shown {
+        for recorded in operations {
             if let Some(approval) = &recorded.approval {
                 notes.push(format!("{}: {approval}", recorded.operation.operation_id));
             }
         }
 
-        for recorded in shown {
+        for recorded in operations {
             let operation = &recorded.operation;
             let id = operation.operation_id;
 
-            let hidden = self
+            let hidden_count = self
                 .count_matching(operation)
                 .saturating_sub(recorded.items.len() as i64);
-            if hidden > 0 {
+            if hidden_count > 0 {
                 notes.push(format!(
-                    "operation {id} has more items ({hidden} not shown); use `--items N` to see \
-                     more"
+                    "operation {id} has more items ({hidden_count} not shown); use `--items N` to \
+                     see more"
                 ));
             }
             if operation.action == ChangeAction::Look.name() {
@@ -152,7 +157,12 @@ impl AuditShowArgs {
         notes
     }
 
-    async fn find(&self, context: &mut Context<'_>, id: Uuid) -> Result<Vec<RecordedOperation>> {
+    /// Fetches the operation with this id, or the operations that changed the object with this id.
+    async fn fetch_operations(
+        &self,
+        context: &mut Context<'_>,
+        id: Uuid,
+    ) -> Result<Vec<RecordedOperation>> {
         let filter = OperationFilter {
             target: Some(id),
             ..OperationFilter::default()
@@ -166,25 +176,25 @@ impl AuditShowArgs {
         let read = async |tx: &mut ReadTx<'_>| {
             let operations =
                 audit::list(tx, &filter, TimeOrder::Newest, None, self.limit.into()).await?;
-            let mut found = Vec::new();
+            let mut recorded_operations = Vec::new();
             for operation in operations {
                 let id = operation.operation_id;
-                found.push(RecordedOperation {
+                recorded_operations.push(RecordedOperation {
                     operation,
                     items: audit::items(tx, id, item_limit, self.raw, &self.results).await?,
                     pruned: retention::pruned(tx, id).await?,
-                    approval: approval_status(tx, id).await?,
+                    approval: read_approval_status(tx, id).await?,
                 });
             }
-            Ok(found)
+            Ok(recorded_operations)
         };
         context.store.read_bare(read).await
     }
 
-    /// The messages whose saved rows are shown, so that the view can be audited.
-    fn exposed_messages(shown: &[RecordedOperation]) -> ViewedMessages {
+    /// Collects the messages whose saved rows are shown, so that the view can be audited.
+    fn exposed_messages(operations: &[RecordedOperation]) -> ViewedMessages {
         let mut viewed = ViewedMessages::default();
-        for recorded in shown {
+        for recorded in operations {
             for item in recorded.items.iter().filter(|item| item.before.is_some()) {
                 let ids = [item.message_id, item.dead_letter_id].into_iter().flatten();
                 viewed.add(&recorded.operation.service, ids);
@@ -241,8 +251,7 @@ pub struct OperationRow {
     pruned: Option<PruneSummary>,
 }
 
-/// An item whose saved rows are redacted, unless `--raw` was given. The changes are worked out
-/// first, because redaction would hide some.
+/// An item prepared for display, with its saved rows redacted unless `--raw` was given.
 struct AuditItemRow {
     item: AuditedItem,
     changes: Vec<String>,
@@ -250,7 +259,8 @@ struct AuditItemRow {
 
 impl AuditItemRow {
     fn new(mut item: AuditedItem, payload: &PayloadFormatter) -> Self {
-        let changes = changes(item.before.as_ref(), item.after.as_ref(), |column| {
+        // Compare before redacting, because redaction would hide a change to a secret.
+        let changes = describe_changes(item.before.as_ref(), item.after.as_ref(), |column| {
             payload.shown(column)
         });
         for image in [&mut item.before, &mut item.after].into_iter().flatten() {
@@ -260,7 +270,7 @@ impl AuditItemRow {
     }
 }
 
-async fn approval_status(tx: &mut ReadTx<'_>, operation_id: Uuid) -> Result<Option<String>> {
+async fn read_approval_status(tx: &mut ReadTx<'_>, operation_id: Uuid) -> Result<Option<String>> {
     if !tx.capabilities().approvals {
         return Ok(None);
     }
@@ -268,9 +278,9 @@ async fn approval_status(tx: &mut ReadTx<'_>, operation_id: Uuid) -> Result<Opti
     Ok(operation.and_then(|operation| approver::approval_status(&operation, tx.now())))
 }
 
-/// The id to suggest for `undo`, if exactly one change is shown and it can be undone.
-fn undoable_change(shown: &[RecordedOperation]) -> Option<Uuid> {
-    let changes: Vec<&AuditedOperation> = shown
+/// Returns the id to suggest for `undo`, if exactly one change is shown and it can be undone.
+fn undoable_change(operations: &[RecordedOperation]) -> Option<Uuid> {
+    let changes: Vec<&AuditedOperation> = operations
         .iter()
         .map(|recorded| &recorded.operation)
         .filter(|operation| operation.action != ChangeAction::Look.name())
@@ -290,8 +300,8 @@ fn can_be_undone(operation: &AuditedOperation) -> bool {
         && operation.done > operation.undone.unwrap_or_default()
 }
 
-fn print_message_ids(context: &mut Context<'_>, shown: &[RecordedOperation]) -> Result<()> {
-    let ids: BTreeSet<Uuid> = shown
+fn print_message_ids(context: &mut Context<'_>, operations: &[RecordedOperation]) -> Result<()> {
+    let ids: BTreeSet<Uuid> = operations
         .iter()
         .flat_map(|recorded| &recorded.items)
         .filter(|item| item.result == "done")
@@ -302,26 +312,27 @@ fn print_message_ids(context: &mut Context<'_>, shown: &[RecordedOperation]) -> 
     context.console.print(&lines)
 }
 
-fn warn_of_unknown(
+/// Warns about ids that matched nothing, and adjusts the exit status accordingly.
+fn warn_about_unknown_ids(
     context: &mut Context<'_>,
     status: ExitStatus,
     any_found: bool,
-    unknown: &[String],
+    unknown_ids: &[String],
 ) -> ExitStatus {
-    for id in unknown {
+    for id in unknown_ids {
         context
             .console
             .warn(&format!("no changes found for {id} in the audit log"));
     }
 
-    if !any_found && !unknown.is_empty() {
+    if !any_found && !unknown_ids.is_empty() {
         context.console.note(&format!(
             "run {} to list recorded changes",
             command!("audit list")
         ));
     }
 
-    lookup_status(status, any_found, !unknown.is_empty())
+    lookup_status(status, any_found, !unknown_ids.is_empty())
 }
 
 fn json_cell(value: &Value) -> Cell {
@@ -337,7 +348,7 @@ fn image_cell(image: Option<&Value>) -> Cell {
 }
 
 /// Joins the arguments, quoted for a shell.
-fn command_line(argv: &[String]) -> String {
+fn format_command_line(argv: &[String]) -> String {
     let is_safe = |c: char| c.is_alphanumeric() || "-_./:=,@%+".contains(c);
     let quoted: Vec<String> = argv
         .iter()
@@ -349,7 +360,7 @@ fn command_line(argv: &[String]) -> String {
     quoted.join(" ")
 }
 
-const ITEM: &[Field<AuditItemRow>] = &[
+const ITEM_COLUMNS: &[Field<AuditItemRow>] = &[
     Column::new("id", "the ID as entered")
         .no_truncate()
         .with_cell(|row| row.item.named.clone().into()),
@@ -441,7 +452,7 @@ pub static KIND: ReportKind<OperationRow> = ReportKind {
         Column::new("glass_broken_at", "when the required approval was bypassed")
             .with_cell(|row| row.operation.glass_broken_at.into()),
         Column::new("command", "the command line, without secrets")
-            .with_cell(|row| command_line(&row.operation.argv).into()),
+            .with_cell(|row| format_command_line(&row.operation.argv).into()),
         Column::new("selection", "what was selected")
             .wide_only()
             .with_cell(|row| json_cell(&row.operation.selection)),
@@ -462,8 +473,8 @@ pub static KIND: ReportKind<OperationRow> = ReportKind {
         .with_cell(|row| row.pruned.map(|pruned| pruned.pruned_at).into()),
         Column::new("pruned_by", "the operation that pruned them")
             .with_cell(|row| row.pruned.map(|pruned| pruned.pruned_by).into()),
-        Column::nested("items", "the result for each item", &ITEM)
-            .with_cell(|row| NestedRows::new(ITEM, &row.items).into()),
+        Column::nested("items", "the result for each item", &ITEM_COLUMNS)
+            .with_cell(|row| NestedRows::new(ITEM_COLUMNS, &row.items).into()),
         Column::new(
             "undone",
             "number of changed items that were later undone; null if none",

@@ -14,12 +14,13 @@ use crate::session::context::Context;
 use crate::store::Store;
 use crate::store::operator::audit::{self, AuditMismatch, AuditRecord};
 
-/// Records per query. This is small because record bodies can be long.
-const CHUNK: i64 = 100;
+/// Kept small because record bodies can be long.
+const RECORDS_PER_QUERY: i64 = 100;
 
 #[derive(Args, Clone, Debug)]
 pub struct AuditVerifyArgs {}
 
+/// Evidence that the audit log was altered.
 struct Alteration {
     /// `None` if the problem is not in a record, such as an operation that was never recorded.
     sequence: Option<i64>,
@@ -29,7 +30,7 @@ struct Alteration {
 }
 
 impl Alteration {
-    fn in_chain(sequence: i64, kind: AuditChainBreak, operation_id: Option<Uuid>) -> Self {
+    fn from_chain_break(sequence: i64, kind: AuditChainBreak, operation_id: Option<Uuid>) -> Self {
         Self {
             sequence: Some(sequence),
             operation_id,
@@ -38,21 +39,21 @@ impl Alteration {
         }
     }
 
-    fn in_contents(difference: AuditMismatch) -> Self {
-        let problem = match difference.code.as_str() {
+    fn from_mismatch(mismatch: AuditMismatch) -> Self {
+        let problem = match mismatch.code.as_str() {
             "columns" => "its columns don't match its body".to_owned(),
             "operation-missing" => "its operation is missing".to_owned(),
             "items" => "its operation's items were changed, added or removed".to_owned(),
             _ => format!(
                 "its operation was modified: {}",
-                difference.columns.as_deref().unwrap_or("an unknown column")
+                mismatch.columns.as_deref().unwrap_or("an unknown column")
             ),
         };
 
         Self {
-            sequence: Some(difference.sequence),
-            operation_id: Some(difference.operation_id),
-            code: difference.code,
+            sequence: Some(mismatch.sequence),
+            operation_id: Some(mismatch.operation_id),
+            code: mismatch.code,
             problem,
         }
     }
@@ -79,8 +80,14 @@ impl Alteration {
 #[derive(Default)]
 struct VerifiedRecords {
     count: i64,
-    first: Option<(i64, Instant)>,
-    last: Option<(i64, Instant)>,
+    first: Option<RecordPosition>,
+    last: Option<RecordPosition>,
+}
+
+#[derive(Clone, Copy)]
+struct RecordPosition {
+    sequence: i64,
+    recorded_at: Instant,
 }
 
 impl AuditVerifyArgs {
@@ -88,19 +95,23 @@ impl AuditVerifyArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut verified = VerifiedRecords::default();
         let progress = context.console.progress("verifying audit log", None);
-        let broken = verify(&mut context.store, &mut verified, &progress).await?;
+        let alteration = verify(&mut context.store, &mut verified, &progress).await?;
         drop(progress);
 
-        let verification = Verification { verified, broken };
+        let verification = Verification {
+            verified,
+            alteration,
+        };
         context.emit(&KIND, std::slice::from_ref(&verification), &Summary::new())?;
 
-        match verification.broken {
+        match verification.alteration {
             None => Ok(ExitStatus::Ok),
             Some(alteration) => Err(alteration.to_error()),
         }
     }
 }
 
+/// Verifies the hash chain and then the contents. Returns the first alteration found.
 async fn verify(
     store: &mut Store,
     verified: &mut VerifiedRecords,
@@ -118,42 +129,44 @@ async fn verify(
     progress.begin(head.sequence.unsigned_abs());
     progress.set_detail("step 1 of 2");
     let mut chain = AuditChain::default();
-    let mut broken = None;
-    while broken.is_none() {
+    let mut alteration = None;
+    while alteration.is_none() {
         // Records added after the head was read are left to the next verification.
         let mut records = store
-            .read_bare(async |tx| audit::records(tx, chain.sequence(), None, CHUNK).await)
+            .read_bare(async |tx| {
+                audit::records(tx, chain.sequence(), None, RECORDS_PER_QUERY).await
+            })
             .await?;
         records.retain(|record| record.sequence <= head.sequence);
         if records.is_empty() {
             break;
         }
 
-        broken = follow(&mut chain, &records, verified);
+        alteration = extend_chain(&mut chain, &records, verified);
         progress.set(verified.count.unsigned_abs());
     }
 
     // Later records vouch for pruned images, so the chain must be verified before the contents.
     progress.begin(chain.sequence().unsigned_abs());
     progress.set_detail("step 2 of 2");
-    let valid_up_to = broken.is_some().then_some(chain.sequence());
-    if let Some(difference) =
-        first_difference(store, chain.sequence(), valid_up_to, progress).await?
+    let valid_up_to = alteration.is_some().then_some(chain.sequence());
+    if let Some(mismatch) =
+        find_first_mismatch(store, chain.sequence(), valid_up_to, progress).await?
     {
-        return Ok(Some(Alteration::in_contents(difference)));
+        return Ok(Some(Alteration::from_mismatch(mismatch)));
     }
-    if broken.is_some() {
-        return Ok(broken);
+    if alteration.is_some() {
+        return Ok(alteration);
     }
 
-    let last_stored = head.last.unwrap_or(0);
-    let end = if last_stored > head.sequence {
+    let last_stored_sequence = head.last.unwrap_or(0);
+    let head_check = if last_stored_sequence > head.sequence {
         Err((head.sequence + 1, AuditChainBreak::Head))
     } else {
         chain.verify_head(head.sequence, &head.hash)
     };
-    if let Err((sequence, kind)) = end {
-        return Ok(Some(Alteration::in_chain(sequence, kind, None)));
+    if let Err((sequence, kind)) = head_check {
+        return Ok(Some(Alteration::from_chain_break(sequence, kind, None)));
     }
 
     let unrecorded = store
@@ -168,7 +181,7 @@ async fn verify(
 }
 
 /// Extends the chain with `records`, counting the valid ones. Returns the first broken link.
-fn follow(
+fn extend_chain(
     chain: &mut AuditChain,
     records: &[AuditRecord],
     verified: &mut VerifiedRecords,
@@ -176,10 +189,13 @@ fn follow(
     for record in records {
         if let Err((sequence, kind)) = chain.verify_next(&record.link()) {
             let operation = (record.sequence == sequence).then_some(record.operation_id);
-            return Some(Alteration::in_chain(sequence, kind, operation));
+            return Some(Alteration::from_chain_break(sequence, kind, operation));
         }
 
-        let position = (record.sequence, record.recorded_at);
+        let position = RecordPosition {
+            sequence: record.sequence,
+            recorded_at: record.recorded_at,
+        };
         verified.first.get_or_insert(position);
         verified.last = Some(position);
         verified.count += 1;
@@ -188,19 +204,19 @@ fn follow(
 }
 
 /// Compares the records up to `last_sequence` with the operations and items that they describe.
-async fn first_difference(
+async fn find_first_mismatch(
     store: &mut Store,
     last_sequence: i64,
     valid_up_to: Option<i64>,
     progress: &ProgressIndicator,
 ) -> Result<Option<AuditMismatch>> {
-    for first in (1..=last_sequence).step_by(CHUNK as usize) {
-        let last = last_sequence.min(first + CHUNK - 1);
-        let difference = store
+    for first in (1..=last_sequence).step_by(RECORDS_PER_QUERY as usize) {
+        let last = last_sequence.min(first + RECORDS_PER_QUERY - 1);
+        let mismatch = store
             .read_bare(async |tx| audit::difference(tx, first, last, valid_up_to).await)
             .await?;
-        if difference.is_some() {
-            return Ok(difference);
+        if mismatch.is_some() {
+            return Ok(mismatch);
         }
         progress.set(last.unsigned_abs());
     }
@@ -209,20 +225,28 @@ async fn first_difference(
 
 pub struct Verification {
     verified: VerifiedRecords,
-    broken: Option<Alteration>,
+    alteration: Option<Alteration>,
 }
 
 impl Verification {
     fn broken_record(&self) -> Option<i64> {
-        self.broken.as_ref()?.sequence
+        self.alteration.as_ref()?.sequence
     }
 
     fn broken_operation(&self) -> Option<Uuid> {
-        self.broken.as_ref()?.operation_id
+        self.alteration.as_ref()?.operation_id
+    }
+
+    fn code(&self) -> Option<String> {
+        self.alteration
+            .as_ref()
+            .map(|alteration| alteration.code.clone())
     }
 
     fn problem(&self) -> Option<String> {
-        self.broken.as_ref().map(|broken| broken.problem.clone())
+        self.alteration
+            .as_ref()
+            .map(|alteration| alteration.problem.clone())
     }
 }
 
@@ -232,17 +256,17 @@ pub static KIND: ReportKind<Verification> = ReportKind {
     doc: "The result of verifying the audit log",
     columns: &[
         Column::new("result", "whole (unaltered) or broken")
-            .with_cell(|row| row.broken.as_ref().map_or("whole", |_| "broken").into()),
+            .with_cell(|row| row.alteration.as_ref().map_or("whole", |_| "broken").into()),
         Column::new("records", "number of entries checked")
             .with_cell(|row| row.verified.count.into()),
         Column::new("first", "sequence number of the first entry checked")
-            .with_cell(|row| row.verified.first.map(|(sequence, _)| sequence).into()),
+            .with_cell(|row| row.verified.first.map(|first| first.sequence).into()),
         Column::new("last", "sequence number of the last entry checked")
-            .with_cell(|row| row.verified.last.map(|(sequence, _)| sequence).into()),
+            .with_cell(|row| row.verified.last.map(|last| last.sequence).into()),
         Column::new("first_recorded_at", "when the first entry was written")
-            .with_cell(|row| row.verified.first.map(|(_, time)| time).into()),
+            .with_cell(|row| row.verified.first.map(|first| first.recorded_at).into()),
         Column::new("last_recorded_at", "when the last entry was written")
-            .with_cell(|row| row.verified.last.map(|(_, time)| time).into()),
+            .with_cell(|row| row.verified.last.map(|last| last.recorded_at).into()),
         Column::new(
             "broken_record",
             "sequence number of the first altered entry",
@@ -258,7 +282,7 @@ pub static KIND: ReportKind<Verification> = ReportKind {
             "record-missing, previous-hash, hash, body, head, columns, operation-missing, \
              operation, items or unrecorded",
         )
-        .with_cell(|row| row.broken.as_ref().map(|broken| broken.code.clone()).into()),
+        .with_cell(|row| row.code().into()),
         Column::new("problem", "description of the problem").with_cell(|row| row.problem().into()),
     ],
     id: "operation_id",

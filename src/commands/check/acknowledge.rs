@@ -53,12 +53,12 @@ pub(super) struct AckArgs {
 }
 
 impl AckArgs {
-    pub fn name(&self) -> Option<&str> {
+    pub fn check_name(&self) -> Option<&str> {
         self.ack.as_deref()
     }
 
-    /// Validates the flags. Returns `None` without `--ack`.
-    pub fn ack_request(&self, context: &Context<'_>) -> Result<Option<AckRequest>> {
+    /// Validates the flags and converts them to a request, or returns `None` without `--ack`.
+    pub fn to_request(&self, context: &Context<'_>) -> Result<Option<AckRequest>> {
         if self.ack.is_none() {
             return Ok(None);
         }
@@ -70,8 +70,9 @@ impl AckArgs {
             yes: self.yes,
             ..ChangeArgs::default()
         };
-        let step = OneStepChange::new(context, ChangeAction::Acknowledge, &flags)?
+        let change = OneStepChange::new(context, ChangeAction::Acknowledge, &flags)?
             .prompt(PromptPolicy::OnTerminal);
+        // An acknowledgement applies to one service, so reject any wider scope.
         context.store.scope().single()?;
 
         let until = FutureTime::new(
@@ -79,25 +80,25 @@ impl AckArgs {
             self.until.clone(),
             "use a time in the future, such as +4h",
         )?;
-        Ok(Some(AckRequest { until, step }))
+        Ok(Some(AckRequest { until, change }))
     }
 }
 
 pub(super) struct AckRequest {
     until: FutureTime,
-    step: OneStepChange,
+    change: OneStepChange,
 }
 
 impl AckRequest {
-    pub async fn run(self, context: &mut Context<'_>, finding: &CheckResult) -> Result<Conclusion> {
+    pub async fn run(self, context: &mut Context<'_>, result: &CheckResult) -> Result<Conclusion> {
         let now = context.store.server_now().unwrap_or_else(|| context.now());
         let until = self
             .until
             .resolve(now)?
             .ok_or_else(|| Error::bug("the acknowledgement has no end time"))?;
 
-        let name = finding.name;
-        if finding.state == CheckState::Ok {
+        let name = result.name;
+        if result.state == CheckState::Ok {
             return Err(Error::conflict(format!(
                 "{name} is OK, so there is nothing to acknowledge"
             )));
@@ -107,25 +108,26 @@ impl AckRequest {
             "check": name,
             "until": until,
             "at": now,
-            "state": finding.state.word(),
-            "numbers": numbers_by_label(&finding.measured),
+            "state": result.state.word(),
+            "numbers": numbers_by_label(&result.measured),
         });
 
-        let state = finding.state.name();
+        let state = result.state.name();
         let message = format!(
             "{state}, silenced until {until} unless it gets worse: {}",
-            finding.message
+            result.message
         );
         let item = ItemOutcome {
             after: parameters.clone(),
             ..ItemOutcome::new(name, ItemResult::Pending, message)
         };
-        let step = self
-            .step
+        let change = self
+            .change
             .items(vec![item])
             .selection(json!({"check": name}))
             .parameters(parameters);
-        let conclusion = step.write(context, async |_| Ok(())).await?;
+        // The audit record is the only write.
+        let conclusion = change.write(context, async |_| Ok(())).await?;
 
         if conclusion.operation_id.is_some() {
             let end_early = command!("check --ack {name} --until +1s");

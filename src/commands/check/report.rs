@@ -1,5 +1,4 @@
-//! The output of `check`: a status line with performance data followed by details, or an ordinary
-//! report.
+//! Renders the results of `check`, as Monitoring Plugins output or as an ordinary report.
 
 use std::cmp::Reverse;
 
@@ -22,59 +21,60 @@ use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::session::fleet::Fleet;
 
-/// Prints the findings and returns the exit code of the worst.
-pub(super) fn report(context: &mut Context<'_>, findings: Vec<CheckResult>) -> Result<ExitStatus> {
-    let worst = worst(&findings);
+/// Prints the results and returns the exit status for the worst state.
+pub(super) fn print(context: &mut Context<'_>, results: Vec<CheckResult>) -> Result<ExitStatus> {
+    let worst = worst_state(&results);
     let several_services = context.store.scope().covers_several();
 
     match context.console.layout().format {
         Format::Table => {
             context
                 .console
-                .print(&plugin_output(several_services, worst, findings))?;
+                .print(&render_plugin_output(several_services, worst, results))?;
         }
         Format::Markdown => context
             .console
-            .print(&markdown_table(several_services, findings))?,
+            .print(&render_markdown_table(several_services, results))?,
         _ => {
-            context.emit(&KIND, &findings, &summary(worst, &findings))?;
+            context.emit(&KIND, &results, &summary(worst, &results))?;
         }
     }
-    Ok(status(worst))
+    Ok(exit_status(worst))
 }
 
-pub(super) fn report_fleet(
-    fleet: &mut Fleet<'_>,
-    findings: Vec<CheckResult>,
-) -> Result<ExitStatus> {
-    let worst = worst(&findings);
+pub(super) fn print_fleet(fleet: &mut Fleet<'_>, results: Vec<CheckResult>) -> Result<ExitStatus> {
+    let worst = worst_state(&results);
     let layout = fleet.console.layout();
 
     if layout.is_for_people() {
-        let text = plugin_output(layout.several_services, worst, findings);
+        let text = render_plugin_output(layout.several_services, worst, results);
         fleet.console.print(&text)?;
     } else if layout.format == Format::Markdown {
-        let table = markdown_table(layout.several_services, findings);
+        let table = render_markdown_table(layout.several_services, results);
         fleet.console.print(&table)?;
     } else {
         let report =
-            RecordedReport::by_profile(&KIND, &findings, |finding| finding.profile.as_deref());
-        fleet.emit_recorded(report, summary(worst, &findings))?;
+            RecordedReport::by_profile(&KIND, &results, |result| result.profile.as_deref());
+        fleet.emit_recorded(report, summary(worst, &results))?;
     }
-    Ok(status(worst))
+    Ok(exit_status(worst))
 }
 
-/// What `--notify` posts: the unacknowledged problems, each with the first command to run.
-pub(super) fn alert(subject: String, several_services: bool, findings: &[CheckResult]) -> Alert {
-    let problems = findings
+/// Builds the alert for `--notify`: the unacknowledged problems, each with a command to run first.
+pub(super) fn build_alert(
+    subject: String,
+    several_services: bool,
+    results: &[CheckResult],
+) -> Alert {
+    let problems = results
         .iter()
-        .filter(|finding| finding.effective_state() != CheckState::Ok)
-        .map(|finding| problem(finding, several_services))
+        .filter(|result| result.effective_state() != CheckState::Ok)
+        .map(|result| to_alert_problem(result, several_services))
         .collect();
-    let notes = findings
+    let notes = results
         .iter()
-        .filter(|finding| finding.acknowledged.is_some())
-        .map(|finding| describe(finding, several_services))
+        .filter(|result| result.acknowledged.is_some())
+        .map(|result| describe_result(result, several_services))
         .collect();
 
     Alert {
@@ -84,74 +84,74 @@ pub(super) fn alert(subject: String, several_services: bool, findings: &[CheckRe
     }
 }
 
-fn problem(finding: &CheckResult, several_services: bool) -> AlertProblem {
-    let (message, first_command, remedy) = match &finding.advice {
-        Some(need) => (&need.text, &need.command, need.remedy.as_ref()),
-        None => (&finding.message, &finding.command, None),
+fn to_alert_problem(result: &CheckResult, several_services: bool) -> AlertProblem {
+    let (message, first_command, remedy) = match &result.advice {
+        Some(advice) => (&advice.text, &advice.command, advice.remedy.as_ref()),
+        None => (&result.message, &result.command, None),
     };
 
-    let mut text = format!("{}{message}", origin(finding, several_services, ' '));
+    let mut text = format!("{}{message}", origin_prefix(result, several_services, ' '));
     if let Some(remedy) = remedy {
         text = format!("{text}. {remedy}");
     }
 
-    let count = finding
+    let count = result
         .measured
         .iter()
-        .filter(|measured| {
-            measured.unit == MeasurementUnit::Count && measured.state() != CheckState::Ok
+        .filter(|measurement| {
+            measurement.unit == MeasurementUnit::Count && measurement.state() != CheckState::Ok
         })
         .filter_map(whole_number)
         .sum();
     let command = SuggestedCommand::new(first_command)
-        .for_service(finding.service.as_str())
-        .in_profile(finding.profile.as_deref())
+        .for_service(result.service.as_str())
+        .in_profile(result.profile.as_deref())
         .line();
 
     AlertProblem {
         key: Some(format!(
             "{}{}",
-            origin(finding, several_services, '/'),
-            finding.name
+            origin_prefix(result, several_services, '/'),
+            result.name
         )),
-        state: finding.state,
+        state: result.state,
         count,
         text,
         command: Some(command),
     }
 }
 
-pub(super) fn worst(findings: &[CheckResult]) -> CheckState {
-    findings
+pub(super) fn worst_state(results: &[CheckResult]) -> CheckState {
+    results
         .iter()
         .map(CheckResult::effective_state)
         .max()
         .unwrap_or_default()
 }
 
-pub(super) fn state_of(error: &Error, unreachable: CheckState) -> CheckState {
+pub(super) fn state_for_error(error: &Error, unreachable: CheckState) -> CheckState {
     match error.status() {
         ExitStatus::Unavailable | ExitStatus::Timeout => unreachable,
         _ => CheckState::Unknown,
     }
 }
 
-/// The profile and service that a finding comes from, each followed by `separator`. The service is
-/// left out if there is only one.
-fn origin(finding: &CheckResult, several_services: bool, separator: char) -> String {
-    let mut origin = String::new();
-    if let Some(profile) = &finding.profile {
-        origin.push_str(profile);
-        origin.push(separator);
+/// Formats the profile and service of a result, each followed by `separator`. The service is
+/// omitted if there is only one.
+fn origin_prefix(result: &CheckResult, several_services: bool, separator: char) -> String {
+    let mut prefix = String::new();
+    if let Some(profile) = &result.profile {
+        prefix.push_str(profile);
+        prefix.push(separator);
     }
-    if several_services && !finding.service.is_empty() {
-        origin.push_str(&finding.service);
-        origin.push(separator);
+    if several_services && !result.service.is_empty() {
+        prefix.push_str(&result.service);
+        prefix.push(separator);
     }
-    origin
+    prefix
 }
 
-fn status(state: CheckState) -> ExitStatus {
+fn exit_status(state: CheckState) -> ExitStatus {
     match state {
         CheckState::Ok => ExitStatus::Ok,
         CheckState::Warning => ExitStatus::CHECK_WARNING,
@@ -163,7 +163,7 @@ fn status(state: CheckState) -> ExitStatus {
 /// Reports an error that prevented all checks: as `unreachable` for connection failures and
 /// timeouts, otherwise as UNKNOWN.
 pub fn report_failure(console: &mut Console, error: &Error, unreachable: CheckState) -> ExitStatus {
-    let state = state_of(error, unreachable);
+    let state = state_for_error(error, unreachable);
     if console.layout().format == Format::Table {
         let hints: String = error
             .hints()
@@ -181,32 +181,32 @@ pub fn report_failure(console: &mut Console, error: &Error, unreachable: CheckSt
     } else {
         console.error(error);
     }
-    status(state)
+    exit_status(state)
 }
 
-/// The status line with performance data, followed by one line per check if there are several.
-fn plugin_output(
+/// Renders the status line with performance data, and one line per check if there are several.
+fn render_plugin_output(
     several_services: bool,
     worst: CheckState,
-    mut findings: Vec<CheckResult>,
+    mut results: Vec<CheckResult>,
 ) -> String {
-    let measurements: Vec<Measurement> = findings
+    let measurements: Vec<Measurement> = results
         .iter()
-        .flat_map(|finding| labelled_measurements(finding, several_services))
+        .flat_map(|result| labelled_measurements(result, several_services))
         .collect();
-    sort_worst_first(&mut findings);
+    sort_worst_first(&mut results);
 
-    let headline = match findings.as_slice() {
-        [only] => line(only, several_services),
+    let headline = match results.as_slice() {
+        [only] => format_result_line(only, several_services),
         [first, ..] if worst != CheckState::Ok => {
             format!(
                 "{}; {}{}",
-                tally(&findings),
-                describe(first, several_services),
+                format_state_counts(&results),
+                describe_result(first, several_services),
                 command_suffix(first)
             )
         }
-        _ => tally(&findings),
+        _ => format_state_counts(&results),
     };
 
     let mut output = format!(
@@ -214,78 +214,82 @@ fn plugin_output(
         worst.name(),
         perfdata(&measurements)
     );
-    if findings.len() > 1 {
-        for finding in &findings {
-            output.push_str(&line(finding, several_services));
+    if results.len() > 1 {
+        for result in &results {
+            output.push_str(&format_result_line(result, several_services));
             output.push('\n');
         }
     }
     output
 }
 
-fn sort_worst_first(findings: &mut [CheckResult]) {
-    findings.sort_by_key(|finding| Reverse((finding.effective_state(), finding.state)));
+fn sort_worst_first(results: &mut [CheckResult]) {
+    results.sort_by_key(|result| Reverse((result.effective_state(), result.state)));
 }
 
-fn markdown_table(several_services: bool, mut findings: Vec<CheckResult>) -> String {
-    sort_worst_first(&mut findings);
-    let rows = findings
+fn render_markdown_table(several_services: bool, mut results: Vec<CheckResult>) -> String {
+    sort_worst_first(&mut results);
+    let rows = results
         .iter()
-        .map(|finding| markdown_row(finding, several_services));
+        .map(|result| markdown_row(result, several_services));
     let table = markdown::table(&["Check", "State", "Result", "Command"], rows);
 
     format!(
         "**{}**: {}\n\n{table}",
-        worst(&findings).name(),
-        tally(&findings)
+        worst_state(&results).name(),
+        format_state_counts(&results)
     )
 }
 
-fn markdown_row(finding: &CheckResult, several_services: bool) -> Vec<String> {
-    let check = format!("{}{}", origin(finding, several_services, ' '), finding.name);
-    let mut state = finding.state.name().to_owned();
-    if finding.acknowledged.is_some() {
+fn markdown_row(result: &CheckResult, several_services: bool) -> Vec<String> {
+    let check = format!(
+        "{}{}",
+        origin_prefix(result, several_services, ' '),
+        result.name
+    );
+    let mut state = result.state.name().to_owned();
+    if result.acknowledged.is_some() {
         state.push_str(" (acknowledged)");
     }
-    let command = match finding.state {
+    let command = match result.state {
         CheckState::Ok => String::new(),
-        _ => markdown::code(&command(finding)),
+        _ => markdown::code(&format_command(result)),
     };
 
     vec![
         markdown::text(&check),
         state,
-        markdown::text(&finding.message),
+        markdown::text(&result.message),
         command,
     ]
 }
 
-/// A check's measurements, prefixed with the service if there are several services.
-fn labelled_measurements(finding: &CheckResult, several_services: bool) -> Vec<Measurement> {
-    let prefix = origin(finding, several_services, '/');
-    let mut measurements = finding.measured.clone();
-    for measured in &mut measurements {
-        measured.label.insert_str(0, &prefix);
+/// Returns a check's measurements, with labels prefixed by the result's origin.
+fn labelled_measurements(result: &CheckResult, several_services: bool) -> Vec<Measurement> {
+    let prefix = origin_prefix(result, several_services, '/');
+    let mut measurements = result.measured.clone();
+    for measurement in &mut measurements {
+        measurement.label.insert_str(0, &prefix);
         // Performance data cannot say "at least", so a graph would show a partial count as the
         // total.
-        if finding.partial {
-            measured.value = MeasuredValue::Unknown;
+        if result.partial {
+            measurement.value = MeasuredValue::Unknown;
         }
     }
     measurements
 }
 
-/// `1 critical, 2 warning, 5 ok`.
-fn tally(findings: &[CheckResult]) -> String {
+/// Counts the results by state, as in `1 critical, 2 warning, 5 ok`.
+fn format_state_counts(results: &[CheckResult]) -> String {
     let mut parts = Vec::new();
     for state in CheckState::ALL.into_iter().rev() {
-        let count = count_unacknowledged(findings, state);
+        let count = count_unacknowledged(results, state);
         if count > 0 {
             parts.push(format!("{count} {}", state.word()));
         }
     }
 
-    let acknowledged = count_acknowledged(findings);
+    let acknowledged = count_acknowledged(results);
     if acknowledged > 0 {
         parts.push(format!("{acknowledged} acknowledged"));
     }
@@ -293,32 +297,32 @@ fn tally(findings: &[CheckResult]) -> String {
     parts.join(", ")
 }
 
-fn count_unacknowledged(findings: &[CheckResult], state: CheckState) -> usize {
-    findings
+fn count_unacknowledged(results: &[CheckResult], state: CheckState) -> usize {
+    results
         .iter()
-        .filter(|finding| finding.acknowledged.is_none() && finding.state == state)
+        .filter(|result| result.acknowledged.is_none() && result.state == state)
         .count()
 }
 
-fn count_acknowledged(findings: &[CheckResult]) -> usize {
-    findings
+fn count_acknowledged(results: &[CheckResult]) -> usize {
+    results
         .iter()
-        .filter(|finding| finding.acknowledged.is_some())
+        .filter(|result| result.acknowledged.is_some())
         .count()
 }
 
-/// `poison WARNING: 3 poison candidates ..: whizbang poison list`.
-fn line(finding: &CheckResult, several_services: bool) -> String {
-    let text = describe(finding, several_services);
-    match finding.state {
+/// Formats one result, as in `poison WARNING: 3 poison candidates ..: whizbang poison list`.
+fn format_result_line(result: &CheckResult, several_services: bool) -> String {
+    let text = describe_result(result, several_services);
+    match result.state {
         CheckState::Ok => text,
-        _ => format!("{text}{}", command_suffix(finding)),
+        _ => format!("{text}{}", command_suffix(result)),
     }
 }
 
-fn describe(finding: &CheckResult, several_services: bool) -> String {
-    let service = escape_plugin_output(&origin(finding, several_services, ' '));
-    let acknowledged = finding.acknowledged.as_ref().map(|(record, terms)| {
+fn describe_result(result: &CheckResult, several_services: bool) -> String {
+    let service = escape_plugin_output(&origin_prefix(result, several_services, ' '));
+    let acknowledged = result.acknowledged.as_ref().map(|(record, terms)| {
         format!(
             " (acknowledged by {} until {}: {})",
             escape_plugin_output(&record.actor),
@@ -327,36 +331,36 @@ fn describe(finding: &CheckResult, several_services: bool) -> String {
         )
     });
 
-    let name = finding.name;
-    let state = finding.state.name();
-    let message = escape_plugin_output(&finding.message);
+    let name = result.name;
+    let state = result.state.name();
+    let message = escape_plugin_output(&result.message);
     format!(
         "{service}{name} {state}: {message}{}",
         acknowledged.unwrap_or_default()
     )
 }
 
-/// The command comes last, where it can be copied.
-fn command_suffix(finding: &CheckResult) -> String {
-    format!(": {}", escape_plugin_output(&command(finding)))
+/// Formats the suggested command for the end of a line, where it is easy to copy.
+fn command_suffix(result: &CheckResult) -> String {
+    format!(": {}", escape_plugin_output(&format_command(result)))
 }
 
-fn command(finding: &CheckResult) -> String {
-    SuggestedCommand::new(&finding.command)
-        .for_service(finding.service.as_str())
-        .in_profile(finding.profile.as_deref())
+fn format_command(result: &CheckResult) -> String {
+    SuggestedCommand::new(&result.command)
+        .for_service(result.service.as_str())
+        .in_profile(result.profile.as_deref())
         .line()
 }
 
-fn summary(worst: CheckState, findings: &[CheckResult]) -> Summary {
+fn summary(worst: CheckState, results: &[CheckResult]) -> Summary {
     let mut summary = Summary::new();
     summary.insert("state".to_owned(), json!(worst.word()));
     for state in CheckState::ALL {
-        let count = count_unacknowledged(findings, state);
+        let count = count_unacknowledged(results, state);
         summary.insert(state.word().to_owned(), json!(count));
     }
 
-    let acknowledged = count_acknowledged(findings);
+    let acknowledged = count_acknowledged(results);
     summary.insert("acknowledged".to_owned(), json!(acknowledged));
     summary
 }
@@ -365,46 +369,46 @@ fn summary(worst: CheckState, findings: &[CheckResult]) -> Summary {
     clippy::cast_possible_truncation,
     reason = "a count of rows or seconds"
 )]
-fn whole_number(measured: &Measurement) -> Option<i64> {
-    measured.value.number().map(|number| number as i64)
+fn whole_number(measurement: &Measurement) -> Option<i64> {
+    measurement.value.number().map(|number| number as i64)
 }
 
 fn range_cell(range: Option<&ThresholdRange>) -> Cell {
     range.map(ThresholdRange::to_string).into()
 }
 
-fn acknowledged_by(finding: &CheckResult) -> Option<String> {
-    let (record, _) = finding.acknowledged.as_ref()?;
+fn acknowledged_by(result: &CheckResult) -> Option<String> {
+    let (record, _) = result.acknowledged.as_ref()?;
     Some(record.actor.clone())
 }
 
-fn acknowledged_until(finding: &CheckResult) -> Option<Instant> {
-    let (_, terms) = finding.acknowledged.as_ref()?;
+fn acknowledged_until(result: &CheckResult) -> Option<Instant> {
+    let (_, terms) = result.acknowledged.as_ref()?;
     Some(terms.until)
 }
 
-fn acknowledged_reason(finding: &CheckResult) -> Option<String> {
-    let (record, _) = finding.acknowledged.as_ref()?;
+fn acknowledged_reason(result: &CheckResult) -> Option<String> {
+    let (record, _) = result.acknowledged.as_ref()?;
     Some(record.reason.clone())
 }
 
-const MEASURES: &[Field<Measurement>] = &[
+const MEASUREMENT_COLUMNS: &[Field<Measurement>] = &[
     Column::new("label", "name of the measurement, as used with -w and -c")
-        .with_cell(|measured| measured.label.clone().into()),
+        .with_cell(|measurement| measurement.label.clone().into()),
     Column::new("value", "measured value; null if unknown")
         .align_right()
-        .with_cell(|measured| whole_number(measured).into()),
+        .with_cell(|measurement| whole_number(measurement).into()),
     Column::new("unit", "s for seconds, empty for a count")
-        .with_cell(|measured| measured.unit.uom().into()),
+        .with_cell(|measurement| measurement.unit.uom().into()),
     Column::new(
         "warning",
         "warning threshold: alerts outside this range (inside, with @)",
     )
-    .with_cell(|measured| range_cell(measured.thresholds.warning.as_ref())),
+    .with_cell(|measurement| range_cell(measurement.thresholds.warning.as_ref())),
     Column::new("critical", "critical threshold: alerts outside this range")
-        .with_cell(|measured| range_cell(measured.thresholds.critical.as_ref())),
+        .with_cell(|measurement| range_cell(measurement.thresholds.critical.as_ref())),
     Column::new("state", "ok, warning, unknown or critical")
-        .with_cell(|measured| measured.state().word().into()),
+        .with_cell(|measurement| measurement.state().word().into()),
 ];
 
 /// The report of `check` in machine formats.
@@ -413,29 +417,29 @@ pub static KIND: ReportKind<CheckResult> = ReportKind {
     version: 1,
     doc: "The result of one check for one service",
     columns: &[
-        Column::service().with_cell(|finding| finding.service.clone().into()),
-        Column::new("check", "check name").with_cell(|finding| finding.name.into()),
+        Column::service().with_cell(|result| result.service.clone().into()),
+        Column::new("check", "check name").with_cell(|result| result.name.into()),
         Column::new(
             "state",
             "ok, warning, unknown or critical, whether or not it is acknowledged",
         )
-        .with_cell(|finding| finding.state.word().into()),
+        .with_cell(|result| result.state.word().into()),
         Column::new("message", "the result, or why the check could not run")
-            .with_cell(|finding| finding.message.clone().into()),
+            .with_cell(|result| result.message.clone().into()),
         Column::new("command", "command to investigate or fix the problem")
-            .with_cell(|finding| command(finding).into()),
+            .with_cell(|result| format_command(result).into()),
         Column::new(
             "acknowledged_by",
             "who acknowledged the check; null if nobody did or it has since gotten worse",
         )
-        .with_cell(|finding| acknowledged_by(finding).into()),
+        .with_cell(|result| acknowledged_by(result).into()),
         Column::new("acknowledged_until", "when the acknowledgement expires")
             .future_time()
-            .with_cell(|finding| acknowledged_until(finding).into()),
+            .with_cell(|result| acknowledged_until(result).into()),
         Column::new("acknowledged_reason", "reason for the acknowledgement")
-            .with_cell(|finding| acknowledged_reason(finding).into()),
-        Column::nested("measures", "the measurements", &MEASURES)
-            .with_cell(|finding| NestedRows::new(MEASURES, &finding.measured).into()),
+            .with_cell(|result| acknowledged_reason(result).into()),
+        Column::nested("measures", "the measurements", &MEASUREMENT_COLUMNS)
+            .with_cell(|result| NestedRows::new(MEASUREMENT_COLUMNS, &result.measured).into()),
     ],
     id: "check",
     shape: ReportShape::Record,

@@ -79,50 +79,51 @@ impl CheckArgs {
     }
 
     pub fn acknowledges(&self) -> bool {
-        self.acknowledge.name().is_some()
+        self.acknowledge.check_name().is_some()
     }
 
-    /// Distinguishes this command from other `check` jobs that may post to the same webhook.
+    /// Returns a key that distinguishes this job from other checks that post to the same webhook.
     pub fn job(&self) -> String {
         [&self.names, &self.warning, &self.critical]
-            .map(|words| words.join(","))
+            .map(|values| values.join(","))
             .join(" ")
     }
 
     /// Runs the checks or acknowledges one. The caller reports any error as UNKNOWN.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let acknowledged = self.acknowledge.name();
-        if acknowledged.is_some() && !self.names.is_empty() {
+        let ack_name = self.acknowledge.check_name();
+        if ack_name.is_some() && !self.names.is_empty() {
             return Err(Error::usage(
                 "--ack can't be combined with other check names",
             ));
         }
 
-        let names = match acknowledged {
+        let names = match ack_name {
             Some(name) => vec![name.to_owned()],
             None => self.names.clone(),
         };
         let checks = select_checks(&names);
         let overrides = ThresholdOverrides::parse(&checks, &self.warning, &self.critical)?;
+        // Validate `--columns` before connecting.
         context.console.layout().select_columns(&report::KIND)?;
 
-        if let Some(ack_request) = self.acknowledge.ack_request(context)? {
+        if let Some(ack_request) = self.acknowledge.to_request(context)? {
             context.store.set_depth(ReadDepth::Complete);
-            let finding = self
-                .findings(context, &checks, &overrides)
+            let result = self
+                .evaluate(context, &checks, &overrides)
                 .await?
                 .pop()
                 .ok_or_else(|| Error::bug("the check returned no result"))?;
-            return ack_request.run(context, &finding).await;
+            return ack_request.run(context, &result).await;
         }
 
-        let findings = self
-            .conclusive_findings(context, &checks, &overrides)
+        let results = self
+            .evaluate_conclusively(context, &checks, &overrides)
             .await?;
 
-        let mut services: Vec<&str> = findings
+        let mut services: Vec<&str> = results
             .iter()
-            .map(|finding| finding.service.as_str())
+            .map(|result| result.service.as_str())
             .collect();
         services.dedup();
         let subject = format!(
@@ -130,8 +131,8 @@ impl CheckArgs {
             services.join(", "),
             context.settings.target.database.value
         );
-        let alert = report::alert(subject, context.store.scope().covers_several(), &findings);
-        Ok(Conclusion::from(report::report(context, findings)?).with_alert(alert))
+        let alert = report::build_alert(subject, context.store.scope().covers_several(), &results);
+        Ok(Conclusion::from(report::print(context, results)?).with_alert(alert))
     }
 
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<Conclusion> {
@@ -142,54 +143,58 @@ impl CheckArgs {
         let checks = select_checks(&self.names);
         let overrides = ThresholdOverrides::parse(&checks, &self.warning, &self.critical)?;
 
-        let for_people = fleet.console.layout().is_for_people();
+        let is_human_readable = fleet.console.layout().is_for_people();
         let answers = fleet.run_on_all(async |context| {
-            partial_reads::choose_depth(context, for_people)?;
-            let findings = self.conclusive_findings(context, &checks, &overrides).await;
+            partial_reads::choose_depth(context, is_human_readable)?;
+            let results = self
+                .evaluate_conclusively(context, &checks, &overrides)
+                .await;
             partial_reads::warn(context);
-            findings
+            results
         });
 
-        let mut findings = Vec::new();
+        let mut results = Vec::new();
         for FleetAnswer { profile, value } in answers {
-            findings.extend(value.into_iter().map(|finding| CheckResult {
+            results.extend(value.into_iter().map(|result| CheckResult {
                 profile: Some(profile.clone()),
-                ..finding
+                ..result
             }));
         }
 
         for (profile, error) in fleet.failures() {
-            let state = report::state_of(error, self.unreachable());
-            findings.push(CheckResult::for_failed_profile(profile, error, state));
+            let state = report::state_for_error(error, self.unreachable());
+            results.push(CheckResult::for_failed_profile(profile, error, state));
         }
 
         fleet.pass_on_remarks();
-        let alert = report::alert(
+        let alert = report::build_alert(
             format!("fleet {}", fleet.name()),
             fleet.console.layout().several_services,
-            &findings,
+            &results,
         );
-        Ok(Conclusion::from(report::report_fleet(fleet, findings)?).with_alert(alert))
+        Ok(Conclusion::from(report::print_fleet(fleet, results)?).with_alert(alert))
     }
 
-    /// Counts everything, unless a part of a very large table already decides the result.
-    async fn conclusive_findings(
+    /// Runs the checks, and repeats them on complete tables if a partial read is inconclusive.
+    async fn evaluate_conclusively(
         &self,
         context: &mut Context<'_>,
         checks: &[&'static HealthCheck],
         overrides: &ThresholdOverrides,
     ) -> Result<Vec<CheckResult>> {
-        let findings = self.findings(context, checks, overrides).await?;
-        // CRITICAL is the only result that the rows which were left out cannot change.
-        if report::worst(&findings) == CheckState::Critical || context.store.left_out().is_empty() {
-            return Ok(findings);
+        let results = self.evaluate(context, checks, overrides).await?;
+        // CRITICAL is the only state that the unread rows cannot change.
+        if report::worst_state(&results) == CheckState::Critical
+            || context.store.left_out().is_empty()
+        {
+            return Ok(results);
         }
 
         context.store.set_depth(ReadDepth::Complete);
-        self.findings(context, checks, overrides).await
+        self.evaluate(context, checks, overrides).await
     }
 
-    async fn findings(
+    async fn evaluate(
         &self,
         context: &mut Context<'_>,
         checks: &[&'static HealthCheck],

@@ -6,7 +6,7 @@ use std::ffi::OsString;
 
 use clap_complete::engine::{CompletionCandidate, complete};
 
-use super::values::{Completer, with_values};
+use super::values::{Completer, with_value_completion};
 use crate::base::text::{escape_terminal, first_line, truncate_width};
 use crate::settings::{ConnectionArgs, Env};
 
@@ -25,7 +25,7 @@ pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) 
 
     let words: Vec<String> = match shell {
         // These shells pass words with their quotes.
-        "bash" | "powershell" => words.iter().map(|word| unquoted(word)).collect(),
+        "bash" | "powershell" => words.iter().map(|word| unquote(word)).collect(),
         _ => words.to_vec(),
     };
     let cursor = cursor
@@ -39,11 +39,14 @@ pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) 
     remove_connection_flags(&mut up_to_cursor);
 
     let has_prefix = up_to_cursor.last().is_some_and(|word| !word.is_empty());
-    let last = up_to_cursor.len().saturating_sub(1);
-    let folder = env.working_folder().to_owned();
-    let mut program = with_values(program, Completer::new(connection_flags(&words), env));
+    let cursor_index = up_to_cursor.len().saturating_sub(1);
+    let cwd = env.working_folder().to_owned();
+    let mut program = with_value_completion(
+        program,
+        Completer::new(extract_connection_flags(&words), env),
+    );
     let mut candidates =
-        complete(&mut program, up_to_cursor, last, Some(&folder)).unwrap_or_default();
+        complete(&mut program, up_to_cursor, cursor_index, Some(&cwd)).unwrap_or_default();
 
     // Offer flags only if the user has started typing one, or there is nothing else.
     if !has_prefix && !candidates.iter().all(is_flag) {
@@ -52,7 +55,7 @@ pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) 
 
     candidates
         .iter()
-        .map(|candidate| line(shell, candidate))
+        .map(|candidate| format_candidate(shell, candidate))
         .collect()
 }
 
@@ -60,7 +63,7 @@ fn is_flag(candidate: &CompletionCandidate) -> bool {
     candidate.get_value().to_string_lossy().starts_with('-')
 }
 
-fn line(shell: &str, candidate: &CompletionCandidate) -> String {
+fn format_candidate(shell: &str, candidate: &CompletionCandidate) -> String {
     let value = candidate.get_value().to_string_lossy();
     let value = escape_terminal(&value);
     let help = candidate
@@ -87,19 +90,19 @@ fn line(shell: &str, candidate: &CompletionCandidate) -> String {
 }
 
 /// Removes shell quoting from a word.
-fn unquoted(word: &str) -> String {
-    let mut plain = String::new();
+fn unquote(word: &str) -> String {
+    let mut unquoted = String::new();
     let mut quote = None;
     let mut characters = word.chars();
     while let Some(c) = characters.next() {
         match (c, quote) {
             ('\'' | '"', None) => quote = Some(c),
             (c, Some(open)) if c == open => quote = None,
-            ('\\', None | Some('"')) => plain.extend(characters.next()),
-            (c, _) => plain.push(c),
+            ('\\', None | Some('"')) => unquoted.extend(characters.next()),
+            (c, _) => unquoted.push(c),
         }
     }
-    plain
+    unquoted
 }
 
 /// The connection flags that take a value.
@@ -123,7 +126,7 @@ fn remove_connection_flags(words: &mut Vec<OsString>) {
 }
 
 /// Extracts the connection flags from anywhere in an unfinished command line.
-fn connection_flags(words: &[String]) -> ConnectionArgs {
+fn extract_connection_flags(words: &[String]) -> ConnectionArgs {
     let mut flags = ConnectionArgs::default();
     let mut words = words.iter().map(String::as_str);
     while let Some(word) = words.next() {
@@ -160,21 +163,22 @@ mod tests {
 
     #[test]
     fn shell_quotes_are_removed() {
-        for (typed, expected) in [
+        for (input, expected) in [
             ("'a b'", "a b"),
             (r#""a \"b""#, r#"a "b"#),
             (r"a\ b", "a b"),
             (r"'a\b", r"a\b"),
             ("--url='x'", "--url=x"),
         ] {
-            assert_eq!(unquoted(typed), expected, "{typed}");
+            assert_eq!(unquote(input), expected, "{input}");
         }
     }
 
     #[test]
     fn connection_flags_are_found_anywhere_in_the_line() {
         let line = "whizbang dlq show  --profile=a --schema s --schema=t --limit 3 --profile";
-        let flags = connection_flags(&line.split(' ').map(str::to_owned).collect::<Vec<_>>());
+        let flags =
+            extract_connection_flags(&line.split(' ').map(str::to_owned).collect::<Vec<_>>());
         assert_eq!(flags.profile.as_deref(), Some("a"));
         assert_eq!(flags.schemas, ["s", "t"]);
     }

@@ -1,9 +1,9 @@
 //! `whizbang completions`: shell completion. The scripts only call back into whizbang, so they stay
 //! correct after upgrades.
 //!
-//! A shell sets [`ASKS_FOR_COMPLETIONS`](crate::settings::ASKS_FOR_COMPLETIONS) and passes the
-//! number of words up to the cursor, followed by all words of the line. Each line of the answer is
-//! a candidate and its description.
+//! The script sets [`ASKS_FOR_COMPLETIONS`](crate::settings::ASKS_FOR_COMPLETIONS) and passes the
+//! number of words up to the cursor, followed by all words of the line. Each line of the response
+//! is a candidate and its description.
 
 mod answer;
 mod values;
@@ -25,7 +25,7 @@ pub struct CompletionsArgs {
 }
 
 impl CompletionsArgs {
-    /// Prints the script for the name by which whizbang was started.
+    /// Prints the completion script, using the program name that whizbang was invoked with.
     pub fn run(&self, console: &mut Console) -> Result<ExitStatus> {
         console.print(&script(self.shell, program()))?;
         Ok(ExitStatus::Ok)
@@ -46,7 +46,7 @@ pub fn script(shell: Shell, program: &str) -> String {
         .replace("FUNCTION", &program.replace('-', "_"))
 }
 
-/// The files in the repository's `completions` folder, each with its shell.
+/// The files in the repository's `completions` directory, each with its shell.
 pub const FILES: [(&str, Shell); 5] = [
     ("whizbang.bash", Shell::Bash),
     ("_whizbang", Shell::Zsh),

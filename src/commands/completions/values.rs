@@ -83,11 +83,15 @@ impl ValueKind {
 }
 
 /// Attaches value completion to the arguments of a command and all its subcommands.
-pub(super) fn with_values(program: clap::Command, completer: Completer) -> clap::Command {
-    attach(program, "", &Arc::new(completer))
+pub(super) fn with_value_completion(program: clap::Command, completer: Completer) -> clap::Command {
+    attach_recursively(program, "", &Arc::new(completer))
 }
 
-fn attach(command: clap::Command, path: &str, completer: &Arc<Completer>) -> clap::Command {
+fn attach_recursively(
+    command: clap::Command,
+    path: &str,
+    completer: &Arc<Completer>,
+) -> clap::Command {
     let command = command.mut_args(|argument| match ValueKind::for_argument(path, &argument) {
         Some(kind) => {
             let completer = Arc::clone(completer);
@@ -98,7 +102,7 @@ fn attach(command: clap::Command, path: &str, completer: &Arc<Completer>) -> cla
 
     command.mut_subcommands(|command| {
         let path = format!("{path} {}", command.get_name());
-        attach(command, path.trim_start(), completer)
+        attach_recursively(command, path.trim_start(), completer)
     })
 }
 
@@ -110,7 +114,7 @@ pub(super) struct Completer {
 }
 
 impl Completer {
-    /// Starts the clock. The flags and the environment select the database.
+    /// Creates a completer and starts its timeout. `flags` and `env` select the database.
     pub fn new(flags: ConnectionArgs, env: Env) -> Self {
         let timeout = env
             .var("WHIZBANG_COMPLETE_TIMEOUT")
@@ -125,10 +129,13 @@ impl Completer {
     fn candidates(&self, kind: ValueKind) -> Vec<CompletionCandidate> {
         let settings = || resolve(&self.flags, &self.env).ok();
         match kind {
-            ValueKind::Profiles => undescribed(usable_profiles(&self.env)),
-            ValueKind::Fleets => undescribed(fleet_names(&self.env)),
-            ValueKind::Invariants => settings().as_ref().map(invariants).unwrap_or_default(),
-            ValueKind::Sagas => settings().as_ref().map(sagas).unwrap_or_default(),
+            ValueKind::Profiles => candidates_without_help(usable_profiles(&self.env)),
+            ValueKind::Fleets => candidates_without_help(fleet_names(&self.env)),
+            ValueKind::Invariants => settings()
+                .as_ref()
+                .map(invariant_candidates)
+                .unwrap_or_default(),
+            ValueKind::Sagas => settings().as_ref().map(saga_candidates).unwrap_or_default(),
             ValueKind::Reasons => with_other_reasons(self.query(kind).unwrap_or_default()),
             _ => self.query(kind).unwrap_or_default(),
         }
@@ -138,7 +145,7 @@ impl Completer {
     fn query(&self, kind: ValueKind) -> Option<Vec<CompletionCandidate>> {
         let settings = resolve(&self.flags, &self.env).ok()?;
         let remaining = self.deadline.saturating_duration_since(Instant::now());
-        let limits = StoreTimeouts {
+        let timeouts = StoreTimeouts {
             connect: remaining,
             statement: remaining,
             lock: remaining,
@@ -153,29 +160,33 @@ impl Completer {
             .enable_all()
             .build()
             .ok()?;
-        let mut store = Store::new(settings.target, limits, scope);
-        let found = runtime.block_on(async {
+        let mut store = Store::new(settings.target, timeouts, scope);
+        let result = runtime.block_on(async {
             let query = async {
-                let found = store.read_each(async |tx| read(tx, kind).await).await;
+                let result = store
+                    .read_each(async |tx| read_candidates(tx, kind).await)
+                    .await;
                 store.close().await;
-                found
+                result
             };
             tokio::time::timeout_at(self.deadline, query).await
         });
 
-        // A pending DNS lookup must not delay the answer.
+        // A pending DNS lookup must not delay the response.
         runtime.shutdown_background();
-        Some(found.ok()?.ok()?.into_iter().flatten().collect())
+        Some(result.ok()?.ok()?.into_iter().flatten().collect())
     }
 }
 
-async fn read(tx: &mut ReadTx<'_>, kind: ValueKind) -> Result<Vec<CompletionCandidate>> {
+async fn read_candidates(tx: &mut ReadTx<'_>, kind: ValueKind) -> Result<Vec<CompletionCandidate>> {
     match kind {
         ValueKind::Services => Ok(vec![candidate(&tx.capabilities().service, "")]),
-        ValueKind::Reasons => current_reasons(tx).await,
-        ValueKind::DeadLetters => dead_letters(tx).await,
-        ValueKind::Streams | ValueKind::Messages => stuck(tx, kind).await,
-        ValueKind::OpenOperations | ValueKind::Operations => operations(tx, kind).await,
+        ValueKind::Reasons => read_reason_candidates(tx).await,
+        ValueKind::DeadLetters => read_dead_letter_candidates(tx).await,
+        ValueKind::Streams | ValueKind::Messages => read_stuck_candidates(tx, kind).await,
+        ValueKind::OpenOperations | ValueKind::Operations => {
+            read_operation_candidates(tx, kind).await
+        }
         ValueKind::Profiles | ValueKind::Fleets | ValueKind::Invariants | ValueKind::Sagas => {
             Ok(Vec::new())
         }
@@ -183,8 +194,9 @@ async fn read(tx: &mut ReadTx<'_>, kind: ValueKind) -> Result<Vec<CompletionCand
 }
 
 /// Offers the failure reasons of unrecovered dead letters.
-async fn current_reasons(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
-    let totals = totals::count(tx, None, false).await?;
+async fn read_reason_candidates(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
+    let by_hour = false;
+    let totals = totals::count(tx, None, by_hour).await?;
 
     let mut candidates = Vec::new();
     for (reason, count) in totals.unrecovered_by_reason() {
@@ -197,7 +209,7 @@ async fn current_reasons(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>
     Ok(candidates)
 }
 
-async fn dead_letters(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
+async fn read_dead_letter_candidates(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
     let filter = DeadLetterFilter::default();
     let newest = dead_letters::list(tx, &filter, TimeOrder::Newest, None, MAX_CANDIDATES).await?;
     let now = tx.now();
@@ -217,7 +229,10 @@ async fn dead_letters(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
 }
 
 /// Offers stuck streams or their head messages, each described by its error or cause.
-async fn stuck(tx: &mut ReadTx<'_>, kind: ValueKind) -> Result<Vec<CompletionCandidate>> {
+async fn read_stuck_candidates(
+    tx: &mut ReadTx<'_>,
+    kind: ValueKind,
+) -> Result<Vec<CompletionCandidate>> {
     let circumstances = streams::circumstances(tx).await?;
     let filter = BlockedFilter {
         stalled: true,
@@ -242,18 +257,23 @@ async fn stuck(tx: &mut ReadTx<'_>, kind: ValueKind) -> Result<Vec<CompletionCan
     Ok(candidates.collect())
 }
 
-async fn operations(tx: &mut ReadTx<'_>, kind: ValueKind) -> Result<Vec<CompletionCandidate>> {
-    let open = OperationFilter {
+async fn read_operation_candidates(
+    tx: &mut ReadTx<'_>,
+    kind: ValueKind,
+) -> Result<Vec<CompletionCandidate>> {
+    let open_filter = OperationFilter {
         states: ["awaiting-approval", "planned", "running"]
             .map(str::to_owned)
             .to_vec(),
         ..OperationFilter::default()
     };
-    let mut operations = audit::list(tx, &open, TimeOrder::Newest, None, MAX_CANDIDATES).await?;
+    let mut operations =
+        audit::list(tx, &open_filter, TimeOrder::Newest, None, MAX_CANDIDATES).await?;
 
     if kind == ValueKind::Operations {
-        let all = OperationFilter::default();
-        let mut newest = audit::list(tx, &all, TimeOrder::Newest, None, MAX_CANDIDATES).await?;
+        let any_state = OperationFilter::default();
+        let mut newest =
+            audit::list(tx, &any_state, TimeOrder::Newest, None, MAX_CANDIDATES).await?;
         newest.retain(|operation| {
             operations
                 .iter()
@@ -284,20 +304,21 @@ fn error_summary(text: &str) -> &str {
 fn with_other_reasons(mut current: Vec<CompletionCandidate>) -> Vec<CompletionCandidate> {
     let others = FailureReason::names()
         .filter(|name| !current.iter().any(|reason| reason.get_value() == *name));
-    let others = undescribed(others);
+    let others = candidates_without_help(others);
     current.extend(others);
     current
 }
 
-fn invariants(settings: &Settings) -> Vec<CompletionCandidate> {
+fn invariant_candidates(settings: &Settings) -> Vec<CompletionCandidate> {
     let configured = &settings.invariants.or_default().value;
-    let mut candidates = undescribed(configured.iter().map(|invariant| &invariant.name));
+    let mut candidates =
+        candidates_without_help(configured.iter().map(|invariant| &invariant.name));
     candidates.extend(BuiltInInvariant::ALL.map(|built_in| candidate(built_in.name(), "built in")));
     candidates
 }
 
-fn sagas(settings: &Settings) -> Vec<CompletionCandidate> {
-    undescribed(
+fn saga_candidates(settings: &Settings) -> Vec<CompletionCandidate> {
+    candidates_without_help(
         settings
             .sagas
             .or_default()
@@ -307,7 +328,9 @@ fn sagas(settings: &Settings) -> Vec<CompletionCandidate> {
     )
 }
 
-fn undescribed(values: impl IntoIterator<Item = impl Into<String>>) -> Vec<CompletionCandidate> {
+fn candidates_without_help(
+    values: impl IntoIterator<Item = impl Into<String>>,
+) -> Vec<CompletionCandidate> {
     values
         .into_iter()
         .map(|value| candidate(value, ""))

@@ -1,4 +1,4 @@
-//! `whizbang config check`: everything that is wrong or doubtful about the settings.
+//! `whizbang config check`: reports errors and likely mistakes in the settings.
 
 use clap::Args;
 use serde_json::json;
@@ -27,15 +27,15 @@ impl ConfigCheckArgs {
                 .filter(|finding| finding.severity == severity)
                 .count()
         };
-        let warnings = count(ConfigSeverity::Warning);
-        let problems = count(ConfigSeverity::Error);
+        let warning_count = count(ConfigSeverity::Warning);
+        let problem_count = count(ConfigSeverity::Error);
 
         let mut summary = Summary::new();
-        summary.insert("warnings".to_owned(), json!(warnings));
-        summary.insert("problems".to_owned(), json!(problems));
+        summary.insert("warnings".to_owned(), json!(warning_count));
+        summary.insert("problems".to_owned(), json!(problem_count));
         console.emit(&KIND, &findings, None, &summary)?;
 
-        Ok(if problems > 0 {
+        Ok(if problem_count > 0 {
             ExitStatus::Config
         } else {
             ExitStatus::Ok
@@ -43,7 +43,7 @@ impl ConfigCheckArgs {
     }
 }
 
-fn status(finding: &ConfigFinding) -> &'static str {
+fn status_name(finding: &ConfigFinding) -> &'static str {
     match finding.severity {
         ConfigSeverity::Info => "ok",
         ConfigSeverity::Warning => "warning",
@@ -57,7 +57,7 @@ pub static KIND: ReportKind<ConfigFinding> = ReportKind {
     doc: "One finding about the configuration",
     columns: &[
         Column::new("status", "ok, warning or problem (commands fail)")
-            .with_cell(|finding| status(finding).into()),
+            .with_cell(|finding| status_name(finding).into()),
         Column::new("finding", "description of the finding")
             .with_cell(|finding| finding.message.clone().into()),
         Column::new("remedies", "suggested fixes")

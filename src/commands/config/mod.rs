@@ -1,4 +1,4 @@
-//! `whizbang config ..`: the settings. Needs no database.
+//! `whizbang config`: subcommands that inspect the settings without connecting to a database.
 
 pub mod check;
 pub mod show;

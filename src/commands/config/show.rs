@@ -1,4 +1,4 @@
-//! `whizbang config show`: each setting, and where it came from.
+//! `whizbang config show`: prints the effective settings and the origin of each.
 
 use clap::Args;
 
@@ -33,7 +33,7 @@ impl ConfigShowArgs {
             None
         };
 
-        // Never truncate values, because people copy them.
+        // Never truncate values, because users copy them.
         layout.wide = true;
         layout.width = None;
         if !self.origin
@@ -50,7 +50,7 @@ impl ConfigShowArgs {
             .map(|row| row.key.len())
             .max()
             .unwrap_or_default();
-        let value_width = wrap_width.map(|width| width.saturating_sub(key_width + GAP));
+        let value_width = wrap_width.map(|width| width.saturating_sub(key_width + COLUMN_GAP));
         let rows: Vec<SettingRow> = rows
             .into_iter()
             .flat_map(|row| wrap_row(row, value_width))
@@ -61,8 +61,8 @@ impl ConfigShowArgs {
     }
 }
 
-/// The spaces between two columns.
-const GAP: usize = 2;
+/// The number of spaces between two columns.
+const COLUMN_GAP: usize = 2;
 
 /// Wraps a comma-separated list over several rows. Other values stay on one line so that they can
 /// be copied.

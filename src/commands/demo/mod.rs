@@ -1,4 +1,4 @@
-//! `whizbang demo`: sets up an incident on a private server, on which any command can be tried.
+//! `whizbang demo`: runs a private PostgreSQL server with a sample incident to try commands on.
 
 mod run;
 mod server;

@@ -66,24 +66,25 @@ impl DemoArgs {
 
         let paths = DemoPaths::from_env(env)?;
         match &self.command {
-            Some(DemoCommand::Status) => server::report(console, &paths),
+            Some(DemoCommand::Status) => server::print_status(console, &paths),
             Some(DemoCommand::Stop { delete }) => server::stop(console, &paths, *delete),
             Some(DemoCommand::Start { fresh }) => {
-                runtime()?.block_on(server::start(console, &paths, *fresh))?;
-                server::report(console, &paths)
+                build_runtime()?.block_on(server::start(console, &paths, *fresh))?;
+                server::print_status(console, &paths)
             }
             Some(DemoCommand::Work { time }) => {
-                runtime()?.block_on(work::work(console, &paths, *time))
+                build_runtime()?.block_on(work::run(console, &paths, *time))
             }
-            None => runtime()?.block_on(async {
-                let server = server::start(console, &paths, true).await?;
+            None => build_runtime()?.block_on(async {
+                let fresh = true;
+                let server = server::start(console, &paths, fresh).await?;
                 tour::run(console, &server).await
             }),
         }
     }
 }
 
-fn runtime() -> Result<tokio::runtime::Runtime> {
+fn build_runtime() -> Result<tokio::runtime::Runtime> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()

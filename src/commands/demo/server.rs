@@ -19,7 +19,7 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub struct ServerRow {
     state: ServerStatus,
-    folder: PathBuf,
+    data_dir: PathBuf,
     server: Option<LocalServer>,
 }
 
@@ -32,7 +32,7 @@ impl ServerRow {
         format!("{} {arguments}", program())
     }
 
-    fn log(&self) -> Option<String> {
+    fn log_path(&self) -> Option<String> {
         Some(self.server.as_ref()?.log().display().to_string())
     }
 
@@ -56,8 +56,8 @@ pub static KIND: ReportKind<ServerRow> = ReportKind {
         )
         .with_cell(|row| status_name(row.state).into()),
         Column::new("folder", "the server's data directory")
-            .with_cell(|row| row.folder.display().to_string().into()),
-        Column::new("log", "path to the server log").with_cell(|row| row.log().into()),
+            .with_cell(|row| row.data_dir.display().to_string().into()),
+        Column::new("log", "path to the server log").with_cell(|row| row.log_path().into()),
         Column::new("pid", "server process ID").with_cell(|row| row.pid().into()),
         Column::new("database", "name of the demo database")
             .with_cell(|row| row.server.as_ref().map(|_| incident::DATABASE).into()),
@@ -71,12 +71,11 @@ pub static KIND: ReportKind<ServerRow> = ReportKind {
     summary: &[],
 };
 
-/// Ensures that PostgreSQL's server programs are installed. If they are not, shows the install
-/// commands and asks first.
+/// Installs the PostgreSQL server programs if they are missing, after asking for confirmation.
 pub(super) fn ensure_installed(console: &mut Console) -> Result<()> {
-    let agree = |installation: &Installation| {
-        let allowed = packages::is_preapproved();
-        if !allowed && !console.is_interactive() {
+    let confirm_install = |installation: &Installation| {
+        let preapproved = packages::is_preapproved();
+        if !preapproved && !console.is_interactive() {
             return Ok(false);
         }
 
@@ -86,32 +85,33 @@ pub(super) fn ensure_installed(console: &mut Console) -> Result<()> {
             console.note(side_effects);
         }
 
-        Ok(allowed || confirm("Install it now?")?)
+        Ok(preapproved || confirm("Install it now?")?)
     };
 
-    packages::ensure(&[Package::Server], Binaries::search, agree).map(drop)
+    packages::ensure(&[Package::Server], Binaries::search, confirm_install).map(drop)
 }
 
-/// Returns the running server. Creates a new incident if there is none, the server was just
-/// started, or `fresh` is set.
+/// Starts the server unless it is already running.
+///
+/// Creates a new incident if the server was just started, has no incident, or `fresh` is set.
 pub(super) async fn start(
     console: &mut Console,
     paths: &DemoPaths,
     fresh: bool,
 ) -> Result<LocalServer> {
-    let (server, started) = match LocalServer::attach(&paths.folder)? {
+    let (server, just_started) = match LocalServer::attach(&paths.folder)? {
         Some(server) => (server, false),
         None => {
-            let folder = paths.folder.display();
+            let dir = paths.folder.display();
             console.note(&format!(
-                "Starting a private PostgreSQL server in {folder}. This takes a few seconds."
+                "Starting a private PostgreSQL server in {dir}. This takes a few seconds."
             ));
-            (LocalServer::start(&spec(paths))?, true)
+            (LocalServer::start(&server_spec(paths))?, true)
         }
     };
 
-    if started || fresh || !incident::exists(&server).await? {
-        if !started {
+    if just_started || fresh || !incident::exists(&server).await? {
+        if !just_started {
             console.note("The demo server is already running. Creating a new incident.");
         }
         incident::create(&server).await?;
@@ -127,7 +127,7 @@ pub(super) async fn start(
     Ok(server)
 }
 
-fn spec(paths: &DemoPaths) -> ServerSpec {
+fn server_spec(paths: &DemoPaths) -> ServerSpec {
     let settings = [("max_connections", "30"), ("shared_buffers", "64MB")];
     ServerSpec {
         folder: paths.folder.clone(),
@@ -156,7 +156,7 @@ pub(super) fn stop(console: &mut Console, paths: &DemoPaths, delete: bool) -> Re
     Ok(ExitStatus::Ok)
 }
 
-pub(super) fn report(console: &mut Console, paths: &DemoPaths) -> Result<ExitStatus> {
+pub(super) fn print_status(console: &mut Console, paths: &DemoPaths) -> Result<ExitStatus> {
     let state = status(&paths.folder);
     let server = if state == ServerStatus::Running {
         LocalServer::attach(&paths.folder)?
@@ -166,7 +166,7 @@ pub(super) fn report(console: &mut Console, paths: &DemoPaths) -> Result<ExitSta
 
     let row = ServerRow {
         state,
-        folder: paths.folder.clone(),
+        data_dir: paths.folder.clone(),
         server,
     };
     console.emit(&KIND, &[row], None, &Map::new())?;

@@ -1,4 +1,4 @@
-//! The tour, which runs each step as a separate process just as the user would.
+//! Runs the demo tour. Each step is a separate process, exactly as if the user had typed it.
 
 use std::cell::Cell;
 use std::env;
@@ -34,7 +34,7 @@ pub(super) async fn run(console: &mut Console, server: &LocalServer) -> Result<E
     // Listen before the loop, or a signal between two steps would be lost.
     let mut interrupt =
         signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
-    let mut failed = Vec::new();
+    let mut failed_steps = Vec::new();
     for (index, step) in STEPS.iter().enumerate() {
         let number = index + 1;
         if index > 0
@@ -44,53 +44,53 @@ pub(super) async fn run(console: &mut Console, server: &LocalServer) -> Result<E
             break;
         }
 
-        let words = (step.words)(&tour_ids);
+        let args = (step.args)(&tour_ids);
         let colour = console.layout().colour;
-        console.print_styled(&heading(number, step.why, &words, colour))?;
+        console.print_styled(&format_heading(number, step.explanation, &args, colour))?;
 
-        let mut child = spawn_step(&program, &words)?;
+        let mut child = spawn_step(&program, &args)?;
         // A canary waits for its messages to be processed.
-        let needs_worker = words.iter().any(|word| word == "--canary");
+        let needs_worker = args.iter().any(|word| word == "--canary");
         let succeeded = tokio::select! {
-            succeeded = wait(&mut child, needs_worker.then_some(server)) => succeeded?,
+            succeeded = wait_for_step(&mut child, needs_worker.then_some(server)) => succeeded?,
             _ = interrupt.recv() => {
-                // The step got the signal as well and ends by itself; its outcome is on the screen.
+                // The step received the signal too, and prints its own outcome before it exits.
                 let _ = child.wait().await;
-                return Err(interrupted());
+                return Err(interrupted_error());
             }
         };
         if !succeeded {
-            failed.push(number);
+            failed_steps.push(number);
         }
 
         tour_ids.last_operation = incident::tour_ids(server).await?.last_operation;
     }
 
-    // Someone who runs this through cargo may not have installed it.
+    // Under `cargo run`, whizbang may not be on the PATH.
     let program = if env::var_os("CARGO").is_some() {
         "cargo run --"
     } else {
         suggest::program()
     };
-    console.print(&closing(program))?;
+    console.print(&format_closing_text(program))?;
 
-    if failed.is_empty() {
+    if failed_steps.is_empty() {
         return Ok(ExitStatus::Ok);
     }
 
-    let steps: Vec<String> = failed.iter().map(ToString::to_string).collect();
+    let steps: Vec<String> = failed_steps.iter().map(ToString::to_string).collect();
     Err(Error::new(
         ExitStatus::Failed,
         format!("failed tour steps: {}", steps.join(", ")),
     ))
 }
 
-fn spawn_step(program: &Path, words: &[String]) -> Result<Child> {
+fn spawn_step(program: &Path, args: &[String]) -> Result<Child> {
     let mut command = Command::new(program);
     // A step gets no standard input, so that it cannot wait for an answer.
     command
         .arg0(suggest::program())
-        .args(words)
+        .args(args)
         .stdin(Stdio::null());
 
     for (name, _) in env::vars_os() {
@@ -104,48 +104,49 @@ fn spawn_step(program: &Path, words: &[String]) -> Result<Child> {
     Ok(command.spawn().context("could not run whizbang")?)
 }
 
-fn interrupted() -> Error {
+fn interrupted_error() -> Error {
     Error::new(ExitStatus::Interrupted, "interrupted").hint(format!(
         "the demo server is still running; stop it with {}",
         command!("demo stop")
     ))
 }
 
-/// Waits for a step and returns whether it succeeded. Given a server, the demo's worker runs there
-/// meanwhile.
-async fn wait(step: &mut Child, server: Option<&LocalServer>) -> Result<bool> {
-    let ended = Cell::new(false);
+/// Waits for a step and returns whether it succeeded. If `server` is given, the demo worker
+/// processes its messages in the meantime.
+async fn wait_for_step(step: &mut Child, server: Option<&LocalServer>) -> Result<bool> {
+    let step_ended = Cell::new(false);
     let waiting = async {
         let status = step.wait().await;
-        ended.set(true);
+        step_ended.set(true);
         status.is_ok_and(|status| status.success())
     };
     let Some(server) = server else {
         return Ok(waiting.await);
     };
 
-    let (succeeded, worked) = tokio::join!(
+    let (succeeded, worker_result) = tokio::join!(
         waiting,
-        work(server, WorkDuration::Over(TIME_LIMIT), || ended.get())
+        work(server, WorkDuration::Over(TIME_LIMIT), || step_ended.get())
     );
-    worked?;
+    worker_result?;
 
     // The step ends as soon as it has replayed its last messages, so they may still be waiting.
-    work(server, WorkDuration::Idle(TIME_LIMIT), || false).await?;
+    let should_stop = || false;
+    work(server, WorkDuration::Idle(TIME_LIMIT), should_stop).await?;
     Ok(succeeded)
 }
 
-fn heading(number: usize, why: &str, words: &[String], colour: bool) -> String {
-    let (bold, command) = if colour {
+fn format_heading(number: usize, explanation: &str, args: &[String], colour: bool) -> String {
+    let (bold, command_style) = if colour {
         (Style::new().bold(), AnsiColor::Green.on_default())
     } else {
         (Style::new(), Style::new())
     };
-    let line: Vec<String> = words.iter().map(|word| quoted(word)).collect();
+    let line: Vec<String> = args.iter().map(|word| shell_quote(word)).collect();
     let gap = if number == 1 { "" } else { "\n" };
 
     format!(
-        "{gap}{bold}[{number}/{}] {why}{bold:#}\n{command}$ {} {}{command:#}\n",
+        "{gap}{bold}[{number}/{}] {explanation}{bold:#}\n{command_style}$ {} {}{command_style:#}\n",
         STEPS.len(),
         suggest::program(),
         line.join(" ")
@@ -153,7 +154,7 @@ fn heading(number: usize, why: &str, words: &[String], colour: bool) -> String {
 }
 
 /// Quotes a word for a shell.
-fn quoted(word: &str) -> String {
+fn shell_quote(word: &str) -> String {
     if word.contains([' ', ';', '\'']) {
         format!("'{}'", word.replace('\'', r"'\''"))
     } else {
@@ -161,8 +162,8 @@ fn quoted(word: &str) -> String {
     }
 }
 
-fn closing(program: &str) -> String {
-    let next = [
+fn format_closing_text(program: &str) -> String {
+    let suggestions = [
         ("--profile demo saga stuck", "list stuck checkouts"),
         (
             "--profile demo dlq campaigns",
@@ -171,7 +172,8 @@ fn closing(program: &str) -> String {
         ("demo start --fresh", "reset the incident"),
         ("demo stop", "stop the server"),
     ];
-    let lines = next.map(|(words, what)| format!("  {program} {words:<28}  {what}\n"));
+    let lines =
+        suggestions.map(|(args, description)| format!("  {program} {args:<28}  {description}\n"));
 
     format!(
         "\nThe demo server is still running, so you can try any command:\n\n{}\n\
@@ -189,14 +191,14 @@ mod tests {
     fn step_headings_fit_a_narrow_terminal() {
         let longest = STEPS
             .iter()
-            .map(|step| "[10/10] ".len() + step.why.len())
+            .map(|step| "[10/10] ".len() + step.explanation.len())
             .max();
         assert!(longest <= Some(80), "{longest:?}");
     }
 
     #[test]
     fn a_command_can_be_pasted_into_a_shell() {
-        assert_eq!(quoted("--yes"), "--yes");
-        assert_eq!(quoted("it's done; go"), r"'it'\''s done; go'");
+        assert_eq!(shell_quote("--yes"), "--yes");
+        assert_eq!(shell_quote("it's done; go"), r"'it'\''s done; go'");
     }
 }

@@ -45,8 +45,10 @@ pub static KIND: ReportKind<WorkerTally> = ReportKind {
 /// A safety limit, longer than processing the whole backlog ever takes.
 pub(super) const TIME_LIMIT: Duration = Duration::from_secs(300);
 
-/// Works for `time`, or until no message can run. Ctrl-C stops early and still prints the report.
-pub(super) async fn work(
+/// Processes messages for `time`, or until none can run if `time` is `None`.
+///
+/// Ctrl-C stops the worker early, and the report is still printed.
+pub(super) async fn run(
     console: &mut Console,
     paths: &DemoPaths,
     time: Option<Duration>,
@@ -58,7 +60,7 @@ pub(super) async fn work(
     let mut interrupt =
         signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
 
-    let (until, how_long) = match time {
+    let (duration, duration_text) = match time {
         Some(time) => (WorkDuration::Over(time), format!("for {}", exact(time))),
         None => (
             WorkDuration::Idle(TIME_LIMIT),
@@ -66,16 +68,16 @@ pub(super) async fn work(
         ),
     };
     console.note(&format!(
-        "Processing messages {how_long}. Press Ctrl-C to stop early."
+        "Processing messages {duration_text}. Press Ctrl-C to stop early."
     ));
 
     let interrupted = Cell::new(false);
-    let working = work::work(&server, until, || interrupted.get());
-    tokio::pin!(working);
+    let worker = work::work(&server, duration, || interrupted.get());
+    tokio::pin!(worker);
 
     let tally = loop {
         tokio::select! {
-            tally = &mut working => break tally?,
+            tally = &mut worker => break tally?,
             _ = interrupt.recv() => interrupted.set(true),
         }
     };

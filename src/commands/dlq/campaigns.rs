@@ -1,5 +1,5 @@
-//! `whizbang dlq campaigns`: the canary campaigns in which the service probes and releases held
-//! dead letters by itself.
+//! `whizbang dlq campaigns`: lists the service's canary campaigns, which test and then release
+//! held dead letters automatically.
 
 use clap::Args;
 
@@ -11,7 +11,7 @@ use crate::output::format::{Cell, Column, InService, ReportKind, ReportShape, Su
 use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
 
-/// The width to which an error is cut when it follows a sentence.
+/// The width to which an error is truncated when it follows the status text.
 const ERROR_WIDTH: usize = 90;
 
 #[derive(Args, Clone, Copy, Debug)]
@@ -38,7 +38,7 @@ impl DlqCampaignsArgs {
     /// campaign.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let limit = i64::from(self.limit);
-        let found = context
+        let services = context
             .store
             .read_each(async |tx| {
                 Ok(ServiceCohorts {
@@ -50,16 +50,16 @@ impl DlqCampaignsArgs {
             .await?;
 
         let mut rows = Vec::new();
-        let mut unsupported = Vec::new();
+        let mut unsupported_services = Vec::new();
         let mut any_releasable = false;
         for ServiceCohorts {
             service,
             can_release,
             cohorts,
-        } in found
+        } in services
         {
             let Some(cohorts) = cohorts else {
-                unsupported.push(service);
+                unsupported_services.push(service);
                 continue;
             };
 
@@ -71,16 +71,16 @@ impl DlqCampaignsArgs {
             );
         }
 
-        let empty = rows.is_empty() && unsupported.is_empty();
+        let nothing_found = rows.is_empty() && unsupported_services.is_empty();
         let status = context.emit(&KIND, &rows, &Summary::new())?;
-        for service in unsupported {
+        for service in unsupported_services {
             context.console.note(&format!(
                 "service '{service}' doesn't support campaigns, which were added to Whizbang in \
                  September 2026"
             ));
         }
 
-        if empty {
+        if nothing_found {
             context
                 .console
                 .note("the service has no campaigns, and no dead letters are waiting for one");
@@ -98,7 +98,7 @@ impl DlqCampaignsArgs {
     }
 }
 
-fn what_happens(cohort: &HeldCohort) -> String {
+fn describe_status_with_error(cohort: &HeldCohort) -> String {
     let status = cohort.sentence();
     match cohort.error.as_deref().map(first_line) {
         Some(error) => format!("{status} ({})", truncate_width(error, ERROR_WIDTH)),
@@ -106,7 +106,7 @@ fn what_happens(cohort: &HeldCohort) -> String {
     }
 }
 
-/// One field of the cohort's campaign, or null if it has no campaign.
+/// Returns a cell with one field of the cohort's campaign, or null if it has no campaign.
 fn campaign_cell<T: Into<Cell>>(cohort: &HeldCohort, field: fn(&Campaign) -> T) -> Cell {
     cohort.campaign.as_ref().map(field).into()
 }
@@ -183,7 +183,7 @@ pub static KIND: ReportKind<InService<HeldCohort>> = ReportKind {
         )
         .no_truncate()
         .table_only()
-        .with_cell(|cohort| what_happens(cohort).into()),
+        .with_cell(|cohort| describe_status_with_error(cohort).into()),
     ],
     id: "fingerprint",
     shape: ReportShape::List,

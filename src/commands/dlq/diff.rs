@@ -1,4 +1,4 @@
-//! `whizbang dlq diff`: how two dead letters differ, or a dead letter and its event.
+//! `whizbang dlq diff`: compares two dead letters, or a dead letter with its stored event.
 
 use clap::Args;
 use serde_json::{Map, Value, json};
@@ -37,56 +37,55 @@ struct ComparedLetter {
     service: String,
     incarnation: Incarnation,
     stored: StoredBody,
-    /// How many dead letters its message has.
-    letters_of_message: usize,
+    /// The number of dead letters that the same message has, including this one.
+    incarnation_count: usize,
 }
 
 impl DlqDiffArgs {
     /// Compares body and metadata by value.
     ///
-    /// Fails with conflict (6) if an id leads to no dead letter, or if there is no body to compare
-    /// with.
+    /// Fails with [`ExitStatus::Conflict`] if an id matches no dead letter or a body is missing.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let payload = PayloadFormatter::new(context, self.raw)?;
         let mut viewed = ViewedMessages::default();
-        let left = find(context, self.left).await?;
+        let left = fetch_dead_letter(context, self.left).await?;
         left.mark_viewed(&mut viewed);
 
         let mut notes = Vec::from_iter(ambiguity_note(&left, self.left));
-        let left_name = name(&left);
-        let mut left_document = document(&left)?;
+        let left_name = display_name(&left);
+        let mut left_document = to_document(&left)?;
         let (right_name, right_document) = match self.right {
             Some(id) => {
-                let right = find(context, id).await?;
+                let right = fetch_dead_letter(context, id).await?;
                 right.mark_viewed(&mut viewed);
                 notes.extend(ambiguity_note(&right, id));
-                (name(&right), document(&right)?)
+                (display_name(&right), to_document(&right)?)
             }
             None => {
                 // The event store has only body and metadata, so the other parts cannot be
                 // compared.
                 left_document.retain(|part, _| matches!(part.as_str(), BODY | METADATA));
                 left_document.entry(BODY).and_modify(strip_envelope);
-                event_document(context, &left.incarnation).await?
+                fetch_event_document(context, &left.incarnation).await?
             }
         };
 
-        let found = compare(left_document, right_document, &payload);
+        let differences = compare(left_document, right_document, &payload);
         let summary = Summary::from_iter([
             ("left".to_owned(), json!(left_name)),
             ("right".to_owned(), json!(right_name)),
-            ("differences".to_owned(), json!(found.len())),
+            ("differences".to_owned(), json!(differences.len())),
         ]);
 
         viewed
             .record(context, &self.look.action_reason(&context.settings))
             .await;
-        let status = context.emit(&KIND, &found, &summary)?;
+        let status = context.emit(&KIND, &differences, &summary)?;
 
         for note in &notes {
             context.console.note(note);
         }
-        let outcome = if found.is_empty() {
+        let outcome = if differences.is_empty() {
             "are equal"
         } else {
             "differ"
@@ -126,14 +125,14 @@ fn compare(
     )
 }
 
-/// The dead letter that an id leads to, in the first service that has one.
-async fn find(context: &mut Context<'_>, id: Uuid) -> Result<ComparedLetter> {
-    let found = context
+/// Fetches the dead letter for `id` from the first service that has one.
+async fn fetch_dead_letter(context: &mut Context<'_>, id: Uuid) -> Result<ComparedLetter> {
+    let per_service = context
         .store
-        .read_each(async |tx| find_in(tx, id).await)
+        .read_each(async |tx| read_dead_letter(tx, id).await)
         .await?;
 
-    found.into_iter().flatten().next().ok_or_else(|| {
+    per_service.into_iter().flatten().next().ok_or_else(|| {
         Error::new(
             ExitStatus::Conflict,
             format!("no dead letter found for {id}"),
@@ -141,10 +140,11 @@ async fn find(context: &mut Context<'_>, id: Uuid) -> Result<ComparedLetter> {
     })
 }
 
-async fn find_in(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<ComparedLetter>> {
-    let all = incarnations::for_messages(tx, &[id], false).await?;
-    let letters_of_message = all.len();
-    let (readable, unreadable) = DecodedRow::split(all);
+async fn read_dead_letter(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<ComparedLetter>> {
+    let with_full_errors = false;
+    let rows = incarnations::for_messages(tx, &[id], with_full_errors).await?;
+    let incarnation_count = rows.len();
+    let (readable, unreadable) = DecodedRow::split(rows);
     if let Some(row) = unreadable
         .into_iter()
         .find(|row| row.id == id || readable.is_empty())
@@ -168,14 +168,14 @@ async fn find_in(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<ComparedLetter>
         service: tx.capabilities().service.clone(),
         incarnation,
         stored,
-        letters_of_message,
+        incarnation_count,
     }))
 }
 
-/// A note that says which dead letter was chosen, if the id names a message that has several.
+/// Returns a note naming the chosen dead letter, if `id` is a message that has several.
 fn ambiguity_note(letter: &ComparedLetter, id: Uuid) -> Option<String> {
     let chosen = letter.incarnation.letter.dead_letter_id;
-    let count = letter.letters_of_message;
+    let count = letter.incarnation_count;
     if count <= 1 || chosen == id {
         return None;
     }
@@ -184,16 +184,16 @@ fn ambiguity_note(letter: &ComparedLetter, id: Uuid) -> Option<String> {
     ))
 }
 
-fn name(letter: &ComparedLetter) -> String {
+fn display_name(letter: &ComparedLetter) -> String {
     format!("dead letter {}", letter.incarnation.letter.dead_letter_id)
 }
 
 const BODY: &str = "body";
 const METADATA: &str = "metadata";
 
-/// The contents of a dead letter under the names that `--where` uses, followed by the rest of its
-/// envelope.
-fn document(letter: &ComparedLetter) -> Result<Map<String, Value>> {
+/// Converts a dead letter to a JSON object for comparison. The keys are those that `--where` uses,
+/// plus `envelope` for the remaining fields and `own_metadata`.
+fn to_document(letter: &ComparedLetter) -> Result<Map<String, Value>> {
     let mut document = Map::new();
 
     let mut envelope = parse_body(letter.stored.body.as_deref())?;
@@ -214,6 +214,7 @@ fn document(letter: &ComparedLetter) -> Result<Map<String, Value>> {
 
 /// Reduces a message to its payload, which is all that the event store keeps (facts §3.6).
 fn strip_envelope(message: &mut Value) {
+    // An envelope has `h` (hops) and `p` (payload) fields.
     if message.get("h").is_some()
         && let Some(payload) = message.get_mut("p")
     {
@@ -221,8 +222,9 @@ fn strip_envelope(message: &mut Value) {
     }
 }
 
-/// The event of a dead letter, from the first service whose event store has it.
-async fn event_document(
+/// Fetches a dead letter's event from the first service that has it. Returns the event's display
+/// name and its contents.
+async fn fetch_event_document(
     context: &mut Context<'_>,
     incarnation: &Incarnation,
 ) -> Result<(String, Map<String, Value>)> {
@@ -238,11 +240,11 @@ async fn event_document(
     }
 
     let id = incarnation.letter.source_id;
-    let found = context
+    let per_service = context
         .store
         .read_each(async |tx| bodies::from_event(tx, id).await)
         .await?;
-    let Some(stored) = found.into_iter().flatten().next() else {
+    let Some(stored) = per_service.into_iter().flatten().next() else {
         let message = format!("event {id} was not found in the event store");
         return Err(Error::new(ExitStatus::Conflict, message)
             .hint("specify a second dead letter to compare with"));

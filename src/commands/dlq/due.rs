@@ -1,4 +1,4 @@
-//! `whizbang dlq due`: what the service will recover by itself, and when.
+//! `whizbang dlq due`: lists the dead letters that the service will recover automatically.
 
 use std::collections::BTreeSet;
 
@@ -36,7 +36,7 @@ pub struct DlqDueArgs {
 }
 
 impl DlqDueArgs {
-    /// Lists dead letters in the order in which the service will get to them.
+    /// Lists dead letters in the order in which the service will recover them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let filter = self.filter.filter(&context.settings)?;
         if let Some(status) = filter
@@ -56,8 +56,8 @@ impl DlqDueArgs {
         let mut list = DueListing {
             filter,
             scan_notes: BTreeSet::new(),
-            running_campaigns: 0,
-            without_instance: BTreeSet::new(),
+            running_campaign_count: 0,
+            stopped_services: BTreeSet::new(),
         };
         listing::run(context, &mut list, &self.page).await
     }
@@ -71,23 +71,23 @@ const DUE_STATUSES: [RecoveryStatus; 3] = [
     RecoveryStatus::UNDECIDED,
 ];
 
-/// How many of the latest campaigns are checked.
+/// The number of recent campaigns that are checked for a running one.
 const MAX_CAMPAIGNS: i64 = 100;
 
 struct DueListing {
     filter: DeadLetterFilter,
-    /// How the services scan for due dead letters, which depends on their versions.
+    /// Notes on how each service scans for due dead letters, which depends on its version.
     scan_notes: BTreeSet<String>,
-    running_campaigns: usize,
-    /// Services without a live instance. They recover nothing.
-    without_instance: BTreeSet<String>,
+    running_campaign_count: usize,
+    /// Services that can't recover anything because they have no live instance.
+    stopped_services: BTreeSet<String>,
 }
 
 impl DueListing {
     /// Collects the facts about a service that the notes below the list mention.
     async fn inspect_service(&mut self, tx: &mut ReadTx<'_>) -> Result<()> {
         if instances::live(tx).await?.is_empty() {
-            self.without_instance
+            self.stopped_services
                 .insert(tx.capabilities().service.clone());
         }
 
@@ -95,7 +95,8 @@ impl DueListing {
             let cohorts = campaigns::list(tx, MAX_CAMPAIGNS)
                 .await?
                 .unwrap_or_default();
-            self.running_campaigns += cohorts.iter().filter(|cohort| cohort.is_running()).count();
+            self.running_campaign_count +=
+                cohorts.iter().filter(|cohort| cohort.is_running()).count();
         }
         Ok(())
     }
@@ -122,7 +123,7 @@ impl DueLetter {
     }
 }
 
-/// Soonest first.
+/// A position in the list, which is ordered by due time.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct DueCursor(DuePosition);
 
@@ -158,7 +159,7 @@ impl listing::PagedList for DueListing {
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<DueCursor>>,
         limit: i64,
-        _shown: &ColumnSelection,
+        _columns: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
         let now = tx.now();
         let rules = tx.capabilities().recovery();
@@ -168,9 +169,9 @@ impl listing::PagedList for DueListing {
         }
 
         let after = after.map(|after| (after.key.0, after.inclusive));
-        let found = due::list(tx, &self.filter, after, limit).await?;
-        let (places, rows): (Vec<DuePosition>, Vec<DecodedRow<DeadLetter>>) =
-            found.into_iter().unzip();
+        let listed = due::list(tx, &self.filter, after, limit).await?;
+        let (positions, rows): (Vec<DuePosition>, Vec<DecodedRow<DeadLetter>>) =
+            listed.into_iter().unzip();
 
         let needs_verdicts = !self.filter.messages.verdicts.is_empty();
         let judgements = judge_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
@@ -179,7 +180,7 @@ impl listing::PagedList for DueListing {
             .zip(judgements)
             .map(|(row, judgement)| row.map(|row| (DueLetter::new(row, rules, now), judgement)));
 
-        Ok(places.into_iter().zip(rows).collect())
+        Ok(positions.into_iter().zip(rows).collect())
     }
 
     fn keep(&self, (_, row): &Self::Row) -> bool {
@@ -192,8 +193,8 @@ impl listing::PagedList for DueListing {
         }
     }
 
-    fn key(&self, (place, _): &Self::Row) -> DueCursor {
-        DueCursor(*place)
+    fn key(&self, (position, _): &Self::Row) -> DueCursor {
+        DueCursor(*position)
     }
 
     fn home(&self, capabilities: &Capabilities) -> String {
@@ -204,8 +205,8 @@ impl listing::PagedList for DueListing {
         self.filter.messages.note_when_nothing_found()
     }
 
-    fn known_cells(&self, (place, _): &Self::Row) -> Vec<(&'static str, format::Cell)> {
-        vec![("due_at", place.due_at.into())]
+    fn known_cells(&self, (position, _): &Self::Row) -> Vec<(&'static str, format::Cell)> {
+        vec![("due_at", position.due_at.into())]
     }
 
     fn line(&self, (_, row): Self::Row) -> DecodedRow<DueLetter> {
@@ -215,8 +216,8 @@ impl listing::PagedList for DueListing {
     fn notes(&self) -> Vec<String> {
         let mut notes: Vec<String> = self.scan_notes.iter().cloned().collect();
 
-        if self.running_campaigns > 0 {
-            let running = match self.running_campaigns {
+        if self.running_campaign_count > 0 {
+            let running = match self.running_campaign_count {
                 1 => "a canary campaign is running".to_owned(),
                 count => format!("{count} canary campaigns are running"),
             };
@@ -226,7 +227,7 @@ impl listing::PagedList for DueListing {
             ));
         }
 
-        for service in &self.without_instance {
+        for service in &self.stopped_services {
             notes.push(format!(
                 "no instance of {service} is running, so its dead letters won't be recovered until \
                  one starts"
@@ -236,23 +237,23 @@ impl listing::PagedList for DueListing {
     }
 }
 
-/// What the recovery policy does next. `None` if a recovery was interrupted, or if the source table
-/// is unknown.
-fn step(row: &DeadLetter, next: NextRecovery) -> Option<PolicyStep> {
-    if row.recovery_status == RecoveryStatus::RECOVERING || next == NextRecovery::Unknown {
+/// Returns the recovery policy's next step, or `None` if a recovery was interrupted or the source
+/// table is unknown.
+fn policy_step(letter: &DeadLetter, next: NextRecovery) -> Option<PolicyStep> {
+    if letter.recovery_status == RecoveryStatus::RECOVERING || next == NextRecovery::Unknown {
         return None;
     }
-    Some(next_step(row.failure_reason, row.recovery_attempts))
+    Some(next_step(letter.failure_reason, letter.recovery_attempts))
 }
 
 fn step_name(due: &DueLetter) -> &'static str {
     match due.next {
         NextRecovery::Unknown => "unknown",
-        next => step(&due.letter, next).map_or("nothing", PolicyStep::name),
+        next => policy_step(&due.letter, next).map_or("nothing", PolicyStep::name),
     }
 }
 
-/// `1 of 3`.
+/// Formats the upcoming recovery attempt, such as `1 of 3`.
 fn attempt_label(step: PolicyStep) -> Option<String> {
     match step {
         PolicyStep::Recover { attempt, policy } => {
@@ -286,7 +287,11 @@ pub static KIND: ReportKind<InService<DueLetter>> = ReportKind {
             "attempt",
             "next recovery attempt number and the maximum allowed",
         )
-        .with_cell(|due| step(&due.letter, due.next).and_then(attempt_label).into()),
+        .with_cell(|due| {
+            policy_step(&due.letter, due.next)
+                .and_then(attempt_label)
+                .into()
+        }),
         Column::new("failure_reason", "why the message was dead-lettered")
             .with_cell(|due| due.letter.failure_reason.to_string().into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")

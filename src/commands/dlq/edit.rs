@@ -63,8 +63,8 @@ struct Revision {
 }
 
 impl DlqEditArgs {
-    /// Edits the dead letter. Text from the editor is kept until it has been sent or the user
-    /// declines.
+    /// Edits the dead letter. The editor's draft file is kept on disk unless it was sent or the
+    /// user declined, so that a failure doesn't lose the edit.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let mut draft = None;
         let result = self.edit(context, &mut draft).await;
@@ -92,7 +92,7 @@ impl DlqEditArgs {
         context: &mut Context<'_>,
         draft: &mut Option<EditorDraft>,
     ) -> Result<Conclusion> {
-        let why = changes::reason(context, &self.change)?;
+        let reason = changes::reason(context, &self.change)?;
         let actor = context.actor()?.name;
         let redactor = redactor(&context.settings)?;
 
@@ -104,24 +104,27 @@ impl DlqEditArgs {
         let replay = ReplayVerb::new(options, &context.settings)?;
         let original = context
             .store
-            .read(async |tx| editable_body(tx, &replay, self.id).await)
+            .read(async |tx| read_editable_body(tx, &replay, self.id).await)
             .await?;
         let message_id = Uuid::now_v7();
 
         let revision = match original {
             Some(original) => match self
-                .revise(context, original, &why, &redactor, draft)
+                .revise(context, original, &reason, &redactor, draft)
                 .await?
             {
                 ControlFlow::Continue(revision) => revision,
                 ControlFlow::Break(conclusion) => return Ok(conclusion),
             },
-            // There is an objection, which `changes::run` reports below.
+            // The dead letter can't be edited. `changes::run` reports the reason below.
             None => Revision::default(),
         };
 
-        let mut note = format!("edit: superseded by message {message_id}: {}", why.reason);
-        if let Some(ticket) = &why.ticket {
+        let mut note = format!(
+            "edit: superseded by message {message_id}: {}",
+            reason.reason
+        );
+        if let Some(ticket) = &reason.ticket {
             note.push_str(&format!(" [{ticket}]"));
         }
         let verb = EditVerb {
@@ -136,11 +139,11 @@ impl DlqEditArgs {
             actor,
             note,
         };
-        let chosen = SelectedItems::named(NamedIds {
+        let items = SelectedItems::named(NamedIds {
             ids: vec![self.id],
             malformed: Vec::new(),
         });
-        changes::run(context, &verb, &chosen, &self.change, &BulkArgs::default()).await
+        changes::run(context, &verb, &items, &self.change, &BulkArgs::default()).await
     }
 
     /// Gets the new body and shows the differences. Breaks if there is nothing to send.
@@ -148,7 +151,7 @@ impl DlqEditArgs {
         &self,
         context: &mut Context<'_>,
         original: OriginalBody,
-        why: &ActionReason,
+        reason: &ActionReason,
         redactor: &Redactor,
         draft: &mut Option<EditorDraft>,
     ) -> Result<ControlFlow<Conclusion, Revision>> {
@@ -156,7 +159,7 @@ impl DlqEditArgs {
         // from the body.
         let shows_values = context.fleet_member().is_none();
         if shows_values {
-            original.viewed.record(context, why).await;
+            original.viewed.record(context, reason).await;
         } else if self.body.is_none() {
             context.console.note(
                 "this command opens the body in your editor and sends the result as a new message",
@@ -171,18 +174,21 @@ impl DlqEditArgs {
             )
             .because(error)
         })?;
-        let after = in_envelope(&before, self.new_body(context, &original.text, draft)?)?;
-        let found = compare(&before, &after, redactor);
-        if found.is_empty() {
+        let after = ensure_envelope(
+            &before,
+            self.obtain_new_body(context, &original.text, draft)?,
+        )?;
+        let differences = compare(&before, &after, redactor);
+        if differences.is_empty() {
             context
                 .console
                 .note("the body is unchanged, so nothing was sent");
             return Ok(ControlFlow::Break(PreviewCounts::SKIPPED.into()));
         }
 
-        for difference in &found {
+        for difference in &differences {
             let line = if shows_values {
-                describe(difference)
+                describe_difference(difference)
             } else {
                 format!(
                     "{} would change",
@@ -195,15 +201,15 @@ impl DlqEditArgs {
         Ok(ControlFlow::Continue(Revision {
             old_body: original.text,
             new_body: after.to_string(),
-            changed_paths: found.iter().map(changed_path).collect(),
+            changed_paths: differences.iter().map(changed_path).collect(),
         }))
     }
 
     /// Reads the new body from `--body` or from the editor.
-    fn new_body(
+    fn obtain_new_body(
         &self,
         context: &mut Context<'_>,
-        old: &str,
+        old_body: &str,
         draft: &mut Option<EditorDraft>,
     ) -> Result<Value> {
         if let Some(file) = &self.body {
@@ -225,15 +231,16 @@ impl DlqEditArgs {
                 .hint("set VISUAL or EDITOR, or pass the new body with `--body FILE`"));
         };
 
-        let folder = Path::new(context.env.var("TMPDIR").unwrap_or("/tmp"));
-        let draft = draft.insert(EditorDraft::new(folder, old)?);
+        let temp_dir = Path::new(context.env.var("TMPDIR").unwrap_or("/tmp"));
+        let draft = draft.insert(EditorDraft::new(temp_dir, old_body)?);
 
         loop {
             let edited = draft.edit(&editor);
             // The editor may have saved before it failed.
-            draft.keep = std::fs::read(draft.path()).is_ok_and(|saved| saved != old.as_bytes());
+            draft.keep =
+                std::fs::read(draft.path()).is_ok_and(|saved| saved != old_body.as_bytes());
             let text = edited?;
-            match parse(&text) {
+            match parse_body(&text) {
                 Ok(body) => return Ok(body),
                 Err(problem) => context
                     .console
@@ -248,7 +255,7 @@ impl DlqEditArgs {
 }
 
 /// Reads the body of the dead letter that `id` names. Returns `None` if it cannot be edited.
-async fn editable_body(
+async fn read_editable_body(
     tx: &mut ReadTx<'_>,
     replay: &ReplayVerb,
     id: Uuid,
@@ -291,10 +298,11 @@ fn read_body(context: &mut Context<'_>, file: &str) -> Result<Value> {
             Error::usage(format!("could not read the --body file {file}")).because(error)
         })?
     };
-    parse(&text).map_err(|problem| Error::usage(format!("the body is not valid JSON: {problem}")))
+    parse_body(&text)
+        .map_err(|problem| Error::usage(format!("the body is not valid JSON: {problem}")))
 }
 
-fn parse(text: &str) -> Result<Value, String> {
+fn parse_body(text: &str) -> Result<Value, String> {
     let body: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
     if has_nul(&body) {
         Err("a string contains a NUL character".to_owned())
@@ -305,24 +313,24 @@ fn parse(text: &str) -> Result<Value, String> {
 
 /// Wraps a bare payload in the old envelope, because receivers cannot read it otherwise
 /// (facts §3.6).
-fn in_envelope(before: &Value, after: Value) -> Result<Value> {
-    const KEYS: [&str; 3] = ["id", "p", "h"];
+fn ensure_envelope(before: &Value, after: Value) -> Result<Value> {
+    const ENVELOPE_KEYS: [&str; 3] = ["id", "p", "h"];
 
-    if KEYS.iter().any(|key| before.get(key).is_none()) {
+    if ENVELOPE_KEYS.iter().any(|key| before.get(key).is_none()) {
         return Ok(after);
     }
 
-    let missing: Vec<&str> = KEYS
+    let missing: Vec<&str> = ENVELOPE_KEYS
         .into_iter()
         .filter(|key| after.get(key).is_none())
         .collect();
 
     match missing.first() {
         None => Ok(after),
-        Some(_) if missing.len() == KEYS.len() => {
-            let mut whole = before.clone();
-            whole["p"] = after;
-            Ok(whole)
+        Some(_) if missing.len() == ENVELOPE_KEYS.len() => {
+            let mut envelope = before.clone();
+            envelope["p"] = after;
+            Ok(envelope)
         }
         Some(key) => Err(Error::usage(format!(
             "the new body is missing `{key}`, which receivers need in order to read it"
@@ -334,7 +342,7 @@ fn in_envelope(before: &Value, after: Value) -> Result<Value> {
     }
 }
 
-/// PostgreSQL cannot store a NUL in text.
+/// Returns whether any key or string contains a NUL, which PostgreSQL cannot store in text.
 fn has_nul(value: &Value) -> bool {
     match value {
         Value::String(text) => text.contains('\0'),
@@ -366,7 +374,7 @@ fn redacted(body: &Value, redactor: &Redactor) -> Value {
     body
 }
 
-/// The JSON path of a difference, or `body` for the root.
+/// Returns the JSON path of a difference, or `body` for the root.
 fn changed_path(difference: &JsonDifference) -> String {
     if difference.path.is_empty() {
         "body".to_owned()
@@ -375,15 +383,15 @@ fn changed_path(difference: &JsonDifference) -> String {
     }
 }
 
-fn describe(difference: &JsonDifference) -> String {
-    let value = |value: &Option<Value>| match value {
+fn describe_difference(difference: &JsonDifference) -> String {
+    let format_value = |value: &Option<Value>| match value {
         None => "nothing".to_owned(),
         Some(value) => {
             truncate_width(&escape_terminal(&value.to_string()), VALUE_WIDTH).into_owned()
         }
     };
-    let before = value(&difference.left);
-    let after = value(&difference.right);
+    let before = format_value(&difference.left);
+    let after = format_value(&difference.right);
 
     format!(
         "{}: {before} -> {after}",

@@ -1,4 +1,4 @@
-//! `whizbang dlq export`: complete dead letters, to be copied elsewhere.
+//! `whizbang dlq export`: writes complete dead letters in a format that `dlq import` can load.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -52,7 +52,7 @@ impl DlqExportArgs {
     /// Writes the dead letters of one service, including recovered ones unless the filter excludes
     /// them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let form = match context.console.layout().format {
+        let format = match context.console.layout().format {
             Format::Table | Format::Ndjson => CopyFormat::Ndjson,
             Format::Csv => CopyFormat::Csv,
             Format::Json | Format::Ids | Format::Markdown => {
@@ -62,10 +62,10 @@ impl DlqExportArgs {
         };
 
         let ExportRequest {
-            only,
-            unknown,
+            only_ids,
+            unknown_ids,
             selection,
-        } = self.requested(context).await?;
+        } = self.resolve_request(context).await?;
         let filter = self.filter.clone().filter(&context.settings)?;
         let mut file = match &self.to {
             Some(path) => Some(AtomicFile::create(path, self.force)?),
@@ -78,32 +78,33 @@ impl DlqExportArgs {
             .await?;
         let source = ExportSource {
             filter,
-            only,
+            only_ids,
             admitted,
-            form,
+            format,
         };
         let expected = source.expected_count(context).await;
-        let why = self.look.action_reason(&context.settings);
-        view_log::record(context, &why, "", selection, expected).await;
+        let reason = self.look.action_reason(&context.settings);
+        let default_service = "";
+        view_log::record(context, &reason, default_service, selection, expected).await;
 
         let count = source.write_all(context, &mut file, expected).await?;
         if let Some(file) = file {
             file.finish()?;
         }
 
-        self.report(context, count, &unknown);
+        self.print_summary(context, count, &unknown_ids);
         Ok(lookup_status(
             context.status_of_list(count),
             count > 0,
-            !unknown.is_empty(),
+            !unknown_ids.is_empty(),
         ))
     }
 
-    async fn requested(&self, context: &mut Context<'_>) -> Result<ExportRequest> {
+    async fn resolve_request(&self, context: &mut Context<'_>) -> Result<ExportRequest> {
         if self.ids.is_empty() {
             return Ok(ExportRequest {
-                only: None,
-                unknown: Vec::new(),
+                only_ids: None,
+                unknown_ids: Vec::new(),
                 selection: json!({"filter": self.filter.recorded(&context.settings)}),
             });
         }
@@ -114,7 +115,7 @@ impl DlqExportArgs {
         resolve_ids(context, &ids).await
     }
 
-    fn report(&self, context: &mut Context<'_>, count: u64, unknown: &[String]) {
+    fn print_summary(&self, context: &mut Context<'_>, count: u64, unknown_ids: &[String]) {
         let letters = counted(count, "dead letter", "dead letters");
         let note = match &self.to {
             Some(path) => format!("exported {letters} to {}", path.display()),
@@ -122,7 +123,7 @@ impl DlqExportArgs {
         };
         context.console.note(&note);
 
-        for id in unknown {
+        for id in unknown_ids {
             context
                 .console
                 .warn(&format!("no dead letter found for {id}"));
@@ -144,16 +145,18 @@ impl DlqExportArgs {
 /// The dead letters to export, and their format.
 struct ExportSource {
     filter: DeadLetterFilter,
-    only: Option<Vec<Uuid>>,
+    only_ids: Option<Vec<Uuid>>,
     admitted: AdmittedCases,
-    form: CopyFormat,
+    format: CopyFormat,
 }
 
 impl ExportSource {
-    /// More dead letters may arrive before they are read, so a count of zero is treated as unknown.
+    /// Counts the dead letters to export, if possible.
+    ///
+    /// Zero is treated as unknown, because more may arrive before the export reads them.
     async fn expected_count(&self, context: &mut Context<'_>) -> Option<u64> {
         let count = async |tx: &mut ReadTx<'_>| {
-            copies::count(tx, &self.filter, self.only.as_deref(), &self.admitted).await
+            copies::count(tx, &self.filter, self.only_ids.as_deref(), &self.admitted).await
         };
         context
             .store
@@ -170,9 +173,9 @@ impl ExportSource {
         file: &mut Option<AtomicFile>,
         expected: Option<u64>,
     ) -> Result<u64> {
-        if self.form == CopyFormat::Csv {
-            let heading = csv_heading(context).await?;
-            write(context, file, &heading)?;
+        if self.format == CopyFormat::Csv {
+            let header = fetch_csv_header(context).await?;
+            write_output(context, file, &header)?;
         }
 
         // A progress bar would garble an export that goes to the terminal.
@@ -183,11 +186,19 @@ impl ExportSource {
         let mut next = Some(ExportCursor::default());
         while let Some(cursor) = next {
             let read = async |tx: &mut ReadTx<'_>| {
-                let only = self.only.as_deref();
-                copies::page(tx, &self.filter, only, &self.admitted, self.form, cursor).await
+                let only_ids = self.only_ids.as_deref();
+                copies::page(
+                    tx,
+                    &self.filter,
+                    only_ids,
+                    &self.admitted,
+                    self.format,
+                    cursor,
+                )
+                .await
             };
             let page = context.store.read(read).await?;
-            write(context, file, &page.text)?;
+            write_output(context, file, &page.text)?;
 
             count += page.count;
             next = page.next;
@@ -199,62 +210,76 @@ impl ExportSource {
     }
 }
 
-fn write(context: &mut Context<'_>, file: &mut Option<AtomicFile>, text: &str) -> Result<()> {
+fn write_output(
+    context: &mut Context<'_>,
+    file: &mut Option<AtomicFile>,
+    text: &str,
+) -> Result<()> {
     match file {
         Some(file) => file.write(text),
         None => context.console.print(text),
     }
 }
 
-async fn csv_heading(context: &mut Context<'_>) -> Result<String> {
+async fn fetch_csv_header(context: &mut Context<'_>) -> Result<String> {
     let columns = context
         .store
         .read(async |tx| copies::columns(tx).await)
         .await?;
     let names = columns.iter().map(|column| Some(column.name.as_str()));
 
-    let mut heading = String::new();
-    csv_line(names, &mut heading);
-    Ok(heading)
+    let mut header = String::new();
+    csv_line(names, &mut header);
+    Ok(header)
 }
 
-/// What the command line asks to export.
+/// The dead letters that the command line selects.
 struct ExportRequest {
     /// The dead letters that were named, by their own ids or by those of their messages. `None` if
     /// only the filter selects them.
-    only: Option<Vec<Uuid>>,
+    only_ids: Option<Vec<Uuid>>,
     /// The ids that name no dead letter.
-    unknown: Vec<String>,
+    unknown_ids: Vec<String>,
     /// For the audit log: the filter, or the ids of the dead letters and of their messages.
     selection: Value,
 }
 
 async fn resolve_ids(context: &mut Context<'_>, ids: &IdArgs) -> Result<ExportRequest> {
-    let named = ids.read(context.console)?;
-    let found = context
+    let input = ids.read(context.console)?;
+    let matches_by_id = context
         .store
-        .read(async |tx| dead_letters::named(tx, &named.ids).await)
+        .read(async |tx| dead_letters::named(tx, &input.ids).await)
         .await?;
 
-    let missing = named
+    let missing = input
         .ids
         .iter()
-        .filter(|id| !found.contains_key(id))
+        .filter(|id| !matches_by_id.contains_key(id))
         .map(Uuid::to_string);
-    let unknown = named.malformed.iter().cloned().chain(missing).collect();
+    let unknown_ids = input.malformed.iter().cloned().chain(missing).collect();
 
-    let mut letters = Vec::new();
-    let mut viewed = BTreeSet::new();
-    for named in found.into_values() {
-        letters.extend(named.unreadable.iter().map(|letter| letter.dead_letter_id));
-        letters.extend(named.found.iter().map(|found| found.letter.dead_letter_id));
-        viewed.extend(named.found.iter().map(|found| found.letter.source_id));
+    let mut dead_letter_ids = Vec::new();
+    let mut viewed_ids = BTreeSet::new();
+    for matches in matches_by_id.into_values() {
+        dead_letter_ids.extend(
+            matches
+                .unreadable
+                .iter()
+                .map(|letter| letter.dead_letter_id),
+        );
+        dead_letter_ids.extend(
+            matches
+                .found
+                .iter()
+                .map(|found| found.letter.dead_letter_id),
+        );
+        viewed_ids.extend(matches.found.iter().map(|found| found.letter.source_id));
     }
 
-    viewed.extend(&letters);
+    viewed_ids.extend(&dead_letter_ids);
     Ok(ExportRequest {
-        only: Some(letters),
-        unknown,
-        selection: json!({"ids": viewed}),
+        only_ids: Some(dead_letter_ids),
+        unknown_ids,
+        selection: json!({"ids": viewed_ids}),
     })
 }

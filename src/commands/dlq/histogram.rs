@@ -1,4 +1,4 @@
-//! `whizbang dlq histogram`: dead letters, counted by what they have in common.
+//! `whizbang dlq histogram`: counts dead letters, grouped by one field.
 
 use std::collections::BTreeSet;
 
@@ -59,7 +59,7 @@ impl DeadLetterGroupBy {
         self.into()
     }
 
-    /// The column that the database groups by. `None` for tenants, which have no column.
+    /// Returns the column to group by, or `None` for tenants, which have no column.
     const fn column(self) -> Option<DeadLetterCountBy> {
         Some(match self {
             Self::Reason => DeadLetterCountBy::Reason,
@@ -114,7 +114,7 @@ impl DeadLetterGroupBy {
 impl DlqHistogramArgs {
     /// Counts dead letters, including recovered ones unless the filter excludes them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let list = GroupListCommand {
+        let list_command = GroupListCommand {
             command: format!(
                 "dlq list{}",
                 self.filter.format_flags(self.by.flag().as_slice())
@@ -123,17 +123,17 @@ impl DlqHistogramArgs {
         };
         let filter = self.filter.filter(&context.settings)?;
 
-        let mut homes = BTreeSet::new();
+        let mut seen_schemas = BTreeSet::new();
         let histograms = context
             .store
             .read_each(async |tx| {
-                let home = tx.capabilities().dead_letter_home().to_owned();
+                let schema = tx.capabilities().dead_letter_home().to_owned();
                 // In era B, every service of the database reads the same table.
-                if !homes.insert(home.clone()) {
+                if !seen_schemas.insert(schema.clone()) {
                     return Ok(None);
                 }
-                let histogram = count(tx, &filter, self.by, self.groups.limit).await?;
-                Ok(Some((home, histogram)))
+                let histogram = read_histogram(tx, &filter, self.by, self.groups.limit).await?;
+                Ok(Some((schema, histogram)))
             })
             .await?;
         let histograms = histograms.into_iter().flatten().collect();
@@ -144,48 +144,48 @@ impl DlqHistogramArgs {
             self.by.name(),
             &filter.messages,
             histograms,
-            &list,
+            &list_command,
         )
     }
 }
 
-async fn count(
+async fn read_histogram(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-    by: DeadLetterGroupBy,
+    group_by: DeadLetterGroupBy,
     limit: u32,
 ) -> Result<RowHistogram> {
     // There can be as many streams as dead letters, so the database applies the limit.
-    let query_limit = (by == DeadLetterGroupBy::Stream).then_some(i64::from(limit));
+    let query_limit = (group_by == DeadLetterGroupBy::Stream).then_some(i64::from(limit));
 
-    let mut tally = HistogramBuilder::default();
+    let mut builder = HistogramBuilder::default();
     let mut group_count = 0;
     let mut total = 0;
-    match by.column() {
+    match group_by.column() {
         Some(column) => {
             let add = |counted: DeadLetterCount| {
                 group_count = counted.groups;
                 total = counted.total;
-                tally.add(group(counted, by));
+                builder.add(to_histogram_group(counted, group_by));
             };
             counts::count(tx, filter, column, query_limit, add).await?;
         }
-        None => tenants::count(tx, filter, |group| tally.add(group)).await?,
+        None => tenants::count(tx, filter, |group| builder.add(group)).await?,
     }
 
-    let mut histogram = tally.build(by.order(), limit as usize);
+    let mut histogram = builder.build(group_by.order(), limit as usize);
     if query_limit.is_some() {
         histogram.group_count = group_count;
         histogram.total = total;
     }
     for group in &mut histogram.groups {
-        group.key = group.key.take().map(|key| by.label(key));
+        group.key = group.key.take().map(|key| group_by.label(key));
     }
     Ok(histogram)
 }
 
-fn group(counted: DeadLetterCount, by: DeadLetterGroupBy) -> HistogramGroup {
-    let (key, example) = match by {
+fn to_histogram_group(counted: DeadLetterCount, group_by: DeadLetterGroupBy) -> HistogramGroup {
+    let (key, example) = match group_by {
         DeadLetterGroupBy::Signature => {
             let error = counted.error.as_deref();
             let key = error

@@ -1,4 +1,4 @@
-//! `whizbang dlq hold`: keeps dead letters from the service's own recovery.
+//! `whizbang dlq hold`: excludes dead letters from the service's automatic recovery.
 
 use clap::Args;
 

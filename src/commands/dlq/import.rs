@@ -85,15 +85,15 @@ impl DlqImportArgs {
             chunk: Some(self.chunk),
             ..BulkArgs::default()
         };
-        let chosen = SelectedItems::new(
+        let items = SelectedItems::new(
             MemberSelection::Ids(ids),
             json!({"file": verb.name, "ids": count}),
         );
-        changes::run(context, &verb, &chosen, &self.change, &bulk).await
+        changes::run(context, &verb, &items, &self.change, &bulk).await
     }
 }
 
-/// Makes the path absolute, so that the import can be resumed from any folder. `-` is unchanged.
+/// Makes a path other than `-` absolute, so that the import can be resumed from any directory.
 fn absolute_path(name: String) -> String {
     if name == "-" {
         return name;

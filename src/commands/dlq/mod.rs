@@ -1,4 +1,4 @@
-//! `whizbang dlq ..`: dead letters.
+//! `whizbang dlq`: subcommands that inspect and change dead letters.
 
 pub mod campaigns;
 pub mod diff;
@@ -28,7 +28,7 @@ use crate::session::context::Context;
 
 #[allow(
     clippy::large_enum_variant,
-    reason = "there is one, and it lives for the whole run"
+    reason = "only one value exists, and it lives for the whole run"
 )]
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

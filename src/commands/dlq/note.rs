@@ -29,9 +29,10 @@ pub struct DlqNoteArgs {
 
 impl DlqNoteArgs {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
+        // clap can't split a variadic list, so the note is parsed as the last id.
         let last_argument = self.selection.ids.pop().unwrap_or_default();
         let text = last_argument.trim().to_owned();
-        validate(&text)?;
+        validate_note(&text)?;
 
         let author = NoteAuthor::with_text(context, text.clone())?;
         let first_id = self
@@ -55,7 +56,7 @@ impl DlqNoteArgs {
     }
 }
 
-fn validate(note: &str) -> Result<()> {
+fn validate_note(note: &str) -> Result<()> {
     const USAGE_HINT: &str = "put the note after the IDs: `ID 'waiting for the carrier'`";
 
     if note.is_empty() {

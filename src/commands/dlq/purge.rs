@@ -56,7 +56,7 @@ impl DlqPurgeArgs {
             },
             guard: self.guard,
         };
-        let chosen = SelectedItems::new(members, selection);
-        changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
+        let items = SelectedItems::new(members, selection);
+        changes::run(context, &verb, &items, &self.change, &self.bulk).await
     }
 }

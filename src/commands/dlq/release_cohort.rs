@@ -1,5 +1,5 @@
-//! `whizbang dlq release-cohort`: has the service requeue all dead letters that it holds for one
-//! error.
+//! `whizbang dlq release-cohort`: asks the service to requeue all dead letters that it holds for
+//! one error.
 
 use std::time::Duration;
 
@@ -48,11 +48,11 @@ impl DlqReleaseCohortArgs {
 
         let fingerprint = self.fingerprint.trim().to_owned();
         let author = NoteAuthor::for_action(context, ChangeAction::ReleaseCohort, &self.change)?;
-        let held = context
+        let held_ids = context
             .store
             .read(async |tx| campaigns::cohort(tx, &fingerprint).await)
             .await?;
-        if held.is_empty() {
+        if held_ids.is_empty() {
             return Err(Error::conflict(format!(
                 "the service is not holding any dead letters for error '{fingerprint}'"
             ))
@@ -73,7 +73,7 @@ impl DlqReleaseCohortArgs {
             handover,
             author,
         };
-        let chosen = SelectedItems::new(MemberSelection::Ids(held), selection);
-        changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
+        let items = SelectedItems::new(MemberSelection::Ids(held_ids), selection);
+        changes::run(context, &verb, &items, &self.change, &self.bulk).await
     }
 }

@@ -1,4 +1,4 @@
-//! `whizbang dlq restore`: brings back what a purge deleted, as it was.
+//! `whizbang dlq restore`: restores purged dead letters from the rows saved in the audit log.
 
 use std::collections::BTreeSet;
 
@@ -32,7 +32,7 @@ pub struct DlqRestoreArgs {
 
 impl DlqRestoreArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let chosen = if self.ids.is_empty() {
+        let items = if self.ids.is_empty() {
             SelectedItems::new(
                 MemberSelection::Purged(self.purge),
                 json!({"purge": self.purge}),
@@ -44,6 +44,6 @@ impl DlqRestoreArgs {
         };
 
         let verb = RestoreVerb { purge: self.purge };
-        changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
+        changes::run(context, &verb, &items, &self.change, &self.bulk).await
     }
 }

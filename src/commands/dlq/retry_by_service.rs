@@ -1,4 +1,4 @@
-//! `whizbang dlq retry-by-service`: asks the service to recover dead letters by itself.
+//! `whizbang dlq retry-by-service`: schedules dead letters for the service's own recovery.
 
 use clap::Args;
 

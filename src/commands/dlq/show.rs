@@ -1,4 +1,4 @@
-//! `whizbang dlq show`: dead letters in full, with the other failures of the same messages.
+//! `whizbang dlq show`: shows dead letters in full, with the other failures of the same messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,15 +41,16 @@ pub struct DlqShowArgs {
     payload: PayloadArgs,
 }
 
-/// What one service has on the requested dead letters.
+/// The requested dead letters and related data, as read from one service.
 struct ServiceLetters {
     service: String,
+    /// The schema that holds the dead-letter table, which several services may share.
     home: String,
     recovery: RecoveryRules,
     incarnations: Vec<DecodedRow<Incarnation>>,
     stacks: BTreeMap<String, Vec<String>>,
     envelopes: BTreeMap<Uuid, StoredBody>,
-    elsewhere: OtherSchemaCopies,
+    other_schemas: OtherSchemaCopies,
     /// For each dead letter, the campaign for its error and whether it is one of the probes.
     campaigns: BTreeMap<Uuid, (HeldCohort, bool)>,
 }
@@ -57,36 +58,36 @@ struct ServiceLetters {
 impl DlqShowArgs {
     /// Shows all dead letters of each message, newest first.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let named = self.ids.read(context.console)?;
+        let input = self.ids.read(context.console)?;
         let payload = self.payload.formatter(context)?;
-        let ids = &named.ids;
+        let ids = &input.ids;
         let with_bodies = payload.is_some();
-        let found = context
+        let services = context
             .store
-            .read_each(async |tx| find(tx, ids, with_bodies).await)
+            .read_each(async |tx| read_dead_letters(tx, ids, with_bodies).await)
             .await?;
-        let replays = replay_outlooks(context, &found).await?;
+        let replays = fetch_replay_outlooks(context, &services).await?;
 
         let mut report = LetterReport::default();
-        let mut homes = BTreeSet::new();
-        for letters in found {
+        let mut seen_homes = BTreeSet::new();
+        for letters in services {
             // In era B, every service of the database reads the same table.
-            if homes.insert(letters.home.clone()) {
+            if seen_homes.insert(letters.home.clone()) {
                 report.add(letters, &replays, payload.as_ref());
             }
         }
-        let unknown = unknown_id_warnings(context, &named, &report.found_ids).await?;
+        let id_warnings = unknown_id_warnings(context, &input, &report.found_ids).await?;
 
         let any_found = !report.rows.is_empty();
-        let why = self.payload.look.action_reason(&context.settings);
-        report.viewed.record(context, &why).await;
-        let status = print(context, report.rows)?;
+        let reason = self.payload.look.action_reason(&context.settings);
+        report.viewed.record(context, &reason).await;
+        let status = print_rows(context, report.rows)?;
 
-        for warning in report.warnings.iter().chain(&unknown) {
+        for warning in report.warnings.iter().chain(&id_warnings) {
             context.console.warn(warning);
         }
         next_steps::print(context.console, &report.steps);
-        Ok(lookup_status(status, any_found, !unknown.is_empty()))
+        Ok(lookup_status(status, any_found, !id_warnings.is_empty()))
     }
 }
 
@@ -137,7 +138,7 @@ impl LetterReport {
             self.rows.push(InService::new(&letters.home, row));
         }
 
-        for schema in &letters.elsewhere.unreadable {
+        for schema in &letters.other_schemas.unreadable {
             self.warnings.push(format!(
                 "no permission to read schema '{schema}', which may contain a copy of this dead \
                  letter"
@@ -146,10 +147,10 @@ impl LetterReport {
     }
 }
 
-/// What a replay would do with each dead letter. Empty unless a column shows it.
-async fn replay_outlooks(
+/// Predicts the result of replaying each dead letter, if a selected column needs it.
+async fn fetch_replay_outlooks(
     context: &mut Context<'_>,
-    found: &[ServiceLetters],
+    services: &[ServiceLetters],
 ) -> Result<BTreeMap<Uuid, ReplayOutlook>> {
     let columns = context.console.layout().select_columns(&KIND)?;
     if !columns.needs(ColumnLookup::ReplayPlan) {
@@ -157,7 +158,7 @@ async fn replay_outlooks(
     }
 
     let mut ids = Vec::new();
-    for letters in found {
+    for letters in services {
         for row in letters.incarnations.iter().filter_map(DecodedRow::as_read) {
             ids.push((letters.service.clone(), row.letter.dead_letter_id));
         }
@@ -165,13 +166,13 @@ async fn replay_outlooks(
     outlooks(&mut context.store, &context.settings, &ids).await
 }
 
-/// One warning for each id that is malformed or names no dead letter.
+/// Builds a warning for each id that is malformed or matches no dead letter.
 async fn unknown_id_warnings(
     context: &mut Context<'_>,
-    named: &NamedIds,
+    input: &NamedIds,
     found_ids: &BTreeSet<Uuid>,
 ) -> Result<Vec<String>> {
-    let missing: Vec<Uuid> = named
+    let missing: Vec<Uuid> = input
         .ids
         .iter()
         .copied()
@@ -184,15 +185,20 @@ async fn unknown_id_warnings(
         let explanation = explanations.remove(id);
         warnings.push(explanation.unwrap_or_else(|| format!("no dead letter found for {id}")));
     }
-    for word in &named.malformed {
+    for word in &input.malformed {
         warnings.push(format!("'{word}' is not a valid ID"));
     }
     Ok(warnings)
 }
 
-async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<ServiceLetters> {
-    let incarnations = incarnations::for_messages(tx, ids, true).await?;
-    let dead_letters: Vec<Uuid> = incarnations
+async fn read_dead_letters(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+    with_bodies: bool,
+) -> Result<ServiceLetters> {
+    let with_full_errors = true;
+    let incarnations = incarnations::for_messages(tx, ids, with_full_errors).await?;
+    let dead_letter_ids: Vec<Uuid> = incarnations
         .iter()
         .map(|row| match row {
             DecodedRow::Read(row) => row.letter.dead_letter_id,
@@ -209,22 +215,23 @@ async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<Se
         }
     }
 
+    let count_whole_cohort = true;
     Ok(ServiceLetters {
         service: tx.capabilities().service.clone(),
         home: tx.capabilities().dead_letter_home().to_owned(),
         recovery: tx.capabilities().recovery(),
-        campaigns: campaigns::by_dead_letter(tx, &dead_letters, true).await?,
+        campaigns: campaigns::by_dead_letter(tx, &dead_letter_ids, count_whole_cohort).await?,
         incarnations,
         stacks,
         envelopes: if with_bodies {
-            incarnations::envelopes(tx, &dead_letters).await?
+            incarnations::envelopes(tx, &dead_letter_ids).await?
         } else {
             BTreeMap::new()
         },
-        elsewhere: if dead_letters.is_empty() {
+        other_schemas: if dead_letter_ids.is_empty() {
             OtherSchemaCopies::default()
         } else {
-            incarnations::elsewhere(tx, &dead_letters).await?
+            incarnations::elsewhere(tx, &dead_letter_ids).await?
         },
     })
 }
@@ -257,7 +264,7 @@ impl LetterDetails {
         Self {
             next: incarnation.letter.next(letters.recovery),
             replay: replay.cloned(),
-            copies: letters.elsewhere.copies.get(&id).cloned(),
+            copies: letters.other_schemas.copies.get(&id).cloned(),
             campaign: letters.campaigns.get(&id).cloned(),
             stack: stack.filter(|frames| !frames.is_empty()).cloned(),
             stored: letters.envelopes.remove(&id).unwrap_or_default(),
@@ -297,7 +304,7 @@ impl LetterDetails {
     }
 
     /// Describes the campaign for the dead letter's error.
-    fn campaign(&self) -> Option<String> {
+    fn describe_campaign(&self) -> Option<String> {
         let (cohort, is_probe) = self.campaign.as_ref()?;
         let campaign = cohort.campaign.as_ref()?;
         let probe = if *is_probe {
@@ -314,11 +321,11 @@ impl LetterDetails {
         ))
     }
 
-    fn copies(&self) -> Option<Vec<String>> {
+    fn describe_copies(&self) -> Option<Vec<String>> {
         Some(self.copies.as_ref()?.iter().map(describe_copy).collect())
     }
 
-    /// Null without `--payload` or `--raw`.
+    /// Formats a stored body, or returns null unless `--payload` or `--raw` was given.
     fn payload_cell(&self, stored: Option<&String>) -> Cell {
         match &self.payload {
             Some(payload) => payload.cell(stored.cloned()),
@@ -326,7 +333,7 @@ impl LetterDetails {
         }
     }
 
-    /// The commands to suggest if this is the first dead letter that is shown.
+    /// Suggests next steps for this dead letter. Only the first one shown gets suggestions.
     fn suggestions(&self, service: &str) -> Vec<NextStep> {
         let id = self.letter().dead_letter_id;
         let message_id = self.letter().source_id;
@@ -350,7 +357,7 @@ impl LetterDetails {
 }
 
 /// Prints the dead letters, with a placeholder for each unreadable one.
-fn print(
+fn print_rows(
     context: &mut Context<'_>,
     rows: Vec<InService<DecodedRow<LetterDetails>>>,
 ) -> Result<ExitStatus> {
@@ -501,7 +508,7 @@ pub static KIND: ReportKind<InService<LetterDetails>> = ReportKind {
             "also_in",
             "other schemas that contain the same dead letter, and whether it was recovered there",
         )
-        .with_cell(|row| row.copies().into()),
+        .with_cell(|row| row.describe_copies().into()),
         Column::new(
             "envelope_bytes",
             "size of the stored envelope on disk, in bytes",
@@ -521,7 +528,7 @@ pub static KIND: ReportKind<InService<LetterDetails>> = ReportKind {
             "verdict, build and status of the service's latest canary campaign for this error; \
              null if there is none",
         )
-        .with_cell(|row| row.campaign().into()),
+        .with_cell(|row| row.describe_campaign().into()),
         Column::new("error", "full error text")
             .with_cell(|row| row.incarnation.whole_error.clone().into()),
         Column::new(

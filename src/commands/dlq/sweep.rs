@@ -38,7 +38,7 @@ pub struct DlqSweepArgs {
 }
 
 impl DlqSweepArgs {
-    /// Without a filter, sweeps everything that the service's own sweep would take.
+    /// Runs the sweep. Without a filter, it selects the same dead letters as the service's sweep.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let generation = self.generation.trim().to_owned();
         if generation.is_empty() || contains_control(&generation) {
@@ -69,7 +69,7 @@ impl DlqSweepArgs {
             handover: HandoverChecks::new(self.handover, &context.settings),
             author,
         };
-        let chosen = SelectedItems::new(members, selection);
-        changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
+        let items = SelectedItems::new(members, selection);
+        changes::run(context, &verb, &items, &self.change, &self.bulk).await
     }
 }

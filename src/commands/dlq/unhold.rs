@@ -1,4 +1,4 @@
-//! `whizbang dlq unhold`: lets the service recover dead letters by itself again.
+//! `whizbang dlq unhold`: releases a hold so that automatic recovery resumes.
 
 use clap::Args;
 

@@ -1,4 +1,4 @@
-//! A finding of `doctor`, and the report of all of them.
+//! The findings that `doctor` reports, and their report columns.
 
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::format::{Column, ReportKind, ReportShape};
@@ -58,13 +58,13 @@ impl DoctorFinding {
     }
 
     #[must_use]
-    pub fn remedy(mut self, remedy: impl Into<String>) -> Self {
-        self.remedies.push(remedy.into());
+    pub fn with_remedy(mut self, text: impl Into<String>) -> Self {
+        self.remedies.push(text.into());
         self
     }
 
     #[must_use]
-    pub fn remedies(mut self, remedies: impl IntoIterator<Item = impl Into<String>>) -> Self {
+    pub fn with_remedies(mut self, remedies: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.remedies.extend(remedies.into_iter().map(Into::into));
         self
     }
@@ -76,22 +76,22 @@ impl DoctorFinding {
     }
 }
 
-/// Turns a failed check into a finding so that the others still run. Only an unavailable server
-/// (exit code 8) remains an error.
-pub fn isolated(
+/// Converts a check's error into a finding, so that the other checks still run. The error is
+/// returned only if the server is unavailable.
+pub fn recover_from_error(
     check: &'static str,
     result: Result<Vec<DoctorFinding>>,
 ) -> Result<Vec<DoctorFinding>> {
     match result {
         Ok(findings) => Ok(findings),
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
-        Err(error) => Ok(vec![failed(check, &error)]),
+        Err(error) => Ok(vec![error_finding(check, &error)]),
     }
 }
 
-fn failed(check: &'static str, error: &Error) -> DoctorFinding {
+fn error_finding(check: &'static str, error: &Error) -> DoctorFinding {
     let text = format!("could not be checked: {}", error.with_causes());
-    DoctorFinding::problem(check, text).remedies(error.hints())
+    DoctorFinding::problem(check, text).with_remedies(error.hints())
 }
 
 pub static KIND: ReportKind<DoctorFinding> = ReportKind {

@@ -15,30 +15,30 @@ pub async fn check(
     configured: &[ConfiguredSql<'_>],
 ) -> Result<Vec<DoctorFinding>> {
     let role = privileges::role(tx).await?;
-    let needed = privileges::needed(tx, configured).await?;
-    let purposes = RolePurpose::for_role(&needed);
-    let (expected, other): (Vec<&Privilege>, Vec<&Privilege>) =
-        needed.iter().partition(|privilege| {
+    let required = privileges::needed(tx, configured).await?;
+    let purposes = RolePurpose::for_role(&required);
+    let (expected, unexpected): (Vec<&Privilege>, Vec<&Privilege>) =
+        required.iter().partition(|privilege| {
             purposes
                 .iter()
                 .any(|purpose| purpose.covers(&privilege.verb))
         });
-    let lacking = verbs(needed.iter().filter(|privilege| !privilege.held));
-    let allowed = &verbs(expected.iter().copied()) - &lacking;
+    let denied = collect_verbs(required.iter().filter(|privilege| !privilege.held));
+    let allowed = &collect_verbs(expected.iter().copied()) - &denied;
 
     let mut findings = Vec::new();
     if !allowed.is_empty() {
         findings.push(DoctorFinding::ok(
             CHECK,
-            format!("allowed: {}", list(&allowed)),
+            format!("allowed: {}", format_verbs(&allowed)),
         ));
     }
 
-    let incomplete = verbs(expected.iter().copied().filter(|privilege| !privilege.held));
+    let incomplete = collect_verbs(expected.iter().copied().filter(|privilege| !privilege.held));
     if !incomplete.is_empty() {
-        let text = format!("missing grants for: {}", list(&incomplete));
+        let text = format!("missing grants for: {}", format_verbs(&incomplete));
         let statements = privileges::missing(expected.into_iter(), &role);
-        findings.push(DoctorFinding::warning(CHECK, text).remedies(statements));
+        findings.push(DoctorFinding::warning(CHECK, text).with_remedies(statements));
     }
 
     if purposes.contains(&RolePurpose::Acting) {
@@ -49,7 +49,7 @@ pub async fn check(
             CHECK,
             "this role has no write access and submits changes to a runner",
         ));
-    } else if !other.is_empty() {
+    } else if !unexpected.is_empty() {
         let grants = command!("migrate grants --role NAME");
         let text =
             format!("this role can't change messages; run {grants} to print the required grants");
@@ -59,12 +59,12 @@ pub async fn check(
     Ok(findings)
 }
 
-fn verbs<'a>(privileges: impl Iterator<Item = &'a Privilege>) -> BTreeSet<&'a str> {
+fn collect_verbs<'a>(privileges: impl Iterator<Item = &'a Privilege>) -> BTreeSet<&'a str> {
     privileges
         .map(|privilege| privilege.verb.as_str())
         .collect()
 }
 
-fn list(verbs: &BTreeSet<&str>) -> String {
+fn format_verbs(verbs: &BTreeSet<&str>) -> String {
     Vec::from_iter(verbs.iter().copied()).join(", ")
 }

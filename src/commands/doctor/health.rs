@@ -1,4 +1,4 @@
-//! Problems of the service itself, as `check` finds them. Healthy topics are left out.
+//! Runs the service health checks that `doctor` shares with `check`, and reports only problems.
 
 use super::finding::DoctorFinding;
 use crate::domain::diagnosis::{HealthProblem, HealthTopic};
@@ -14,7 +14,7 @@ pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
 
     let mut findings = Vec::new();
     if let Some(problem) = circumstances.all_instances_idle() {
-        findings.push(finding("instance-claims", problem, &service));
+        findings.push(problem_finding("instance-claims", problem, &service));
     }
 
     for topic in HealthTopic::ALL {
@@ -26,22 +26,22 @@ pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
 
         let name = topic.name();
         if let Some(problem) = topic.diagnose(&symptoms, &circumstances) {
-            findings.push(finding(name, problem, &service));
+            findings.push(problem_finding(name, problem, &service));
         } else if symptoms.partial {
             let search_all = command!("check {name}").for_service(service.as_str());
             let note =
                 DoctorFinding::note(name, format!("{} in the rows searched", topic.all_clear()));
-            findings.push(note.remedy(format!("run {search_all} to search the whole table")));
+            findings.push(note.with_remedy(format!("run {search_all} to search the whole table")));
         }
     }
 
     Ok(findings)
 }
 
-fn finding(check: &'static str, problem: HealthProblem, service: &str) -> DoctorFinding {
-    let finding = DoctorFinding::problem(check, problem.description()).remedy(problem.remedy);
+fn problem_finding(check: &'static str, problem: HealthProblem, service: &str) -> DoctorFinding {
+    let finding = DoctorFinding::problem(check, problem.description()).with_remedy(problem.remedy);
     match problem.command.as_str() {
         "doctor" => finding,
-        command => finding.remedy(SuggestedCommand::new(command).for_service(service).line()),
+        command => finding.with_remedy(SuggestedCommand::new(command).for_service(service).line()),
     }
 }

@@ -1,4 +1,4 @@
-//! `whizbang doctor`: what is wrong or doubtful about the server, the session and each service.
+//! `whizbang doctor`: diagnoses problems with the server, the session and each service.
 
 mod finding;
 mod grants;

@@ -1,11 +1,11 @@
-//! Runs every check of `doctor`, each on its own.
+//! The entry point of `doctor`. A check that fails does not stop the others.
 
 use std::cmp::Reverse;
 
 use clap::Args;
 use serde_json::json;
 
-use super::finding::{DoctorFinding, DoctorStatus, KIND, isolated};
+use super::finding::{DoctorFinding, DoctorStatus, KIND, recover_from_error};
 use super::{server, service};
 use crate::base::text::counted;
 use crate::domain::scope::ServiceScope;
@@ -31,13 +31,13 @@ impl DoctorArgs {
             ServiceScope::Named(schemas) => schemas.clone(),
             ServiceScope::Only | ServiceScope::All => capabilities.services.clone(),
         };
-        findings.push(found_services(&capabilities.services));
+        findings.push(check_services(&capabilities.services));
 
-        let schema = context
+        let schema_findings = context
             .store
-            .read_bare(async |tx| Ok(vec![operator_schema(&migrate::status(tx).await?)]))
+            .read_bare(async |tx| Ok(vec![check_operator_schema(&migrate::status(tx).await?)]))
             .await;
-        findings.extend(isolated("operator-schema", schema)?);
+        findings.extend(recover_from_error("operator-schema", schema_findings)?);
 
         for name in &services {
             let service_findings = service::check(context, name).await?;
@@ -71,43 +71,44 @@ fn summary(findings: &[DoctorFinding]) -> Summary {
     summary
 }
 
-fn found_services(services: &[String]) -> DoctorFinding {
+fn check_services(services: &[String]) -> DoctorFinding {
     let list = services.join(", ");
     match services.len() {
         0 => DoctorFinding::problem(
             "services",
             "no Whizbang service found in this database (no schema has a wh_outbox table)",
         )
-        .remedy(format!(
+        .with_remedy(format!(
             "check which database you are connected to with {}",
             command!("config show --origin")
         ))
-        .remedy(format!(
+        .with_remedy(format!(
             "run {} to create a Whizbang schema in an empty database",
             command!("migrate run --stand-alone")
         )),
         1 => DoctorFinding::ok("services", format!("one service: {list}")),
-        count => DoctorFinding::note("services", format!("{count} services: {list}"))
-            .remedy("choose one with `--schema`; read-only commands also accept `--all-schemas`"),
+        count => DoctorFinding::note("services", format!("{count} services: {list}")).with_remedy(
+            "choose one with `--schema`; read-only commands also accept `--all-schemas`",
+        ),
     }
 }
 
-fn operator_schema(status: &migrate::MigrationStatus) -> DoctorFinding {
+fn check_operator_schema(status: &migrate::MigrationStatus) -> DoctorFinding {
     const CHECK: &str = "operator-schema";
 
     if let Err(error) = status.require_known() {
-        return DoctorFinding::problem(CHECK, error.to_string()).remedies(error.hints());
+        return DoctorFinding::problem(CHECK, error.to_string()).with_remedies(error.hints());
     }
     if !status.schema_exists {
         let text = "the whizbang_operator schema is missing, so all changes are refused";
-        return DoctorFinding::warning(CHECK, text).remedy(run_migrations());
+        return DoctorFinding::warning(CHECK, text).with_remedy(run_migrations());
     }
 
-    let pending = status.pending().count();
-    if pending > 0 {
-        let pending = counted(pending, "pending migration", "pending migrations");
+    let pending_count = status.pending().count();
+    if pending_count > 0 {
+        let pending = counted(pending_count, "pending migration", "pending migrations");
         let text = format!("the whizbang_operator schema has {pending}");
-        return DoctorFinding::warning(CHECK, text).remedy(run_migrations());
+        return DoctorFinding::warning(CHECK, text).with_remedy(run_migrations());
     }
 
     let version = status

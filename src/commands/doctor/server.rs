@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use super::finding::{DoctorFinding, isolated};
+use super::finding::{DoctorFinding, recover_from_error};
 use super::visibility;
 use crate::error::Result;
 use crate::invocation::suggest::command;
@@ -12,7 +12,7 @@ use crate::store::Store;
 use crate::store::postgres::quoting::quoted;
 use crate::store::service::health::doctor::{self, ServerInfo};
 
-/// Clocks closer than this count as equal.
+/// The largest clock skew that is not reported.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(2);
 
 pub async fn check(context: &mut Context<'_>) -> Result<Vec<DoctorFinding>> {
@@ -31,36 +31,36 @@ pub async fn check(context: &mut Context<'_>) -> Result<Vec<DoctorFinding>> {
         "connection",
         format!("{target} is {} ({})", target.protection(), target.origins()),
     )];
-    let transport = match &server {
-        Ok(server) => transport(&mut context.store, server).await,
+    let transport_findings = match &server {
+        Ok(server) => check_transport(&mut context.store, server).await,
         Err(_) => Ok(Vec::new()),
     };
 
     let server_findings = server.map(|server| {
         vec![
-            version(&server),
-            role(&server),
-            access(&server),
-            sessions(&server),
-            clock(server.clock.unix_micros().unwrap_or(before), before, after),
+            check_version(&server),
+            check_role(&server),
+            check_access(&server),
+            check_sessions(&server),
+            check_clock(server.clock.unix_micros().unwrap_or(before), before, after),
         ]
     });
-    findings.extend(isolated("server", server_findings)?);
+    findings.extend(recover_from_error("server", server_findings)?);
 
     let standby = context
         .store
-        .read_bare(async |tx| visibility::standby(tx).await)
+        .read_bare(async |tx| visibility::check_standby(tx).await)
         .await;
-    findings.extend(isolated("standby", standby)?);
-    findings.extend(isolated("pooler", transport)?);
+    findings.extend(recover_from_error("standby", standby)?);
+    findings.extend(recover_from_error("pooler", transport_findings)?);
     Ok(findings)
 }
 
 /// Checks for a pooler and for encryption.
-async fn transport(store: &mut Store, server: &ServerInfo) -> Result<Vec<DoctorFinding>> {
+async fn check_transport(store: &mut Store, server: &ServerInfo) -> Result<Vec<DoctorFinding>> {
     if store.is_direct().await? {
         return Ok(vec![
-            tls(server.tls, server.local, &encryption(server)),
+            check_tls(server.tls, server.local, &describe_encryption(server)),
             DoctorFinding::ok("pooler", "none (direct connection to the server)"),
         ]);
     }
@@ -81,49 +81,50 @@ async fn transport(store: &mut Store, server: &ServerInfo) -> Result<Vec<DoctorF
          connection to the server is {pooler_to_server}"
     );
     Ok(vec![
-        tls(is_encrypted, is_local, "encrypted up to the pooler"),
+        check_tls(is_encrypted, is_local, "encrypted up to the pooler"),
         DoctorFinding::note("pooler", text)
-            .remedy("connect directly to the server for `migrate run`"),
+            .with_remedy("connect directly to the server for `migrate run`"),
     ])
 }
 
-fn version(server: &ServerInfo) -> DoctorFinding {
+fn check_version(server: &ServerInfo) -> DoctorFinding {
     let version = format!("PostgreSQL {}", server.version);
-    match server.version_number / 10_000 {
+    let major_version = server.version_number / 10_000;
+    match major_version {
         14..=18 => DoctorFinding::ok("server", version),
         ..14 => DoctorFinding::problem(
             "server",
             format!("{version} is not supported; the minimum version is 14"),
         )
-        .remedy("upgrade the server"),
+        .with_remedy("upgrade the server"),
         _ => DoctorFinding::warning(
             "server",
             format!("{version} is untested; the latest tested version is 18"),
         )
-        .remedy("check for a newer version of whizbang"),
+        .with_remedy("check for a newer version of whizbang"),
     }
 }
 
-fn encryption(server: &ServerInfo) -> String {
+fn describe_encryption(server: &ServerInfo) -> String {
     let version = server.tls_version.as_deref().unwrap_or_default();
     let cipher = server.tls_cipher.as_deref().unwrap_or_default();
     format!("encrypted: {version}, {cipher}")
 }
 
 /// Reports on the encryption of whizbang's own connection.
-fn tls(is_encrypted: bool, is_local: bool, description: &str) -> DoctorFinding {
+fn check_tls(is_encrypted: bool, is_local: bool, description: &str) -> DoctorFinding {
     if is_encrypted {
         DoctorFinding::ok("tls", description)
     } else if is_local {
         DoctorFinding::ok("tls", "not used (Unix socket)")
     } else {
-        DoctorFinding::warning("tls", "the connection is not encrypted").remedy(
+        DoctorFinding::warning("tls", "the connection is not encrypted").with_remedy(
             "enable TLS on the server or pooler, and set sslmode=verify-full and sslrootcert",
         )
     }
 }
 
-fn role(server: &ServerInfo) -> DoctorFinding {
+fn check_role(server: &ServerInfo) -> DoctorFinding {
     let role = &server.role;
     if !server.superuser {
         return DoctorFinding::ok("role", format!("role {role} is not a superuser"));
@@ -133,32 +134,32 @@ fn role(server: &ServerInfo) -> DoctorFinding {
         "role",
         format!("role {role} is a superuser and bypasses all privilege checks"),
     )
-    .remedy(format!(
+    .with_remedy(format!(
         "use a different role with the grants printed by {}",
         command!("migrate grants --role NAME")
     ))
 }
 
-fn access(server: &ServerInfo) -> DoctorFinding {
+fn check_access(server: &ServerInfo) -> DoctorFinding {
     let remedy = "connect to the primary to make changes; read-only commands work here";
     if server.in_recovery {
         DoctorFinding::note(
             "access",
             "this server is a standby, so it refuses changes and may lag behind",
         )
-        .remedy(remedy)
+        .with_remedy(remedy)
     } else if server.read_only {
         DoctorFinding::note(
             "access",
             "default_transaction_read_only is on, so changes are refused",
         )
-        .remedy(remedy)
+        .with_remedy(remedy)
     } else {
         DoctorFinding::ok("access", "the server accepts changes")
     }
 }
 
-fn sessions(server: &ServerInfo) -> DoctorFinding {
+fn check_sessions(server: &ServerInfo) -> DoctorFinding {
     if server.sees_sessions {
         return DoctorFinding::ok("sessions", "other roles' sessions are visible");
     }
@@ -168,20 +169,22 @@ fn sessions(server: &ServerInfo) -> DoctorFinding {
         "other roles' sessions are not visible, so live instances are detected only by heartbeat \
          and lock",
     )
-    .remedy(format!(
+    .with_remedy(format!(
         "GRANT pg_read_all_stats TO {};",
         quoted(&server.role)
     ))
 }
 
-/// `server` was read at some moment between `before` and `after`, all in microseconds since 1970.
-fn clock(server: i64, before: i64, after: i64) -> DoctorFinding {
-    let micros = if server < before {
+/// Compares the server's clock with the local one.
+///
+/// `server` was read between the local times `before` and `after`. All are in Unix microseconds.
+fn check_clock(server: i64, before: i64, after: i64) -> DoctorFinding {
+    let skew_micros = if server < before {
         before - server
     } else {
         (server - after).max(0)
     };
-    let difference = Duration::from_micros(micros.unsigned_abs());
+    let difference = Duration::from_micros(skew_micros.unsigned_abs());
     if difference < CLOCK_TOLERANCE {
         return DoctorFinding::ok("clock", "the local and server clocks agree");
     }
@@ -197,7 +200,7 @@ fn clock(server: i64, before: i64, after: i64) -> DoctorFinding {
         "clock",
         format!("the server clock is {skew} {direction} the local clock"),
     )
-    .remedy("synchronize the clocks; rows and reports use the server's time")
+    .with_remedy("synchronize the clocks; rows and reports use the server's time")
 }
 
 fn local_micros() -> i64 {
@@ -217,19 +220,19 @@ mod tests {
     #[test]
     fn query_latency_does_not_count_as_clock_skew() {
         assert_eq!(
-            clock(105 * SECOND, 100 * SECOND, 110 * SECOND).status,
+            check_clock(105 * SECOND, 100 * SECOND, 110 * SECOND).status,
             DoctorStatus::Ok
         );
         assert_eq!(
-            clock(111 * SECOND, 100 * SECOND, 110 * SECOND).status,
+            check_clock(111 * SECOND, 100 * SECOND, 110 * SECOND).status,
             DoctorStatus::Ok
         );
         assert_eq!(
-            clock(170 * SECOND, 100 * SECOND, 110 * SECOND).status,
+            check_clock(170 * SECOND, 100 * SECOND, 110 * SECOND).status,
             DoctorStatus::Warning
         );
         assert_eq!(
-            clock(40 * SECOND, 100 * SECOND, 110 * SECOND).status,
+            check_clock(40 * SECOND, 100 * SECOND, 110 * SECOND).status,
             DoctorStatus::Warning
         );
     }

@@ -1,9 +1,9 @@
-//! Checks of one service.
+//! The checks that `doctor` runs for each service.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::finding::{DoctorFinding, DoctorStatus, isolated};
+use super::finding::{DoctorFinding, DoctorStatus, recover_from_error};
 use super::{grants, health, visibility};
 use crate::base::text::counted;
 use crate::domain::diagnosis::{InstanceFacts, ServiceCircumstances};
@@ -24,7 +24,7 @@ use crate::store::service::streams::{self, BlockedFilter};
 use crate::store::{ReadTx, Store};
 
 /// The timeout for a search without an index.
-const SCAN_LIMIT: Duration = Duration::from_secs(2);
+const SCAN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Checks a service, using a separate transaction for each check.
 pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<DoctorFinding>> {
@@ -59,7 +59,7 @@ impl ServiceChecker<'_> {
     }
 
     fn add(&mut self, check: &'static str, result: Result<Vec<DoctorFinding>>) -> Result<()> {
-        self.findings.extend(isolated(check, result)?);
+        self.findings.extend(recover_from_error(check, result)?);
         Ok(())
     }
 
@@ -72,21 +72,21 @@ impl ServiceChecker<'_> {
         self.add(check, result)
     }
 
-    /// Checks the era of the schema, and tries out its functions if it has unknown objects.
+    /// Checks the schema's era. If it has unknown objects, also tests the service's functions.
     async fn check_version(&mut self) -> Result<()> {
         let capabilities = self.read(async |tx| Ok(tx.capabilities().clone())).await;
-        let unknown = match &capabilities {
+        let unknown_objects = match &capabilities {
             Ok(capabilities) => capabilities.unknown.join(", "),
             Err(_) => String::new(),
         };
         self.add(
             "era",
-            capabilities.map(|capabilities| vec![era(&capabilities)]),
+            capabilities.map(|capabilities| vec![era_finding(&capabilities)]),
         )?;
 
-        if !unknown.is_empty() {
+        if !unknown_objects.is_empty() {
             let trial = self.store.run_trial(self.service).await;
-            let finding = unknown_schema(&unknown, trial);
+            let finding = unknown_schema_finding(&unknown_objects, trial);
             self.add("unknown-schema", finding.map(|finding| vec![finding]))?;
         }
         Ok(())
@@ -98,59 +98,70 @@ impl ServiceChecker<'_> {
             .await
             .unwrap_or_default();
 
-        self.run("row-security", visibility::row_security).await?;
+        self.run("row-security", visibility::check_row_security)
+            .await?;
         self.run("encoding", async |tx| {
-            visibility::encoding(tx, SCAN_LIMIT).await
+            visibility::check_encoding(tx, SCAN_TIMEOUT).await
         })
         .await?;
         self.run("functions", async |tx| {
-            Ok(functions(&doctor::functions(tx).await?, has_dead_letters))
+            Ok(function_findings(
+                &doctor::functions(tx).await?,
+                has_dead_letters,
+            ))
         })
         .await?;
         self.run("privileges", async |tx| grants::check(tx, configured).await)
             .await?;
         self.run("indexes", async |tx| {
-            Ok(indexes(&doctor::indexes(tx).await?))
+            Ok(index_findings(&doctor::indexes(tx).await?))
         })
         .await
     }
 
     async fn check_processing(&mut self) -> Result<()> {
-        self.run("inbox-claims", delays).await?;
+        self.run("inbox-claims", check_delays).await?;
 
         let instances = self.read(instances::list).await;
         let is_standby = self.store.is_on_standby();
         self.add(
             "instances",
-            instances.map(|instances| vec![live_instances(&instances, is_standby)]),
+            instances.map(|instances| vec![instances_finding(&instances, is_standby)]),
         )?;
 
         self.run("health", health::check).await?;
-        self.run("runner", runner).await
+        self.run("runner", check_runner).await
     }
 
     async fn check_rows(&mut self) -> Result<()> {
         let service = self.service;
 
         self.run("twin-dead-letters", async |tx| {
-            Ok(doctor::twins(tx).await?.iter().map(twins).collect())
+            Ok(doctor::twins(tx)
+                .await?
+                .iter()
+                .map(duplicates_finding)
+                .collect())
         })
         .await?;
-        self.run("purged-streams", purged_streams).await?;
+        self.run("purged-streams", check_purged_streams).await?;
         self.run("outbox-position", async |tx| {
             let rows = doctor::unplaced_outbox_rows(tx).await?;
-            Ok(rows.iter().map(unplaced).collect())
+            Ok(rows.iter().map(missing_position_finding).collect())
         })
         .await?;
         self.run("inbox-state", async |tx| {
             let rows = doctor::stateless_inbox_rows(tx).await?;
-            Ok(rows.iter().map(|rows| stateless(rows, service)).collect())
+            Ok(rows
+                .iter()
+                .map(|rows| missing_state_finding(rows, service))
+                .collect())
         })
         .await
     }
 }
 
-async fn delays(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
+async fn check_delays(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     let mut circumstances = streams::circumstances(tx).await?;
     if partial_reads::bound(tx, TablePart::Outbox).is_some() {
         let gap = "the outbox is too large to check quickly for messages that are overdue for \
@@ -158,20 +169,22 @@ async fn delays(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
         return Ok(delay_findings(&circumstances, tx.capabilities(), Some(gap)));
     }
 
-    let outbox = BlockedFilter {
+    let outbox_filter = BlockedFilter {
         tables: vec![WorkTable::Outbox],
-        scan_limit: Some(SCAN_LIMIT),
+        scan_limit: Some(SCAN_TIMEOUT),
         ..BlockedFilter::default()
     };
-    let blocked = streams::blocked(tx, &outbox, None, &circumstances, 0).await?;
+    // Only the summary is needed, not the lanes themselves.
+    let lane_limit = 0;
+    let blocked = streams::blocked(tx, &outbox_filter, None, &circumstances, lane_limit).await?;
     circumstances.grouped = blocked.grouped;
 
     let gap = blocked.gaps.first().map(String::as_str);
     Ok(delay_findings(&circumstances, tx.capabilities(), gap))
 }
 
-/// Reports nothing unless a runner has registered, or this role depends on one.
-async fn runner(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
+/// Checks that a runner is alive, if one has ever registered or this role depends on one.
+async fn check_runner(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     let runners = requests::runners(tx).await?;
     if runners.seen_at.is_none() && !tx.capabilities().is_requester {
         return Ok(Vec::new());
@@ -180,13 +193,13 @@ async fn runner(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     let text = runners.sentence(tx.now());
     let finding = match runners.alive {
         0 => DoctorFinding::warning("runner", text)
-            .remedy("start the runner; until then, requesters can't make changes"),
+            .with_remedy("start the runner; until then, requesters can't make changes"),
         _ => DoctorFinding::ok("runner", text),
     };
     Ok(vec![finding])
 }
 
-fn era(capabilities: &Capabilities) -> DoctorFinding {
+fn era_finding(capabilities: &Capabilities) -> DoctorFinding {
     let era = capabilities.era();
     let dead_letters = if !capabilities.dead_letters() {
         "no dead-letter support"
@@ -206,20 +219,23 @@ fn era(capabilities: &Capabilities) -> DoctorFinding {
         return DoctorFinding::ok("era", text);
     }
 
-    DoctorFinding::warning("era", text).remedy(
+    DoctorFinding::warning("era", text).with_remedy(
         "upgrade the service's Whizbang library to June 2026 or later; until then, failing \
          messages are retried indefinitely",
     )
 }
 
-/// Reports unknown objects. `trial` has what went wrong when the service's functions were tried
-/// out, if anything.
-fn unknown_schema(unknown: &str, trial: Result<Option<String>>) -> Result<DoctorFinding> {
+/// Reports unknown schema objects. `trial` is the result of testing the service's functions, and
+/// holds a description of the failure if there was one.
+fn unknown_schema_finding(
+    unknown_objects: &str,
+    trial: Result<Option<String>>,
+) -> Result<DoctorFinding> {
     let finding = |status, trial: &str| {
         DoctorFinding::new(
             status,
             "unknown-schema",
-            format!("this version of whizbang doesn't recognize {unknown}; {trial}"),
+            format!("this version of whizbang doesn't recognize {unknown_objects}; {trial}"),
         )
     };
 
@@ -229,7 +245,7 @@ fn unknown_schema(unknown: &str, trial: Result<Option<String>>) -> Result<Doctor
             "the service's functions still work as expected",
         ),
         Ok(Some(failure)) => finding(DoctorStatus::Problem, &format!("in a test run, {failure}"))
-            .remedy("changes are refused unless you use `--allow-unknown-schema`"),
+            .with_remedy("changes are refused unless you use `--allow-unknown-schema`"),
         Err(error) if error.status() == ExitStatus::Forbidden => finding(
             DoctorStatus::Warning,
             "a read-only session can't test the service's functions",
@@ -237,10 +253,10 @@ fn unknown_schema(unknown: &str, trial: Result<Option<String>>) -> Result<Doctor
         Err(error) => return Err(error),
     };
 
-    Ok(finding.remedy("a newer version of whizbang may support this schema"))
+    Ok(finding.with_remedy("a newer version of whizbang may support this schema"))
 }
 
-fn functions(functions: &[ServiceFunction], has_dead_letters: bool) -> Vec<DoctorFinding> {
+fn function_findings(functions: &[ServiceFunction], has_dead_letters: bool) -> Vec<DoctorFinding> {
     let mut findings = Vec::new();
     let present: BTreeSet<&str> = functions
         .iter()
@@ -255,7 +271,7 @@ fn functions(functions: &[ServiceFunction], has_dead_letters: bool) -> Vec<Docto
         let text = format!("missing service functions: {}", missing.join(", "));
         findings.push(
             DoctorFinding::problem("functions", text)
-                .remedy("start the service once to create its functions"),
+                .with_remedy("start the service once to create its functions"),
         );
     }
 
@@ -273,8 +289,8 @@ fn functions(functions: &[ServiceFunction], has_dead_letters: bool) -> Vec<Docto
             .map(|arguments| format!("DROP FUNCTION {name}({arguments});"));
         findings.push(
             DoctorFinding::problem("functions", text)
-                .remedy("drop the overloads that the service's library doesn't define:")
-                .remedies(statements),
+                .with_remedy("drop the overloads that the service's library doesn't define:")
+                .with_remedies(statements),
         );
     }
 
@@ -288,11 +304,11 @@ fn functions(functions: &[ServiceFunction], has_dead_letters: bool) -> Vec<Docto
     findings
 }
 
-fn indexes(indexes: &IndexReport) -> Vec<DoctorFinding> {
+fn index_findings(indexes: &IndexReport) -> Vec<DoctorFinding> {
     let mut findings = Vec::new();
     for (wanted, relation) in &indexes.missing {
         let text = format!("{relation} has no index for: {}", wanted.commands);
-        findings.push(DoctorFinding::note("indexes", text).remedy(wanted.statement(relation)));
+        findings.push(DoctorFinding::note("indexes", text).with_remedy(wanted.statement(relation)));
     }
 
     for name in &indexes.invalid {
@@ -303,7 +319,7 @@ fn indexes(indexes: &IndexReport) -> Vec<DoctorFinding> {
         };
         findings.push(
             DoctorFinding::warning("indexes", format!("index {name} {text}"))
-                .remedy(format!("{verb} INDEX CONCURRENTLY {name};")),
+                .with_remedy(format!("{verb} INDEX CONCURRENTLY {name};")),
         );
     }
 
@@ -314,7 +330,7 @@ fn indexes(indexes: &IndexReport) -> Vec<DoctorFinding> {
     findings
 }
 
-/// Whether the name is that of a copy which `REINDEX CONCURRENTLY` makes, such as `idx_ccnew` or
+/// Returns whether `name` is a temporary index of `REINDEX CONCURRENTLY`, such as `idx_ccnew` or
 /// `idx_ccold1`.
 fn is_reindex_leftover(name: &str) -> bool {
     let name = name
@@ -323,18 +339,19 @@ fn is_reindex_leftover(name: &str) -> bool {
     name.ends_with("_ccnew") || name.ends_with("_ccold")
 }
 
-fn live_instances(instances: &[InstanceFacts], is_standby: bool) -> DoctorFinding {
-    let live = instances.iter().filter(|instance| instance.live).count();
-    let gone = instances.len() - live;
-    if is_standby && gone > 0 {
+fn instances_finding(instances: &[InstanceFacts], is_standby: bool) -> DoctorFinding {
+    let live_count = instances.iter().filter(|instance| instance.live).count();
+    let gone_count = instances.len() - live_count;
+    if is_standby && gone_count > 0 {
         let text = format!(
-            "{live} live, {gone} unknown: a standby can't see the primary's sessions and locks"
+            "{live_count} live, {gone_count} unknown: a standby can't see the primary's sessions \
+             and locks"
         );
-        return DoctorFinding::note("instances", text).remedy("connect to the primary");
+        return DoctorFinding::note("instances", text).with_remedy("connect to the primary");
     }
 
-    let text = format!("{live} live, {gone} gone");
-    if live > 0 {
+    let text = format!("{live_count} live, {gone_count} gone");
+    if live_count > 0 {
         return DoctorFinding::ok("instances", text);
     }
 
@@ -342,13 +359,14 @@ fn live_instances(instances: &[InstanceFacts], is_standby: bool) -> DoctorFindin
         "instances",
         format!("{text}; no instance is processing waiting messages"),
     )
-    .remedy(
+    .with_remedy(
         "start the service; if it is already running, check its logs to see why heartbeats are \
          missing",
     )
 }
 
-fn twins(twins: &TwinDeadLetters) -> DoctorFinding {
+/// Reports dead letters that exist both in the service's schema and in `public`.
+fn duplicates_finding(twins: &TwinDeadLetters) -> DoctorFinding {
     let TwinDeadLetters {
         twins,
         unrecovered_in_public,
@@ -367,14 +385,14 @@ fn twins(twins: &TwinDeadLetters) -> DoctorFinding {
     );
 
     DoctorFinding::warning("twin-dead-letters", text)
-        .remedy("replay from the service's schema only; no service reads the copies in public")
-        .remedy(
+        .with_remedy("replay from the service's schema only; no service reads the copies in public")
+        .with_remedy(
             "ask the service's team to delete the copies in public once all services have migrated",
         )
 }
 
-/// Reports what is left of streams that the service has purged.
-async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
+/// Checks for data that remains from streams that the service has purged.
+async fn check_purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     const CHECK: &str = "purged-streams";
 
     if !tx.can_check(PURGE_MARKERS) {
@@ -404,17 +422,17 @@ async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
 
     let erase = command!("stream erase --all").for_service(tx.capabilities().service.as_str());
     let finding = DoctorFinding::warning(CHECK, text)
-        .remedy(
+        .with_remedy(
             "delete them, because they contain payloads and the service may recover the dead \
              letters:",
         )
-        .remedy(erase.line());
+        .with_remedy(erase.line());
 
     Ok(vec![finding])
 }
 
 /// Reports outbox messages that have no position.
-fn unplaced(rows: &InconsistentRows) -> DoctorFinding {
+fn missing_position_finding(rows: &InconsistentRows) -> DoctorFinding {
     const CHECK: &str = "outbox-position";
 
     if rows.count == 0 {
@@ -431,13 +449,13 @@ fn unplaced(rows: &InconsistentRows) -> DoctorFinding {
         "{subject} no position and may be published twice: {}",
         ids.join(", ")
     );
-    DoctorFinding::problem(CHECK, text).remedy(
+    DoctorFinding::problem(CHECK, text).with_remedy(
         "find out what inserted them; a row is assigned a position when the INSERT omits that \
          column",
     )
 }
 
-/// Checks for causes of delay that no stream shows, as far as they apply to this schema.
+/// Reports the service-wide causes of delay that apply to this schema.
 ///
 /// `gap` describes what could not be searched in the outbox.
 fn delay_findings(
@@ -490,12 +508,12 @@ fn delay_findings(
     findings
 }
 
-/// Reports inbox messages that have no state row. The suggested command names the earliest ones,
-/// because no list shows them.
-fn stateless(found: &InconsistentRows, service: &str) -> DoctorFinding {
-    let InconsistentRows { count, earliest } = found;
+/// Reports inbox messages that have no state row. The suggested command includes their ids,
+/// because no list command shows these messages.
+fn missing_state_finding(inconsistent: &InconsistentRows, service: &str) -> DoctorFinding {
+    let InconsistentRows { count, earliest } = inconsistent;
     let ids: Vec<String> = earliest.iter().map(ToString::to_string).collect();
-    let rows = match count {
+    let subject = match count {
         0 => {
             return DoctorFinding::ok(
                 "inbox-state",
@@ -506,7 +524,7 @@ fn stateless(found: &InconsistentRows, service: &str) -> DoctorFinding {
         count => format!("{count} inbox messages have"),
     };
 
-    let which = if *count > ids.len() as i64 {
+    let list_intro = if *count > ids.len() as i64 {
         "starting with"
     } else {
         "namely"
@@ -515,12 +533,12 @@ fn stateless(found: &InconsistentRows, service: &str) -> DoctorFinding {
     DoctorFinding::problem(
         "inbox-state",
         format!(
-            "{rows} no row in wh_inbox_state and can never run, {which} {}",
+            "{subject} no row in wh_inbox_state and can never run, {list_intro} {}",
             ids.join(", ")
         ),
     )
-    .remedy("create the missing rows so that the messages can run:")
-    .remedy(
+    .with_remedy("create the missing rows so that the messages can run:")
+    .with_remedy(
         command!("retry {}", ids.join(" "))
             .for_service(service)
             .line(),

@@ -1,4 +1,4 @@
-//! Checks for what hides the service's true state from this session.
+//! Checks for conditions that hide the service's true state from this session.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::health::visibility;
 
-pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
+pub async fn check_standby(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     let Some(standby) = visibility::standby(tx).await? else {
         return Ok(Vec::new());
     };
@@ -20,11 +20,11 @@ pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     let finding = DoctorFinding::new(status, "standby", standby.to_string());
 
     Ok(vec![
-        finding.remedy("connect to the primary for current results"),
+        finding.with_remedy("connect to the primary for current results"),
     ])
 }
 
-pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
+pub async fn check_row_security(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     let tables = visibility::filtered_tables(tx).await?;
     if tables.is_empty() {
         return Ok(Vec::new());
@@ -40,21 +40,21 @@ pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
 
     Ok(vec![
         DoctorFinding::problem("row-security", text)
-            .remedy("connect as the table owner or a role with BYPASSRLS")
-            .remedy(
+            .with_remedy("connect as the table owner or a role with BYPASSRLS")
+            .with_remedy(
                 "if this role is meant to see only some rows, use `--partial-view` or \
                  `partial_view = true`",
             ),
     ])
 }
 
-pub async fn encoding(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Vec<DoctorFinding>> {
+pub async fn check_encoding(tx: &mut ReadTx<'_>, timeout: Duration) -> Result<Vec<DoctorFinding>> {
     if !visibility::is_sql_ascii(tx).await? {
         return Ok(Vec::new());
     }
 
     let text = "the database's encoding is SQL_ASCII, which accepts invalid text";
-    let finding = match visibility::invalid_text(tx, limit).await? {
+    let finding = match visibility::invalid_text(tx, timeout).await? {
         None => DoctorFinding::note(
             "encoding",
             format!("{text}; could not check the rows for invalid text"),
@@ -62,7 +62,7 @@ pub async fn encoding(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Vec<Doctor
         Some(rows) if rows.is_empty() => DoctorFinding::note("encoding", text),
         Some(rows) => {
             DoctorFinding::warning("encoding", format!("{text}, as in {}", rows.join(", ")))
-                .remedy("correct the text of these rows before you export or change them")
+                .with_remedy("correct the text of these rows before you export or change them")
         }
     };
     Ok(vec![finding])

@@ -1,6 +1,4 @@
-//! Explains what blocks the messages that were found, and how to free them.
-//!
-//! Somebody who searches for an order usually wants to get it moving.
+//! Explains what blocks the messages that `find` matched, and how to unblock them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -15,14 +13,14 @@ use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::streams::{self, BlockedFilter};
 
-/// The most streams that are explained. If more were found, only stuck ones are considered.
-const MAX_EXPLAINED: usize = 3;
+/// If more streams than this match, only stuck ones are explained.
+const MAX_EXPLAINED_STREAMS: usize = 3;
 
 /// The timeout for each query. `--within` covers only the search itself.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Adds advice to the groups whose messages are blocked or failing.
-pub async fn advise(
+pub async fn add_advice(
     context: &mut Context<'_>,
     service: &str,
     groups: &mut [HitGroup],
@@ -36,7 +34,7 @@ pub async fn advise(
     let read = async |tx: &mut ReadTx<'_>| {
         tx.set_timeout(QUERY_TIMEOUT).await?;
         let mut explanations = Vec::new();
-        for blockage in blockages(tx, stream_ids).await? {
+        for blockage in read_blockages(tx, stream_ids).await? {
             let advice = explain::advice(tx, blockage.stream_id, blockage.table, settings).await?;
             explanations.push((blockage, advice));
         }
@@ -46,20 +44,20 @@ pub async fn advise(
     let mut explained = BTreeSet::new();
     for (blockage, advice) in context.store.read_service(service, read).await? {
         explained.insert((Some(blockage.stream_id), blockage.table));
-        if let Some(index) = blockage.best_group(groups) {
+        if let Some(index) = blockage.best_group_index(groups) {
             groups[index].add_advice(advice, blockage.has_followers);
         }
     }
 
     // A message may fail indefinitely in a stream that does not count as stuck.
     let failing = groups.iter_mut().filter_map(|group| {
-        let hit = group.failing()?;
+        let hit = group.most_failed_hit()?;
         let table = group.table()?;
         explained
             .insert((hit.stream_id, table))
             .then_some((hit.id, table, group))
     });
-    for (id, table, group) in failing.take(MAX_EXPLAINED) {
+    for (id, table, group) in failing.take(MAX_EXPLAINED_STREAMS) {
         let read = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(QUERY_TIMEOUT).await?;
             explain::advice(tx, id, table, settings).await
@@ -82,8 +80,8 @@ struct StreamBlockage {
 }
 
 impl StreamBlockage {
-    /// The index of the first group with this stream, preferably in the same table.
-    fn best_group(&self, groups: &[HitGroup]) -> Option<usize> {
+    /// Finds the first group with this stream, preferring one in the same table.
+    fn best_group_index(&self, groups: &[HitGroup]) -> Option<usize> {
         let has_stream = |group: &HitGroup| group.streams().any(|id| id == self.stream_id);
         groups
             .iter()
@@ -92,27 +90,39 @@ impl StreamBlockage {
     }
 }
 
-async fn blockages(tx: &mut ReadTx<'_>, stream_ids: BTreeSet<Uuid>) -> Result<Vec<StreamBlockage>> {
+async fn read_blockages(
+    tx: &mut ReadTx<'_>,
+    stream_ids: BTreeSet<Uuid>,
+) -> Result<Vec<StreamBlockage>> {
     let circumstances = streams::circumstances(tx).await?;
     let filter = BlockedFilter {
-        stalled: stream_ids.len() > MAX_EXPLAINED,
+        stalled: stream_ids.len() > MAX_EXPLAINED_STREAMS,
         count_followers: true,
         streams: Some(stream_ids.into_iter().collect()),
         ..BlockedFilter::default()
     };
-    let blocked = streams::blocked(tx, &filter, None, &circumstances, MAX_EXPLAINED as i64).await?;
+    let blocked = streams::blocked(
+        tx,
+        &filter,
+        None,
+        &circumstances,
+        MAX_EXPLAINED_STREAMS as i64,
+    )
+    .await?;
 
     // A stream may be blocked in several projections, and one diagnosis covers them all.
-    let mut merged: BTreeMap<(Uuid, WorkTable), bool> = BTreeMap::new();
+    let mut has_followers_by_lane: BTreeMap<(Uuid, WorkTable), bool> = BTreeMap::new();
     for lane in blocked.lanes {
         let Some(table) = WorkTable::from_wh_name(&lane.position.table) else {
             continue;
         };
-        let has_followers = lane.followers.is_some_and(|waiting| waiting > 0);
-        *merged.entry((lane.position.stream, table)).or_default() |= has_followers;
+        let has_followers = lane.followers.is_some_and(|count| count > 0);
+        *has_followers_by_lane
+            .entry((lane.position.stream, table))
+            .or_default() |= has_followers;
     }
 
-    let blockages = merged
+    let blockages = has_followers_by_lane
         .into_iter()
         .map(|((stream_id, table), has_followers)| StreamBlockage {
             stream_id,

@@ -11,11 +11,11 @@ use crate::store::service::messages::{other_ids, tenants};
 use crate::store::service::{dead_letters, work_rows};
 use crate::store::{DecodedRow, ReadTx};
 
-/// The dead letters, rows and whatever else the id names.
+/// Finds the dead letters, work rows and other objects that have this id.
 pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<HitGroup>> {
     let mut groups = Vec::new();
     if tx.capabilities().dead_letters() {
-        let hits = dead_letter_hits(tx, id).await?;
+        let hits = read_dead_letter_hits(tx, id).await?;
         groups.extend(group::group_hits(tx, SearchPlace::DeadLetters, hits).await?);
     }
 
@@ -42,28 +42,28 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<HitGroup>> {
         // The audit log would only repeat what the dead letter says.
         Some(OtherId::Recorded { .. }) if !groups.is_empty() => {}
         Some(other) => {
-            let mut next: Vec<String> = other
+            let mut next_steps: Vec<String> = other
                 .commands(id)
                 .into_iter()
                 .map(|command| command.for_service(service.as_str()).line())
                 .collect();
-            if next.is_empty() {
-                next.push(other.sentence(id, &service));
+            if next_steps.is_empty() {
+                next_steps.push(other.sentence(id, &service));
             }
 
-            groups.push(HitGroup::for_other_id(id, other.name(), next));
+            groups.push(HitGroup::for_other_id(id, other.name(), next_steps));
         }
     }
 
     Ok(groups)
 }
 
-async fn dead_letter_hits(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<SearchHit>> {
-    let named = dead_letters::named(tx, &[id])
+async fn read_dead_letter_hits(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<SearchHit>> {
+    let matches = dead_letters::named(tx, &[id])
         .await?
         .remove(&id)
         .unwrap_or_default();
-    let letters = named.found.iter().map(|found| &found.letter);
+    let letters = matches.found.iter().map(|found| &found.letter);
     let ids: Vec<Uuid> = letters
         .clone()
         .map(|letter| letter.dead_letter_id)

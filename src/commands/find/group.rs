@@ -28,23 +28,30 @@ pub struct HitGroup {
     hits: Vec<SearchHit>,
     /// The number of rows in each state.
     statuses: BTreeMap<&'static str, usize>,
-    /// The number of tries and the id of the failing message that was tried most often.
-    most_tried: Option<(i32, Uuid)>,
-    /// What a replay would do with each dead letter, where that was judged.
+    /// The failing message with the most attempts.
+    most_failed: Option<FailingMessage>,
+    /// The predicted result of replaying each dead letter. Empty if this was not evaluated.
     replays: Vec<ReplayOutlook>,
     /// What blocks the messages, and how to unblock them.
     advice: Vec<String>,
     /// Whether other messages wait behind the blocker.
-    holds_up_others: bool,
+    blocks_others: bool,
+}
+
+/// Ordered by attempts, so that the maximum is the message that failed most often.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct FailingMessage {
+    attempts: i32,
+    id: Uuid,
 }
 
 enum GroupKind {
     Rows(SearchPlace, MatchedField),
-    /// Something else that has this id, with what to run next.
+    /// An object other than a row, such as an operation or a saga.
     Other {
         id: Option<Uuid>,
         name: &'static str,
-        next: Vec<String>,
+        next_steps: Vec<String>,
     },
 }
 
@@ -62,7 +69,7 @@ impl MatchedField {
             return Self::Id;
         }
         match &hit.inside {
-            Some(found) => Self::At(found.clone()),
+            Some(text_match) => Self::At(text_match.clone()),
             None => Self::Error,
         }
     }
@@ -71,14 +78,14 @@ impl MatchedField {
 #[derive(Clone, Copy)]
 struct HitStatus {
     name: &'static str,
-    /// The number of tries, if the message is failing.
-    tries: Option<i32>,
+    /// The number of attempts, if the message is failing.
+    failing_attempts: Option<i32>,
 }
 
 impl HitStatus {
     const STORED: Self = Self {
         name: "stored",
-        tries: None,
+        failing_attempts: None,
     };
 }
 
@@ -92,8 +99,8 @@ pub async fn group_hits(
     let statuses = match place {
         _ if ids.is_empty() => BTreeMap::new(),
         SearchPlace::Events => BTreeMap::new(),
-        SearchPlace::DeadLetters => dead_letter_statuses(tx, &ids).await?,
-        _ => work_row_statuses(tx, place, &ids).await?,
+        SearchPlace::DeadLetters => read_dead_letter_statuses(tx, &ids).await?,
+        _ => read_work_row_statuses(tx, place, &ids).await?,
     };
 
     let mut groups: Vec<HitGroup> = Vec::new();
@@ -115,7 +122,7 @@ pub async fn group_hits(
     Ok(groups)
 }
 
-async fn dead_letter_statuses(
+async fn read_dead_letter_statuses(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, HitStatus>> {
@@ -135,12 +142,18 @@ async fn dead_letter_statuses(
         } else {
             letter.next(recovery).label()
         };
-        statuses.insert(letter.dead_letter_id, HitStatus { name, tries: None });
+        statuses.insert(
+            letter.dead_letter_id,
+            HitStatus {
+                name,
+                failing_attempts: None,
+            },
+        );
     }
     Ok(statuses)
 }
 
-async fn work_row_statuses(
+async fn read_work_row_statuses(
     tx: &mut ReadTx<'_>,
     place: SearchPlace,
     ids: &[Uuid],
@@ -155,7 +168,7 @@ async fn work_row_statuses(
                 row.processed_at.is_none() && (row.status.is_failed() || row.tries() > 1);
             let status = HitStatus {
                 name: row.state(now).name(),
-                tries: is_failing.then(|| row.tries()),
+                failing_attempts: is_failing.then(|| row.tries()),
             };
             statuses.insert(key.message_id, status);
         }
@@ -169,19 +182,19 @@ impl HitGroup {
             kind,
             hits: Vec::new(),
             statuses: BTreeMap::new(),
-            most_tried: None,
+            most_failed: None,
             replays: Vec::new(),
             advice: Vec::new(),
-            holds_up_others: false,
+            blocks_others: false,
         }
     }
 
-    /// A group for an id that names something other than a row.
-    pub fn for_other_id(id: Uuid, name: &'static str, next: Vec<String>) -> Self {
+    /// Creates a group for an id that belongs to something other than a row.
+    pub fn for_other_id(id: Uuid, name: &'static str, next_steps: Vec<String>) -> Self {
         Self::new(GroupKind::Other {
             id: Some(id),
             name,
-            next,
+            next_steps,
         })
     }
 
@@ -190,13 +203,16 @@ impl HitGroup {
         Self::new(GroupKind::Other {
             id: None,
             name: "saga",
-            next: vec![show.line()],
+            next_steps: vec![show.line()],
         })
     }
 
     fn add_hit(&mut self, hit: SearchHit, status: HitStatus) {
-        if let Some(tries) = status.tries {
-            self.most_tried = self.most_tried.max(Some((tries, hit.id)));
+        if let Some(attempts) = status.failing_attempts {
+            self.most_failed = self.most_failed.max(Some(FailingMessage {
+                attempts,
+                id: hit.id,
+            }));
         }
         *self.statuses.entry(status.name).or_default() += 1;
         self.hits.push(hit);
@@ -216,7 +232,7 @@ impl HitGroup {
         }
     }
 
-    /// The streams in which its messages wait.
+    /// Returns the streams of the group's work rows. Other kinds of group have none.
     pub fn streams(&self) -> impl Iterator<Item = Uuid> {
         let waiting = match self.table() {
             Some(_) => self.hits.as_slice(),
@@ -225,24 +241,24 @@ impl HitGroup {
         waiting.iter().filter_map(|hit| hit.stream_id)
     }
 
-    /// The failing message that was tried most often.
-    pub fn failing(&self) -> Option<&SearchHit> {
-        let (_, id) = self.most_tried?;
+    /// Returns the failing message with the most attempts.
+    pub fn most_failed_hit(&self) -> Option<&SearchHit> {
+        let id = self.most_failed?.id;
         self.hits.iter().find(|hit| hit.id == id)
     }
 
     /// Adds an explanation of what blocks the messages, with the commands that free them.
-    pub fn add_advice(&mut self, advice: Vec<String>, holds_up_others: bool) {
-        self.holds_up_others |= holds_up_others && !advice.is_empty();
+    pub fn add_advice(&mut self, advice: Vec<String>, blocks_others: bool) {
+        self.blocks_others |= blocks_others && !advice.is_empty();
         self.advice.extend(advice);
     }
 
-    pub fn holds_up_others(&self) -> bool {
-        self.holds_up_others
+    pub fn blocks_others(&self) -> bool {
+        self.blocks_others
     }
 
-    /// The group's dead letters, or none if there are more than `max`.
-    pub fn letters(&self, max: usize) -> Vec<Uuid> {
+    /// Returns the ids of the group's dead letters, or nothing if there are more than `max`.
+    pub fn dead_letter_ids(&self, max: usize) -> Vec<Uuid> {
         match self.kind {
             GroupKind::Rows(SearchPlace::DeadLetters, _) if self.hits.len() <= max => {
                 self.hits.iter().map(|hit| hit.id).collect()
@@ -253,27 +269,27 @@ impl HitGroup {
 
     /// Stores what a replay would do with the group's dead letters.
     pub fn set_replay_outlooks(&mut self, outlooks: &BTreeMap<Uuid, ReplayOutlook>) {
-        let letters = self.letters(usize::MAX);
-        self.replays = letters
+        self.replays = self
+            .dead_letter_ids(usize::MAX)
             .iter()
-            .filter_map(|letter| outlooks.get(letter))
+            .filter_map(|id| outlooks.get(id))
             .cloned()
             .collect();
     }
 
-    /// Merges `other` into this group if table and field are the same. Otherwise hands it back.
+    /// Merges `other` into this group if they have the same table and field. Otherwise returns it.
     pub fn merge(&mut self, other: Self) -> Option<Self> {
-        let same = match (&self.kind, &other.kind) {
+        let can_merge = match (&self.kind, &other.kind) {
             (GroupKind::Rows(place, field), GroupKind::Rows(other_place, other_field)) => {
                 place.name() == other_place.name() && field == other_field
             }
             _ => false,
         };
-        if !same {
+        if !can_merge {
             return Some(other);
         }
 
-        self.most_tried = self.most_tried.max(other.most_tried);
+        self.most_failed = self.most_failed.max(other.most_failed);
         self.hits.extend(other.hits);
         for (status, count) in other.statuses {
             *self.statuses.entry(status).or_default() += count;
@@ -302,7 +318,7 @@ impl HitGroup {
         match &self.kind {
             GroupKind::Other { .. } | GroupKind::Rows(_, MatchedField::Id) => "id",
             GroupKind::Rows(_, MatchedField::Error) => "error",
-            GroupKind::Rows(_, MatchedField::At(found)) => &found.path,
+            GroupKind::Rows(_, MatchedField::At(text_match)) => &text_match.path,
         }
     }
 
@@ -325,7 +341,7 @@ impl HitGroup {
         (!self.hits.is_empty()).then(|| self.hits.iter().map(|hit| hit.id.to_string()).collect())
     }
 
-    /// `held`, or `held 3, given up 1` with the most frequent state first.
+    /// Formats the states, most frequent first, as in `held` or `held 3, given up 1`.
     pub fn status(&self) -> Option<String> {
         let mut statuses: Vec<_> = self.statuses.iter().collect();
         statuses.sort_by_key(|&(_, count)| Reverse(count));
@@ -352,7 +368,7 @@ impl HitGroup {
             .collect()
     }
 
-    /// `OrderPlaced, tenant acme: held (matched payload.orderNumber)`.
+    /// Summarizes the group, as in `OrderPlaced, tenant acme: held (matched payload.orderNumber)`.
     pub fn summary(&self) -> Option<String> {
         let types: BTreeSet<&str> = self
             .hits
@@ -381,9 +397,10 @@ impl HitGroup {
         ))
     }
 
-    /// What a replay of all these dead letters would do.
-    fn replay(&self) -> Option<String> {
-        let replayable = self
+    /// Describes what a replay of the group would do. Omitted if it would requeue several dead
+    /// letters and skip none.
+    fn describe_replay(&self) -> Option<String> {
+        let replayable_count = self
             .replays
             .iter()
             .filter(|replay| replay.replayable)
@@ -392,22 +409,23 @@ impl HitGroup {
         match &self.replays[..] {
             [] => None,
             [only] => Some(only.sentence()),
-            all if replayable == all.len() => None,
-            [first, ..] if replayable == 0 => Some(format!(
+            all if replayable_count == all.len() => None,
+            [first, ..] if replayable_count == 0 => Some(format!(
                 "a replay would skip all of them; reason for the first: {}{}",
                 first.why,
                 first.remedy()
             )),
             _ => Some(format!(
-                "a replay would requeue {replayable} of them and explain why it skips the rest"
+                "a replay would requeue {replayable_count} of them and explain why it skips the \
+                 rest"
             )),
         }
     }
 
-    /// The commands to run next, and what to know before running them.
-    pub fn next(&self, service: &str, search: &ContentSearch) -> Vec<String> {
+    /// Returns the commands to run next, along with any caveats.
+    pub fn next_steps(&self, service: &str, search: &ContentSearch) -> Vec<String> {
         let (place, field) = match &self.kind {
-            GroupKind::Other { next, .. } => return next.clone(),
+            GroupKind::Other { next_steps, .. } => return next_steps.clone(),
             GroupKind::Rows(place, field) => (*place, field),
         };
         let Some(newest) = self.hits.first() else {
@@ -417,16 +435,16 @@ impl HitGroup {
             return self.advice.clone();
         }
 
-        let id = self.failing().unwrap_or(newest).id;
+        let id = self.most_failed_hit().unwrap_or(newest).id;
         let filter = if self.hits.len() > 1 {
-            self.filter(field, search)
+            self.filter_flags(field, search)
         } else {
             None
         };
 
         let commands = match (place, filter) {
             (SearchPlace::DeadLetters, filter) => {
-                return self.next_for_dead_letters(service, filter.as_deref());
+                return self.dead_letter_steps(service, filter.as_deref());
             }
             (SearchPlace::Events, _) => match self.common_stream() {
                 Some(stream) => vec![command!("stream show {stream}")],
@@ -444,7 +462,7 @@ impl HitGroup {
             .collect()
     }
 
-    fn next_for_dead_letters(&self, service: &str, filter: Option<&str>) -> Vec<String> {
+    fn dead_letter_steps(&self, service: &str, filter: Option<&str>) -> Vec<String> {
         let ids: Vec<String> = self
             .hits
             .iter()
@@ -457,19 +475,19 @@ impl HitGroup {
             Some(filter) => command!("dlq list {filter}"),
             None => command!("dlq show {ids}"),
         };
-        let mut next = vec![inspect.for_service(service).line()];
-        next.extend(self.replay());
+        let mut steps = vec![inspect.for_service(service).line()];
+        steps.extend(self.describe_replay());
 
         let can_replay = self.replays.iter().any(|replay| replay.replayable_in_bulk);
         let can_select_all = filter.is_some() || self.hits.len() <= MAX_NAMED_IDS;
         if can_replay && can_select_all {
             let selection = filter.unwrap_or(&ids);
-            next.push(command!("replay {selection}").for_service(service).line());
+            steps.push(command!("replay {selection}").for_service(service).line());
         }
-        next
+        steps
     }
 
-    /// The stream of the hits, if there are several hits and they all have the same one.
+    /// Returns the stream that all hits share, if there are several hits.
     fn common_stream(&self) -> Option<Uuid> {
         let stream_id = self.first_stream_id()?;
         let is_common =
@@ -477,8 +495,8 @@ impl HitGroup {
         is_common.then_some(stream_id)
     }
 
-    /// The flags that select exactly the rows of the group, if there are any.
-    fn filter(&self, field: &MatchedField, search: &ContentSearch) -> Option<String> {
+    /// Builds the flags that select exactly this group's rows, if that is possible.
+    fn filter_flags(&self, field: &MatchedField, search: &ContentSearch) -> Option<String> {
         if self.hits.iter().any(|hit| hit.scattered) {
             return None;
         }
@@ -507,7 +525,7 @@ impl HitGroup {
     }
 }
 
-/// The `--tenant` flag of a search, with a leading space.
+/// Formats the search's `--tenant` flag with a leading space, or returns an empty string.
 pub fn tenant_flag(search: &ContentSearch) -> String {
     search
         .tenant

@@ -1,4 +1,4 @@
-//! `whizbang find`: which messages contain a text, what state they are in, and what to do next.
+//! `whizbang find`: searches messages for text, and shows their state and suggested next steps.
 
 mod blockers;
 mod by_id;
@@ -26,9 +26,16 @@ use crate::store::ReadTx;
 use crate::store::service::messages::search::{MAX_HITS, SearchOutcome, SearchPlace, search};
 use crate::store::service::sagas::{self, library};
 
-/// The largest group that is judged for a replay. More would take long, and `dlq list` suits them
-/// better.
-const MAX_JUDGED: usize = 50;
+/// The largest group for which a replay is evaluated. Larger groups would be slow, and are better
+/// handled with `dlq list`.
+const MAX_REPLAY_GROUP_SIZE: usize = 50;
+
+/// Replaces a `--within` value that is so large that the deadline would overflow.
+const FALLBACK_TIMEOUT: Duration = Duration::from_secs(86_400);
+
+/// The `--within` that is suggested after a timeout is this many times the current one.
+const RETRY_TIMEOUT_FACTOR: u32 = 12;
+const MIN_RETRY_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Args, Clone, Debug)]
 pub struct FindArgs {
@@ -91,7 +98,7 @@ impl SearchArea {
     }
 }
 
-/// What was found in one service, and how far each place was searched.
+/// The matches in one service, and how far each place was searched.
 struct ServiceResults {
     service: String,
     groups: Vec<HitGroup>,
@@ -127,19 +134,19 @@ impl FindArgs {
         } in &mut results
         {
             // The hits matter more than the advice, so a failure here is only a note.
-            if let Err(error) = blockers::advise(context, service, groups).await {
+            if let Err(error) = blockers::add_advice(context, service, groups).await {
                 context.console.note(&format!(
                     "could not determine what is blocking these messages: {error}"
                 ));
             }
 
             // Advice that frees several messages comes first.
-            groups.sort_by_key(|group| !group.holds_up_others());
+            groups.sort_by_key(|group| !group.blocks_others());
         }
 
-        judge_replays(context, &mut results).await?;
-        let sagas = self.sagas(context, &query).await?;
-        self.report(context, &query, results, sagas)
+        predict_replays(context, &mut results).await?;
+        let sagas = self.find_sagas(context, &query).await?;
+        self.print(context, &query, results, sagas)
     }
 
     /// Searches each service, giving it an equal share of the time that remains.
@@ -149,10 +156,9 @@ impl FindArgs {
         query: &ContentSearch,
     ) -> Result<Vec<ServiceResults>> {
         let start = Instant::now();
-        // A timeout that would overflow the clock is replaced by one day.
         let deadline = start
             .checked_add(self.within)
-            .unwrap_or(start + Duration::from_secs(86_400));
+            .unwrap_or(start + FALLBACK_TIMEOUT);
         let services_in_scope = match context.store.scope() {
             ServiceScope::Only => Some(1),
             ServiceScope::Named(schemas) => Some(schemas.len()),
@@ -160,18 +166,19 @@ impl FindArgs {
         };
 
         let mut services_done = 0;
-        let mut homes = BTreeSet::new();
+        let mut seen_homes = BTreeSet::new();
         let read = async |tx: &mut ReadTx<'_>| {
-            let services = services_in_scope.unwrap_or(tx.capabilities().services.len());
-            let services_left = u32::try_from(services.saturating_sub(services_done))
+            let service_count = services_in_scope.unwrap_or(tx.capabilities().services.len());
+            let services_left = u32::try_from(service_count.saturating_sub(services_done))
                 .unwrap_or(1)
                 .max(1);
-            let share = deadline.saturating_duration_since(Instant::now()) / services_left;
+            let time_share = deadline.saturating_duration_since(Instant::now()) / services_left;
             services_done += 1;
 
             // In era B, every service of the database reads the same table.
-            let with_dead_letters = homes.insert(tx.capabilities().dead_letter_home().to_owned());
-            self.search_service(tx, query, Instant::now() + share, with_dead_letters)
+            let with_dead_letters =
+                seen_homes.insert(tx.capabilities().dead_letter_home().to_owned());
+            self.search_service(tx, query, Instant::now() + time_share, with_dead_letters)
                 .await
         };
         context.store.read_each(read).await
@@ -201,8 +208,8 @@ impl FindArgs {
                     .all(|hit| query.admits_tenant(hit.tenant.as_deref()))
             });
 
-            // An index hit is the answer. A text search would only add the many messages that
-            // mention the id.
+            // Stop at an index hit. A text search would only add the many messages that mention
+            // the id.
             if !results.groups.is_empty() {
                 return Ok(results);
             }
@@ -234,16 +241,16 @@ impl FindArgs {
         Ok(results)
     }
 
-    /// The sagas whose id is the text. A failing query is ignored here, because other commands
-    /// report it.
-    async fn sagas(
+    /// Finds the sagas whose id is the search text. Query errors are ignored here, because the saga
+    /// commands report them.
+    async fn find_sagas(
         &self,
         context: &mut Context<'_>,
         query: &ContentSearch,
     ) -> Result<Vec<HitGroup>> {
-        let mut found = Vec::new();
+        let mut groups = Vec::new();
         if !self.places.is_empty() || context.store.scope().covers_several() {
-            return Ok(found);
+            return Ok(groups);
         }
 
         let mut definitions = context.settings.sagas.or_default().value.clone();
@@ -266,13 +273,13 @@ impl FindArgs {
                 .read(async |tx| sagas::find(tx, &definition, &ids).await)
                 .await;
             let sagas = sagas.unwrap_or_default().into_iter();
-            found.extend(sagas.map(|saga| HitGroup::for_saga(&definition.name, &saga.saga_id)));
+            groups.extend(sagas.map(|saga| HitGroup::for_saga(&definition.name, &saga.saga_id)));
         }
 
-        Ok(found)
+        Ok(groups)
     }
 
-    fn report(
+    fn print(
         &self,
         context: &mut Context<'_>,
         query: &ContentSearch,
@@ -280,9 +287,9 @@ impl FindArgs {
         sagas: Vec<HitGroup>,
     ) -> Result<ExitStatus> {
         let summary = self.summary(query, &results);
-        let extents = extents(&results);
+        let extents = search_extents(&results);
 
-        let row = |service: &str, group: HitGroup| {
+        let to_row = |service: &str, group: HitGroup| {
             InService::new(
                 service,
                 SearchLine {
@@ -296,9 +303,9 @@ impl FindArgs {
             service, groups, ..
         } in results
         {
-            rows.extend(groups.into_iter().map(|group| row(&service, group)));
+            rows.extend(groups.into_iter().map(|group| to_row(&service, group)));
         }
-        rows.extend(sagas.into_iter().map(|group| row("", group)));
+        rows.extend(sagas.into_iter().map(|group| to_row("", group)));
         let status = context.emit(&KIND, &rows, &summary)?;
 
         if rows.is_empty() && context.console.layout().is_for_people() {
@@ -336,10 +343,10 @@ impl FindArgs {
         ])
     }
 
-    /// Says why an area was not searched completely.
+    /// Explains why an area was not searched completely.
     fn incomplete_note(&self, query: &ContentSearch, extent: &SearchExtent) -> String {
         let rows = extent.area.plural();
-        if extent.enough {
+        if extent.reached_hit_limit {
             return format!("more than {MAX_HITS} {rows} match; only the newest are counted");
         }
 
@@ -347,34 +354,37 @@ impl FindArgs {
         let text = words.join(" ");
         let tenant = group::tenant_flag(query);
         let area = extent.area.name();
-        let within = self.longer_limit();
-        let again = command!("find {text}{tenant} --in {area} --within {within}");
+        let within = self.retry_timeout();
+        let retry = command!("find {text}{tenant} --in {area} --within {within}");
 
         format!(
             "could not search all {rows} within {}; to search longer: {}",
             exact(self.within),
-            again.line()
+            retry.line()
         )
     }
 
     /// The timeout to suggest for a retry.
-    fn longer_limit(&self) -> String {
-        duration::argument(self.within.saturating_mul(12).max(Duration::from_secs(60)))
+    fn retry_timeout(&self) -> String {
+        let timeout = self.within.saturating_mul(RETRY_TIMEOUT_FACTOR);
+        duration::argument(timeout.max(MIN_RETRY_TIMEOUT))
     }
 }
 
 /// Works out what a replay would do with the dead letters that were found.
-async fn judge_replays(context: &mut Context<'_>, results: &mut [ServiceResults]) -> Result<()> {
-    let mut letters = Vec::new();
+async fn predict_replays(context: &mut Context<'_>, results: &mut [ServiceResults]) -> Result<()> {
+    let mut dead_letters = Vec::new();
     for ServiceResults {
         service, groups, ..
     } in results.iter()
     {
-        let ids = groups.iter().flat_map(|group| group.letters(MAX_JUDGED));
-        letters.extend(ids.map(|id| (service.clone(), id)));
+        let ids = groups
+            .iter()
+            .flat_map(|group| group.dead_letter_ids(MAX_REPLAY_GROUP_SIZE));
+        dead_letters.extend(ids.map(|id| (service.clone(), id)));
     }
 
-    let outlooks = outlooks(&mut context.store, &context.settings, &letters).await?;
+    let outlooks = outlooks(&mut context.store, &context.settings, &dead_letters).await?;
     for group in results.iter_mut().flat_map(|results| &mut results.groups) {
         group.set_replay_outlooks(&outlooks);
     }
@@ -386,11 +396,11 @@ struct SearchExtent {
     area: SearchArea,
     rows: i64,
     complete: bool,
-    /// Whether some search ended because it had found enough.
-    enough: bool,
+    /// Whether any search stopped early because it had [`MAX_HITS`] matches.
+    reached_hit_limit: bool,
 }
 
-fn extents(results: &[ServiceResults]) -> Vec<SearchExtent> {
+fn search_extents(results: &[ServiceResults]) -> Vec<SearchExtent> {
     let mut extents: Vec<SearchExtent> = Vec::new();
     for (place, outcome) in results.iter().flat_map(|results| &results.searched) {
         let area = SearchArea::for_place(*place);
@@ -398,20 +408,20 @@ fn extents(results: &[ServiceResults]) -> Vec<SearchExtent> {
             Some(extent) => {
                 extent.rows += outcome.rows;
                 extent.complete &= outcome.complete;
-                extent.enough |= outcome.enough;
+                extent.reached_hit_limit |= outcome.enough;
             }
             None => extents.push(SearchExtent {
                 area,
                 rows: outcome.rows,
                 complete: outcome.complete,
-                enough: outcome.enough,
+                reached_hit_limit: outcome.enough,
             }),
         }
     }
     extents
 }
 
-/// Says what was searched, such as `Searched 40 dead letters and 12 events`.
+/// Describes what was searched, as in `Searched 40 dead letters and 12 events`.
 fn describe_extents(extents: &[SearchExtent]) -> String {
     let counts: Vec<String> = extents
         .iter()
@@ -486,7 +496,7 @@ pub static KIND: ReportKind<InService<SearchLine>> = ReportKind {
             "next",
             "the next command to run, and what to know before running it",
         )
-        .with_cell(|line| line.group.next(&line.service, &line.query).into()),
+        .with_cell(|line| line.group.next_steps(&line.service, &line.query).into()),
         Column::new("tenants", "tenants of the matches")
             .wide_only()
             .with_cell(|line| line.group.tenants().into()),

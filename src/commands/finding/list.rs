@@ -1,5 +1,6 @@
-//! `whizbang finding list`: findings of invariant checks, newest first by default. It needs only
-//! the `whizbang_operator` schema, not a service.
+//! `whizbang finding list`: lists the findings of invariant checks, newest first by default.
+//!
+//! This needs only the `whizbang_operator` schema, not a service.
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
@@ -68,7 +69,7 @@ impl FindingListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let flags = self.filter;
         let filter = FindingFilter {
-            services: services(context),
+            services: selected_services(context),
             invariants: flags.invariants,
             states: flags.states,
             severities: flags.severities,
@@ -80,11 +81,11 @@ impl FindingListArgs {
         let mut findings = FindingListing {
             filter,
             order: self.sort,
-            first: None,
+            first_shown_id: None,
         };
         let status = listing::run(context, &mut findings, &self.page).await?;
 
-        if let Some(id) = findings.first {
+        if let Some(id) = findings.first_shown_id {
             context.next_step(
                 "to see details of the first one",
                 &command!("finding show {id}"),
@@ -95,8 +96,8 @@ impl FindingListArgs {
     }
 }
 
-/// The services that the user named. An empty list means all.
-pub(super) fn services(context: &Context<'_>) -> Vec<String> {
+/// Returns the services to filter by. An empty list matches every service.
+pub(super) fn selected_services(context: &Context<'_>) -> Vec<String> {
     match context.store.scope() {
         ServiceScope::Named(services) => services.clone(),
         ServiceScope::Only | ServiceScope::All => Vec::new(),
@@ -106,11 +107,10 @@ pub(super) fn services(context: &Context<'_>) -> Vec<String> {
 struct FindingListing {
     filter: FindingFilter,
     order: TimeOrder,
-    /// The first finding shown.
-    first: Option<Uuid>,
+    first_shown_id: Option<Uuid>,
 }
 
-/// When it was first seen, and its id.
+/// The time at which a finding was first seen, and its id.
 type FindingCursor = TimePosition<(Instant, Uuid)>;
 
 impl listing::PagedList for FindingListing {
@@ -131,7 +131,7 @@ impl listing::PagedList for FindingListing {
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<FindingCursor>>,
         limit: i64,
-        _shown: &ColumnSelection,
+        _columns: &ColumnSelection,
     ) -> Result<Vec<InvariantFinding>> {
         let after = after.map(|after| *after.key.key());
         findings::list(tx, &self.filter, self.order, after, limit).await
@@ -146,7 +146,7 @@ impl listing::PagedList for FindingListing {
     }
 
     fn note_shown(&mut self, row: &InvariantFinding) {
-        self.first.get_or_insert(row.finding_id);
+        self.first_shown_id.get_or_insert(row.finding_id);
     }
 
     fn line(&self, row: InvariantFinding) -> DecodedRow<InvariantFinding> {

@@ -1,4 +1,4 @@
-//! `whizbang finding ..`: recorded violations of invariants, and their history.
+//! `whizbang finding`: subcommands that show and resolve recorded violations of invariants.
 
 pub mod list;
 pub mod resolve;

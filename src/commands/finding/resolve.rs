@@ -40,7 +40,7 @@ impl FindingResolveArgs {
         }
 
         check_quotes(context, &self.ids.ids)?;
-        let chosen = SelectedItems::named(self.ids.read(context.console)?);
+        let items = SelectedItems::named(self.ids.read(context.console)?);
 
         // Resolve all findings in one transaction, however many there are.
         let bulk = BulkArgs {
@@ -48,6 +48,6 @@ impl FindingResolveArgs {
             ..BulkArgs::default()
         };
         let verb = ResolveFindingVerb { evidence };
-        changes::run(context, &verb, &chosen, &self.change, &bulk).await
+        changes::run(context, &verb, &items, &self.change, &bulk).await
     }
 }

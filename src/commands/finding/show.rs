@@ -1,10 +1,10 @@
-//! `whizbang finding show`: findings in full, with their history.
+//! `whizbang finding show`: shows findings in full, with their history.
 
 use std::collections::BTreeMap;
 
 use clap::Args;
 
-use super::list::services;
+use super::list::selected_services;
 use crate::base::ids::parse_uuid;
 use crate::base::text::escape_terminal;
 use crate::domain::finding::{FindingChange, InvariantFinding};
@@ -27,69 +27,73 @@ pub struct FindingShowArgs {
 
 impl FindingShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let services = services(context);
+        let services = selected_services(context);
         let sagas = &context.settings.sagas.or_default().value;
         let rows = context
             .store
-            .read_bare(async |tx| find(tx, &services, &self.ids, sagas).await)
+            .read_bare(async |tx| read_findings(tx, &services, &self.ids, sagas).await)
             .await?;
         let status = context.emit(&KIND, &rows, &Summary::new())?;
 
-        let unknown: Vec<&String> = self
+        let unmatched: Vec<&String> = self
             .ids
             .iter()
-            .filter(|word| !rows.iter().any(|row| is_named_by(&row.finding, word)))
+            .filter(|input| !rows.iter().any(|row| matches_input(&row.finding, input)))
             .collect();
-        for word in &unknown {
+        for input in &unmatched {
             context
                 .console
-                .warn(&format!("no findings for '{}'", escape_terminal(word)));
+                .warn(&format!("no findings for '{}'", escape_terminal(input)));
         }
 
-        Ok(lookup_status(status, !rows.is_empty(), !unknown.is_empty()))
+        Ok(lookup_status(
+            status,
+            !rows.is_empty(),
+            !unmatched.is_empty(),
+        ))
     }
 }
 
-async fn find(
+async fn read_findings(
     tx: &mut ReadTx<'_>,
     services: &[String],
-    words: &[String],
+    inputs: &[String],
     sagas: &[SagaDefinition],
 ) -> Result<Vec<FindingWithHistory>> {
-    let ids: Vec<_> = words
+    let ids: Vec<_> = inputs
         .iter()
-        .filter_map(|word| parse_uuid(word).ok())
+        .filter_map(|input| parse_uuid(input).ok())
         .collect();
     // Keys that are UUIDs are stored in canonical form, so search for that too.
-    let mut keys = words.to_vec();
+    let mut keys = inputs.to_vec();
     keys.extend(ids.iter().map(ToString::to_string));
-    let found = findings::look_up(tx, services, &ids, &keys).await?;
+    let matches = findings::look_up(tx, services, &ids, &keys).await?;
 
-    let saga_ids: Vec<String> = found
+    let saga_ids: Vec<String> = matches
         .iter()
         .filter_map(|finding| finding.saga_id.clone())
         .collect();
     let related = findings::look_up(tx, services, &[], &saga_ids).await?;
 
-    let finding_ids: Vec<_> = found.iter().map(|finding| finding.finding_id).collect();
+    let finding_ids: Vec<_> = matches.iter().map(|finding| finding.finding_id).collect();
     let mut histories: BTreeMap<_, Vec<FindingChange>> = BTreeMap::new();
     for change in findings::changes(tx, &finding_ids).await? {
         histories.entry(change.finding_id).or_default().push(change);
     }
 
-    let rows = found.into_iter().map(|finding| FindingWithHistory {
+    let rows = matches.into_iter().map(|finding| FindingWithHistory {
         history: histories.remove(&finding.finding_id).unwrap_or_default(),
-        remedy: remedy(&finding, &related, sagas),
+        remedy: suggest_remedy(&finding, &related, sagas),
         finding,
     });
     Ok(rows.collect())
 }
 
-fn is_named_by(finding: &InvariantFinding, word: &str) -> bool {
-    let word = parse_uuid(word).map_or_else(|_| word.to_owned(), |id| id.to_string());
-    finding.finding_id.to_string() == word
-        || finding.key == word
-        || finding.saga_id.as_ref() == Some(&word)
+fn matches_input(finding: &InvariantFinding, input: &str) -> bool {
+    let input = parse_uuid(input).map_or_else(|_| input.to_owned(), |id| id.to_string());
+    finding.finding_id.to_string() == input
+        || finding.key == input
+        || finding.saga_id.as_ref() == Some(&input)
 }
 
 pub struct FindingWithHistory {
@@ -98,8 +102,8 @@ pub struct FindingWithHistory {
     remedy: Option<String>,
 }
 
-/// The remedy for an open finding. `related` includes all findings of its saga.
-fn remedy(
+/// Suggests how to fix an open finding. `related` must include all findings of its saga.
+fn suggest_remedy(
     finding: &InvariantFinding,
     related: &[InvariantFinding],
     sagas: &[SagaDefinition],
@@ -115,7 +119,7 @@ fn remedy(
         return Some(built_in.remedy(&finding.key, &finding.service));
     }
 
-    // `reconcile` leaves such a saga alone, whatever else is wrong with it.
+    // `reconcile` skips a saga whose compensation has failed, so it must not be suggested then.
     let compensation_failed = related.iter().any(|other| {
         (&other.service, &other.saga, &other.saga_id)
             == (&finding.service, &finding.saga, &finding.saga_id)
@@ -154,7 +158,7 @@ fn reports_failed_compensation(finding: &InvariantFinding, sagas: &[SagaDefiniti
             .any(|state| finding.details["state"] == *state)
 }
 
-const HISTORY: &[Field<FindingChange>] = &[
+const HISTORY_COLUMNS: &[Field<FindingChange>] = &[
     Column::new("at", "when a check or an operator changed it")
         .with_cell(|change| change.at.into()),
     Column::new("change", "opened, reopened, closed or resolved")
@@ -217,8 +221,8 @@ pub static KIND: ReportKind<FindingWithHistory> = ReportKind {
             .with_cell(|row| row.remedy.clone().into()),
         Column::new("details", "latest details returned by the query")
             .with_cell(|row| row.finding.details.clone().into()),
-        Column::nested("history", "state changes, oldest first", &HISTORY)
-            .with_cell(|row| NestedRows::new(HISTORY, &row.history).into()),
+        Column::nested("history", "state changes, oldest first", &HISTORY_COLUMNS)
+            .with_cell(|row| NestedRows::new(HISTORY_COLUMNS, &row.history).into()),
     ],
     id: "finding_id",
     shape: ReportShape::Record,

@@ -1,7 +1,7 @@
 //! `whizbang invariant check`: runs the queries, reports violations, and records them as findings.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant as Clock};
+use std::time::Duration;
 
 use clap::Args;
 use serde_json::{Value, json};
@@ -21,7 +21,7 @@ use crate::store::service::health::invariants::{self, InvariantOutcome};
 
 /// The timeout for a query, unless the invariant or the user sets one.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
-/// How many violations of each invariant are shown.
+/// The number of violations that are shown for each invariant.
 const MAX_EXAMPLES: usize = 3;
 
 #[derive(Args, Clone, Debug)]
@@ -43,17 +43,18 @@ impl InvariantCheckArgs {
     /// Checks each invariant of each service in its own transaction, so that a failed query does
     /// not stop the others.
     ///
-    /// Exits with 1 if there are unsettled violations, or else with 3 if an invariant could not be
+    /// Exits with 1 if there are unresolved violations, or else with 3 if an invariant could not be
     /// checked.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        // Validate `--columns` before connecting.
         context.console.layout().select_columns(&KIND)?;
-        let invariants = selection::named(context, &self.names)?;
-        let record = !self.no_record;
-        let services = services(context, record).await?;
+        let invariants = selection::select_by_name(context, &self.names)?;
+        let should_record = !self.no_record;
+        let services = fetch_services(context, should_record).await?;
         let mut round = InvariantRound {
             invariants,
             services,
-            record,
+            should_record,
         };
 
         match self.every {
@@ -69,16 +70,18 @@ impl InvariantCheckArgs {
         round: &mut InvariantRound,
         pause: Duration,
     ) -> Result<ExitStatus> {
-        let Some(mut lock) = self.alone.lock(context, &round.locks()).await? else {
+        let Some(mut lock) = self.alone.lock(context, &round.lock_names()).await? else {
             return Ok(ExitStatus::Ok);
         };
 
         loop {
-            let checked = async {
+            // Yields `None` if the lock was lost to another process.
+            let next_round = async {
                 // A restart of the server releases the lock, and another run may have taken it
                 // since.
                 if lock.still_held().await.is_err() {
-                    let Some(new_lock) = self.alone.lock(context, &round.locks()).await? else {
+                    let Some(new_lock) = self.alone.lock(context, &round.lock_names()).await?
+                    else {
                         return Ok(None);
                     };
                     lock = new_lock;
@@ -87,7 +90,7 @@ impl InvariantCheckArgs {
                 round.run(context).await.map(Some)
             };
 
-            match checked.await {
+            match next_round.await {
                 Ok(Some(_)) => {}
                 Ok(None) => return Ok(ExitStatus::Ok),
                 Err(error) if error.status() == ExitStatus::Unavailable => {
@@ -103,26 +106,27 @@ impl InvariantCheckArgs {
     }
 }
 
-async fn services(context: &mut Context<'_>, record: bool) -> Result<Vec<String>> {
+async fn fetch_services(context: &mut Context<'_>, should_record: bool) -> Result<Vec<String>> {
     let services = context.store.read_each(async |tx| {
-        if record {
+        if should_record {
             tx.capabilities().require_findings()?;
         }
         Ok(tx.capabilities().service.clone())
     });
 
     services.await.map_err(|error| match error.status() {
-        ExitStatus::Schema if record => {
+        ExitStatus::Schema if should_record => {
             error.hint("or use `--no-record` to check without recording findings")
         }
         _ => error,
     })
 }
 
+/// One pass over all selected invariants in all services.
 struct InvariantRound {
     invariants: Vec<Invariant>,
     services: Vec<String>,
-    record: bool,
+    should_record: bool,
 }
 
 /// The result of checking one invariant in one service.
@@ -130,7 +134,7 @@ pub struct InvariantResult {
     invariant: Invariant,
     service: String,
     verdict: InvariantVerdict,
-    answer: Option<InvariantOutcome>,
+    outcome: Option<InvariantOutcome>,
     error: Option<Error>,
     elapsed: Duration,
     /// `None` if nothing was recorded.
@@ -138,72 +142,72 @@ pub struct InvariantResult {
 }
 
 impl InvariantRound {
-    /// One lock per service and invariant, so that overlapping runs exclude each other.
-    fn locks(&self) -> Vec<String> {
-        let mut locks = Vec::new();
+    /// Returns one lock name per service and invariant, so overlapping runs exclude each other.
+    fn lock_names(&self) -> Vec<String> {
+        let mut lock_names = Vec::new();
         for service in &self.services {
             for invariant in &self.invariants {
-                locks.push(format!("invariant check {service} {}", invariant.name));
+                lock_names.push(format!("invariant check {service} {}", invariant.name));
             }
         }
-        locks
+        lock_names
     }
 
     async fn run(&mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut results = Vec::new();
-        let mut record = self.record;
+        let mut should_record = self.should_record;
         for service in &self.services {
             for invariant in &self.invariants {
-                let mut result = check(context, invariant, service).await?;
-                if record {
-                    record = result.record(context).await?;
+                let mut result = check_invariant(context, invariant, service).await?;
+                if should_record {
+                    should_record = result.try_record(context).await?;
                 }
                 results.push(result);
             }
         }
 
-        let status = report(context, &results, record)?;
-        self.record = record;
+        let status = print_results(context, &results, should_record)?;
+        self.should_record = should_record;
         Ok(status)
     }
 }
 
-async fn check(
+async fn check_invariant(
     context: &mut Context<'_>,
     invariant: &Invariant,
     service: &str,
 ) -> Result<InvariantResult> {
-    let statement = &context.settings.statement_timeout;
-    let timeout = if statement.origin == Origin::Default {
+    let timeout_setting = &context.settings.statement_timeout;
+    let timeout = if timeout_setting.origin == Origin::Default {
         DEFAULT_TIMEOUT
     } else {
-        statement.value
+        timeout_setting.value
     };
 
-    let start = Clock::now();
-    let answer = context
+    let start = std::time::Instant::now();
+    let outcome = context
         .store
         .read_service(service, async |tx| {
             invariants::check(tx, invariant, timeout).await
         })
         .await;
 
-    let result = |verdict, answer, error| InvariantResult {
+    let make_result = |verdict, outcome, error| InvariantResult {
         invariant: invariant.clone(),
         service: service.to_owned(),
         verdict,
-        answer,
+        outcome,
         error,
         elapsed: start.elapsed(),
         recorded: None,
     };
 
-    match answer {
-        Ok(Some(answer)) if answer.violations.is_empty() => {
-            Ok(result(InvariantVerdict::Holds, Some(answer), None))
+    match outcome {
+        Ok(Some(outcome)) if outcome.violations.is_empty() => {
+            Ok(make_result(InvariantVerdict::Holds, Some(outcome), None))
         }
-        Ok(Some(answer)) => Ok(result(InvariantVerdict::Violated, Some(answer), None)),
-        Ok(None) => Ok(result(InvariantVerdict::NotApplicable, None, None)),
+        Ok(Some(outcome)) => Ok(make_result(InvariantVerdict::Violated, Some(outcome), None)),
+        Ok(None) => Ok(make_result(InvariantVerdict::NotApplicable, None, None)),
         Err(error) => {
             // The query may have killed only its own session. Give up only if the server itself is
             // gone.
@@ -217,12 +221,12 @@ async fn check(
                 return Err(error);
             }
 
-            Ok(result(InvariantVerdict::Unknown, None, Some(error)))
+            Ok(make_result(InvariantVerdict::Unknown, None, Some(error)))
         }
     }
 }
 
-/// Checks an invariant, records the findings, and returns the unsettled violations.
+/// Checks an invariant, records the findings, and returns the unresolved violations.
 ///
 /// The inner error means that the query failed. The outer one means that the database is gone or
 /// cannot store findings.
@@ -231,50 +235,54 @@ pub(in crate::commands) async fn violations(
     invariant: &Invariant,
     service: &str,
 ) -> Result<Result<Vec<Violation>>> {
-    let mut result = check(context, invariant, service).await?;
-    result.record(context).await?;
+    let mut result = check_invariant(context, invariant, service).await?;
+    result.try_record(context).await?;
     if let Some(error) = result.error {
         return Ok(Err(error));
     }
 
     let recorded = result.recorded.unwrap_or_default();
-    let found = result
-        .answer
-        .map(|answer| answer.violations)
+    let violations = result
+        .outcome
+        .map(|outcome| outcome.violations)
         .unwrap_or_default();
-    Ok(Ok(unresolved(found, &recorded)))
+    Ok(Ok(unresolved(violations, &recorded)))
 }
 
 impl InvariantResult {
     fn violations(&self) -> &[Violation] {
-        self.answer
+        self.outcome
             .as_ref()
-            .map_or(&[], |answer| &answer.violations)
+            .map_or(&[], |outcome| &outcome.violations)
     }
 
-    /// Records the findings. Returns false, after a warning, if this role may not write or the
-    /// server is read-only.
-    async fn record(&mut self, context: &mut Context<'_>) -> Result<bool> {
+    /// Records the findings, and returns whether later results can be recorded too.
+    ///
+    /// Warns and returns `false` if this role may not write or the server is read-only.
+    async fn try_record(&mut self, context: &mut Context<'_>) -> Result<bool> {
         if self.verdict == InvariantVerdict::NotApplicable {
             return Ok(true);
         }
 
-        let at = self.answer.as_ref().map(|answer| answer.at);
+        let at = self.outcome.as_ref().map(|outcome| outcome.at);
         let Some(at) = at.or(context.store.server_now()) else {
             return Ok(true);
         };
 
         let error = self.error.as_ref().map(Error::with_causes);
-        let checked = InvariantCheck {
+        let check = InvariantCheck {
             invariant: &self.invariant,
             verdict: self.verdict,
             violations: self.violations(),
-            complete: self.answer.as_ref().is_some_and(|answer| answer.complete),
+            complete: self
+                .outcome
+                .as_ref()
+                .is_some_and(|outcome| outcome.complete),
             at,
             error: error.as_deref(),
         };
 
-        match context.store.record_check(&self.service, &checked).await {
+        match context.store.record_check(&self.service, &check).await {
             Ok(recorded) => {
                 self.recorded = Some(recorded);
                 Ok(true)
@@ -290,15 +298,16 @@ impl InvariantResult {
         }
     }
 
-    fn count(&self, matches: impl Fn(&RecordedFinding) -> bool) -> Cell {
+    fn count_findings(&self, matches: impl Fn(&RecordedFinding) -> bool) -> Cell {
         match &self.recorded {
-            Some(recorded) => number(recorded.iter().filter(|finding| matches(finding)).count()),
+            Some(recorded) => {
+                count_cell(recorded.iter().filter(|finding| matches(finding)).count())
+            }
             None => Cell::None,
         }
     }
 
-    /// The number of unresolved violations.
-    fn open(&self) -> usize {
+    fn unresolved_count(&self) -> usize {
         let resolved = self
             .recorded
             .iter()
@@ -316,10 +325,10 @@ impl InvariantResult {
     }
 
     fn checked_at(&self) -> Option<Instant> {
-        self.answer.as_ref().map(|answer| answer.at)
+        self.outcome.as_ref().map(|outcome| outcome.at)
     }
 
-    /// The reason why the check failed, or a few violations, unresolved ones first.
+    /// Returns the reason why the check failed, or a few violations with unresolved ones first.
     fn notes(&self) -> Vec<String> {
         if let Some(error) = &self.error {
             return vec![format!("unknown: {}", error.with_causes())];
@@ -352,11 +361,15 @@ impl InvariantResult {
             notes.push(note);
         }
 
-        let more = violations.len().saturating_sub(MAX_EXAMPLES);
-        if more > 0 {
-            notes.push(format!("and {more} more"));
+        let hidden_count = violations.len().saturating_sub(MAX_EXAMPLES);
+        if hidden_count > 0 {
+            notes.push(format!("and {hidden_count} more"));
         }
-        if self.answer.as_ref().is_some_and(|answer| !answer.complete) {
+        if self
+            .outcome
+            .as_ref()
+            .is_some_and(|outcome| !outcome.complete)
+        {
             notes.push("more violations exist but were not read".to_owned());
         }
 
@@ -364,12 +377,14 @@ impl InvariantResult {
     }
 
     fn count_changes(&self, change: &str) -> Cell {
-        self.count(|finding| finding.change.as_deref() == Some(change))
+        self.count_findings(|finding| finding.change.as_deref() == Some(change))
     }
 
     fn violation_count(&self) -> Cell {
         match self.verdict {
-            InvariantVerdict::Holds | InvariantVerdict::Violated => number(self.violations().len()),
+            InvariantVerdict::Holds | InvariantVerdict::Violated => {
+                count_cell(self.violations().len())
+            }
             InvariantVerdict::Unknown | InvariantVerdict::NotApplicable => Cell::None,
         }
     }
@@ -406,14 +421,14 @@ fn format_value(value: &Value) -> String {
     }
 }
 
-fn number(count: usize) -> Cell {
+fn count_cell(count: usize) -> Cell {
     Cell::Int(i64::try_from(count).unwrap_or(i64::MAX))
 }
 
-fn report(
+fn print_results(
     context: &mut Context<'_>,
     results: &[InvariantResult],
-    record: bool,
+    was_recorded: bool,
 ) -> Result<ExitStatus> {
     let count = |verdict| {
         results
@@ -424,7 +439,7 @@ fn report(
     let holds = count(InvariantVerdict::Holds);
     let violated = count(InvariantVerdict::Violated);
     let unknown = count(InvariantVerdict::Unknown);
-    let open: usize = results.iter().map(InvariantResult::open).sum();
+    let unresolved_count: usize = results.iter().map(InvariantResult::unresolved_count).sum();
 
     let summary: Summary = [
         ("holds", json!(holds)),
@@ -434,8 +449,8 @@ fn report(
             "not_applicable",
             json!(count(InvariantVerdict::NotApplicable)),
         ),
-        ("open", json!(open)),
-        ("recorded", json!(record)),
+        ("open", json!(unresolved_count)),
+        ("recorded", json!(was_recorded)),
     ]
     .into_iter()
     .map(|(key, value)| (key.to_owned(), value))
@@ -445,14 +460,14 @@ fn report(
     context.console.note(&format!(
         "invariants: {holds} passed, {violated} violated, {unknown} could not be checked"
     ));
-    if open > 0 && record {
+    if unresolved_count > 0 && was_recorded {
         context.next_step(
             "to see all open findings",
             &command!("finding list --state open"),
         );
     }
 
-    Ok(match (open, unknown) {
+    Ok(match (unresolved_count, unknown) {
         (0, 0) => ExitStatus::Ok,
         (0, _) => ExitStatus::Partial,
         _ => ExitStatus::Failed,
@@ -502,7 +517,7 @@ pub static KIND: ReportKind<InvariantResult> = ReportKind {
         )
         .align_right()
         .wide_only()
-        .with_cell(|check| check.count(is_resolved)),
+        .with_cell(|check| check.count_findings(is_resolved)),
         Column::new("repair", "compensate, probe-and-complete or human")
             .wide_only()
             .with_cell(|check| check.invariant.repair.name().into()),
@@ -514,7 +529,13 @@ pub static KIND: ReportKind<InvariantResult> = ReportKind {
             "whether all violations were read; findings are only closed after a complete check",
         )
         .wide_only()
-        .with_cell(|check| check.answer.as_ref().map(|answer| answer.complete).into()),
+        .with_cell(|check| {
+            check
+                .outcome
+                .as_ref()
+                .map(|outcome| outcome.complete)
+                .into()
+        }),
         Column::new("elapsed", "query duration")
             .wide_only()
             .with_cell(|check| check.elapsed.into()),

@@ -1,4 +1,4 @@
-//! `whizbang invariant list`: which invariants there are, and how their last checks went.
+//! `whizbang invariant list`: lists the invariants with the results of their last checks.
 
 use std::collections::BTreeMap;
 
@@ -37,7 +37,7 @@ impl InvariantListArgs {
                     InvariantQuery::BuiltIn(built_in) => applies(built_in, &capabilities),
                     InvariantQuery::Configured(_) => true,
                 },
-                last: checks.get(&invariant.name).cloned(),
+                last_check: checks.get(&invariant.name).cloned(),
             }));
         }
 
@@ -51,14 +51,14 @@ pub struct InvariantRow {
     service: String,
     invariant: Invariant,
     applies: bool,
-    last: Option<LastCheck>,
+    last_check: Option<LastCheck>,
 }
 
 impl InvariantRow {
     fn verdict(&self) -> &str {
-        match &self.last {
+        match &self.last_check {
             _ if !self.applies => "not-applicable",
-            Some(last) => &last.verdict,
+            Some(last_check) => &last_check.verdict,
             None => "never-checked",
         }
     }
@@ -100,19 +100,43 @@ pub static KIND: ReportKind<InvariantRow> = ReportKind {
         .with_cell(|row| row.verdict().into()),
         Column::new("open", "number of open findings")
             .align_right()
-            .with_cell(|row| row.last.as_ref().map(|last| last.open).into()),
-        Column::new("checked_at", "when it was last checked")
-            .with_cell(|row| row.last.as_ref().map(|last| last.checked_at).into()),
+            .with_cell(|row| {
+                row.last_check
+                    .as_ref()
+                    .map(|last_check| last_check.open)
+                    .into()
+            }),
+        Column::new("checked_at", "when it was last checked").with_cell(|row| {
+            row.last_check
+                .as_ref()
+                .map(|last_check| last_check.checked_at)
+                .into()
+        }),
         Column::new("held_at", "when it last passed a check")
             .wide_only()
-            .with_cell(|row| row.last.as_ref().and_then(|last| last.held_at).into()),
+            .with_cell(|row| {
+                row.last_check
+                    .as_ref()
+                    .and_then(|last_check| last_check.held_at)
+                    .into()
+            }),
         Column::new("violations", "number of violations in the last check")
             .wide_only()
             .align_right()
-            .with_cell(|row| row.last.as_ref().map(|last| last.violations).into()),
+            .with_cell(|row| {
+                row.last_check
+                    .as_ref()
+                    .map(|last_check| last_check.violations)
+                    .into()
+            }),
         Column::new("error", "why the check had no result")
             .wide_only()
-            .with_cell(|row| row.last.as_ref().and_then(|last| last.error.clone()).into()),
+            .with_cell(|row| {
+                row.last_check
+                    .as_ref()
+                    .and_then(|last_check| last_check.error.clone())
+                    .into()
+            }),
         Column::new("timeout", "query timeout, if the invariant sets its own")
             .wide_only()
             .with_cell(|row| row.invariant.timeout.into()),

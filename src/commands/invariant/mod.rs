@@ -1,4 +1,4 @@
-//! `whizbang invariant ..`: rules that must always be true, and the queries that check them.
+//! `whizbang invariant`: subcommands that list and check the rules that must always hold.
 
 pub mod check;
 pub mod list;

@@ -1,4 +1,4 @@
-//! Selects invariants: the configured ones first, then the built-in ones.
+//! Selects the invariants that are named on the command line.
 
 use std::collections::BTreeSet;
 
@@ -6,8 +6,9 @@ use crate::domain::invariant::Invariant;
 use crate::error::{Error, Result};
 use crate::session::context::Context;
 
-/// The invariants with these names, or all if `names` is empty.
-pub fn named(context: &Context<'_>, names: &[String]) -> Result<Vec<Invariant>> {
+/// Returns the invariants with these names, or all if `names` is empty. Configured invariants come
+/// before built-in ones.
+pub fn select_by_name(context: &Context<'_>, names: &[String]) -> Result<Vec<Invariant>> {
     let mut invariants = context.invariants()?;
     let wanted: BTreeSet<&str> = names.iter().map(String::as_str).collect();
 

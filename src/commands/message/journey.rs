@@ -1,11 +1,11 @@
 //! `whizbang message show --fleet`: follows a message through all services by its correlation.
 //!
-//! The fleet is asked for the message, then for the ids that share its correlation, then for the
-//! rows of all these ids. The last round is separate because a receiver may have kept nothing but
-//! the id.
+//! The fleet is queried in three rounds: for the message, for the ids that share its correlation,
+//! and for the rows with any of these ids. The last round is separate because a receiver may have
+//! kept nothing but the id.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant as Clock};
+use std::time::Duration;
 
 use serde_json::json;
 use uuid::Uuid;
@@ -29,7 +29,7 @@ use crate::store::service::messages::journey::{
     self, CorrelationSource, RelatedMessages, SEARCH_RANGES,
 };
 
-/// What is searched in each database, and for how long.
+/// The sources to search in each database, each with its display name and timeout.
 const SEARCHES: [(CorrelationSource, &str, Duration); 2] = [
     (
         CorrelationSource::DeadLetters,
@@ -43,88 +43,104 @@ const SEARCHES: [(CorrelationSource, &str, Duration); 2] = [
     ),
 ];
 
-/// The time for a search with `--thorough`. In practice the `--timeout` of the database comes
-/// first.
+/// The search timeout with `--thorough`. In practice, `--timeout` expires first.
 const THOROUGH_TIMEOUT: Duration = Duration::from_secs(86_400);
 
-/// The message that was asked for, as one service knows it.
+/// The requested message, as found in one service.
 struct LocatedMessage {
     message_id: Uuid,
     correlation: Option<Correlation>,
     /// The time of the message in milliseconds since 1970. Related messages are searched around it.
-    around: Option<i64>,
-    /// The command that shows it there.
+    around_millis: Option<i64>,
+    /// The command that shows the message in that service.
     command: String,
 }
 
 /// A place where a message failed or waits. The most relevant one sorts first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct JourneyProblem {
-    only_waits: bool,
-    of_other_message: bool,
+    is_only_waiting: bool,
+    is_other_message: bool,
     since: Instant,
     command: String,
 }
 
 impl MessageShowArgs {
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
-        let id = self.only_id(fleet)?;
+        let id = self.single_id(fleet)?;
         let located = locate_in_fleet(fleet, id);
         let Some(first) = located.first() else {
-            return report_unknown(fleet, id);
+            return report_not_found(fleet, id);
         };
-        let message = first.message_id;
-        let correlation = best_correlation(fleet, id, message, &located);
-        let around = located.iter().filter_map(|found| found.around).min();
+        let message_id = first.message_id;
+        let correlation = best_correlation(fleet, id, message_id, &located);
+        let around_millis = located
+            .iter()
+            .filter_map(|message| message.around_millis)
+            .min();
 
         // Keep the id that was given too. It finds a projection's work row even if the event is
         // missing.
-        let mut ids = BTreeSet::from([message, id]);
-        let mut left_out = Vec::new();
+        let mut ids = BTreeSet::from([message_id, id]);
+        let mut omissions = Vec::new();
         if let Some(correlation) = &correlation {
-            ids.extend(related_ids(fleet, correlation, around, &mut left_out));
+            ids.extend(fetch_related_ids(
+                fleet,
+                correlation,
+                around_millis,
+                &mut omissions,
+            ));
         }
         let ids: Vec<Uuid> = ids.into_iter().collect();
 
         let mut services = Vec::new();
-        let mut troubles = Vec::new();
-        for answer in fleet.run_on_all(async |context| gather(context, &ids, message).await) {
-            for (rows, trouble) in answer.value {
-                for reason in &rows.unread {
-                    left_out.push(format!("{}: {reason}", answer.profile));
+        let mut problems = Vec::new();
+        for answer in
+            fleet.run_on_all(async |context| fetch_evidence(context, &ids, message_id).await)
+        {
+            for (evidence, problem) in answer.value {
+                for reason in &evidence.unread {
+                    omissions.push(format!("{}: {reason}", answer.profile));
                 }
-                troubles.extend(trouble);
-                services.push((answer.profile.clone(), rows));
+                problems.extend(problem);
+                services.push((answer.profile.clone(), evidence));
             }
         }
 
-        let (label, next) = match troubles.iter().min() {
-            Some(trouble) if trouble.only_waits => ("view the waiting message", &trouble.command),
-            Some(trouble) => ("view the failure", &trouble.command),
+        let (label, next_command) = match problems.iter().min() {
+            Some(problem) if problem.is_only_waiting => {
+                ("view the waiting message", &problem.command)
+            }
+            Some(problem) => ("view the failure", &problem.command),
             None => ("view the full message", &first.command),
         };
-        let summary = summary(Some(message), correlation.as_ref(), &left_out, Some(next));
-        fleet.emit(&KIND, &steps(&services, &ids, message), summary)?;
+        let summary = summary(
+            Some(message_id),
+            correlation.as_ref(),
+            &omissions,
+            Some(next_command),
+        );
+        fleet.emit(&KIND, &steps(&services, &ids, message_id), summary)?;
 
         if fleet.console.layout().is_for_people() {
             fleet
                 .console
-                .note(&format!("* marks the requested message: {message}"));
+                .note(&format!("* marks the requested message: {message_id}"));
         }
-        print_search_notes(fleet, correlation.as_ref(), &left_out);
-        fleet.console.note(&format!("{label}: {next}"));
+        print_search_notes(fleet, correlation.as_ref(), &omissions);
+        fleet.console.note(&format!("{label}: {next_command}"));
         Ok(ExitStatus::Ok)
     }
 
-    fn only_id(&self, fleet: &mut Fleet<'_>) -> Result<Uuid> {
+    fn single_id(&self, fleet: &mut Fleet<'_>) -> Result<Uuid> {
         if self.payload.payload || self.payload.raw {
             return Err(Error::usage("--fleet can't show message bodies")
                 .hint("to view the body, use --profile NAME instead of --fleet"));
         }
 
-        let named = self.ids.read(fleet.console)?;
-        match named.ids[..] {
-            [id] if named.malformed.is_empty() => Ok(id),
+        let input = self.ids.read(fleet.console)?;
+        match input.ids[..] {
+            [id] if input.malformed.is_empty() => Ok(id),
             _ => {
                 Err(Error::usage("--fleet follows one message at a time")
                     .hint("pass exactly one id"))
@@ -149,37 +165,39 @@ fn best_correlation(
 ) -> Option<Correlation> {
     let mut correlations: Vec<Correlation> = located
         .iter()
-        .filter_map(|found| found.correlation.clone())
+        .filter_map(|message| message.correlation.clone())
         .collect();
 
     // Only one service knows a dead letter's id, but another may have kept the correlation. So
     // ask again by the message id.
     if message_id != id && correlations.iter().all(|correlation| correlation.is_trace) {
         let others = locate_in_fleet(fleet, message_id);
-        correlations.extend(others.into_iter().filter_map(|found| found.correlation));
+        correlations.extend(others.into_iter().filter_map(|message| message.correlation));
     }
 
     Correlation::best(correlations)
 }
 
-/// The ids of the messages with this correlation. Incomplete searches are described in `left_out`.
-fn related_ids(
+/// Fetches the ids of messages with this correlation, and notes incomplete searches in `omissions`.
+fn fetch_related_ids(
     fleet: &mut Fleet<'_>,
     correlation: &Correlation,
-    around: Option<i64>,
-    left_out: &mut Vec<String>,
+    around_millis: Option<i64>,
+    omissions: &mut Vec<String>,
 ) -> Vec<Uuid> {
-    let Some(around) = around else {
+    let Some(around_millis) = around_millis else {
         let reason = "the message has no timestamp, so related messages were not searched for";
-        left_out.push(reason.to_owned());
+        omissions.push(reason.to_owned());
         return Vec::new();
     };
 
     let mut ids = Vec::new();
-    for answer in fleet.run_on_all(async |context| search(context, correlation, around).await) {
-        for (place, related) in answer.value {
-            if let Some(shortfall) = shortfall(related.reach) {
-                left_out.push(format!("{}: {place} {shortfall}", answer.profile));
+    for answer in
+        fleet.run_on_all(async |context| search_related(context, correlation, around_millis).await)
+    {
+        for (source_name, related) in answer.value {
+            if let Some(shortfall) = describe_shortfall(related.reach) {
+                omissions.push(format!("{}: {source_name} {shortfall}", answer.profile));
             }
             ids.extend(related.ids);
         }
@@ -188,7 +206,7 @@ fn related_ids(
 }
 
 async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<LocatedMessage>> {
-    let found = context
+    let per_service = context
         .store
         .read_each(async |tx| {
             let trace = messages::trace(tx, id).await?;
@@ -199,7 +217,7 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<LocatedMessag
             // Other services know only the event's id, not the id of a projection's work row.
             let message_id = trace.event_id().unwrap_or(trace.message_id);
             let correlation = Correlation::best(journey::correlations(tx, &trace).await?);
-            let around = uuid_v7_millis(message_id).or_else(|| first_millis(&trace));
+            let around_millis = uuid_v7_millis(message_id).or_else(|| oldest_row_millis(&trace));
             let command = command!("message show {id}")
                 .for_service(tx.capabilities().service.as_str())
                 .line();
@@ -207,17 +225,17 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<LocatedMessag
             Ok(Some(LocatedMessage {
                 message_id,
                 correlation,
-                around,
+                around_millis,
                 command,
             }))
         })
         .await?;
 
-    Ok(found.into_iter().flatten().collect())
+    Ok(per_service.into_iter().flatten().collect())
 }
 
-/// The time of the oldest row, for an id that is not a UUIDv7 and so contains no time.
-fn first_millis(trace: &MessageTrace) -> Option<i64> {
+/// Returns the time of the oldest row. This is the fallback for ids that are not UUIDv7.
+fn oldest_row_millis(trace: &MessageTrace) -> Option<i64> {
     let work = trace.work.iter().map(|row| row.created_at);
     let dead = trace.dead.iter().map(|row| row.letter.dead_lettered_at);
     let event = trace.event.iter().map(|event| event.created_at);
@@ -231,13 +249,13 @@ fn first_millis(trace: &MessageTrace) -> Option<i64> {
 
 /// Searches for messages with the same correlation. Each result comes with the name of the place
 /// that was searched.
-async fn search(
+async fn search_related(
     context: &mut Context<'_>,
     correlation: &Correlation,
-    around: i64,
+    around_millis: i64,
 ) -> Result<Vec<(String, RelatedMessages)>> {
-    let mut found = Vec::new();
-    for (place, name, timeout) in SEARCHES {
+    let mut results = Vec::new();
+    for (source, name, timeout) in SEARCHES {
         let timeout = if context.globals.output.thorough {
             THOROUGH_TIMEOUT
         } else {
@@ -246,76 +264,77 @@ async fn search(
 
         // The clock starts inside the first transaction, so that the time to connect does not
         // count.
-        let mut deadline: Option<Clock> = None;
+        let mut deadline = None;
         let searched = context
             .store
             .read_each(async |tx| {
-                if place == CorrelationSource::DeadLetters && !tx.capabilities().dead_letters() {
+                if source == CorrelationSource::DeadLetters && !tx.capabilities().dead_letters() {
                     return Ok(None);
                 }
 
-                let until = *deadline.get_or_insert_with(|| Clock::now() + timeout);
-                let related = journey::related(tx, place, correlation, around, until).await?;
+                let until = *deadline.get_or_insert_with(|| std::time::Instant::now() + timeout);
+                let related =
+                    journey::related(tx, source, correlation, around_millis, until).await?;
                 let description = format!("the {name} of {}", tx.capabilities().service);
                 Ok(Some((description, related)))
             })
             .await?;
 
-        found.extend(searched.into_iter().flatten());
+        results.extend(searched.into_iter().flatten());
     }
-    Ok(found)
+    Ok(results)
 }
 
-/// Says how far a search got, if it stopped early.
-fn shortfall(reach: u64) -> Option<String> {
-    let distance = match reach {
+/// Describes how far a search got, if it stopped early.
+fn describe_shortfall(reach_seconds: u64) -> Option<String> {
+    let distance = match reach_seconds {
         0 => return Some("were not fully searched".to_owned()),
-        _ if SEARCH_RANGES.last() == Some(&reach) => return None,
-        1..60 => counted(reach, "second", "seconds"),
-        _ => counted(reach / 60, "minute", "minutes"),
+        _ if SEARCH_RANGES.last() == Some(&reach_seconds) => return None,
+        1..60 => counted(reach_seconds, "second", "seconds"),
+        _ => counted(reach_seconds / 60, "minute", "minutes"),
     };
     Some(format!(
         "were searched only within {distance} of the message"
     ))
 }
 
-async fn gather(
+async fn fetch_evidence(
     context: &mut Context<'_>,
     ids: &[Uuid],
-    message: Uuid,
+    message_id: Uuid,
 ) -> Result<Vec<(JourneyEvidence, Option<JourneyProblem>)>> {
     context
         .store
         .read_each(async |tx| {
-            let rows = journey::evidence(tx, ids).await?;
-            let trouble = first_trouble(&rows, message);
-            Ok((rows, trouble))
+            let evidence = journey::evidence(tx, ids).await?;
+            let problem = most_relevant_problem(&evidence, message_id);
+            Ok((evidence, problem))
         })
         .await
 }
 
-fn first_trouble(rows: &JourneyEvidence, message: Uuid) -> Option<JourneyProblem> {
-    let service = rows.service.as_str();
-    let dead = rows
+fn most_relevant_problem(evidence: &JourneyEvidence, message_id: Uuid) -> Option<JourneyProblem> {
+    let service = evidence.service.as_str();
+    let dead = evidence
         .dead
         .iter()
         .filter(|row| row.letter.recovered_at.is_none())
         .map(|row| JourneyProblem {
-            only_waits: false,
-            of_other_message: row.event_id.unwrap_or(row.letter.source_id) != message,
+            is_only_waiting: false,
+            is_other_message: row.event_id.unwrap_or(row.letter.source_id) != message_id,
             since: row.letter.dead_lettered_at,
             command: command!("dlq show {}", row.letter.dead_letter_id)
                 .for_service(service)
                 .line(),
         });
 
-    let work = rows
+    let work = evidence
         .work
         .iter()
         .filter(|row| row.processed_at.is_none())
         .map(|row| JourneyProblem {
-            only_waits: !is_failing(row),
-            of_other_message: row.event_id.unwrap_or(row.message_id) != message,
+            is_only_waiting: !is_failing(row),
+            is_other_message: row.event_id.unwrap_or(row.message_id) != message_id,
             since: row.created_at,
             command: command!("message show {}", row.message_id)
                 .for_service(service)
@@ -328,7 +347,7 @@ fn first_trouble(rows: &JourneyEvidence, message: Uuid) -> Option<JourneyProblem
 fn print_search_notes(
     fleet: &mut Fleet<'_>,
     correlation: Option<&Correlation>,
-    left_out: &[String],
+    omissions: &[String],
 ) {
     match correlation {
         Some(correlation) => fleet.console.note(&format!(
@@ -341,8 +360,8 @@ fn print_search_notes(
         ),
     }
 
-    for sentence in left_out {
-        fleet.console.warn(sentence);
+    for warning in omissions {
+        fleet.console.warn(warning);
     }
 
     if let Some(correlation) = correlation {
@@ -353,17 +372,17 @@ fn print_search_notes(
     }
 }
 
-fn report_unknown(fleet: &mut Fleet<'_>, id: Uuid) -> Result<ExitStatus> {
+fn report_not_found(fleet: &mut Fleet<'_>, id: Uuid) -> Result<ExitStatus> {
     let others = fleet
         .run_on_all(async |context: &mut Context<'_>| other_ids::sentences(context, &[id]).await);
     fleet.emit(&KIND, &[], summary(None, None, &[], None))?;
 
-    let sentence = match others.iter().find_map(|answer| answer.value.get(&id)) {
+    let warning = match others.iter().find_map(|answer| answer.value.get(&id)) {
         Some(other) => other.clone(),
         None if fleet.is_complete() => other_ids::not_found(id),
         None => format!("{id} was not found in any database that responded"),
     };
-    fleet.console.warn(&sentence);
+    fleet.console.warn(&warning);
 
     let any_known = false;
     let any_unknown = true;
@@ -375,13 +394,13 @@ fn report_unknown(fleet: &mut Fleet<'_>, id: Uuid) -> Result<ExitStatus> {
 }
 
 fn summary(
-    message: Option<Uuid>,
+    message_id: Option<Uuid>,
     correlation: Option<&Correlation>,
-    left_out: &[String],
-    next: Option<&str>,
+    omissions: &[String],
+    next_command: Option<&str>,
 ) -> Summary {
     let fields = [
-        ("message_id", json!(message)),
+        ("message_id", json!(message_id)),
         (
             "correlation",
             json!(correlation.map(|correlation| &correlation.id)),
@@ -390,8 +409,8 @@ fn summary(
             "followed_by",
             json!(correlation.map_or("message id", Correlation::name)),
         ),
-        ("left_out", json!(left_out)),
-        ("command", json!(next)),
+        ("left_out", json!(omissions)),
+        ("command", json!(next_command)),
     ];
 
     fields

@@ -1,4 +1,4 @@
-//! `whizbang message ..`: one message, wherever it is.
+//! `whizbang message`: subcommands that trace one message across all tables.
 
 pub mod journey;
 pub mod report;

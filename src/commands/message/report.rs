@@ -1,12 +1,11 @@
-//! `whizbang message report`: everything a developer needs to know about a message, as text to
-//! paste into a ticket.
+//! `whizbang message report`: prints a bug report about a message, to paste into a ticket.
 
 use std::fmt::Write;
 
 use clap::Args;
 use uuid::Uuid;
 
-use super::show::{TracedMessage, find};
+use super::show::{TracedMessage, find_messages};
 use crate::base::text::counted;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::redact::{Redactor, redact_formats};
@@ -37,7 +36,7 @@ pub struct MessageReportArgs {
 }
 
 impl MessageReportArgs {
-    /// A report on the messages of an operation, recorded with that operation's reason and ticket.
+    /// Creates the arguments to report on an operation's messages, reusing its reason and ticket.
     pub fn for_operation(operation: Uuid, change: &ChangeArgs) -> Self {
         let look = ViewReasonArgs {
             reason: change.reason.clone(),
@@ -52,7 +51,7 @@ impl MessageReportArgs {
         }
     }
 
-    /// Prints a report for each message in Markdown, which trackers and chats understand.
+    /// Prints a Markdown report for each message.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if !matches!(
             context.console.layout().format,
@@ -66,53 +65,54 @@ impl MessageReportArgs {
             );
         }
 
-        let named = self.ids.read(context.console)?;
+        let input = self.ids.read(context.console)?;
         let raw = false;
         let payload = PayloadFormatter::new(context, raw)?;
         let redactor = redactor(&context.settings)?;
 
-        let mut texts = Vec::new();
-        let mut unknown = named.malformed;
+        let mut reports = Vec::new();
+        let mut warnings = input.malformed;
         let mut viewed = ViewedMessages::default();
-        for id in named.ids {
+        for id in input.ids {
             let with_body = true;
-            let found = find(context, id, with_body).await?.found;
-            if found.is_empty() {
-                unknown.push(other_ids::explain(context, id).await?);
+            let messages = find_messages(context, id, with_body).await?.messages;
+            if messages.is_empty() {
+                warnings.push(other_ids::explain(context, id).await?);
             }
 
-            for message in found {
+            for message in messages {
                 message.mark_viewed(&mut viewed);
-                texts.push(render(message, &payload, &redactor));
+                reports.push(render(message, &payload, &redactor));
             }
         }
 
         viewed
             .record(context, &self.look.action_reason(&context.settings))
             .await;
-        context.console.print(&texts.join("\n---\n\n"))?;
-        for warning in &unknown {
+        context.console.print(&reports.join("\n---\n\n"))?;
+        for warning in &warnings {
             context.console.warn(warning);
         }
 
         Ok(lookup_status(
             ExitStatus::Ok,
-            !texts.is_empty(),
-            !unknown.is_empty(),
+            !reports.is_empty(),
+            !warnings.is_empty(),
         ))
     }
 }
 
-/// The full error of a message's newest dead letter, followed by the stack that the service stored
-/// separately.
-pub(super) async fn whole_error(
+/// Reads the full error of a message's newest dead letter, followed by the stack trace that the
+/// service stored separately.
+pub(super) async fn read_full_error(
     tx: &mut ReadTx<'_>,
     newest: &Incarnation,
 ) -> Result<Option<String>> {
     let id = newest.letter.dead_letter_id;
-    let found = incarnations::for_messages(tx, &[id], true).await?;
+    let with_full_errors = true;
+    let rows = incarnations::for_messages(tx, &[id], with_full_errors).await?;
     let is_newest = |row: &Incarnation| row.letter.dead_letter_id == id;
-    let Some(row) = found
+    let Some(row) = rows
         .into_iter()
         .filter_map(DecodedRow::read)
         .find(is_newest)
@@ -139,13 +139,13 @@ fn render(message: TracedMessage, payload: &PayloadFormatter, redactor: &Redacto
     let trace = &message.trace;
     let error = trace.dead.first().and_then(|newest| {
         message
-            .whole_error
+            .full_error
             .as_deref()
             .or(newest.letter.error_text.as_deref())
     });
 
     let mut text = String::new();
-    for (name, value) in facts(&message, error) {
+    for (name, value) in summary_fields(&message, error) {
         let _ = writeln!(text, "- {name}: {}", redactor.redact_text(&value));
     }
     // The link is not redacted, because a trace id looks like a secret.
@@ -164,34 +164,34 @@ fn render(message: TracedMessage, payload: &PayloadFormatter, redactor: &Redacto
     text.push_str(&markdown::block(
         "History (UTC)",
         "",
-        &history(trace, redactor),
+        &format_history(trace, redactor),
     ));
     text
 }
 
-/// The list at the top of the report. `error` is that of the newest dead letter.
-fn facts(message: &TracedMessage, error: Option<&str>) -> Vec<(&'static str, String)> {
+/// Builds the list at the top of the report. `error` is the error of the newest dead letter.
+fn summary_fields(message: &TracedMessage, error: Option<&str>) -> Vec<(&'static str, String)> {
     let trace = &message.trace;
 
-    let mut facts = vec![("message", trace.message_id.to_string())];
+    let mut fields = vec![("message", trace.message_id.to_string())];
     if let Some(message_type) = trace.message_type() {
-        facts.push(("type", message_type.to_owned()));
+        fields.push(("type", message_type.to_owned()));
     }
-    facts.push(("service", message.service.clone()));
+    fields.push(("service", message.service.clone()));
     if let Some(id) = trace.stream_id() {
-        facts.push(("stream", id.to_string()));
+        fields.push(("stream", id.to_string()));
     }
     if let Some(id) = trace.event_id()
         && id != trace.message_id
     {
-        facts.push(("event", id.to_string()));
+        fields.push(("event", id.to_string()));
     }
-    facts.push(("location", trace.locations().join("; ")));
+    fields.push(("location", trace.locations().join("; ")));
 
     if let Some(Incarnation { letter, .. }) = trace.dead.first() {
         let time = letter.dead_lettered_at.rfc3339();
         let attempts = counted(letter.attempts, "attempt", "attempts");
-        facts.extend([
+        fields.extend([
             ("dead letter", letter.dead_letter_id.to_string()),
             ("dead-lettered", format!("{time} after {attempts}")),
             ("service build", letter.generation.clone()),
@@ -199,9 +199,9 @@ fn facts(message: &TracedMessage, error: Option<&str>) -> Vec<(&'static str, Str
         ]);
     }
     if let Some(signature) = error.and_then(signature) {
-        facts.push(("error signature", signature.to_string()));
+        fields.push(("error signature", signature.to_string()));
     }
-    facts
+    fields
 }
 
 fn error_block(title: &str, error: Option<&str>, redactor: &Redactor) -> String {
@@ -231,7 +231,7 @@ fn body_blocks(stored: StoredBody, payload: &PayloadFormatter) -> String {
     text
 }
 
-fn history(trace: &MessageTrace, redactor: &Redactor) -> String {
+fn format_history(trace: &MessageTrace, redactor: &Redactor) -> String {
     let mut text = String::new();
     for entry in trace.timeline() {
         let time = entry
@@ -243,7 +243,7 @@ fn history(trace: &MessageTrace, redactor: &Redactor) -> String {
     text
 }
 
-/// `projection OrderSummary, 23 attempts`.
+/// Describes a work row, as in `projection OrderSummary, 23 attempts`.
 fn describe_row(row: &WorkRow) -> String {
     let attempts = counted(row.attempts, "attempt", "attempts");
     match &row.perspective_name {

@@ -1,9 +1,9 @@
-//! `whizbang message show`: a message wherever it is, as one timeline.
+//! `whizbang message show`: shows where a message is, with a timeline of what happened to it.
 
 use clap::Args;
 use uuid::Uuid;
 
-use super::report::whole_error;
+use super::report::read_full_error;
 use crate::base::instant::Instant;
 use crate::changes::verbs::replay::outlooks;
 use crate::domain::correlation::Correlation;
@@ -38,14 +38,14 @@ pub struct MessageShowArgs {
     pub(super) payload: PayloadArgs,
 }
 
-/// What one service knows about a message.
+/// A message and its history, as read from one service.
 pub(super) struct TracedMessage {
     pub service: String,
     dead_letter_home: String,
     pub trace: MessageTrace,
     pub body: Option<FoundBody>,
     /// The full error of the newest dead letter. It is fetched only along with the body.
-    pub whole_error: Option<String>,
+    pub full_error: Option<String>,
     pub trace_url: Option<String>,
     /// Reasons for waiting that the message's own rows do not show.
     delays: Vec<String>,
@@ -53,10 +53,10 @@ pub(super) struct TracedMessage {
 
 impl MessageShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let named = self.ids.read(context.console)?;
+        let input = self.ids.read(context.console)?;
         let payload = self.payload.formatter(context)?;
 
-        let mut unknown: Vec<String> = named
+        let mut warnings: Vec<String> = input
             .malformed
             .iter()
             .map(|word| format!("'{word}' is not a valid id"))
@@ -64,21 +64,21 @@ impl MessageShowArgs {
         let mut rows = Vec::new();
         let mut notes = Vec::new();
         let mut viewed = ViewedMessages::default();
-        for id in named.ids {
+        for id in input.ids {
             let MessageSearch {
-                mut found,
-                only_attempted,
-            } = find(context, id, payload.is_some()).await?;
-            if found.is_empty() {
+                mut messages,
+                audit_only,
+            } = find_messages(context, id, payload.is_some()).await?;
+            if messages.is_empty() {
                 match other_ids::sentences(context, &[id]).await?.remove(&id) {
-                    Some(other) => unknown.push(other),
-                    None if !only_attempted.is_empty() => found = only_attempted,
-                    None => unknown.push(other_ids::not_found(id)),
+                    Some(other) => warnings.push(other),
+                    None if !audit_only.is_empty() => messages = audit_only,
+                    None => warnings.push(other_ids::not_found(id)),
                 }
             }
 
             context.adopt_server_clock();
-            for message in found {
+            for message in messages {
                 notes.extend(message.notes().cloned());
                 message.mark_viewed(&mut viewed);
                 rows.push(message.into_row(payload.clone(), context.now()));
@@ -86,7 +86,7 @@ impl MessageShowArgs {
         }
         notes.dedup();
 
-        let next = match rows.as_slice() {
+        let suggestion = match rows.as_slice() {
             [only] => suggest_next(context, &only.service, &only.trace).await?,
             _ => None,
         };
@@ -98,14 +98,18 @@ impl MessageShowArgs {
         for note in &notes {
             context.console.note(note);
         }
-        for warning in &unknown {
+        for warning in &warnings {
             context.console.warn(warning);
         }
-        if let Some(next) = next {
-            context.console.note(&next);
+        if let Some(suggestion) = suggestion {
+            context.console.note(&suggestion);
         }
 
-        Ok(lookup_status(status, !rows.is_empty(), !unknown.is_empty()))
+        Ok(lookup_status(
+            status,
+            !rows.is_empty(),
+            !warnings.is_empty(),
+        ))
     }
 }
 
@@ -118,11 +122,11 @@ async fn suggest_next(
         (None, Some(id)) if context.console.layout().is_for_people() => {
             suggest_replay(context, service, id).await
         }
-        (next, _) => Ok(next),
+        (suggestion, _) => Ok(suggestion),
     }
 }
 
-/// Suggests the replay that would work for a dead letter of a service, or says why none would.
+/// Suggests a replay command that would work for a dead letter, or explains why none would.
 async fn suggest_replay(
     context: &mut Context<'_>,
     service: &str,
@@ -171,19 +175,19 @@ impl TracedMessage {
         } else {
             None
         };
-        let whole_error = match trace.dead.first() {
-            Some(newest) if with_body => whole_error(tx, newest).await?,
+        let full_error = match trace.dead.first() {
+            Some(newest) if with_body => read_full_error(tx, newest).await?,
             _ => None,
         };
 
         let service = tx.capabilities().service.clone();
-        let delays = hidden_delays(tx, &trace, &service).await?;
+        let delays = read_indirect_delays(tx, &trace, &service).await?;
         Ok(Self {
             service,
             dead_letter_home: tx.capabilities().dead_letter_home().to_owned(),
             trace,
             body,
-            whole_error,
+            full_error,
             trace_url,
             delays,
         })
@@ -192,10 +196,10 @@ impl TracedMessage {
     /// Adds the message to the audit log entry for this view, if its body was fetched.
     pub(super) fn mark_viewed(&self, viewed: &mut ViewedMessages) {
         if self.body.is_some() {
-            let letters = self.trace.dead.iter().map(|row| row.letter.dead_letter_id);
+            let dead_letter_ids = self.trace.dead.iter().map(|row| row.letter.dead_letter_id);
             viewed.add(
                 &self.service,
-                std::iter::once(self.trace.message_id).chain(letters),
+                std::iter::once(self.trace.message_id).chain(dead_letter_ids),
             );
         }
     }
@@ -225,22 +229,22 @@ impl TracedMessage {
 
 /// The result of looking for an id in each service.
 pub(super) struct MessageSearch {
-    pub found: Vec<TracedMessage>,
-    /// The services where only the audit log mentions the id, because somebody tried to change it.
-    only_attempted: Vec<TracedMessage>,
+    pub messages: Vec<TracedMessage>,
+    /// Traces that have only audit log entries, such as a failed attempt to change the id.
+    audit_only: Vec<TracedMessage>,
 }
 
 /// Looks for the message with this id, or else for the messages of the operation with this id.
-pub(super) async fn find(
+pub(super) async fn find_messages(
     context: &mut Context<'_>,
     id: Uuid,
     with_body: bool,
 ) -> Result<MessageSearch> {
     let mut search = find_message(context, id, with_body).await?;
-    if search.found.is_empty() {
+    if search.messages.is_empty() {
         for message_id in messages_of_operation(context, id).await? {
-            let more = find_message(context, message_id, with_body).await?;
-            search.found.extend(more.found);
+            let message_search = find_message(context, message_id, with_body).await?;
+            search.messages.extend(message_search.messages);
         }
     }
     Ok(search)
@@ -261,17 +265,17 @@ async fn find_message(
         .read_each(async |tx| TracedMessage::read(tx, id, with_body, url_template).await)
         .await?;
 
-    let (mut found, mut only_attempted): (Vec<_>, Vec<_>) = traced
+    let (mut messages, mut audit_only): (Vec<_>, Vec<_>) = traced
         .into_iter()
         .partition(|message| message.trace.is_found());
-    only_attempted.retain(|message| !message.trace.operations.is_empty());
+    audit_only.retain(|message| !message.trace.operations.is_empty());
 
-    // A shared dead letter does not show that the message belongs to a service, so it is not
-    // repeated for each.
-    let mut is_shown = found
+    // Every service that shares a dead-letter table finds the same dead letter. Show it only once,
+    // under the shared schema, unless a service has other rows for the message.
+    let mut is_shown = messages
         .iter()
         .any(|message| message.trace.has_more_than_dead_letters());
-    found.retain_mut(|message| {
+    messages.retain_mut(|message| {
         if message.trace.has_more_than_dead_letters() || message.dead_letter_home == message.service
         {
             return true;
@@ -285,13 +289,13 @@ async fn find_message(
     });
 
     Ok(MessageSearch {
-        found,
-        only_attempted,
+        messages,
+        audit_only,
     })
 }
 
-/// What keeps the message waiting although its own rows do not show it.
-async fn hidden_delays(
+/// Finds service-wide conditions that delay the message but are not visible in its own rows.
+async fn read_indirect_delays(
     tx: &mut ReadTx<'_>,
     trace: &MessageTrace,
     service: &str,
@@ -302,8 +306,8 @@ async fn hidden_delays(
         .filter(|row| row.processed_at.is_none())
         .collect();
     let in_inbox = waiting.iter().any(|row| row.table == WorkTable::Inbox);
-    let grouped = waiting.iter().any(|row| row.coalesce_group.is_some());
-    if waiting.is_empty() || !(in_inbox || grouped || delays::are_possible(tx).await?) {
+    let is_grouped = waiting.iter().any(|row| row.coalesce_group.is_some());
+    if waiting.is_empty() || !(in_inbox || is_grouped || delays::are_possible(tx).await?) {
         return Ok(Vec::new());
     }
 
@@ -315,7 +319,7 @@ async fn hidden_delays(
 
     let claims_stopped = !circumstances.idle_instances.is_empty()
         || circumstances.partition_map_valid == Some(false);
-    if grouped
+    if is_grouped
         || claims_stopped
         || circumstances.unstamped.first.is_some()
         || !circumstances.partitions.is_empty()
@@ -331,25 +335,24 @@ async fn hidden_delays(
     Ok(notes)
 }
 
-/// The messages behind an id that names an operation, or a deleted dead letter that is in the audit
-/// log.
+/// Fetches the message ids that the audit log has for an operation or a deleted dead letter.
 pub async fn messages_of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uuid>> {
-    let found = context
+    let per_service = context
         .store
         .read_each(async |tx| {
             messages::ids_in_audit_log(tx, id, MAX_PER_OPERATION as i64 + 1).await
         })
         .await?;
 
-    let mut messages: Vec<Uuid> = Vec::new();
-    for message in found.into_iter().flatten() {
-        if !messages.contains(&message) {
-            messages.push(message);
+    let mut message_ids: Vec<Uuid> = Vec::new();
+    for message_id in per_service.into_iter().flatten() {
+        if !message_ids.contains(&message_id) {
+            message_ids.push(message_id);
         }
     }
 
-    if messages.len() > MAX_PER_OPERATION {
-        messages.truncate(MAX_PER_OPERATION);
+    if message_ids.len() > MAX_PER_OPERATION {
+        message_ids.truncate(MAX_PER_OPERATION);
         context.console.warn(&format!(
             "showing only {MAX_PER_OPERATION} of the operation's messages; to report on every \
              message it changed, run {} | {}",
@@ -358,7 +361,7 @@ pub async fn messages_of_operation(context: &mut Context<'_>, id: Uuid) -> Resul
         ));
     }
 
-    Ok(messages)
+    Ok(message_ids)
 }
 
 pub struct MessageDetails {
@@ -379,14 +382,14 @@ impl MessageDetails {
         )
     }
 
-    /// `None` unless the event is something other than the message itself.
+    /// Returns the id of the underlying event, if it differs from the message id.
     fn event_id(&self) -> Option<Uuid> {
         self.trace
             .event_id()
             .filter(|id| *id != self.trace.message_id)
     }
 
-    fn next(&self, service: &str) -> String {
+    fn describe_outlook(&self, service: &str) -> String {
         self.trace.outlooks(self.now, service).join("; ")
     }
 
@@ -399,7 +402,7 @@ impl MessageDetails {
     }
 }
 
-const WORK_ROWS: &[Field<WorkRow>] = &[
+const WORK_ROW_COLUMNS: &[Field<WorkRow>] = &[
     Column::new("table", "outbox, inbox or perspective")
         .with_cell(|row| row.table.to_string().into()),
     Column::new(
@@ -448,7 +451,7 @@ const WORK_ROWS: &[Field<WorkRow>] = &[
         .with_cell(|row| row.error.clone().into()),
 ];
 
-const TIMELINE: &[Field<TimelineEntry>] = &[
+const TIMELINE_COLUMNS: &[Field<TimelineEntry>] = &[
     Column::new("time", "the time; infinity if it waits indefinitely")
         .with_cell(|entry| entry.time.into()),
     Column::new("what", "what happened or is scheduled to happen")
@@ -490,7 +493,7 @@ pub static KIND: ReportKind<InService<MessageDetails>> = ReportKind {
         Column::new("next", "description of what happens to it next")
             .leading()
             .with_label("What's next")
-            .with_cell(|message| message.next(&message.service).into()),
+            .with_cell(|message| message.describe_outlook(&message.service).into()),
         Column::new(
             "trace_url",
             "link to its trace; null without `trace_url` in the profile, or without a trace id",
@@ -500,15 +503,15 @@ pub static KIND: ReportKind<InService<MessageDetails>> = ReportKind {
         Column::nested(
             "work_rows",
             "its work rows, including projection rows if it is an event",
-            &WORK_ROWS,
+            &WORK_ROW_COLUMNS,
         )
-        .with_cell(|message| NestedRows::new(WORK_ROWS, &message.trace.work).into()),
+        .with_cell(|message| NestedRows::new(WORK_ROW_COLUMNS, &message.trace.work).into()),
         Column::nested(
             "timeline",
             "what happened and what is planned, oldest first",
-            &TIMELINE,
+            &TIMELINE_COLUMNS,
         )
-        .with_cell(|message| NestedRows::new(TIMELINE, message.trace.timeline()).into()),
+        .with_cell(|message| NestedRows::new(TIMELINE_COLUMNS, message.trace.timeline()).into()),
         Column::new(
             "body_from",
             "where the body was found; only with --payload or --raw",

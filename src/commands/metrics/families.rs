@@ -2,7 +2,7 @@
 
 use crate::output::format::MetricFamily;
 
-/// The names of all metrics, for checking texts that refer to them.
+/// Returns the names of all metrics, so that documents that mention them can be checked.
 pub fn names() -> impl Iterator<Item = &'static str> {
     FAMILIES.iter().map(|family| family.name)
 }

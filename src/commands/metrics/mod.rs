@@ -1,4 +1,4 @@
-//! `whizbang metrics`: the state of each service in Prometheus format.
+//! `whizbang metrics`: exports the state of each service in Prometheus format.
 
 mod families;
 mod samples;
@@ -10,7 +10,7 @@ use clap::Args;
 pub use self::families::names;
 
 use self::families::FAMILIES;
-use self::samples::OTHER;
+use self::samples::OTHER_LABEL;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::filter::DeadLetterFilter;
 use crate::error::{Error, ExitStatus, Result};
@@ -57,7 +57,7 @@ struct ServiceMetrics {
 /// Unrecovered dead letters by message type.
 struct TypeCounts {
     /// The most frequent types, which get a label of their own.
-    named: Vec<(String, i64)>,
+    top_types: Vec<(String, i64)>,
     /// The count of all types.
     total: i64,
 }
@@ -68,64 +68,63 @@ impl MetricsArgs {
     /// Unreadable parts are omitted with a warning and determine the exit code. Any failure leaves
     /// the text file unchanged.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let file = self.destination(context.console)?;
+        let file = self.open_textfile(context.console)?;
         let (mut exposition, status) = match self.collect(context).await {
             Ok((exposition, status)) => (exposition, Ok(status)),
             Err(error) => (Exposition::new(FAMILIES), Err(error)),
         };
 
-        let up = matches!(status, Ok(ExitStatus::Ok));
+        let is_up = matches!(status, Ok(ExitStatus::Ok));
         let mut liveness = Exposition::new(FAMILIES);
         liveness.count(
             "whizbang_up",
             &[("database", &context.settings.target.database.value)],
-            up.into(),
+            is_up.into(),
         );
         exposition.append(&liveness);
 
-        // Keep the old file. Its age reveals the problem, whereas missing metrics would go
-        // unnoticed.
-        if file.is_none() || up {
-            write(context.console, file, &exposition)?;
+        // On failure, keep the old file. Its age reveals the problem, whereas missing metrics would
+        // go unnoticed.
+        if file.is_none() || is_up {
+            write_exposition(context.console, file, &exposition)?;
         }
 
         status
     }
 
-    /// One database must not silence the others, so the file is always written, and `whizbang_up`
-    /// shows which ones are missing.
+    /// Exports the metrics of a fleet. The file is written even if some databases fail, and
+    /// `whizbang_up` shows which ones did.
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
-        let file = self.destination(fleet.console)?;
+        let file = self.open_textfile(fleet.console)?;
         let answers = fleet.run_on_all(async |context| {
-            let for_people = false;
-            partial_reads::choose_depth(context, for_people)?;
+            let is_human_readable = false;
+            partial_reads::choose_depth(context, is_human_readable)?;
             let collected = self.collect(context).await;
             partial_reads::warn(context);
             collected
         });
 
-        let mut all = Exposition::new(FAMILIES);
+        let mut combined = Exposition::new(FAMILIES);
         let mut status = ExitStatus::Ok;
         for FleetAnswer { profile, value } in answers {
             let (exposition, profile_status) = value;
-            let up = profile_status == ExitStatus::Ok;
-            all.append(&exposition);
-            all.count("whizbang_up", &[("profile", &profile)], up.into());
-            if !up {
+            let is_up = profile_status == ExitStatus::Ok;
+            combined.append(&exposition);
+            combined.count("whizbang_up", &[("profile", &profile)], is_up.into());
+            if !is_up {
                 status = ExitStatus::Partial;
             }
         }
         for (profile, _) in fleet.failures() {
-            all.count("whizbang_up", &[("profile", profile)], 0);
+            combined.count("whizbang_up", &[("profile", profile)], 0);
         }
 
-        write(fleet.console, file, &all)?;
+        write_exposition(fleet.console, file, &combined)?;
         Ok(status)
     }
 
-    /// Opens the file, if there is one, so that it is known to be writable before any database is
-    /// asked.
-    fn destination(&self, console: &mut Console) -> Result<Option<AtomicFile>> {
+    /// Opens the `--textfile`, if any. This is done first, to fail before querying a database.
+    fn open_textfile(&self, console: &mut Console) -> Result<Option<AtomicFile>> {
         if console.layout().format != Format::Table {
             return Err(
                 Error::usage("metrics are always printed in Prometheus format")
@@ -148,7 +147,7 @@ impl MetricsArgs {
         let mut services = Vec::new();
         let options = CheckOptions::new(context, self.min_attempts);
         for vitals in ServiceVitals::fetch(&mut context.store, &options).await? {
-            services.push(self.fetch(&mut context.store, vitals).await);
+            services.push(self.fetch_service_metrics(&mut context.store, vitals).await);
         }
 
         // Two databases may each have a service of the same name.
@@ -173,7 +172,11 @@ impl MetricsArgs {
     }
 
     /// Fetches the data that only `metrics` reports.
-    async fn fetch(&self, store: &mut Store, mut vitals: ServiceVitals) -> ServiceMetrics {
+    async fn fetch_service_metrics(
+        &self,
+        store: &mut Store,
+        mut vitals: ServiceVitals,
+    ) -> ServiceMetrics {
         let types = if vitals.dead_letters.is_some() {
             vitals
                 .try_read(store, async |tx| self.count_types(tx).await)
@@ -206,25 +209,29 @@ impl MetricsArgs {
         // The total comes with each row, so at least one row is needed.
         let limit = Some(self.types.max(1));
 
-        let mut named = Vec::new();
+        let mut top_types = Vec::new();
         let mut total = 0;
         counts::count(tx, &filter, DeadLetterCountBy::Type, limit, |counted| {
             total = counted.total;
             // A type that is literally named "other" joins the catch-all label.
             if let Some(name) = counted.key
-                && name != OTHER
+                && name != OTHER_LABEL
             {
-                named.push((name, counted.count));
+                top_types.push((name, counted.count));
             }
         })
         .await?;
 
-        named.truncate(usize::try_from(self.types).unwrap_or(usize::MAX));
-        Ok(TypeCounts { named, total })
+        top_types.truncate(usize::try_from(self.types).unwrap_or(usize::MAX));
+        Ok(TypeCounts { top_types, total })
     }
 }
 
-fn write(console: &mut Console, file: Option<AtomicFile>, exposition: &Exposition) -> Result<()> {
+fn write_exposition(
+    console: &mut Console,
+    file: Option<AtomicFile>,
+    exposition: &Exposition,
+) -> Result<()> {
     let Some(mut file) = file else {
         return console.print(&exposition.text());
     };

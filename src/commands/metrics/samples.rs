@@ -1,4 +1,4 @@
-//! Turns what was read from one service into samples.
+//! Converts one service's data to Prometheus samples.
 
 use std::collections::BTreeMap;
 
@@ -16,8 +16,8 @@ use crate::output::format::Exposition;
 use crate::store::operator::activity::OperationCount;
 use crate::store::operator::findings::LastCheck;
 
-/// Stands for every value that has no label of its own.
-pub(super) const OTHER: &str = "other";
+/// The label value that groups everything without a label of its own.
+pub(super) const OTHER_LABEL: &str = "other";
 
 const ENDED_STATES: [&str; 4] = ["settled", "refused", "failed", "cancelled"];
 
@@ -58,8 +58,8 @@ impl ServiceMetrics {
         for table in WorkTable::ALL {
             expose_table(out, service, vitals, table);
         }
-        for finding in &vitals.findings {
-            expose_check(out, service, finding);
+        for result in &vitals.findings {
+            expose_check(out, service, result);
         }
         if partial_view || !vitals.parts.is_empty() {
             out.count("whizbang_partial", &[service], 1);
@@ -101,7 +101,7 @@ fn expose_table(
 
         out.count("whizbang_failed_work_rows", &labels, states.failed);
         out.count("whizbang_poison_candidates", &labels, states.poison);
-        if let Some(age) = age(vitals.now, vitals.oldest_waiting(table)) {
+        if let Some(age) = age_seconds(vitals.now, vitals.oldest_waiting(table)) {
             out.add("whizbang_oldest_waiting_row_age_seconds", &labels, age);
         }
     }
@@ -118,15 +118,15 @@ fn expose_table(
     }
 }
 
-fn expose_check(out: &mut Exposition, service: MetricLabel<'_>, finding: &CheckResult) {
-    let check = ("check", finding.name);
-    let state = match finding.state {
+fn expose_check(out: &mut Exposition, service: MetricLabel<'_>, result: &CheckResult) {
+    let check = ("check", result.name);
+    let state = match result.state {
         CheckState::Ok => 0,
         CheckState::Warning => 1,
         CheckState::Critical => 2,
         CheckState::Unknown => 3,
     };
-    let acknowledged = finding.acknowledged.is_some().into();
+    let acknowledged = result.acknowledged.is_some().into();
     out.count("whizbang_check_state", &[service, check], state);
     out.count(
         "whizbang_check_acknowledged",
@@ -134,12 +134,12 @@ fn expose_check(out: &mut Exposition, service: MetricLabel<'_>, finding: &CheckR
         acknowledged,
     );
 
-    if finding.partial {
+    if result.partial {
         return;
     }
-    for measured in &finding.measured {
-        if let Some(value) = measured.value.number() {
-            let labels = [service, check, ("measure", measured.label.as_str())];
+    for measurement in &result.measured {
+        if let Some(value) = measurement.value.number() {
+            let labels = [service, check, ("measure", measurement.label.as_str())];
             out.add("whizbang_check_value", &labels, value);
         }
     }
@@ -160,7 +160,7 @@ fn expose_dead_letters(out: &mut Exposition, service: MetricLabel<'_>, vitals: &
         out.count("whizbang_dead_letters", &labels, count);
     }
 
-    for (reason, count) in bounded_reasons(&totals.unrecovered_by_reason()) {
+    for (reason, count) in count_by_reason_label(&totals.unrecovered_by_reason()) {
         let labels = [service, ("reason", reason.as_str())];
         out.count(
             "whizbang_unrecovered_dead_letters_by_reason",
@@ -173,12 +173,12 @@ fn expose_dead_letters(out: &mut Exposition, service: MetricLabel<'_>, vitals: &
 fn expose_types(out: &mut Exposition, service: MetricLabel<'_>, types: &TypeCounts) {
     const METRIC: &str = "whizbang_unrecovered_dead_letters_by_type";
 
-    let mut other = types.total;
-    for (name, count) in &types.named {
+    let mut other_count = types.total;
+    for (name, count) in &types.top_types {
         out.count(METRIC, &[service, ("type", name)], *count);
-        other -= count;
+        other_count -= count;
     }
-    out.count(METRIC, &[service, ("type", OTHER)], other);
+    out.count(METRIC, &[service, ("type", OTHER_LABEL)], other_count);
 }
 
 fn expose_invariants(out: &mut Exposition, service: MetricLabel<'_>, checks: &[LastCheck]) {
@@ -189,9 +189,12 @@ fn expose_invariants(out: &mut Exposition, service: MetricLabel<'_>, checks: &[L
         return;
     };
 
-    let open: i64 = checks.iter().map(|check| check.open).sum();
-    let critical: i64 = checks.iter().map(|check| check.critical).sum();
-    for (severity, count) in [("critical", critical), ("warning", open - critical)] {
+    let open_count: i64 = checks.iter().map(|check| check.open).sum();
+    let critical_count: i64 = checks.iter().map(|check| check.critical).sum();
+    for (severity, count) in [
+        ("critical", critical_count),
+        ("warning", open_count - critical_count),
+    ] {
         out.count(
             "whizbang_open_findings",
             &[service, ("severity", severity)],
@@ -209,8 +212,8 @@ fn whole_seconds(micros: i64) -> f64 {
     micros.div_euclid(1_000_000) as f64
 }
 
-/// The age in seconds: 0 if nothing waits, `None` if the time is -infinity.
-fn age(now: Instant, oldest: Option<Instant>) -> Option<f64> {
+/// Returns the age of the oldest waiting row: 0 if there is none, `None` if its time is -infinity.
+fn age_seconds(now: Instant, oldest: Option<Instant>) -> Option<f64> {
     match oldest {
         None => Some(0.0),
         Some(oldest) if oldest >= now => Some(0.0),
@@ -218,16 +221,20 @@ fn age(now: Instant, oldest: Option<Instant>) -> Option<f64> {
     }
 }
 
-/// The known reasons by name, and the sum of all others.
-fn bounded_reasons(reasons: &[(FailureReason, i64)]) -> BTreeMap<String, i64> {
-    let mut named = BTreeMap::new();
+/// Counts by reason, merging unknown reasons into one label to bound the label's cardinality.
+fn count_by_reason_label(reasons: &[(FailureReason, i64)]) -> BTreeMap<String, i64> {
+    let mut counts = BTreeMap::new();
     for (reason, count) in reasons {
         let name = reason.to_string();
         let is_known = FailureReason::names().any(|known| known == name);
-        let label = if is_known { name } else { OTHER.to_owned() };
-        *named.entry(label).or_default() += count;
+        let label = if is_known {
+            name
+        } else {
+            OTHER_LABEL.to_owned()
+        };
+        *counts.entry(label).or_default() += count;
     }
-    named
+    counts
 }
 
 fn expose_operations(
@@ -236,25 +243,26 @@ fn expose_operations(
     operations: &[OperationCount],
 ) {
     let actions = || ChangeAction::ALL.iter().map(|action| action.name());
-    let mut open = 0;
+    let mut open_count = 0;
     let mut ended: BTreeMap<(&str, &str), i64> = BTreeMap::new();
     let mut items: BTreeMap<(&str, &str), i64> = BTreeMap::new();
 
-    // Prometheus sees no increase in a counter that first appears with a value above 0.
-    for action in actions().chain([OTHER]) {
+    // Initialize every series to 0, because Prometheus sees no increase in a counter that first
+    // appears with a higher value.
+    for action in actions().chain([OTHER_LABEL]) {
         ended.extend(ENDED_STATES.map(|state| ((action, state), 0)));
         items.extend(ITEM_RESULTS.map(|result| ((action, result), 0)));
     }
 
     for group in operations {
         let Some(state) = ENDED_STATES.into_iter().find(|state| *state == group.state) else {
-            open += group.operations;
+            open_count += group.operations;
             continue;
         };
 
         let action = actions()
             .find(|name| *name == group.action)
-            .unwrap_or(OTHER);
+            .unwrap_or(OTHER_LABEL);
         *ended.entry((action, state)).or_default() += group.operations;
         let counts = [group.done, group.skipped, group.failed];
         for (result, count) in ITEM_RESULTS.into_iter().zip(counts) {
@@ -262,7 +270,7 @@ fn expose_operations(
         }
     }
 
-    out.count("whizbang_open_operations", &[service], open);
+    out.count("whizbang_open_operations", &[service], open_count);
     for ((action, state), count) in ended {
         let labels = [service, ("action", action), ("state", state)];
         out.count("whizbang_operations_total", &labels, count);

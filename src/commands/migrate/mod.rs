@@ -1,5 +1,6 @@
-//! `whizbang migrate ..`: the `whizbang_operator` schema, and an empty Whizbang schema for a
-//! stand-alone database.
+//! `whizbang migrate`: subcommands that manage the `whizbang_operator` schema and its grants.
+//!
+//! They can also create an empty Whizbang schema in a stand-alone database.
 
 pub mod grants;
 pub mod plan;

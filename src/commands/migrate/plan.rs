@@ -1,4 +1,4 @@
-//! `whizbang migrate plan`: the pending migrations as a script for a DBA.
+//! `whizbang migrate plan`: prints the pending migrations as a script for a DBA.
 
 use clap::Args;
 
@@ -15,10 +15,10 @@ pub struct MigratePlanArgs {
 }
 
 impl MigratePlanArgs {
-    /// Prints the script. `--stand-alone` is a conflict (6) if the tables belong to a real service.
+    /// Prints the script. With `--stand-alone`, fails if the tables belong to a real service.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         super::require_table_format(context, "plan")?;
-        let (status, stand_alone) = super::run::read_status(context, self.stand_alone).await?;
+        let (status, stand_alone) = super::run::fetch_status(context, self.stand_alone).await?;
         let script = migrate::script(&status, stand_alone.as_ref())?;
         context.console.print(&script)?;
         Ok(ExitStatus::Ok)

@@ -25,22 +25,22 @@ pub struct MigrateRunArgs {
 
 impl MigrateRunArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        // The count is a precondition here, so that a dry run still lists the migrations.
+        // Check `--expect` as a precondition instead, so that a dry run still lists the migrations.
         let flags = ChangeArgs {
             expect: None,
             ..self.change.clone()
         };
-        let step = OneStepChange::new(context, ChangeAction::Migrate, &flags)?;
+        let change = OneStepChange::new(context, ChangeAction::Migrate, &flags)?;
 
-        let (status, stand_alone) = read_status(context, self.stand_alone).await?;
+        let (status, stand_alone) = fetch_status(context, self.stand_alone).await?;
         status.require_known()?;
         let planned = planned_outcomes(&status, stand_alone.as_ref());
         let up_to_date = planned.is_empty();
         let precondition = if up_to_date {
-            // Deploy scripts run the same command again and again.
+            // Deploy scripts rerun the same command, so an unmet `--expect` is only a warning here.
             let expects_some = self.change.expect.is_some_and(|expected| expected > 0);
-            let unused = expects_some.then_some("--expect");
-            warn_of_unused(context.console, unused, "when no migration is pending");
+            let unused_flag = expects_some.then_some("--expect");
+            warn_of_unused(context.console, unused_flag, "when no migration is pending");
             context
                 .console
                 .note("The whizbang_operator schema is up to date.");
@@ -54,27 +54,28 @@ impl MigrateRunArgs {
             .map(|migration| migration.version)
             .collect();
 
-        step.items(planned)
+        change
+            .items(planned)
             .selection(json!({"migrations": versions}))
             .parameters(json!({"stand_alone": stand_alone.map(|plan| plan.schema)}))
             .precondition(precondition)
-            .run(context, async |context, request| {
-                let settled = if up_to_date {
+            .run(context, async |context, spec| {
+                let result = if up_to_date {
                     OperationResult {
-                        operation_id: request.operation_id,
+                        operation_id: spec.operation_id,
                         outcomes: Vec::new(),
                     }
                 } else {
-                    context.store.migrate(request, self.stand_alone).await?
+                    context.store.migrate(spec, self.stand_alone).await?
                 };
 
-                OneStepChange::report(context, ChangeAction::Migrate, &settled)
+                OneStepChange::report(context, ChangeAction::Migrate, &result)
             })
             .await
     }
 }
 
-/// Fails if `pending` differs from `--expect` (6), or if the connection goes through a pooler (78).
+/// Fails if `pending` differs from `--expect`, or if the connection goes through a pooler.
 async fn check_preconditions(
     context: &mut Context<'_>,
     pending: u64,
@@ -97,7 +98,8 @@ fn planned_outcomes(
 
     let mut outcomes = Vec::new();
     if let Some(stand_alone) = stand_alone {
-        outcomes.extend(stand_alone.outcome(false));
+        let is_done = false;
+        outcomes.extend(stand_alone.outcome(is_done));
     }
     for migration in status.pending() {
         outcomes.push(ItemOutcome::new(
@@ -110,7 +112,7 @@ fn planned_outcomes(
 }
 
 /// Reads the migration status and, if requested, the plan for the stand-alone schema.
-pub(super) async fn read_status(
+pub(super) async fn fetch_status(
     context: &mut Context<'_>,
     stand_alone: bool,
 ) -> Result<(MigrationStatus, Option<StandAlonePlan>)> {

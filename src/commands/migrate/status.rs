@@ -1,4 +1,4 @@
-//! `whizbang migrate status`: which migrations of the `whizbang_operator` schema are applied.
+//! `whizbang migrate status`: shows which `whizbang_operator` migrations have been applied.
 
 use clap::Args;
 use serde_json::json;

@@ -5,7 +5,7 @@
 use clap::Args;
 use uuid::Uuid;
 
-use super::show::{find_open, inherit_reason, repeat_warnings};
+use super::show::{fetch_open_operation, inherit_reason, repeat_warnings};
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk::pace::{BulkPace, PaceArgs};
 use crate::changes::engine::bulk::{self, PlanOptions};
@@ -39,16 +39,18 @@ pub struct OperationApplyArgs {
 
 impl OperationApplyArgs {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
+        // Validate `--columns` before changing anything.
         context.console.layout().select_columns(&report::RESULTS)?;
-        let operation = find_open(context, self.id).await?;
+        let operation = fetch_open_operation(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
 
-        let step = OneStepChange::on_operation(context, self.id, &operation, &self.change)?;
-        let action = step.action();
-        let pending = operation.tally().pending;
+        let change = OneStepChange::on_operation(context, self.id, &operation, &self.change)?;
+        let action = change.action();
+        let pending_count = operation.tally().pending;
         let pace = self.pace.pace(action, &operation.parameters)?;
         let canary_choice = if context.settings.is_production() {
-            self.pace.require_canary_choice(action, &pace, pending)
+            self.pace
+                .require_canary_choice(action, &pace, pending_count)
         } else {
             Ok(())
         };
@@ -57,14 +59,15 @@ impl OperationApplyArgs {
         repeat_warnings(context, &plan);
         pace.warn_of_unused(context.console);
 
-        step.needs_approver(operation.awaits)
+        change
+            .needs_approver(operation.awaits)
             .precondition(canary_choice)
-            .run(context, async |context, request| {
+            .run(context, async |context, spec| {
                 // The dead letters could not be reserved until the plan was approved.
                 if plan.reserve && operation.decision.is_some() {
-                    bulk::reserve(context, request).await?;
+                    bulk::reserve(context, spec).await?;
                 }
-                self.run_remaining(context, request, pace).await
+                self.run_remaining(context, spec, pace).await
             })
             .await
     }
@@ -72,19 +75,19 @@ impl OperationApplyArgs {
     async fn run_remaining(
         &self,
         context: &mut Context<'_>,
-        request: &OperationSpec,
+        spec: &OperationSpec,
         pace: BulkPace,
     ) -> Result<Conclusion> {
-        if request.action.is_repair() {
+        if spec.action.is_repair() {
             warn_of_unused(
                 context.console,
                 self.pace.between_chunks(),
                 "on a saga repair",
             );
-            return saga::manual_repair::apply(context, request).await;
+            return saga::manual_repair::apply(context, spec).await;
         }
 
-        let verb = verbs::from_plan(context, request, &self.change).await?;
-        bulk::apply(context, verb.as_ref(), request, self.chunk, pace).await
+        let verb = verbs::from_plan(context, spec, &self.change).await?;
+        bulk::apply(context, verb.as_ref(), spec, self.chunk, pace).await
     }
 }

@@ -3,7 +3,7 @@
 use clap::Args;
 use uuid::Uuid;
 
-use super::show::{find_open, inherit_reason};
+use super::show::{fetch_open_operation, inherit_reason};
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk;
 use crate::changes::{OneStepChange, PromptPolicy, check_expected, follow_up, report};
@@ -14,7 +14,7 @@ use crate::session::context::Context;
 use crate::store::OperationSpec;
 use crate::store::operator::repairs;
 
-/// How many lock timeouts to wait for running chunks.
+/// The number of times to retry after a lock timeout, while waiting for running chunks to commit.
 const MAX_RETRIES: u32 = 30;
 
 #[derive(Args, Clone, Debug)]
@@ -31,23 +31,25 @@ impl OperationCancelArgs {
     /// Cancels the operation once any running chunk has committed. There is no prompt, because this
     /// only stops work.
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
+        // Validate `--columns` before changing anything.
         context.console.layout().select_columns(&report::RESULTS)?;
-        let withdraws = context.is_requester() && !self.change.dry_run;
-        if withdraws && context.store.cancel_request(self.id).await? {
+        let is_withdrawing_request = context.is_requester() && !self.change.dry_run;
+        if is_withdrawing_request && context.store.cancel_request(self.id).await? {
             context
                 .console
                 .note("cancelled the request before it changed anything");
             return Ok(ExitStatus::Ok.into());
         }
 
-        let operation = find_open(context, self.id).await?;
+        let operation = fetch_open_operation(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
-        let step = OneStepChange::on_operation(context, self.id, &operation, &self.change)?;
+        let change = OneStepChange::on_operation(context, self.id, &operation, &self.change)?;
         check_expected(operation.tally().matched(), self.change.expect)?;
 
-        // This takes effect at once, whereas the cancellation itself needs a runner.
-        let is_abandoned = withdraws && context.store.abandon_request(self.id).await?;
-        step.prompt(PromptPolicy::Never)
+        // Abandoning takes effect immediately, whereas the cancellation itself needs a runner.
+        let is_abandoned = is_withdrawing_request && context.store.abandon_request(self.id).await?;
+        change
+            .prompt(PromptPolicy::Never)
             .run(context, cancel)
             .await
             .map_err(|error| match error.status() {
@@ -59,12 +61,12 @@ impl OperationCancelArgs {
     }
 }
 
-async fn cancel(context: &mut Context<'_>, request: &OperationSpec) -> Result<Conclusion> {
-    let id = request.operation_id;
-    let actor = bulk::attribution(request);
+async fn cancel(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Conclusion> {
+    let id = spec.operation_id;
+    let actor = bulk::attribution(spec);
     let mut retries = 0;
     let tally = loop {
-        match context.store.cancel_operation(request, &actor).await {
+        match context.store.cancel_operation(spec, &actor).await {
             // A running chunk can outlast the lock timeout.
             Err(error) if error.status() == ExitStatus::Conflict && retries < MAX_RETRIES => {
                 retries += 1;
@@ -72,14 +74,15 @@ async fn cancel(context: &mut Context<'_>, request: &OperationSpec) -> Result<Co
             result => break result?,
         }
 
-        find_open(context, id).await?;
+        // Stop retrying if the operation has ended or can no longer be cancelled.
+        fetch_open_operation(context, id).await?;
         context
             .store
-            .read_bare(async |tx| repairs::require_no_effect(tx, request).await)
+            .read_bare(async |tx| repairs::require_no_effect(tx, spec).await)
             .await?;
     };
 
-    let reported = report::report_recorded(context, id, request.action.name(), tally).await;
-    follow_up(context.console, request.action, id, tally);
+    let reported = report::report_recorded(context, id, spec.action.name(), tally).await;
+    follow_up(context.console, spec.action, id, tally);
     reported.map(|()| ExitStatus::Ok.into())
 }

@@ -1,10 +1,10 @@
-//! `whizbang operation approve` and `reject`: an approver's decision on an operation.
+//! `whizbang operation approve` and `reject`: record an approver's decision on an operation.
 
 use clap::Args;
 use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
-use super::show::{find, find_open, repeat_warnings};
+use super::show::{fetch_open_operation, fetch_operation, repeat_warnings};
 use crate::base::ids::parse_uuid;
 use crate::base::text::counted;
 use crate::changes::engine::bulk;
@@ -31,17 +31,18 @@ pub struct OperationDecideArgs {
 }
 
 impl OperationDecideArgs {
-    /// Shows the plan, and records a decision on exactly that plan. The database role that planned
-    /// it is refused (9).
+    /// Shows the plan, and records a decision on exactly that plan. The database role that created
+    /// the plan may not decide on it.
     pub async fn run(
         self,
         context: &mut Context<'_>,
         decision: ApprovalDecision,
     ) -> Result<Conclusion> {
+        // Validate the reason and `--columns` before connecting.
         changes::reason(context, &self.change)?;
         context.console.layout().select_columns(&report::RESULTS)?;
-        let operation = find_open(context, self.id).await?;
-        let step = OneStepChange::on_operation(context, self.id, &operation, &self.change)?;
+        let operation = fetch_open_operation(context, self.id).await?;
+        let change = OneStepChange::on_operation(context, self.id, &operation, &self.change)?;
 
         // An approved plan can still be rejected, which withdraws the approval.
         let can_decide = operation.awaits
@@ -55,25 +56,26 @@ impl OperationDecideArgs {
             }
         };
 
-        describe_plan(context, self.id, &operation)?;
+        print_plan(context, self.id, &operation)?;
 
         let prompt = match decision {
             ApprovalDecision::Approved => PromptPolicy::Always,
             ApprovalDecision::Rejected => PromptPolicy::Never,
         };
-        step.prompt(prompt)
-            .run(context, async |context, request| {
-                decide(context, request, digest, decision).await
+        change
+            .prompt(prompt)
+            .run(context, async |context, spec| {
+                record_decision(context, spec, digest, decision).await
             })
             .await
     }
 }
 
-fn describe_plan(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress) -> Result<()> {
-    let since = operation.started_at.ago(context.now());
+fn print_plan(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress) -> Result<()> {
+    let planned_ago = operation.started_at.ago(context.now());
     let console = &mut *context.console;
     console.note(&format!(
-        "{} of {}, planned {since} by {} (role {}): {}",
+        "{} of {}, planned {planned_ago} by {} (role {}): {}",
         operation.action,
         counted(operation.matched, "item", "items"),
         operation.actor,
@@ -82,7 +84,7 @@ fn describe_plan(context: &mut Context<'_>, id: Uuid, operation: &OperationProgr
     ));
     console.note(&format!("selection: {}", operation.selection));
 
-    let options = options(&operation.parameters);
+    let options = notable_options(&operation.parameters);
     if !options.is_empty() {
         console.note(&format!("options: {}", Value::Object(options)));
     }
@@ -92,20 +94,20 @@ fn describe_plan(context: &mut Context<'_>, id: Uuid, operation: &OperationProgr
     Ok(())
 }
 
-async fn decide(
+async fn record_decision(
     context: &mut Context<'_>,
-    request: &OperationSpec,
+    spec: &OperationSpec,
     digest: &str,
     decision: ApprovalDecision,
 ) -> Result<Conclusion> {
-    let id = request.operation_id;
+    let id = spec.operation_id;
     context
         .store
-        .decide(request, &bulk::attribution(request), digest, decision)
+        .decide(spec, &bulk::attribution(spec), digest, decision)
         .await?;
 
-    let operation = find(context, id).await?;
-    report::report_recorded(context, id, request.action.name(), operation.tally()).await?;
+    let operation = fetch_operation(context, id).await?;
+    report::report_recorded(context, id, spec.action.name(), operation.tally()).await?;
 
     let note = match decision {
         ApprovalDecision::Approved if operation.selection.get("runner").is_some() => {
@@ -133,8 +135,8 @@ async fn decide(
     Ok(ExitStatus::Ok.into())
 }
 
-/// The recorded options, without the pace, the warnings and empty values.
-fn options(parameters: &Value) -> Map<String, Value> {
+/// Returns the recorded options, excluding the pace, the warnings and empty values.
+fn notable_options(parameters: &Value) -> Map<String, Value> {
     let empty_values = [json!(null), json!(false), json!([]), json!({})];
     let mut options = parameters.as_object().cloned().unwrap_or_default();
     options.retain(|name, value| {

@@ -1,5 +1,4 @@
-//! `whizbang operation list`: operations that wait for an approval, are planned or are running.
-//! `--ended` adds the rest.
+//! `whizbang operation list`: lists operations that are awaiting approval, planned or running.
 
 use clap::Args;
 

@@ -1,4 +1,4 @@
-//! `whizbang operation ..`: changes of many items, planned and done chunk by chunk.
+//! `whizbang operation`: subcommands that inspect, approve, apply and cancel recorded operations.
 
 pub mod apply;
 pub mod cancel;

@@ -1,4 +1,4 @@
-//! What has happened to the messages since an operation changed them.
+//! Reports what has happened to messages since an operation changed them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -26,12 +26,12 @@ pub struct OutcomeGroup {
     signature: Option<ErrorSignature>,
 }
 
-/// Up to this many messages that failed again are listed one by one.
+/// The maximum number of repeated failures that are listed individually.
 pub const MAX_LISTED_FAILURES: usize = 5;
 const ERROR_WIDTH: usize = 120;
 
-/// How many messages were handled, wait, and failed again, as a sentence.
-pub fn sentence(items: &[ItemFate]) -> String {
+/// Summarizes the outcomes, as in `8 of 10 handled, 2 failed again`.
+pub fn summarize(items: &[ItemFate]) -> String {
     let count =
         |matches: fn(MessageFate) -> bool| items.iter().filter(|item| matches(item.fate)).count();
     let handled = count(|fate| matches!(fate, MessageFate::Processed | MessageFate::Settled));
@@ -54,35 +54,35 @@ pub fn sentence(items: &[ItemFate]) -> String {
 }
 
 /// Prints the new errors of the first few messages that failed again, with commands that show more.
-pub fn print_refailed(console: &mut Console, operation: Uuid, refailed: &[&ItemFate]) {
-    for item in refailed.iter().take(MAX_LISTED_FAILURES) {
+pub fn print_repeated_failures(console: &mut Console, operation: Uuid, failures: &[&ItemFate]) {
+    for item in failures.iter().take(MAX_LISTED_FAILURES) {
         let error = item.error.as_deref().map(first_line).unwrap_or_default();
         let error = truncate_width(&escape_terminal(error), ERROR_WIDTH).into_owned();
         console.warn(&format!("{} failed again: {error}", item.message_id));
-        console.note(&format!("  details: {}", details(item).line()));
+        console.note(&format!("  details: {}", details_command(item).line()));
     }
 
-    if refailed.len() > MAX_LISTED_FAILURES {
+    if failures.len() > MAX_LISTED_FAILURES {
         let list = command!("operation show {operation} --outcomes --each");
         console.note(&format!("  list all failures: {}", list.line()));
     }
 }
 
-fn details(failed: &ItemFate) -> SuggestedCommand {
-    match failed.dead_letter_id {
-        Some(letter) => command!("dlq show {letter}"),
-        None => command!("message show {}", failed.message_id),
+fn details_command(item: &ItemFate) -> SuggestedCommand {
+    match item.dead_letter_id {
+        Some(id) => command!("dlq show {id}"),
+        None => command!("message show {}", item.message_id),
     }
 }
 
-/// Prints the outcomes of the changed messages in groups, or one row per message if `each` is set.
+/// Prints the outcomes of the changed messages in groups, or individually with `per_message`.
 ///
-/// Fails with a schema error (7) if the service keeps no dead letters.
+/// Fails with a schema error if the service keeps no dead letters.
 pub async fn report(
     context: &mut Context<'_>,
     operation: &OperationProgress,
     id: Uuid,
-    each: bool,
+    per_message: bool,
 ) -> Result<()> {
     context.store.narrow_to_service(&operation.service)?;
     let items = context
@@ -91,22 +91,22 @@ pub async fn report(
         .await?;
     context.adopt_server_clock();
 
-    let result = if items.is_empty() {
+    let note = if items.is_empty() {
         "nothing to follow, because nothing was changed or all changes were undone".to_owned()
     } else {
-        sentence(&items)
+        summarize(&items)
     };
     let summary = summary(id, &items);
     let any_maybe_deleted = items
         .iter()
         .any(|item| item.fate == MessageFate::MaybeDeleted);
-    let each = each || context.console.layout().format == Format::Ids;
-    let groups = group(id, items, each);
+    let per_message = per_message || context.console.layout().format == Format::Ids;
+    let groups = group_items(id, items, per_message);
 
     context.console.emit(&KIND, &groups, None, &summary)?;
-    context.console.note(&result);
+    context.console.note(&note);
     if let Some(group) = groups.iter().find(|group| group.first.fate.failed_again()) {
-        context.next_step("see the first failure", &details(&group.first));
+        context.next_step("see the first failure", &details_command(&group.first));
     }
     if any_maybe_deleted {
         context.console.note(
@@ -118,9 +118,9 @@ pub async fn report(
     Ok(())
 }
 
-/// Groups the items by outcome, evidence and new error, unless `each` is set. The groups are in the
-/// order of `MessageFate::ALL`, and then largest first.
-fn group(operation: Uuid, items: Vec<ItemFate>, each: bool) -> Vec<OutcomeGroup> {
+/// Groups the items by outcome, evidence and new error, unless `per_message` is set. The groups are
+/// in the order of `MessageFate::ALL`, and then largest first.
+fn group_items(operation: Uuid, items: Vec<ItemFate>, per_message: bool) -> Vec<OutcomeGroup> {
     let mut groups: Vec<OutcomeGroup> = Vec::new();
     let mut indexes = BTreeMap::new();
     for item in items {
@@ -129,7 +129,7 @@ fn group(operation: Uuid, items: Vec<ItemFate>, each: bool) -> Vec<OutcomeGroup>
             item.fate,
             item.evidence,
             signature,
-            each.then_some(item.ordinal),
+            per_message.then_some(item.ordinal),
         );
         let index = *indexes.entry(key).or_insert(groups.len());
 
@@ -167,7 +167,7 @@ fn summary(operation: Uuid, items: &[ItemFate]) -> Summary {
     summary
 }
 
-/// The error of a message that has failed again.
+/// Returns the item's error if its message has failed again.
 fn new_error(item: &ItemFate) -> Option<&str> {
     if item.fate.failed_again() {
         item.error.as_deref()

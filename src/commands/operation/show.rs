@@ -1,4 +1,4 @@
-//! `whizbang operation show`: an operation's progress and results.
+//! `whizbang operation show`: shows an operation's progress and results.
 
 use clap::Args;
 use uuid::Uuid;
@@ -38,7 +38,7 @@ pub struct OperationShowArgs {
 impl OperationShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let id = self.id;
-        let operation = find(context, id).await?;
+        let operation = fetch_operation(context, id).await?;
         self.print_heading(context, &operation).await?;
 
         if self.outcomes {
@@ -59,7 +59,7 @@ impl OperationShowArgs {
         Ok(ExitStatus::Ok)
     }
 
-    /// Says who planned the operation and why, and whether it was approved or pruned.
+    /// Prints who planned the operation and why, and whether it was approved or pruned.
     async fn print_heading(
         &self,
         context: &mut Context<'_>,
@@ -74,9 +74,9 @@ impl OperationShowArgs {
             started_at,
             ..
         } = operation;
-        let since = started_at.ago(context.now());
+        let planned_ago = started_at.ago(context.now());
         context.console.note(&format!(
-            "{action}, {state}; planned {since} by {actor} (role {database_role}): {reason}"
+            "{action}, {state}; planned {planned_ago} by {actor} (role {database_role}): {reason}"
         ));
 
         if let Some(approval) = approver::approval_status(operation, context.now()) {
@@ -100,21 +100,21 @@ impl OperationShowArgs {
 }
 
 /// For more messages than this, looking up the outcomes takes too long to do by default.
-const MAX_OUTCOMES: u64 = 2_000;
+const MAX_DEFAULT_OUTCOMES: u64 = 2_000;
 
-/// Summarizes the outcomes of the messages that the operation let run, and lists those that failed
-/// again.
+/// Summarizes the outcomes of the messages that the operation made runnable, and lists those that
+/// failed again.
 async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress) {
-    let done = operation.tally().done;
-    if done == 0 || !operation.action().is_some_and(runs_messages) {
+    let done_count = operation.tally().done;
+    if done_count == 0 || !operation.action().is_some_and(runs_messages) {
         return;
     }
 
-    if done > MAX_OUTCOMES {
-        let all = command!("operation show {id} --outcomes");
+    if done_count > MAX_DEFAULT_OUTCOMES {
+        let show_outcomes = command!("operation show {id} --outcomes");
         context
             .console
-            .note(&format!("view message outcomes: {}", all.line()));
+            .note(&format!("view message outcomes: {}", show_outcomes.line()));
         return;
     }
 
@@ -130,12 +130,12 @@ async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operati
         Ok(items) => {
             context
                 .console
-                .note(&format!("since then: {}", outcomes::sentence(&items)));
-            let refailed: Vec<_> = items
+                .note(&format!("since then: {}", outcomes::summarize(&items)));
+            let failures: Vec<_> = items
                 .iter()
                 .filter(|item| item.fate.failed_again())
                 .collect();
-            outcomes::print_refailed(context.console, id, &refailed);
+            outcomes::print_repeated_failures(context.console, id, &failures);
         }
         // The requested report is already printed, so this is only a note.
         Err(error) => context
@@ -144,17 +144,17 @@ async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operati
     }
 }
 
-/// Like [`find`], but an operation that has ended is a conflict too.
-pub(in crate::commands) async fn find_open(
+/// Like [`fetch_operation`], but fails with a conflict if the operation is not open.
+pub(in crate::commands) async fn fetch_open_operation(
     context: &mut Context<'_>,
     id: Uuid,
 ) -> Result<OperationProgress> {
-    let found = find(context, id).await?;
-    if found.is_open() {
-        return Ok(found);
+    let operation = fetch_operation(context, id).await?;
+    if operation.is_open() {
+        return Ok(operation);
     }
 
-    if found.action() == Some(ChangeAction::Runbook) && found.state == "running" {
+    if operation.action() == Some(ChangeAction::Runbook) && operation.state == "running" {
         return Err(Error::conflict(
             "this runbook is still running or was stopped; the only way to resume it is to rerun \
              it",
@@ -169,7 +169,7 @@ pub(in crate::commands) async fn find_open(
         )));
     }
 
-    let message = match found.state.as_str() {
+    let message = match operation.state.as_str() {
         "running" => "the operation is still running or was interrupted, and can't be resumed or \
                       cancelled"
             .to_owned(),
@@ -201,27 +201,27 @@ pub(super) fn repeat_warnings(context: &mut Context<'_>, plan: &PlanOptions) {
     }
 }
 
-/// Reads an operation. An unknown id is a conflict (6).
-pub(in crate::commands) async fn find(
+/// Fetches an operation, or fails if the id is unknown.
+pub(in crate::commands) async fn fetch_operation(
     context: &mut Context<'_>,
     id: Uuid,
 ) -> Result<OperationProgress> {
-    let found = context
+    let progress = context
         .store
         .read_bare(async |tx| operation(tx, id).await)
         .await?;
     context.adopt_server_clock();
 
-    // Services in one database share the audit log. In a fleet, each answers only for its own
-    // operations.
-    let found = found.filter(|found| match context.store.scope() {
+    // Services in one database share the audit log, so in a fleet each member must report only its
+    // own operations.
+    let progress = progress.filter(|progress| match context.store.scope() {
         ServiceScope::Named(services) if context.fleet_member().is_some() => {
-            found.service.is_empty() || services.contains(&found.service)
+            progress.service.is_empty() || services.contains(&progress.service)
         }
         _ => true,
     });
-    if let Some(found) = found {
-        return Ok(found);
+    if let Some(progress) = progress {
+        return Ok(progress);
     }
 
     let request = context

@@ -1,5 +1,4 @@
-//! `whizbang operation watch`: polls until an operation has ended and none of its messages waits
-//! any more.
+//! `whizbang operation watch`: polls until an operation has ended and its messages have run.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,7 +7,7 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::outcomes;
-use super::show::find;
+use super::show::fetch_operation;
 use crate::base::ids::parse_uuid;
 use crate::base::text::counted;
 use crate::base::time_input::parse_duration;
@@ -35,7 +34,7 @@ pub struct OperationWatchArgs {
 
 impl OperationWatchArgs {
     /// Watches only until each message has run or failed again.
-    pub fn first_try(id: Uuid) -> Self {
+    pub fn until_first_attempt(id: Uuid) -> Self {
         Self {
             id,
             every: DEFAULT_INTERVAL,
@@ -45,30 +44,31 @@ impl OperationWatchArgs {
 
     /// Prints progress on standard error, and the outcomes at the end.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        // Validate `--columns` before polling.
         context.console.layout().select_columns(&outcomes::KIND)?;
         let id = self.id;
         let mut last_progress = String::new();
-        let mut reported = BTreeSet::new();
+        let mut reported_failures = BTreeSet::new();
         loop {
-            let operation = find(context, id).await?;
+            let operation = fetch_operation(context, id).await?;
             context.store.narrow_to_service(&operation.service)?;
             let items = context
                 .store
                 .read(async |tx| item_fates(tx, id, None).await)
                 .await?;
 
-            if !operation.is_open() && !items.iter().any(|item| self.waits_for(item.fate)) {
-                let each = false;
-                outcomes::report(context, &operation, id, each).await?;
-                let any_refailed = items.iter().any(|item| item.fate.failed_again());
-                return Ok(if any_refailed {
+            if !operation.is_open() && !items.iter().any(|item| self.should_wait_for(item.fate)) {
+                let per_message = false;
+                outcomes::report(context, &operation, id, per_message).await?;
+                let any_failed_again = items.iter().any(|item| item.fate.failed_again());
+                return Ok(if any_failed_again {
                     ExitStatus::Partial
                 } else {
                     ExitStatus::Ok
                 });
             }
 
-            let mut progress = outcomes::sentence(&items);
+            let mut progress = outcomes::summarize(&items);
             if operation.is_open() {
                 let remaining = counted(operation.pending, "item", "items");
                 progress.push_str(&format!(
@@ -83,20 +83,20 @@ impl OperationWatchArgs {
 
             // The first failures are an early warning. The report at the end has them all, grouped
             // by error.
-            if reported.len() < outcomes::MAX_LISTED_FAILURES {
+            if reported_failures.len() < outcomes::MAX_LISTED_FAILURES {
                 let new_failures: Vec<&ItemFate> = items
                     .iter()
                     .filter(|item| item.fate.failed_again())
-                    .filter(|item| reported.insert((item.message_id, item.dead_letter_id)))
+                    .filter(|item| reported_failures.insert((item.message_id, item.dead_letter_id)))
                     .collect();
-                outcomes::print_refailed(context.console, id, &new_failures);
+                outcomes::print_repeated_failures(context.console, id, &new_failures);
             }
 
             tokio::time::sleep(self.every).await;
         }
     }
 
-    fn waits_for(&self, fate: MessageFate) -> bool {
+    fn should_wait_for(&self, fate: MessageFate) -> bool {
         if self.first_try {
             fate == MessageFate::Waiting
         } else {

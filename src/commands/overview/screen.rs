@@ -1,5 +1,5 @@
-//! The overview screen. It fits 80 columns and starts with what to do now, each line with its
-//! command.
+//! Renders the human-readable overview. It fits 80 columns and starts with the problems, each with
+//! a command to run.
 
 use anstyle::{AnsiColor, Style};
 use unicode_width::UnicodeWidthStr;
@@ -19,14 +19,14 @@ use crate::output::format::{Layout, sparkline, wrap};
 use crate::store::service::partial_reads::TablePart;
 
 /// The width to use without a terminal.
-const WIDTH: usize = 80;
+const DEFAULT_WIDTH: usize = 80;
 const INDENT: usize = 2;
-/// A text that is wider than this gets its command on the next line.
+/// If a line's text is wider than this, its command goes on the next line.
 const MAX_TEXT_BEFORE_COMMAND: usize = 44;
 
 const URGENT: Style = AnsiColor::Red.on_default().bold();
-const SOON: Style = AnsiColor::Yellow.on_default();
-const CALM: Style = Style::new().dimmed();
+const WARNING: Style = AnsiColor::Yellow.on_default();
+const DIMMED: Style = Style::new().dimmed();
 
 /// A line under a heading.
 struct SectionLine {
@@ -35,17 +35,17 @@ struct SectionLine {
     command: Option<SuggestedCommand>,
 }
 
-/// The top of the screen: what needs attention, and what is unknown.
-fn top(service: &ServiceVitals, database: &str, layout: &Layout) -> OverviewScreen {
+/// Renders the top of the screen: the title, problems, unknown checks and work on hold.
+fn render_top(service: &ServiceVitals, database: &str, layout: &Layout) -> OverviewScreen {
     let mut screen = OverviewScreen {
         text: String::new(),
-        width: layout.width.unwrap_or(WIDTH),
+        width: layout.width.unwrap_or(DEFAULT_WIDTH),
         colour: layout.colour,
     };
-    let needs = needs(&service.findings);
+    let problems = needs(&service.findings);
     let on_hold = postponed(service);
 
-    let verdict = if !needs.is_empty() {
+    let verdict = if !problems.is_empty() {
         ""
     } else if !service.is_complete() {
         ": no known problems"
@@ -54,64 +54,70 @@ fn top(service: &ServiceVitals, database: &str, layout: &Layout) -> OverviewScre
     } else {
         ": some work is on hold"
     };
-    screen.left_and_right(
+    screen.write_left_and_right(
         &format!("{} on {database}{verdict}", service.service),
-        &instances(service, layout),
+        &describe_instances(service, layout),
     );
     if let Some(standby) = service.standby()
         && standby.effective_state() == CheckState::Ok
     {
-        screen.line(CALM, &standby.message);
+        screen.write_line(DIMMED, &standby.message);
     }
 
-    let mut attention = Vec::from_iter(starved(service));
-    for need in needs {
-        let style = match need.finding.state {
+    let mut attention = Vec::from_iter(starved_inbox_line(service));
+    for problem in problems {
+        let style = match problem.finding.state {
             CheckState::Critical => URGENT,
-            _ => SOON,
+            _ => WARNING,
         };
         attention.push(SectionLine {
             style,
-            text: need.text.to_owned(),
-            command: Some(need.command),
+            text: problem.text.to_owned(),
+            command: Some(problem.command),
         });
-        if let Some(remedy) = need.remedy {
+        if let Some(remedy) = problem.remedy {
             attention.push(SectionLine {
-                style: CALM,
+                style: DIMMED,
                 text: remedy.to_owned(),
                 command: None,
             });
         }
     }
-    screen.section(URGENT, "NEEDS ATTENTION", attention);
-    screen.section(SOON, "UNKNOWN", without_result(unknown(&service.findings)));
+    screen.write_section(URGENT, "NEEDS ATTENTION", attention);
+    screen.write_section(
+        WARNING,
+        "UNKNOWN",
+        lines_for_checks_without_result(unknown(&service.findings)),
+    );
 
     let on_hold = on_hold.into_iter().map(|item| SectionLine {
         style: Style::new(),
         text: item.text,
         command: Some(item.command),
     });
-    screen.section(SOON, "ON HOLD", on_hold.collect());
+    screen.write_section(WARNING, "ON HOLD", on_hold.collect());
     screen
 }
 
-/// The short form, for a service that is one of a fleet.
-pub(super) fn brief(service: &ServiceVitals, database: &str, layout: &Layout) -> String {
-    top(service, database, layout).text.replace("\n\n", "\n")
+/// Renders the short form, which is used for each service of a fleet.
+pub(super) fn render_brief(service: &ServiceVitals, database: &str, layout: &Layout) -> String {
+    render_top(service, database, layout)
+        .text
+        .replace("\n\n", "\n")
 }
 
-pub(super) fn screen(service: &ServiceVitals, database: &str, layout: &Layout) -> String {
-    let mut screen = top(service, database, layout);
-    screen.section(
-        CALM,
+pub(super) fn render_full(service: &ServiceVitals, database: &str, layout: &Layout) -> String {
+    let mut screen = render_top(service, database, layout);
+    screen.write_section(
+        DIMMED,
         "NOT AVAILABLE IN THIS DATABASE",
-        without_result(not_applicable(&service.findings)),
+        lines_for_checks_without_result(not_applicable(&service.findings)),
     );
 
     if let Some(automatic) = automatic(service) {
         screen.text.push('\n');
         for line in wrap(&format!("No action needed: {automatic}."), screen.width) {
-            screen.line(CALM, &line);
+            screen.write_line(DIMMED, &line);
         }
     }
 
@@ -119,22 +125,25 @@ pub(super) fn screen(service: &ServiceVitals, database: &str, layout: &Layout) -
     // them.
     let is_partial = !service.parts.is_empty();
     let lines_below = if is_partial { 2 } else { 1 };
-    let room = layout
+    let available_lines = layout
         .height
         .unwrap_or(usize::MAX)
         .saturating_sub(lines_below);
-    for figures in [OverviewScreen::tables, OverviewScreen::dead_letter_chart] {
+    for write_figures in [
+        OverviewScreen::write_table,
+        OverviewScreen::write_dead_letter_chart,
+    ] {
         let end = screen.text.len();
-        figures(&mut screen, service, layout);
-        if screen.text.lines().count() > room {
+        write_figures(&mut screen, service, layout);
+        if screen.text.lines().count() > available_lines {
             screen.text.truncate(end);
             break;
         }
     }
 
     if is_partial {
-        screen.line(
-            SOON,
+        screen.write_line(
+            WARNING,
             "counts are partial and may be too low; use --thorough to count everything",
         );
     }
@@ -142,16 +151,16 @@ pub(super) fn screen(service: &ServiceVitals, database: &str, layout: &Layout) -
     screen.text
 }
 
-/// The message that starves the inbox, but only once the `oldest` check also reports a long wait.
+/// Returns the message that starves the inbox, but only if the `oldest` check reports a long wait.
 pub(super) fn starving_row(service: &ServiceVitals) -> Option<Uuid> {
     let starving_row = *service.circumstances.as_ref()?.starving_rows.first()?;
     needs(&service.findings)
         .iter()
-        .any(|need| need.finding.name == "oldest")
+        .any(|problem| problem.finding.name == "oldest")
         .then_some(starving_row)
 }
 
-fn starved(service: &ServiceVitals) -> Option<SectionLine> {
+fn starved_inbox_line(service: &ServiceVitals) -> Option<SectionLine> {
     let promote = command!("promote {} --table inbox", starving_row(service)?);
     let text =
         "the inbox is stuck behind a message with no stream; dead-letter it to unblock the inbox";
@@ -175,7 +184,7 @@ pub(in crate::commands) fn live_instances(service: &ServiceVitals) -> String {
     }
 }
 
-fn instances(service: &ServiceVitals, layout: &Layout) -> String {
+fn describe_instances(service: &ServiceVitals, layout: &Layout) -> String {
     let mut text = live_instances(service);
     if service.instances().is_some()
         && let Some(last) = service.last_heartbeat()
@@ -186,24 +195,24 @@ fn instances(service: &ServiceVitals, layout: &Layout) -> String {
 }
 
 /// Lists the checks that have no result. Checks with the same message share a line.
-fn without_result<'f>(findings: impl Iterator<Item = &'f CheckResult>) -> Vec<SectionLine> {
+fn lines_for_checks_without_result<'f>(
+    results: impl Iterator<Item = &'f CheckResult>,
+) -> Vec<SectionLine> {
     let mut lines: Vec<(&CheckResult, Vec<&str>)> = Vec::new();
-    for finding in findings {
+    for result in results {
         match lines
             .iter_mut()
-            .find(|(other, _)| other.message == finding.message)
+            .find(|(other, _)| other.message == result.message)
         {
-            Some((_, names)) => names.push(finding.name),
-            None => lines.push((finding, vec![finding.name])),
+            Some((_, names)) => names.push(result.name),
+            None => lines.push((result, vec![result.name])),
         }
     }
 
-    let line = |(finding, names): (&CheckResult, Vec<&str>)| SectionLine {
+    let line = |(result, names): (&CheckResult, Vec<&str>)| SectionLine {
         style: Style::new(),
-        text: format!("{}: {}", names.join(", "), finding.message),
-        command: Some(
-            SuggestedCommand::new(&finding.command).for_service(finding.service.as_str()),
-        ),
+        text: format!("{}: {}", names.join(", "), result.message),
+        command: Some(SuggestedCommand::new(&result.command).for_service(result.service.as_str())),
     };
     lines.into_iter().map(line).collect()
 }
@@ -215,12 +224,12 @@ struct OverviewScreen {
 }
 
 impl OverviewScreen {
-    fn line(&mut self, style: Style, text: &str) {
-        self.styled(style, text.trim_end(), "");
+    fn write_line(&mut self, style: Style, text: &str) {
+        self.write_styled(style, text.trim_end(), "");
     }
 
     /// Writes a line of styled `text` followed by unstyled `rest`.
-    fn styled(&mut self, style: Style, text: &str, rest: &str) {
+    fn write_styled(&mut self, style: Style, text: &str, rest: &str) {
         let text = escape_terminal(text);
         let rest = escape_terminal(rest);
         if self.colour && style != Style::new() {
@@ -232,28 +241,28 @@ impl OverviewScreen {
     }
 
     /// Aligns two texts left and right on one line, or stacks them if they do not fit.
-    fn left_and_right(&mut self, left: &str, right: &str) {
-        let room = self
+    fn write_left_and_right(&mut self, left: &str, right: &str) {
+        let padding = self
             .width
-            .min(WIDTH)
+            .min(DEFAULT_WIDTH)
             .checked_sub(left.width() + right.width())
-            .filter(|room| *room > 1);
+            .filter(|padding| *padding > 1);
 
-        match room {
-            Some(room) => self.line(
+        match padding {
+            Some(padding) => self.write_line(
                 Style::new().bold(),
-                &format!("{left}{}{right}", " ".repeat(room)),
+                &format!("{left}{}{right}", " ".repeat(padding)),
             ),
             None => {
-                self.line(Style::new().bold(), left);
-                self.line(Style::new(), right);
+                self.write_line(Style::new().bold(), left);
+                self.write_line(Style::new(), right);
             }
         }
     }
 
     /// Writes a section. Commands go in a column beside their texts, or below them if there is no
     /// room.
-    fn section(&mut self, style: Style, title: &str, lines: Vec<SectionLine>) {
+    fn write_section(&mut self, style: Style, title: &str, lines: Vec<SectionLine>) {
         if lines.is_empty() {
             return;
         }
@@ -263,13 +272,13 @@ impl OverviewScreen {
             self.text.push('\n');
         }
 
-        self.line(style, title);
+        self.write_line(style, title);
         let indent = " ".repeat(INDENT);
-        let short = lines
+        let short_widths = lines
             .iter()
             .map(|line| line.text.width())
             .filter(|width| *width <= MAX_TEXT_BEFORE_COMMAND);
-        let column = short.max().unwrap_or_default() + 2;
+        let command_column = short_widths.max().unwrap_or_default() + 2;
 
         for line in &lines {
             let SectionLine { style, text, .. } = line;
@@ -279,37 +288,37 @@ impl OverviewScreen {
                 .map(SuggestedCommand::line)
                 .unwrap_or_default();
             // A command that is too long for the column moves left, as far as the text allows.
-            let start = column.min(self.width.saturating_sub(INDENT + command.width()));
+            let start = command_column.min(self.width.saturating_sub(INDENT + command.width()));
             if let Some(gap) = start.checked_sub(text.width()).filter(|gap| *gap > 1) {
                 let rest = format!("{}{command}", " ".repeat(gap));
-                self.styled(*style, &format!("{indent}{text}"), rest.trim_end());
+                self.write_styled(*style, &format!("{indent}{text}"), rest.trim_end());
                 continue;
             }
 
             for part in wrap(text, self.width.saturating_sub(INDENT)) {
-                self.line(*style, &format!("{indent}{part}"));
+                self.write_line(*style, &format!("{indent}{part}"));
             }
 
             if !command.is_empty() {
-                self.line(Style::new(), &format!("{indent}{indent}{command}"));
+                self.write_line(Style::new(), &format!("{indent}{indent}{command}"));
             }
         }
     }
 
-    fn tables(&mut self, service: &ServiceVitals, layout: &Layout) {
+    fn write_table(&mut self, service: &ServiceVitals, layout: &Layout) {
         let lines = table(service, layout.now);
         let Some((heading, rows)) = lines.split_first() else {
             return;
         };
 
         self.text.push('\n');
-        self.line(CALM, heading);
+        self.write_line(DIMMED, heading);
         for row in rows {
-            self.line(Style::new(), row);
+            self.write_line(Style::new(), row);
         }
     }
 
-    fn dead_letter_chart(&mut self, service: &ServiceVitals, layout: &Layout) {
+    fn write_dead_letter_chart(&mut self, service: &ServiceVitals, layout: &Layout) {
         let Some(totals) = &service.dead_letters else {
             return;
         };
@@ -336,7 +345,7 @@ impl OverviewScreen {
         };
 
         self.text.push('\n');
-        self.line(Style::new(), &truncate_width(&text, self.width));
+        self.write_line(Style::new(), &truncate_width(&text, self.width));
     }
 }
 
@@ -344,7 +353,7 @@ const HEADINGS: [&str; 6] = [
     "waiting", "running", "retrying", "parked", "failing", "oldest",
 ];
 
-/// The lines of the table of work rows, the heading first.
+/// Renders the table of work rows as lines, starting with the heading.
 pub(in crate::commands) fn table(service: &ServiceVitals, now: Instant) -> Vec<String> {
     if service.states.is_none() {
         return Vec::new();
@@ -383,14 +392,14 @@ fn table_cells(
     now: Instant,
 ) -> [String; HEADINGS.len()] {
     let is_partial = table == WorkTable::Outbox && service.parts.contains(&TablePart::Outbox);
-    let more = if is_partial { "+" } else { "" };
-    let count = |count: Option<i64>| format!("{}{more}", count.unwrap_or_default());
+    let suffix = if is_partial { "+" } else { "" };
+    let count = |count: Option<i64>| format!("{}{suffix}", count.unwrap_or_default());
 
     let age = service
         .oldest_waiting(table)
         .and_then(|oldest| now.since(oldest));
     let oldest = match age {
-        Some(age) => format!("{}{more}", coarse(age)),
+        Some(age) => format!("{}{suffix}", coarse(age)),
         None if is_partial => "?".to_owned(),
         None => "-".to_owned(),
     };

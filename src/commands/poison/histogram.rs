@@ -1,5 +1,4 @@
-//! `whizbang poison histogram`: failed rows of the work tables, counted by what they have in
-//! common.
+//! `whizbang poison histogram`: counts failed work rows, grouped by one field.
 
 use clap::{Args, ValueEnum};
 
@@ -108,16 +107,16 @@ impl PoisonGroupBy {
 impl PoisonHistogramArgs {
     /// Counts the unprocessed rows that have the Failed bit.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let by = self.by;
-        let attempts = if by == PoisonGroupBy::Attempts {
+        let group_by = self.by;
+        let attempts_flag = if group_by == PoisonGroupBy::Attempts {
             ""
         } else {
             " --min-attempts 0"
         };
-        let flags = self.filter.format_flags(by.flag().as_slice());
-        let list = GroupListCommand {
-            command: format!("poison list{attempts} --failed-only{flags}"),
-            flag: by.flag(),
+        let flags = self.filter.format_flags(group_by.flag().as_slice());
+        let list_command = GroupListCommand {
+            command: format!("poison list{attempts_flag} --failed-only{flags}"),
+            flag: group_by.flag(),
         };
 
         let filter = self.filter.filter(&context.settings)?;
@@ -125,13 +124,13 @@ impl PoisonHistogramArgs {
         let histograms = context
             .store
             .read_each(async |tx| {
-                let mut tally = HistogramBuilder::default();
-                let add = |counted| tally.add(group(counted, by));
-                poison::count(tx, &filter, by.column(), add).await?;
+                let mut builder = HistogramBuilder::default();
+                let add = |counted| builder.add(to_histogram_group(counted, group_by));
+                poison::count(tx, &filter, group_by.column(), add).await?;
 
-                let mut histogram = tally.build(by.order(), limit);
+                let mut histogram = builder.build(group_by.order(), limit);
                 for group in &mut histogram.groups {
-                    group.key = group.key.take().map(|key| by.label(key));
+                    group.key = group.key.take().map(|key| group_by.label(key));
                 }
 
                 Ok((tx.capabilities().service.clone(), histogram))
@@ -141,16 +140,16 @@ impl PoisonHistogramArgs {
         histogram::print(
             context,
             &KIND,
-            by.name(),
+            group_by.name(),
             &filter.messages,
             histograms,
-            &list,
+            &list_command,
         )
     }
 }
 
-fn group(counted: FailedRowCount, by: PoisonGroupBy) -> HistogramGroup {
-    let (key, example) = match by {
+fn to_histogram_group(counted: FailedRowCount, group_by: PoisonGroupBy) -> HistogramGroup {
+    let (key, example) = match group_by {
         PoisonGroupBy::Signature => {
             let error = counted.error.as_deref();
             let key = error

@@ -1,5 +1,5 @@
-//! `whizbang poison list`: unprocessed rows with many attempts, whether or not a failure was ever
-//! reported.
+//! `whizbang poison list`: lists unprocessed rows with many attempts, whether or not a failure was
+//! ever reported.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -74,7 +74,7 @@ impl PoisonListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.filter.messages.warn_of_empty_text(context.console);
 
-        let mut selection = self.filter.format_flags(&[]);
+        let mut promote_flags = self.filter.format_flags(&[]);
         let mut filter = self.filter.filter(&context.settings)?;
 
         // Earlier failures of the same message count too, so `--by-signature` sets no minimum of
@@ -87,13 +87,13 @@ impl PoisonListArgs {
             }
         } else if !filter.messages.counts_attempts() {
             filter.messages.attempts.least = Some(DEFAULT_MAX_ATTEMPTS);
-            selection.push_str(&format!(" --min-attempts {DEFAULT_MAX_ATTEMPTS}"));
+            promote_flags.push_str(&format!(" --min-attempts {DEFAULT_MAX_ATTEMPTS}"));
         }
 
         // With a minimum of zero, the list has healthy messages too.
         let can_promote_all = !self.by_signature && filter.messages.attempts.least > Some(0);
         let mut list = PoisonListing {
-            selection: can_promote_all.then_some(selection),
+            promote_flags: can_promote_all.then_some(promote_flags),
             filter,
             max_attempts: self.max_attempts,
             by_signature: self.by_signature,
@@ -105,8 +105,8 @@ impl PoisonListArgs {
 }
 
 struct PoisonListing {
-    /// The flags with which `promote` selects the same messages, if there are any.
-    selection: Option<String>,
+    /// The flags that make `promote` select the same messages, if it is safe to suggest that.
+    promote_flags: Option<String>,
     filter: WorkFilter,
     max_attempts: i32,
     /// Lists only rows whose error repeats.
@@ -114,11 +114,11 @@ struct PoisonListing {
     order: CandidateOrder,
 }
 
-/// A candidate as it is at the time of the snapshot.
+/// A poison candidate, as of the transaction's snapshot.
 pub struct PoisonRow {
     work: WorkRow,
     state: WorkState,
-    dies_in: Option<Duration>,
+    dead_lettered_in: Option<Duration>,
     judged: RowJudgement,
 }
 
@@ -129,29 +129,29 @@ enum PoisonCursor {
     /// Most tries first, then oldest.
     Attempts {
         tries: Reverse<i32>,
-        stored: (Instant, Uuid),
+        position: (Instant, Uuid),
         table: WorkTable,
     },
     /// By time alone.
     Time {
-        stored: TimePosition<(Instant, Uuid)>,
+        position: TimePosition<(Instant, Uuid)>,
         table: WorkTable,
     },
 }
 
 impl PoisonCursor {
     fn new(key: &CandidateKey, order: CandidateOrder) -> Self {
-        let stored = (key.created_at, key.message_id);
+        let position = (key.created_at, key.message_id);
         let table = key.table;
         let by_time = |order| Self::Time {
-            stored: TimePosition::new(order, stored),
+            position: TimePosition::new(order, position),
             table,
         };
 
         match order {
             CandidateOrder::Attempts => Self::Attempts {
                 tries: Reverse(key.tries),
-                stored,
+                position,
                 table,
             },
             CandidateOrder::Newest => by_time(TimeOrder::Newest),
@@ -162,24 +162,26 @@ impl PoisonCursor {
     fn order(&self) -> CandidateOrder {
         match self {
             Self::Attempts { .. } => CandidateOrder::Attempts,
-            Self::Time { stored, .. } => match stored.order() {
+            Self::Time { position, .. } => match position.order() {
                 TimeOrder::Newest => CandidateOrder::Newest,
                 TimeOrder::Oldest => CandidateOrder::Oldest,
             },
         }
     }
 
-    /// Where the next page begins when this is the last row shown.
-    fn start(&self, inclusive: bool) -> PoisonPageStart {
+    /// Returns the start of the page that follows this cursor.
+    fn to_page_start(&self, inclusive: bool) -> PoisonPageStart {
         let (tries, (created_at, message_id), last_table) = match self {
             Self::Attempts {
                 tries,
-                stored,
+                position,
                 table,
-            } => (Some(tries.0), *stored, *table),
-            Self::Time { stored, table } => (None, *stored.key(), *table),
+            } => (Some(tries.0), *position, *table),
+            Self::Time { position, table } => (None, *position.key(), *table),
         };
-        let inclusive = WorkTable::ALL
+        // The table is the last sort key, so rows that tie with the cursor are still to come in
+        // later tables.
+        let inclusive_tables = WorkTable::ALL
             .into_iter()
             .filter(|table| *table > last_table || (*table == last_table && inclusive))
             .collect();
@@ -188,7 +190,7 @@ impl PoisonCursor {
             tries,
             created_at,
             message_id,
-            inclusive,
+            inclusive: inclusive_tables,
         }
     }
 }
@@ -199,15 +201,15 @@ impl CursorKey for PoisonCursor {
         let table = match self {
             Self::Attempts {
                 tries,
-                stored,
+                position,
                 table,
             } => {
                 parts.push(tries.0.to_string());
-                parts.extend(stored.parts());
+                parts.extend(position.parts());
                 table
             }
-            Self::Time { stored, table } => {
-                parts.extend(stored.parts());
+            Self::Time { position, table } => {
+                parts.extend(position.parts());
                 table
             }
         };
@@ -218,15 +220,15 @@ impl CursorKey for PoisonCursor {
     fn from_parts(parts: &[&str]) -> Option<Self> {
         let (table, parts) = parts.split_last()?;
         let table = WorkTable::from_wh_name(table)?;
-        if let Some(stored) = TimePosition::from_parts(parts) {
-            return Some(Self::Time { stored, table });
+        if let Some(position) = TimePosition::from_parts(parts) {
+            return Some(Self::Time { position, table });
         }
 
-        let (tries, stored) = parts.split_first()?;
+        let (tries, position) = parts.split_first()?;
         let tries = Reverse(tries.parse().ok()?);
         Some(Self::Attempts {
             tries,
-            stored: <(Instant, Uuid)>::from_parts(stored)?,
+            position: <(Instant, Uuid)>::from_parts(position)?,
             table,
         })
     }
@@ -246,7 +248,7 @@ impl listing::PagedList for PoisonListing {
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<PoisonCursor>>,
         limit: i64,
-        shown: &ColumnSelection,
+        columns: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
         // Without a minimum of attempts every waiting row is a candidate, and most never failed. It
         // is then faster to filter by signature and verdict before paging.
@@ -258,16 +260,16 @@ impl listing::PagedList for PoisonListing {
             judged,
             order: self.order,
         };
-        let start = after.map(|PageStart { key, inclusive }| key.start(*inclusive));
+        let start = after.map(|PageStart { key, inclusive }| key.to_page_start(*inclusive));
         let mut rows = poison::list(tx, candidates, start.as_ref(), limit).await?;
         rows.sort_by_cached_key(|(key, _)| PoisonCursor::new(key, self.order));
         rows.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
 
         let now = tx.now();
-        let stalled = stalled(tx, &rows).await?;
+        let stalled = read_stalled_rows(tx, &rows).await?;
         let has_dead_letters = tx.capabilities().dead_letters();
         let readable: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
-        let needs_verdicts = shown.needs(ColumnLookup::Verdict)
+        let needs_verdicts = columns.needs(ColumnLookup::Verdict)
             || !messages.verdicts.is_empty()
             || self.by_signature;
         let mut judgements = judge_rows(tx, messages, needs_verdicts, &readable)
@@ -281,10 +283,10 @@ impl listing::PagedList for PoisonListing {
                 message_id: key.message_id,
             };
             // A service without dead letters retries indefinitely.
-            let can_die = has_dead_letters && !stalled.contains(&row_key);
+            let can_be_dead_lettered = has_dead_letters && !stalled.contains(&row_key);
             let candidate = row.map(|work| PoisonRow {
                 state: work.state(now),
-                dies_in: if can_die {
+                dead_lettered_in: if can_be_dead_lettered {
                     time_to_dead_letter(&work, self.max_attempts, now)
                 } else {
                     None
@@ -332,8 +334,8 @@ impl listing::PagedList for PoisonListing {
 
     fn next_steps(&self, (key, _): &Self::Row, service: &str) -> Vec<NextStep> {
         let id = key.message_id;
-        let promote = match &self.selection {
-            Some(selection) => ("dead-letter all", command!("promote{selection}")),
+        let promote = match &self.promote_flags {
+            Some(promote_flags) => ("dead-letter all", command!("promote{promote_flags}")),
             None => ("dead-letter it", command!("promote {id} --report")),
         };
         let steps = [
@@ -357,27 +359,27 @@ impl listing::PagedList for PoisonListing {
     }
 }
 
-/// Finds the rows that are due but that no claim takes or finishes.
+/// Finds the rows that are due, but that no instance will claim or finish.
 ///
 /// They are never dead-lettered, because the service dead-letters only what it claims.
-async fn stalled(
+async fn read_stalled_rows(
     tx: &mut ReadTx<'_>,
     rows: &[poison::PoisonCandidate],
 ) -> Result<BTreeSet<RowKey>> {
     let now = tx.now();
-    let waiting: Vec<Uuid> = rows
+    let waiting_ids: Vec<Uuid> = rows
         .iter()
         .filter_map(|(_, row)| row.as_read())
         .filter(|row| row.state(now) == WorkState::Waiting)
         .map(|row| row.message_id)
         .collect();
-    if waiting.is_empty() {
+    if waiting_ids.is_empty() {
         return Ok(BTreeSet::new());
     }
 
     let circumstances = streams::circumstances(tx).await?;
     let mut stalled = BTreeSet::new();
-    for (key, facts) in streams::rows_with_context(tx, &waiting, None).await? {
+    for (key, facts) in streams::rows_with_context(tx, &waiting_ids, None).await? {
         if let DecodedRow::Read(facts) = facts
             && cause(&facts, &circumstances).stalls()
         {
@@ -387,7 +389,7 @@ async fn stalled(
     Ok(stalled)
 }
 
-/// The shortest time until the service dead-letters the row, if it keeps failing.
+/// Estimates the shortest time until the service dead-letters the row, if it keeps failing.
 fn time_to_dead_letter(row: &WorkRow, max_attempts: i32, now: Instant) -> Option<Duration> {
     // A row that was never tried may well succeed.
     if row.tries() == 0 {
@@ -487,7 +489,7 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
              claimed",
         )
         .medium_priority()
-        .with_cell(|row| row.dies_in.into()),
+        .with_cell(|row| row.dead_lettered_in.into()),
         Column::new("signature", "the error signature")
             .wide_only()
             .with_cell(|row| signature_cell(row.work.error.as_deref())),

@@ -1,4 +1,4 @@
-//! `whizbang poison ..`: rows that fail again and again, while they are still in the work tables.
+//! `whizbang poison`: subcommands that inspect repeatedly failing rows in the work tables.
 
 pub mod histogram;
 pub mod list;

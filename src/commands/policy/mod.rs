@@ -1,4 +1,4 @@
-//! `whizbang policy ..`: which changes need approval, and which payload views are logged.
+//! `whizbang policy`: subcommands that manage the rules for approvals and payload view logging.
 
 pub mod set;
 pub mod show;

@@ -89,7 +89,7 @@ impl PolicySetArgs {
             after: rule.clone(),
             ..ItemOutcome::new(name, ItemResult::Pending, message)
         };
-        let set = async |tx: &mut AuditedTx<'_>| match self.over {
+        let write_rule = async |tx: &mut AuditedTx<'_>| match self.over {
             Some(over_items) => {
                 let rule = ApprovalRule {
                     action: action.clone(),
@@ -104,13 +104,13 @@ impl PolicySetArgs {
         OneStepChange::new(context, ChangeAction::Policy, &self.change)?
             .items(vec![item])
             .parameters(rule)
-            .write(context, set)
+            .write(context, write_rule)
             .await
             .map_err(explain_forbidden)
     }
 }
 
-/// Replaces the usual hint, because no grant would help.
+/// Rewrites a permission error to say that only the owner may do this, since no grant would help.
 fn explain_forbidden(error: Error) -> Error {
     if error.status() != ExitStatus::Forbidden {
         return error;

@@ -1,4 +1,4 @@
-//! `whizbang policy show`: which changes need approval.
+//! `whizbang policy show`: lists the rules for approvals and payload view logging.
 
 use clap::Args;
 

@@ -1,11 +1,11 @@
-//! `whizbang dlq groups --fleet`: one group for each error, whichever services have it.
+//! `whizbang dlq groups --fleet`: merges the error groups of all services in a fleet.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde_json::json;
 
-use super::{DlqGroupsArgs, ErrorLine, ServiceGroups, error_text, fetch};
+use super::{DlqGroupsArgs, ErrorLine, ServiceGroups, error_text, fetch_groups};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::{Column, Field, NestedRows, ReportKind, ReportShape, Summary};
@@ -13,12 +13,13 @@ use crate::reporting::{next_steps, partial_reads};
 use crate::session::fleet::{self, Fleet, FleetAnswer};
 use crate::store::service::dead_letters::groups::SignatureGroup;
 
-/// One error in all services. There is at least one share, and the largest comes first.
+/// The occurrences of one error across all services.
 pub struct FleetGroup {
+    /// Never empty, and sorted with the largest count first.
     shares: Vec<ServiceShare>,
 }
 
-/// One error in one service.
+/// The occurrences of one error in one service.
 struct ServiceShare {
     profile: String,
     service: String,
@@ -28,6 +29,7 @@ struct ServiceShare {
 impl DlqGroupsArgs {
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
         let layout = fleet.console.layout().clone();
+        // Validate `--columns` before connecting.
         layout.select_columns(&KIND)?;
 
         let answers = fleet.run_on_all(async |context| {
@@ -36,17 +38,18 @@ impl DlqGroupsArgs {
 
             // An error that is rare in each service may be the most frequent of the fleet, so
             // `--limit` is applied after merging.
-            let verdicts = false;
-            let homes = fetch(context, &filter, i64::MAX, self.work, verdicts).await?;
+            let with_verdicts = false;
+            let groups_by_schema =
+                fetch_groups(context, &filter, i64::MAX, self.work, with_verdicts).await?;
             for note in filter.messages.local_time_notes() {
                 context.console.note(&note);
             }
             partial_reads::warn(context);
-            Ok(homes)
+            Ok(groups_by_schema)
         });
 
-        let short = layout.is_for_people() && !layout.wide;
-        let mut groups = merge(answers, short);
+        let shorten_errors = layout.is_for_people() && !layout.wide;
+        let mut groups = merge_by_signature(answers, shorten_errors);
         let group_count = groups.len();
         let total = groups.iter().map(FleetGroup::count).sum::<i64>();
         groups.truncate(self.groups.limit as usize);
@@ -63,16 +66,19 @@ impl DlqGroupsArgs {
                 .mention_more_groups(group_count - groups.len());
         }
 
-        if let Some(signature) = groups.first().and_then(|group| group.largest().signature) {
-            let typed = self.filter.format_flags(&["--signature"]);
+        if let Some(signature) = groups
+            .first()
+            .and_then(|group| group.largest_line().signature)
+        {
+            let filter_flags = self.filter.format_flags(&["--signature"]);
             let steps = [
                 (
                     "list the first group",
-                    command!("dlq list{typed} --signature {signature}"),
+                    command!("dlq list{filter_flags} --signature {signature}"),
                 ),
                 (
                     "preview a replay",
-                    command!("replay{typed} --signature {signature} --dry-run"),
+                    command!("replay{filter_flags} --signature {signature} --dry-run"),
                 ),
             ];
 
@@ -84,15 +90,14 @@ impl DlqGroupsArgs {
 }
 
 /// Merges the groups of all services by signature, largest first.
-fn merge(
+fn merge_by_signature(
     answers: Vec<FleetAnswer<BTreeMap<String, ServiceGroups>>>,
-    short: bool,
+    shorten_errors: bool,
 ) -> Vec<FleetGroup> {
     let mut by_signature: BTreeMap<_, Vec<ServiceShare>> = BTreeMap::new();
     for answer in answers {
         for (service, groups) in answer.value {
-            let (lines, _) = groups.into_lines(short);
-            for line in lines {
+            for line in groups.into_lines(shorten_errors).lines {
                 by_signature
                     .entry(line.signature)
                     .or_default()
@@ -116,14 +121,14 @@ impl FleetGroup {
         Self { shares }
     }
 
-    fn largest(&self) -> &ErrorLine {
+    fn largest_line(&self) -> &ErrorLine {
         &self.shares[0].line
     }
 
-    fn letters(&self) -> impl Iterator<Item = &SignatureGroup> {
+    fn dead_letters(&self) -> impl Iterator<Item = &SignatureGroup> {
         self.shares
             .iter()
-            .filter_map(|share| share.line.letters.as_ref())
+            .filter_map(|share| share.line.dead_letters.as_ref())
     }
 
     fn count(&self) -> i64 {
@@ -131,21 +136,24 @@ impl FleetGroup {
     }
 
     fn signature(&self) -> Option<String> {
-        self.largest()
+        self.largest_line()
             .signature
             .map(|signature| signature.to_string())
     }
 
     fn needs_decision(&self) -> i64 {
-        self.letters().map(|letters| letters.needs_decision).sum()
+        self.dead_letters()
+            .map(|dead_letters| dead_letters.needs_decision)
+            .sum()
     }
 
     fn work_rows(&self) -> Option<i64> {
         self.shares.iter().map(|share| share.line.work_rows).sum()
     }
 
-    /// `orders 12, payments 3`. The schema is named if the profile alone is ambiguous.
-    fn spread(&self) -> String {
+    /// Formats the count per service, as in `orders 12, payments 3`. The schema is included if the
+    /// profile alone is ambiguous.
+    fn format_service_counts(&self) -> String {
         let mut parts = Vec::new();
         for share in &self.shares {
             let in_profile = self
@@ -167,7 +175,7 @@ impl ServiceShare {
     }
 }
 
-const SHARES: &[Field<ServiceShare>] = &[
+const SHARE_COLUMNS: &[Field<ServiceShare>] = &[
     Column::new("profile", "database profile").with_cell(|share| share.profile.as_str().into()),
     Column::new("service", "service schema").with_cell(|share| share.service.as_str().into()),
     Column::new(
@@ -176,7 +184,7 @@ const SHARES: &[Field<ServiceShare>] = &[
     )
     .with_cell(|share| share.count().into()),
     Column::new("sample_id", "ID of the newest dead letter")
-        .with_cell(|share| share.line.letters_cell(|group| group.sample_id)),
+        .with_cell(|share| share.line.dead_letters_cell(|group| group.sample_id)),
 ];
 
 pub static KIND: ReportKind<FleetGroup> = ReportKind {
@@ -203,26 +211,37 @@ pub static KIND: ReportKind<FleetGroup> = ReportKind {
         .with_cell(|group| group.work_rows().into()),
         Column::new("first_seen", "when the first one was dead-lettered")
             .low_priority()
-            .with_cell(|group| group.letters().map(|letters| letters.oldest).min().into()),
-        Column::new("last_seen", "when the last one was dead-lettered")
-            .with_cell(|group| group.letters().map(|letters| letters.newest).max().into()),
+            .with_cell(|group| {
+                group
+                    .dead_letters()
+                    .map(|dead_letters| dead_letters.oldest)
+                    .min()
+                    .into()
+            }),
+        Column::new("last_seen", "when the last one was dead-lettered").with_cell(|group| {
+            group
+                .dead_letters()
+                .map(|dead_letters| dead_letters.newest)
+                .max()
+                .into()
+        }),
         Column::new("where", "affected services with their counts")
             .table_only()
             .no_truncate()
-            .with_cell(|group| group.spread().into()),
+            .with_cell(|group| group.format_service_counts().into()),
         Column::new(
             "error",
             "error type and message, with IDs and numbers removed",
         )
         .no_truncate()
-        .with_cell(|group| error_text(group.largest()).into()),
+        .with_cell(|group| error_text(group.largest_line()).into()),
         Column::nested(
             "services",
             "affected services, highest count first",
-            &SHARES,
+            &SHARE_COLUMNS,
         )
         .wide_only()
-        .with_cell(|group| NestedRows::new(SHARES, &group.shares).into()),
+        .with_cell(|group| NestedRows::new(SHARE_COLUMNS, &group.shares).into()),
     ],
     id: "signature",
     shape: ReportShape::List,

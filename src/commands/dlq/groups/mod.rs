@@ -1,4 +1,4 @@
-//! `whizbang dlq groups`: dead letters that failed with the same error.
+//! `whizbang dlq groups`: groups dead letters by error signature.
 
 pub mod fleet;
 mod suggestions;
@@ -48,7 +48,7 @@ type FailedByError = BTreeMap<Option<ErrorSignature>, FailedRows>;
 
 /// The groups of one schema that holds dead letters.
 struct ServiceGroups {
-    letters: SignatureGroups,
+    dead_letters: SignatureGroups,
     /// `None` without `--work`.
     work: Option<FailedByError>,
 }
@@ -59,51 +59,66 @@ impl DlqGroupsArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let limit = self.groups.limit;
         let layout = context.console.layout();
-        let verdicts = layout.select_columns(&KIND)?.needs(ColumnLookup::Verdict);
-        let for_people = layout.is_for_people();
-        let short = for_people && !layout.wide;
+        let with_verdicts = layout.select_columns(&KIND)?.needs(ColumnLookup::Verdict);
+        let is_human_readable = layout.is_for_people();
+        let shorten_errors = is_human_readable && !layout.wide;
 
         let filter = self.filter.clone().filter(&context.settings)?;
-        let homes = fetch(context, &filter, limit.into(), self.work, verdicts).await?;
+        let groups_by_schema =
+            fetch_groups(context, &filter, limit.into(), self.work, with_verdicts).await?;
         context.adopt_server_clock();
 
-        let first = homes
+        let first_nonempty = groups_by_schema
             .iter()
-            .find(|(_, found)| !found.letters.groups.is_empty());
-        let steps = match first {
-            Some((home, found)) if for_people => {
-                suggestions::for_groups(context, home, &self.filter, &found.letters.groups).await
+            .find(|(_, service_groups)| !service_groups.dead_letters.groups.is_empty());
+        let steps = match first_nonempty {
+            Some((schema, service_groups)) if is_human_readable => {
+                suggestions::for_groups(
+                    context,
+                    schema,
+                    &self.filter,
+                    &service_groups.dead_letters.groups,
+                )
+                .await
             }
             _ => Vec::new(),
         };
-        let needs_decision: i64 = homes
+        let needs_decision: i64 = groups_by_schema
             .values()
-            .flat_map(|found| &found.letters.groups)
+            .flat_map(|service_groups| &service_groups.dead_letters.groups)
             .map(|group| group.needs_decision)
             .sum();
-        let total: i64 = homes.values().map(|found| found.letters.total).sum();
+        let total: i64 = groups_by_schema
+            .values()
+            .map(|service_groups| service_groups.dead_letters.total)
+            .sum();
 
-        let mut groups = 0;
-        let mut shown = 0;
+        let mut group_count = 0;
+        let mut shown_count = 0;
         let mut rows = Vec::new();
-        for (home, found) in homes {
-            let (mut lines, group_count) = found.into_lines(short);
-            groups += group_count;
+        for (schema, service_groups) in groups_by_schema {
+            let ErrorLines {
+                mut lines,
+                total_groups,
+            } = service_groups.into_lines(shorten_errors);
+            group_count += total_groups;
             lines.truncate(limit as usize);
-            shown += i64::try_from(lines.len()).unwrap_or(i64::MAX);
-            rows.extend(lines.into_iter().map(|line| InService::new(&home, line)));
+            shown_count += i64::try_from(lines.len()).unwrap_or(i64::MAX);
+            rows.extend(lines.into_iter().map(|line| InService::new(&schema, line)));
         }
 
         let summary = Summary::from_iter([
-            ("groups".to_owned(), json!(groups)),
+            ("groups".to_owned(), json!(group_count)),
             ("total".to_owned(), json!(total)),
         ]);
         let status = context.emit(&KIND, &rows, &summary)?;
 
-        if shown < groups {
-            context.console.mention_more_groups(groups - shown);
+        if shown_count < group_count {
+            context
+                .console
+                .mention_more_groups(group_count - shown_count);
         }
-        if needs_decision > 0 && shown == groups {
+        if needs_decision > 0 && shown_count == group_count {
             let subject = counted(needs_decision, "dead letter needs", "dead letters need");
             let note = if needs_decision == total && context.store.left_out().is_empty() {
                 format!("{subject} a decision")
@@ -121,13 +136,13 @@ impl DlqGroupsArgs {
     }
 }
 
-/// Reads the groups, by the schema that holds the dead letters.
-async fn fetch(
+/// Fetches the error groups, keyed by the schema that holds the dead letters.
+async fn fetch_groups(
     context: &mut Context<'_>,
     filter: &DeadLetterFilter,
     limit: i64,
     with_work: bool,
-    verdicts: bool,
+    with_verdicts: bool,
 ) -> Result<BTreeMap<String, ServiceGroups>> {
     if with_work && !(filter.statuses.is_empty() && filter.generations.is_empty()) {
         return Err(Error::usage(
@@ -137,34 +152,37 @@ async fn fetch(
 
     // In era B, every service of the database reads the same dead-letter table, but each has work
     // rows of its own.
-    let mut homes: BTreeMap<String, ServiceGroups> = BTreeMap::new();
+    let mut groups_by_schema: BTreeMap<String, ServiceGroups> = BTreeMap::new();
     context
         .store
         .read_each(async |tx| {
-            let home = tx.capabilities().dead_letter_home().to_owned();
-            if !homes.contains_key(&home) {
+            let schema = tx.capabilities().dead_letter_home().to_owned();
+            if !groups_by_schema.contains_key(&schema) {
                 let details = GroupDetails {
-                    verdicts,
+                    verdicts: with_verdicts,
                     first_appearance: true,
                 };
-                let letters = groups::groups(tx, filter, limit, details).await?;
+                let dead_letters = groups::groups(tx, filter, limit, details).await?;
                 let work = with_work.then(FailedByError::new);
-                homes.insert(home.clone(), ServiceGroups { letters, work });
+                groups_by_schema.insert(schema.clone(), ServiceGroups { dead_letters, work });
             }
 
-            if let Some(work) = homes.get_mut(&home).and_then(|found| found.work.as_mut()) {
-                add_failed(work, tx, filter).await?;
+            if let Some(work) = groups_by_schema
+                .get_mut(&schema)
+                .and_then(|service_groups| service_groups.work.as_mut())
+            {
+                add_failed_rows(work, tx, filter).await?;
             }
             Ok(())
         })
         .await?;
 
-    Ok(homes)
+    Ok(groups_by_schema)
 }
 
-/// Counts the failed work rows that match the conditions which dead letters and work rows have in
-/// common.
-async fn add_failed(
+/// Adds the failed work rows that match `filter` to `work`. Only the conditions that also apply to
+/// work rows are used.
+async fn add_failed_rows(
     work: &mut FailedByError,
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -178,65 +196,82 @@ async fn add_failed(
         return Ok(());
     }
 
-    let rows = WorkFilter {
+    let work_filter = WorkFilter {
         messages: filter.messages.clone(),
         tables,
         ..WorkFilter::default()
     };
 
-    poison::count(tx, &rows, poison::FailedRowCountBy::Error, |counted| {
-        let failed = work
-            .entry(counted.error.as_deref().and_then(signature))
-            .or_default();
-        failed.count += counted.count;
-        failed.error = failed.error.take().or(counted.error);
-    })
+    poison::count(
+        tx,
+        &work_filter,
+        poison::FailedRowCountBy::Error,
+        |counted| {
+            let failed = work
+                .entry(counted.error.as_deref().and_then(signature))
+                .or_default();
+            failed.count += counted.count;
+            failed.error = failed.error.take().or(counted.error);
+        },
+    )
     .await
 }
 
+struct ErrorLines {
+    lines: Vec<ErrorLine>,
+    /// The number of groups, including those beyond the limit.
+    total_groups: i64,
+}
+
 impl ServiceGroups {
-    /// Returns the rows and the total number of groups. Errors that only work rows have come last.
-    fn into_lines(self, short: bool) -> (Vec<ErrorLine>, i64) {
+    /// Converts the groups to report lines. Errors that occur only in work rows come last.
+    fn into_lines(self, shorten_errors: bool) -> ErrorLines {
         let SignatureGroups {
             groups,
             group_count,
             ..
-        } = self.letters;
+        } = self.dead_letters;
         let is_complete = i64::try_from(groups.len()).is_ok_and(|count| count == group_count);
         let counts_work = self.work.is_some();
         let mut work = self.work.unwrap_or_default();
 
         let mut lines = Vec::new();
         for group in groups {
-            let failed = work
+            let failed_count = work
                 .remove(&group.signature)
                 .map_or(0, |failed| failed.count);
             lines.push(ErrorLine {
                 signature: group.signature,
                 error: group.error.clone(),
-                letters: Some(group),
-                work_rows: counts_work.then_some(failed),
-                short,
+                dead_letters: Some(group),
+                work_rows: counts_work.then_some(failed_count),
+                shorten_errors,
             });
         }
 
         // Unless all groups were fetched, we cannot tell which errors occur only in work rows.
         if !is_complete {
-            return (lines, group_count);
+            return ErrorLines {
+                lines,
+                total_groups: group_count,
+            };
         }
 
         let mut work_only: Vec<_> = work.into_iter().collect();
         work_only.sort_by_key(|(_, failed)| Reverse(failed.count));
-        let group_count = group_count + i64::try_from(work_only.len()).unwrap_or(i64::MAX);
+        let total_groups = group_count + i64::try_from(work_only.len()).unwrap_or(i64::MAX);
         lines.extend(work_only.into_iter().map(|(signature, failed)| ErrorLine {
             signature,
             error: failed.error,
-            letters: None,
+            dead_letters: None,
             work_rows: Some(failed.count),
-            short,
+            shorten_errors,
         }));
 
-        (lines, group_count)
+        ErrorLines {
+            lines,
+            total_groups,
+        }
     }
 }
 
@@ -245,40 +280,40 @@ pub struct ErrorLine {
     signature: Option<ErrorSignature>,
     error: Option<String>,
     /// `None` if only work rows have the error.
-    letters: Option<SignatureGroup>,
+    dead_letters: Option<SignatureGroup>,
     work_rows: Option<i64>,
     /// Whether the error is shortened to fit a table.
-    short: bool,
+    shorten_errors: bool,
 }
 
 impl ErrorLine {
     fn count(&self) -> i64 {
-        self.letters.as_ref().map_or(0, |group| group.count)
+        self.dead_letters.as_ref().map_or(0, |group| group.count)
     }
 
     fn streams(&self) -> i64 {
-        self.letters.as_ref().map_or(0, |group| group.streams)
+        self.dead_letters.as_ref().map_or(0, |group| group.streams)
     }
 
-    /// A table shows `none` for a missing signature, so that it can be passed to `--signature`.
+    /// Formats the signature. A table shows a missing one as `none`, which `--signature` accepts.
     fn signature_text(&self) -> Option<String> {
-        (self.short || self.signature.is_some()).then(|| ErrorGroupKey(self.signature).to_string())
+        (self.shorten_errors || self.signature.is_some())
+            .then(|| ErrorGroupKey(self.signature).to_string())
     }
 
-    /// One field of the group of dead letters, or null if only work rows have the error.
-    fn letters_cell<'a, T: Into<Cell>>(
+    /// Returns a cell with one field of the dead-letter group, or null if there is no such group.
+    fn dead_letters_cell<'a, T: Into<Cell>>(
         &'a self,
         field: impl FnOnce(&'a SignatureGroup) -> T,
     ) -> Cell {
-        self.letters.as_ref().map(field).into()
+        self.dead_letters.as_ref().map(field).into()
     }
 }
 
-/// The width to which an error is cut in a table.
+/// The width to which an error is truncated in a table.
 const ERROR_WIDTH: usize = 160;
 
-/// The normalized error. Tables cut it at the end, because its beginning is what tells errors
-/// apart.
+/// Returns the normalized error. Tables truncate the end, since errors differ most at the start.
 fn error_text(line: &ErrorLine) -> Option<String> {
     let text = line
         .error
@@ -286,15 +321,15 @@ fn error_text(line: &ErrorLine) -> Option<String> {
         .map(normalized)
         .filter(|text| !text.is_empty())?;
 
-    Some(if line.short {
+    Some(if line.shorten_errors {
         truncate_width(short_error(&text), ERROR_WIDTH).into_owned()
     } else {
         text
     })
 }
 
-/// `quarantine`, or `quarantine 12, retry 2`.
-fn verdicts(group: &SignatureGroup) -> Option<String> {
+/// Formats a group's verdicts, as in `quarantine` or `quarantine 12, retry 2`.
+fn format_verdicts(group: &SignatureGroup) -> Option<String> {
     match group.verdicts.as_slice() {
         [] => None,
         [(verdict, _)] => Some(verdict.to_string()),
@@ -308,7 +343,7 @@ fn verdicts(group: &SignatureGroup) -> Option<String> {
     }
 }
 
-/// `None` if the generation in which the error first appeared is unknown.
+/// Returns whether the error first appeared in the latest generation, if that is known.
 fn is_new(group: &SignatureGroup) -> Option<bool> {
     group.new_in.is_some().then_some(group.is_new)
 }
@@ -344,22 +379,22 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
             .with_cell(|line| line.streams().into()),
         Column::new("first_seen", "when the first one was dead-lettered")
             .low_priority()
-            .with_cell(|line| line.letters_cell(|group| group.oldest)),
+            .with_cell(|line| line.dead_letters_cell(|group| group.oldest)),
         Column::new("last_seen", "when the last one was dead-lettered")
-            .with_cell(|line| line.letters_cell(|group| group.newest)),
+            .with_cell(|line| line.dead_letters_cell(|group| group.newest)),
         Column::new(
             "new",
             "whether the error first appeared in the latest generation",
         )
         .low_priority()
-        .with_cell(|line| line.letters_cell(is_new)),
+        .with_cell(|line| line.dead_letters_cell(is_new)),
         Column::new(
             "new_in",
             "service build in which the error first appeared, across all remaining dead letters \
              regardless of the filter",
         )
         .wide_only()
-        .with_cell(|line| line.letters_cell(|group| group.new_in.clone())),
+        .with_cell(|line| line.dead_letters_cell(|group| group.new_in.clone())),
         Column::new(
             "error",
             "error type and message, with IDs and numbers removed",
@@ -368,16 +403,16 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
         .with_cell(|line| error_text(line).into()),
         Column::new("sample_id", "ID of the newest dead letter")
             .wide_only()
-            .with_cell(|line| line.letters_cell(|group| group.sample_id)),
+            .with_cell(|line| line.dead_letters_cell(|group| group.sample_id)),
         Column::new("sample_error", "first line of that dead letter's error")
             .wide_only()
-            .with_cell(|line| line.letters_cell(sample_error)),
+            .with_cell(|line| line.dead_letters_cell(sample_error)),
         Column::new(
             "fingerprints",
             "up to ten error fingerprints computed by the service",
         )
         .wide_only()
-        .with_cell(|line| line.letters_cell(|group| group.fingerprints.clone())),
+        .with_cell(|line| line.dead_letters_cell(|group| group.fingerprints.clone())),
         Column::new(
             "verdict",
             "recommended action, as explained by `classify`; mixed verdicts are listed with \
@@ -385,7 +420,7 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
         )
         .wide_only()
         .requires_lookup(ColumnLookup::Verdict)
-        .with_cell(|line| line.letters_cell(verdicts)),
+        .with_cell(|line| line.dead_letters_cell(format_verdicts)),
         Column::new(
             "needs_you",
             "number of dead letters that are waiting for an operator's decision because the \
@@ -393,7 +428,7 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
         )
         .with_label("To decide")
         .align_right()
-        .with_cell(|line| line.letters_cell(|group| group.needs_decision)),
+        .with_cell(|line| line.dead_letters_cell(|group| group.needs_decision)),
     ],
     id: "signature",
     shape: ReportShape::List,

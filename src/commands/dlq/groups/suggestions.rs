@@ -1,4 +1,4 @@
-//! The commands that `dlq groups` suggests. A change is suggested only if it would affect at least
+//! Suggests next steps after `dlq groups`. A change is suggested only if it would affect at least
 //! one dead letter.
 
 use std::collections::BTreeSet;
@@ -19,15 +19,15 @@ use crate::store::service::dead_letters;
 use crate::store::service::dead_letters::groups::SignatureGroup;
 use crate::store::{DecodedRow, ReadTx};
 
-/// How many groups are checked for a replay, each by its newest dead letter.
+/// The number of groups whose newest dead letter is checked for whether it can be replayed.
 const MAX_SAMPLES: usize = 20;
 
-/// What is known about the sampled dead letters.
+/// The ids of the sampled dead letters, classified.
 #[derive(Default)]
 struct JudgedSamples {
-    /// Those that a replay would accept.
+    /// Dead letters that a replay would accept.
     replayable: BTreeSet<Uuid>,
-    /// Those whose errors are transient.
+    /// Dead letters whose errors are transient.
     transient: BTreeSet<Uuid>,
 }
 
@@ -46,19 +46,21 @@ pub(super) async fn for_groups(
         return Vec::new();
     };
 
-    let samples: Vec<Uuid> = groups
+    let sample_ids: Vec<Uuid> = groups
         .iter()
         .take(MAX_SAMPLES)
         .map(|group| group.sample_id)
         .collect();
 
-    // The groups matter more than the suggestions, so an error here only leaves out the replay.
+    // Suggestions are optional, so on error just omit the replay suggestion.
     let JudgedSamples {
         replayable,
         transient,
-    } = judge(context, service, &samples).await.unwrap_or_default();
+    } = judge_samples(context, service, &sample_ids)
+        .await
+        .unwrap_or_default();
 
-    let signature = format!("--signature {}", ErrorGroupKey(group.signature));
+    let signature_flag = format!("--signature {}", ErrorGroupKey(group.signature));
     let other_flags = flags.format_flags(&["--signature"]);
     let mut steps = vec![("inspect", command!("dlq show {}", group.sample_id))];
     if !replayable.is_disjoint(&transient) {
@@ -70,13 +72,13 @@ pub(super) async fn for_groups(
     } else if replayable.contains(&group.sample_id) {
         steps.push((
             "replay after a fix",
-            command!("replay{other_flags} {signature}"),
+            command!("replay{other_flags} {signature_flag}"),
         ));
     }
 
     if group.needs_decision > 0 {
         let selection = format!(
-            "--status needs-decision{} {signature}",
+            "--status needs-decision{} {signature_flag}",
             flags.format_flags(&["--signature", "--status"])
         );
         steps.extend([
@@ -91,7 +93,11 @@ pub(super) async fn for_groups(
         .collect()
 }
 
-async fn judge(context: &mut Context<'_>, service: &str, ids: &[Uuid]) -> Result<JudgedSamples> {
+async fn judge_samples(
+    context: &mut Context<'_>,
+    service: &str,
+    ids: &[Uuid],
+) -> Result<JudgedSamples> {
     let letters: Vec<_> = ids.iter().map(|id| (service.to_owned(), *id)).collect();
     let replayable = outlooks(&mut context.store, &context.settings, &letters)
         .await?
@@ -107,7 +113,7 @@ async fn judge(context: &mut Context<'_>, service: &str, ids: &[Uuid]) -> Result
     let transient = context
         .store
         .read_service(service, async |tx| {
-            transient_letters(tx, ids, &filter).await
+            read_transient_ids(tx, ids, &filter).await
         })
         .await?;
 
@@ -117,7 +123,7 @@ async fn judge(context: &mut Context<'_>, service: &str, ids: &[Uuid]) -> Result
     })
 }
 
-async fn transient_letters(
+async fn read_transient_ids(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     filter: &MessageFilter,

@@ -1,4 +1,4 @@
-//! `whizbang dlq list`: dead letters, newest first unless asked otherwise.
+//! `whizbang dlq list`: lists dead letters, newest first by default.
 
 mod reported;
 
@@ -68,7 +68,7 @@ impl DlqListArgs {
             filter_flags: self.filter.format_flags(&[]),
             filter: self.filter.filter(&context.settings)?,
             order: self.sort,
-            shown: Vec::new(),
+            shown_ids: Vec::new(),
         };
         let status = listing::run(context, &mut list, &self.page).await?;
 
@@ -106,22 +106,26 @@ async fn record_new(
     page_limit: u64,
     file: &Path,
 ) -> Result<bool> {
-    let shown = std::mem::take(&mut list.shown);
-    let mut matches = shown.clone();
-    if shown.len() as u64 == page_limit {
-        listing::for_each(context, list, |(position, _)| matches.push(position.id)).await?;
+    let shown_ids = std::mem::take(&mut list.shown_ids);
+    let mut matching_ids = shown_ids.clone();
+    let is_page_full = shown_ids.len() as u64 == page_limit;
+    if is_page_full {
+        listing::for_each(context, list, |(position, _)| {
+            matching_ids.push(position.id)
+        })
+        .await?;
     }
 
-    let mut new = reported::record(file, &matches)?;
-    let any_new = !new.is_empty();
+    let mut new_ids = reported::update(file, &matching_ids)?;
+    let any_new = !new_ids.is_empty();
 
-    for id in &shown {
-        new.remove(id);
+    for id in &shown_ids {
+        new_ids.remove(id);
     }
-    if let Some(example) = new.first() {
+    if let Some(example) = new_ids.first() {
         context.console.warn(&format!(
             "new dead letters not shown: {}, such as {example}",
-            new.len()
+            new_ids.len()
         ));
     }
 
@@ -134,7 +138,7 @@ struct DeadLetterListing {
     /// The filter as command-line flags, for suggested commands.
     filter_flags: String,
     /// The dead letters that were shown, for `--fail-if-new`.
-    shown: Vec<Uuid>,
+    shown_ids: Vec<Uuid>,
 }
 
 /// A dead letter and what happens to it next.
@@ -161,7 +165,7 @@ impl listing::PagedList for DeadLetterListing {
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<DeadLetterListCursor>>,
         limit: i64,
-        shown: &ColumnSelection,
+        columns: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
         let after = after.map(|after| (*after.key.key(), after.inclusive));
         let recovery = tx.capabilities().recovery();
@@ -169,10 +173,10 @@ impl listing::PagedList for DeadLetterListing {
         let (positions, rows): (Vec<_>, Vec<_>) = listed.into_iter().unzip();
 
         let needs_verdicts =
-            shown.needs(ColumnLookup::Verdict) || !self.filter.messages.verdicts.is_empty();
+            columns.needs(ColumnLookup::Verdict) || !self.filter.messages.verdicts.is_empty();
         let judgements = judge_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
 
-        let ids: Vec<Uuid> = if shown.needs(ColumnLookup::Tenant) {
+        let tenant_lookup_ids: Vec<Uuid> = if columns.needs(ColumnLookup::Tenant) {
             rows.iter()
                 .filter_map(DecodedRow::as_read)
                 .map(|row| row.dead_letter_id)
@@ -180,7 +184,7 @@ impl listing::PagedList for DeadLetterListing {
         } else {
             Vec::new()
         };
-        let mut tenants = tenants::by_dead_letter(tx, &ids).await?;
+        let mut tenants = tenants::by_dead_letter(tx, &tenant_lookup_ids).await?;
 
         let letters = rows.into_iter().zip(judgements).map(|(row, judgement)| {
             row.map(|letter| ListedLetter {
@@ -216,7 +220,7 @@ impl listing::PagedList for DeadLetterListing {
     }
 
     fn note_shown(&mut self, (position, _): &Self::Row) {
-        self.shown.push(position.id);
+        self.shown_ids.push(position.id);
     }
 
     fn notes(&self) -> Vec<String> {
@@ -249,7 +253,7 @@ impl listing::PagedList for DeadLetterListing {
     }
 }
 
-/// The cell that says what happens next, such as `service in 5m` or `held until deploy`.
+/// Builds the cell for the next recovery, such as `service in 5m` or `held until deploy`.
 pub fn next_cell(next: NextRecovery) -> Cell {
     let at = match next {
         NextRecovery::Service(at) => Some(at.unwrap_or(Instant::NegInfinity)),
@@ -264,7 +268,7 @@ pub fn next_cell(next: NextRecovery) -> Cell {
     .into()
 }
 
-/// When the service recovers the dead letter. `None` if it never does, or does so at its next scan.
+/// Returns the scheduled recovery time, or `None` if recovery is at the next scan or never.
 pub fn next_at(next: NextRecovery) -> Option<Instant> {
     match next {
         NextRecovery::Service(at) => at,

@@ -1,4 +1,6 @@
-//! A file with the dead letters that a cron job has reported, so that it pages once for each.
+//! Tracks which dead letters `--fail-if-new` has reported, so that each alerts only once.
+//!
+//! The state is a text file with one id per line.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -12,23 +14,26 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::input::limits::{MESSAGE_BYTES, read_file};
 use crate::output::terminal::AtomicFile;
 
-/// Replaces the dead letters in the file with `found`, and returns those that it didn't have.
+/// The size limit for the file. It guards against reading a large, unrelated file by mistake.
+const MAX_FILE_BYTES: usize = MESSAGE_BYTES;
+
+/// Replaces the ids in the file with `current_ids`, and returns those that were not in it before.
 ///
 /// A file that cannot be read or written is an error, because a dead letter might otherwise go
 /// unreported.
-pub fn record(file: &Path, found: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    let reported = read(file).map_err(|cause| file_error("read", file, cause))?;
-    let found: BTreeSet<Uuid> = found.iter().copied().collect();
-    if found != reported {
-        write(file, &found).map_err(|cause| file_error("write", file, cause))?;
+pub fn update(path: &Path, current_ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
+    let reported_ids = read_ids(path).map_err(|cause| file_error("read", path, cause))?;
+    let current_ids: BTreeSet<Uuid> = current_ids.iter().copied().collect();
+    if current_ids != reported_ids {
+        write_ids(path, &current_ids).map_err(|cause| file_error("write", path, cause))?;
     }
-    Ok(&found - &reported)
+    Ok(&current_ids - &reported_ids)
 }
 
-fn read(file: &Path) -> io::Result<BTreeSet<Uuid>> {
-    match fs::metadata(file) {
+fn read_ids(path: &Path) -> io::Result<BTreeSet<Uuid>> {
+    match fs::metadata(path) {
         Ok(metadata) if metadata.is_file() => {
-            let text = read_file(file, MESSAGE_BYTES)?;
+            let text = read_file(path, MAX_FILE_BYTES)?;
             text.lines()
                 .map(|line| parse_uuid(line).map_err(io::Error::other))
                 .collect()
@@ -40,18 +45,19 @@ fn read(file: &Path) -> io::Result<BTreeSet<Uuid>> {
 }
 
 /// Replaces the file atomically, so a run that is killed leaves it unchanged.
-fn write(file: &Path, ids: &BTreeSet<Uuid>) -> Result<()> {
-    let mut destination = AtomicFile::create(file, true)?;
+fn write_ids(path: &Path, ids: &BTreeSet<Uuid>) -> Result<()> {
+    let overwrite = true;
+    let mut destination = AtomicFile::create(path, overwrite)?;
     for id in ids {
         destination.write(&format!("{id}\n"))?;
     }
     destination.finish()
 }
 
-fn file_error(verb: &str, file: &Path, cause: impl Into<anyhow::Error>) -> Error {
+fn file_error(verb: &str, path: &Path, cause: impl Into<anyhow::Error>) -> Error {
     let message = format!(
         "could not {verb} {}, which tracks the dead letters already reported",
-        file.display()
+        path.display()
     );
     Error::new(ExitStatus::Failed, message)
         .because(cause)
@@ -64,36 +70,37 @@ mod tests {
 
     #[test]
     fn a_link_is_followed_and_a_pipe_is_refused() {
-        let folder = tempfile::tempdir().unwrap();
-        let [link, real, pipe] = ["link", "real", "pipe"].map(|name| folder.path().join(name));
+        let dir = tempfile::tempdir().unwrap();
+        let [link, real, pipe] = ["link", "real", "pipe"].map(|name| dir.path().join(name));
         std::os::unix::fs::symlink("real", &link).unwrap();
         nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
 
-        let found = [Uuid::from_u128(1)];
-        assert_eq!(record(&link, &found).unwrap(), found.into());
-        assert!(link.is_symlink() && record(&real, &found).unwrap().is_empty());
-        assert!(record(&pipe, &found).is_err());
+        let current_ids = [Uuid::from_u128(1)];
+        assert_eq!(update(&link, &current_ids).unwrap(), current_ids.into());
+        assert!(link.is_symlink());
+        assert!(update(&real, &current_ids).unwrap().is_empty());
+        assert!(update(&pipe, &current_ids).is_err());
     }
 
     #[test]
     fn each_dead_letter_is_new_once() {
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join("reported");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("reported");
         let [a, b] = [Uuid::from_u128(1), Uuid::from_u128(2)];
-        let new = |found: &[Uuid]| Vec::from_iter(record(&file, found).unwrap());
+        let new_ids = |current_ids: &[Uuid]| Vec::from_iter(update(&path, current_ids).unwrap());
 
-        assert_eq!(new(&[a]), [a]);
-        assert_eq!(new(&[a, b]), [b]);
-        assert!(new(&[b]).is_empty());
-        assert_eq!(new(&[a, b]), [a], "it was gone in between");
+        assert_eq!(new_ids(&[a]), [a]);
+        assert_eq!(new_ids(&[a, b]), [b]);
+        assert!(new_ids(&[b]).is_empty());
+        assert_eq!(new_ids(&[a, b]), [a], "it was gone in between");
     }
 
     #[test]
     fn an_unrelated_file_is_rejected_and_left_unchanged() {
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join("notes.txt");
-        fs::write(&file, "not ours\n").unwrap();
-        assert!(record(&file, &[Uuid::from_u128(1)]).is_err());
-        assert_eq!(fs::read_to_string(&file).unwrap(), "not ours\n");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("notes.txt");
+        fs::write(&path, "not ours\n").unwrap();
+        assert!(update(&path, &[Uuid::from_u128(1)]).is_err());
+        assert_eq!(fs::read_to_string(&path).unwrap(), "not ours\n");
     }
 }
