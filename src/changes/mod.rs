@@ -41,7 +41,7 @@ use crate::store::{AuditedTx, CommitMode, OperationResult, OperationSpec, ReadTx
     reason = "only ever called with static dispatch on one thread"
 )]
 pub trait Verb {
-    /// What `plan` learns about a row and `apply` needs.
+    /// The data about a row that `plan` reads and `apply` needs.
     type Facts;
 
     fn action(&self) -> ChangeAction;
@@ -60,8 +60,7 @@ pub trait Verb {
         json!({})
     }
 
-    /// Lets the verb adjust what a filter selected, for example to leave out the rows that need no
-    /// change.
+    /// Adjusts the selection of a filter, for example to leave out the rows that need no change.
     fn members(&self, selected: MemberSelection) -> MemberSelection {
         selected
     }
@@ -97,7 +96,7 @@ pub trait Verb {
         Ok(BTreeMap::new())
     }
 
-    /// The rows that the change of an item touches, as [`lock`](Self::lock) names them.
+    /// The ids of the rows that changing an item touches, as [`lock`](Self::lock) returns them.
     fn rows(&self, item: &PlannedItem<Self::Facts>) -> Vec<Uuid> {
         vec![item.requested_id]
     }
@@ -105,9 +104,9 @@ pub trait Verb {
     /// Finds the rows that `ids` name and locks them, so that [`plan`](Self::plan) can run under
     /// the locks.
     ///
-    /// As a rule it waits for the rows of a single id, and skips busy rows if there are several.
-    /// Unless `on_locked` is [`OnLocked::Wait`], it may always skip them. An item is changed only
-    /// if all its [`rows`](Self::rows) are locked.
+    /// It normally waits for the rows of a single id, and skips locked rows if there are several
+    /// ids. Unless `on_locked` is [`OnLocked::Wait`], it may skip locked rows in both cases. An
+    /// item is changed only if all its [`rows`](Self::rows) are locked.
     async fn lock(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -115,7 +114,7 @@ pub trait Verb {
         on_locked: OnLocked,
     ) -> Result<Locks>;
 
-    /// Changes each row if it is still in the expected state, and records it as it was before.
+    /// Changes each row if it is still in the expected state, and saves a copy of the original.
     ///
     /// Each item comes with its ordinal in the audit log. Returns one outcome for each item, in
     /// order.
@@ -126,7 +125,7 @@ pub trait Verb {
     ) -> Result<Vec<ItemOutcome>>;
 }
 
-/// Makes a change as part of an approved one, without output.
+/// Applies a change as part of the approved operation `parent`, without output.
 ///
 /// It is all or nothing: an item that cannot be changed causes a conflict (6) that names the item
 /// and the reason.
@@ -134,9 +133,9 @@ pub async fn as_part(
     context: &mut Context<'_>,
     verb: &dyn any_verb::AnyVerb,
     ids: Vec<Uuid>,
-    whole: &OperationSpec,
+    parent: &OperationSpec,
 ) -> Result<OperationResult> {
-    let mut request = OperationSpec {
+    let mut spec = OperationSpec {
         operation_id: Uuid::now_v7(),
         action: verb.action(),
         actor: context.actor()?,
@@ -144,22 +143,19 @@ pub async fn as_part(
         parameters: verb.parameters(),
         argv: context.argv.clone(),
         named: ids.iter().map(Uuid::to_string).collect(),
-        ..whole.clone()
+        ..parent.clone()
     };
-    request.actor.parent_operation = Some(whole.operation_id);
+    spec.actor.parent_operation = Some(parent.operation_id);
 
     let work = async |tx: &mut AuditedTx<'_>| items::change_all(tx, verb, &ids).await;
-    context
-        .store
-        .mutate(&request, CommitMode::Apply, work)
-        .await
+    context.store.mutate(&spec, CommitMode::Apply, work).await
 }
 
-/// A request for a new operation, which selects nothing yet.
+/// Builds the specification of a new operation, which selects nothing yet.
 pub fn new_request(
     context: &Context<'_>,
     action: ChangeAction,
-    why: &ActionReason,
+    action_reason: &ActionReason,
 ) -> Result<OperationSpec> {
     Ok(OperationSpec {
         operation_id: match &context.route {
@@ -168,8 +164,8 @@ pub fn new_request(
         },
         action,
         actor: context.actor()?,
-        reason: why.reason.clone(),
-        ticket: why.ticket.clone(),
+        reason: action_reason.reason.clone(),
+        ticket: action_reason.ticket.clone(),
         selection: json!({}),
         parameters: json!({}),
         argv: context.argv.clone(),
@@ -177,7 +173,7 @@ pub fn new_request(
     })
 }
 
-/// Takes the reason from the flags, the environment or a prompt. Without any, it is a usage error.
+/// Takes the reason from the flags, the environment or a prompt. A missing reason is a usage error.
 ///
 /// Also passes `--allow-unknown-schema` on to the store.
 pub fn reason(context: &Context<'_>, flags: &ChangeArgs) -> Result<ActionReason> {
@@ -186,13 +182,15 @@ pub fn reason(context: &Context<'_>, flags: &ChangeArgs) -> Result<ActionReason>
     }
 
     let settings = &context.settings;
-    let fallback = |text: &Option<Sourced<String>>| text.as_ref().map(|text| text.value.clone());
-    let mut reason = fallback(&settings.reason).or_else(|| context.typed_reason.get().cloned());
+    let setting_value =
+        |text: &Option<Sourced<String>>| text.as_ref().map(|text| text.value.clone());
+    let mut reason =
+        setting_value(&settings.reason).or_else(|| context.typed_reason.get().cloned());
     let has_reason = reason.is_some() || flags.reason.is_some();
     if !has_reason && !flags.dry_run && context.console.is_interactive() {
-        let typed = terminal::prompt_line("Reason", None)?;
-        reason = Some(context.typed_reason.get_or_init(|| typed).clone());
+        let input = terminal::prompt_line("Reason", None)?;
+        reason = Some(context.typed_reason.get_or_init(|| input).clone());
     }
 
-    flags.action_reason(reason, fallback(&settings.ticket))
+    flags.action_reason(reason, setting_value(&settings.ticket))
 }

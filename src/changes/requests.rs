@@ -24,28 +24,29 @@ use crate::store::operator::requests;
 use crate::store::{OperationSpec, ReadTx, UnfinishedWork};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// How long to wait for a runner before saying so.
+/// How long to wait for a runner before printing a note about the wait.
 const QUIET_PERIOD: Duration = Duration::from_secs(5);
 /// How long to wait for a runner to take over a change that has started, as during a rolling
 /// restart.
 const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// What the engine has learned that the command line doesn't say.
+/// The parts of a request that the engine resolved, and that the command line lacks.
 #[derive(Default)]
 pub(super) struct RequestAdditions {
     /// All given ids, including those from standard input and files.
     pub ids: Vec<String>,
-    /// The operation to undo. By the time the runner looks, another change may be the last one.
+    /// The operation to undo. It is resolved here, because another change may be the last one by
+    /// the time the runner starts.
     pub undoes: Option<Uuid>,
-    /// The stored operation to apply or cancel. The database recognizes its id only in the usual
-    /// spelling.
+    /// The stored operation to apply or cancel. The database recognizes its id only in the
+    /// canonical format.
     pub continues: Option<Uuid>,
-    /// The override flags, including those that a yes at the prompt granted.
+    /// The override flags, including those that were granted at the prompt.
     pub overrides: Vec<&'static str>,
     pub confirmed: Option<ConfirmedPreview>,
 }
 
-/// Runs the engine's part of a command. A runner replies with only what that part prints.
+/// Runs `work` and, on a runner, captures its output as the reply. Earlier output is discarded.
 pub(super) async fn with_transcript(
     context: &mut Context<'_>,
     work: impl AsyncFnOnce(&mut Context<'_>) -> Result<Conclusion>,
@@ -61,7 +62,7 @@ pub(super) async fn with_transcript(
     result
 }
 
-/// The error for a change that nobody would execute.
+/// The error for a request while no runner is alive.
 pub fn no_runner() -> Error {
     Error::new(
         ExitStatus::Unavailable,
@@ -70,9 +71,10 @@ pub fn no_runner() -> Error {
     .hint("ask whoever operates the runner to start it, or use a role with direct access")
 }
 
+/// Submits the current command to a runner, waits for the reply and prints it.
 pub(super) async fn submit(
     context: &mut Context<'_>,
-    request: &OperationSpec,
+    spec: &OperationSpec,
     additions: RequestAdditions,
 ) -> Result<Conclusion> {
     let ChangeRoute::ToRunner(command_line) = &context.route else {
@@ -80,14 +82,14 @@ pub(super) async fn submit(
     };
 
     let mut parts = command_line.clone();
-    complete_options(&mut parts, request, &additions);
-    let input = complete_positionals(&mut parts, request, &additions);
+    complete_options(&mut parts, spec, &additions);
+    let input = complete_positionals(&mut parts, spec, &additions);
     let submission = RunnerSubmission {
         words: parts.words(),
         input,
-        actor: Some(request.actor.name.clone()),
+        actor: Some(spec.actor.name.clone()),
         confirmed: additions.confirmed,
-        presentation: presentation(context),
+        presentation: reply_presentation(context),
     };
 
     let service = context
@@ -105,7 +107,7 @@ pub(super) async fn submit(
         .store
         .progress()
         .set_unfinished(Some(UnfinishedWork::Request(operation)));
-    let reply = wait_for_reply(context, id, operation, request.action.name()).await?;
+    let reply = wait_for_reply(context, id, operation, spec.action.name()).await?;
     context.store.progress().set_unfinished(None);
 
     print_reply(context, reply)
@@ -113,39 +115,36 @@ pub(super) async fn submit(
 
 /// Adds the options that the runner could not learn otherwise: the reason, the ticket, and the
 /// overrides that were granted at the prompt.
-fn complete_options(
-    parts: &mut CommandParts,
-    request: &OperationSpec,
-    additions: &RequestAdditions,
-) {
+fn complete_options(parts: &mut CommandParts, spec: &OperationSpec, additions: &RequestAdditions) {
     parts
         .options
         .retain(|option| !option.starts_with("--reason=") && !option.starts_with("--ticket="));
-    parts.options.push(format!("--reason={}", request.reason));
-    if let Some(ticket) = &request.ticket {
+    parts.options.push(format!("--reason={}", spec.reason));
+    if let Some(ticket) = &spec.ticket {
         parts.options.push(format!("--ticket={ticket}"));
     }
 
-    let granted: Vec<String> = additions
+    let granted_flags: Vec<String> = additions
         .overrides
         .iter()
         .filter(|flag| !parts.has(flag))
         .map(|&flag| flag.to_owned())
         .collect();
-    parts.options.extend(granted);
+    parts.options.extend(granted_flags);
 }
 
 /// Makes the positional arguments independent of this machine, and returns the command's standard
 /// input.
 fn complete_positionals(
     parts: &mut CommandParts,
-    request: &OperationSpec,
+    spec: &OperationSpec,
     additions: &RequestAdditions,
 ) -> String {
     if let Some(operation) = additions.undoes.or(additions.continues) {
         parts.positionals = vec![operation.to_string()];
     }
 
+    // The last argument of `dlq note` is its text, not an id.
     let note = if parts.path == "dlq note" {
         parts.positionals.pop()
     } else {
@@ -154,25 +153,25 @@ fn complete_positionals(
     let reads_id_list = parts
         .positionals
         .iter()
-        .any(|word| word == "-" || word.starts_with('@'));
+        .any(|argument| argument == "-" || argument.starts_with('@'));
 
     let mut input = String::new();
     if reads_id_list {
         // A command that takes a single id has already read it.
         parts.positionals = if additions.ids.is_empty() {
-            request.named.clone()
+            spec.named.clone()
         } else {
             vec!["-".to_owned()]
         };
 
         for id in &additions.ids {
             // A malformed id must stay one word, and must not look like the heading of a table.
-            let word = if parse_uuid(id).is_ok() {
+            let argument = if parse_uuid(id).is_ok() {
                 id
             } else {
                 "malformed"
             };
-            input.push_str(word);
+            input.push_str(argument);
             input.push('\n');
         }
     }
@@ -181,7 +180,7 @@ fn complete_positionals(
     input
 }
 
-fn presentation(context: &Context<'_>) -> ReplyPresentation {
+fn reply_presentation(context: &Context<'_>) -> ReplyPresentation {
     let layout = context.console.layout();
     ReplyPresentation {
         format: layout
@@ -253,7 +252,7 @@ struct PendingRequest {
     runner_seen_at: Instant,
 }
 
-/// What one poll found out about a request.
+/// The state of a request at one poll.
 struct RequestSnapshot {
     status: requests::RequestStatus,
     runner_is_alive: bool,
@@ -302,19 +301,19 @@ impl PendingRequest {
     ) -> Result<()> {
         let has_started = snapshot.tally.is_some();
         match snapshot.status.state.as_str() {
-            "cancelled" if has_started => Err(self.cancelled()),
+            "cancelled" if has_started => Err(self.cancelled_error()),
             "cancelled" => Err(Error::conflict(
                 "the request was cancelled; nothing was changed",
             )),
             "expired" if has_started => {
-                Err(unavailable("no runner could finish the request").hint(&self.status_hint))
+                Err(unavailable_error("no runner could finish the request").hint(&self.status_hint))
             }
-            "expired" => Err(expired()),
+            "expired" => Err(expired_error()),
             _ => {
-                // A runner may be claiming an overdue request right now, so only a cancellation is
-                // proof.
+                // A runner may be claiming an overdue request right now, so only a successful
+                // cancellation proves that it will not run.
                 if snapshot.status.is_overdue && context.store.cancel_request(self.id).await? {
-                    return Err(expired());
+                    return Err(expired_error());
                 }
                 Ok(())
             }
@@ -336,33 +335,34 @@ impl PendingRequest {
             return Err(no_runner());
         }
         if snapshot.status.is_abandoned {
-            return Err(self.cancelled());
+            return Err(self.cancelled_error());
         }
         if self.runner_seen_at.elapsed() > TAKEOVER_TIMEOUT {
-            return Err(unavailable("the runner stopped during the change")
+            return Err(unavailable_error("the runner stopped during the change")
                 .hint("a runner that starts within 10 minutes will continue it")
                 .hint(&self.status_hint));
         }
         Ok(())
     }
 
-    fn cancelled(&self) -> Error {
+    fn cancelled_error(&self) -> Error {
         Error::conflict("the request was cancelled").hint(&self.status_hint)
     }
 }
 
-fn unavailable(message: &str) -> Error {
+fn unavailable_error(message: &str) -> Error {
     Error::new(ExitStatus::Unavailable, message)
 }
 
-fn expired() -> Error {
-    unavailable("the request expired before a runner could execute it; nothing was changed")
+fn expired_error() -> Error {
+    unavailable_error("the request expired before a runner could execute it; nothing was changed")
         .hint("see the runner's log")
 }
 
 fn print_reply(context: &mut Context<'_>, reply: RunnerReply) -> Result<Conclusion> {
     let console = &mut *context.console;
-    // The runner has no terminal, so its suggestions have a placeholder for the reason.
+    // The runner has no terminal, so its suggested commands have a placeholder for the reason. An
+    // interactive user is prompted for the reason instead, so remove it.
     let placeholder = if console.is_interactive() {
         " --reason '..'"
     } else {
@@ -372,7 +372,7 @@ fn print_reply(context: &mut Context<'_>, reply: RunnerReply) -> Result<Conclusi
     for warning in &reply.warnings {
         console.warn(&warning.replace(placeholder, ""));
     }
-    let printed = console.print(&reply.output);
+    let print_result = console.print(&reply.output);
     for note in &reply.notes {
         console.note(&note.replace(placeholder, ""));
     }
@@ -392,14 +392,15 @@ fn print_reply(context: &mut Context<'_>, reply: RunnerReply) -> Result<Conclusi
         return Err(error);
     }
 
-    printed.map_err(|error| error.hint("the runner has finished; only its output was lost"))?;
+    print_result
+        .map_err(|error| error.hint("the runner has finished; only its output was lost"))?;
     Ok(Conclusion {
         operation_id: reply.made,
         ..status.into()
     })
 }
 
-/// Reports on an operation that an earlier attempt at the request has taken as far as it can go.
+/// Reports on an operation that an earlier attempt at the request already ran as far as possible.
 pub async fn report_earlier_attempt(
     context: &mut Context<'_>,
     id: Uuid,

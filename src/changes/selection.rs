@@ -33,6 +33,7 @@ pub trait ItemFilter: Args {
     /// Whether any condition other than the table can exclude rows.
     fn narrows(&self) -> bool;
 
+    /// The value of `--table` for the audit log.
     fn recorded_tables(&self) -> Value;
 
     /// The whole filter for the audit log, with `--where` conditions redacted.
@@ -58,7 +59,7 @@ pub trait ItemFilter: Args {
         recorded
     }
 
-    /// Turns the flags into members. The settings decide how errors are judged.
+    /// Converts the flags to a selection. The settings decide how errors are classified.
     fn members(self, settings: &Settings) -> Result<MemberSelection>;
 }
 
@@ -120,7 +121,9 @@ impl ItemFilter for WorkFilterArgs {
 
 /// Detects an unquoted reason whose words ended up among the ids. The error shows how to quote it.
 pub fn check_quotes(context: &Context<'_>, ids: &[String]) -> Result<()> {
-    match unquoted_reason::detect(&context.argv, |word| ids.iter().any(|id| id == word)) {
+    match unquoted_reason::detect(&context.argv, |argument| {
+        ids.iter().any(|id| id == argument)
+    }) {
         Some(error) => Err(error),
         None => Ok(()),
     }
@@ -151,7 +154,7 @@ impl<F: ItemFilter> SelectionArgs<F> {
         }
     }
 
-    /// Holds the dead letters of the plan until their turn comes.
+    /// Holds the dead letters of the plan until their chunk is applied.
     pub fn reserve(&mut self) {
         self.bulk.reserve = true;
     }
@@ -161,7 +164,7 @@ impl<F: ItemFilter> SelectionArgs<F> {
         self,
         context: &mut Context<'_>,
         verb: &V,
-        change: &ChangeArgs,
+        change_args: &ChangeArgs,
     ) -> Result<Conclusion> {
         let Self {
             ids,
@@ -171,11 +174,11 @@ impl<F: ItemFilter> SelectionArgs<F> {
         } = self;
         check_quotes(context, &ids)?;
 
-        let filtered = !filter.conditions_by_flag().is_empty();
-        // `--table` alone is not a filter, because it also goes with ids, and a script may have
-        // lost those. Nor is `--type '*'`, which may come from an empty variable in a script.
+        let has_filter = !filter.conditions_by_flag().is_empty();
+        // `--table` alone is not a filter, because it is also valid with ids, and a script may have
+        // passed an empty list of them. Nor is `--type '*'`, which may come from an empty variable.
         if ids.is_empty() && !filter.narrows() && !all {
-            let message = if filtered {
+            let message = if has_filter {
                 "the filter matches everything"
             } else {
                 "nothing is selected"
@@ -194,10 +197,10 @@ impl<F: ItemFilter> SelectionArgs<F> {
             let selection = json!({"filter": filter.recorded(&context.settings), "all": all});
             let members = verb.members(filter.members(&context.settings)?);
             let matches = SelectedItems::new(members, selection);
-            return changes::run(context, verb, &matches, change, &bulk).await;
+            return changes::run(context, verb, &matches, change_args, &bulk).await;
         }
 
-        if filtered || all {
+        if has_filter || all {
             let example = command!("dlq list --type 'Orders.*' --limit 100 -o ids");
             return Err(Error::usage("ids can't be combined with a filter")
                 .hint(format!("pipe in the ids from a filtered list: {example}")));
@@ -210,8 +213,15 @@ impl<F: ItemFilter> SelectionArgs<F> {
             ));
         }
 
-        let named = IdArgs { ids }.read(context.console)?;
-        changes::run(context, verb, &SelectedItems::named(named), change, &bulk).await
+        let named_ids = IdArgs { ids }.read(context.console)?;
+        changes::run(
+            context,
+            verb,
+            &SelectedItems::named(named_ids),
+            change_args,
+            &bulk,
+        )
+        .await
     }
 }
 
@@ -230,7 +240,7 @@ impl SelectionArgs<WorkFilterArgs> {
         self,
         context: &mut Context<'_>,
         verb: &V,
-        change: &ChangeArgs,
+        change_args: &ChangeArgs,
     ) -> Result<Conclusion> {
         let table = self.table();
         let Self {
@@ -248,13 +258,13 @@ impl SelectionArgs<WorkFilterArgs> {
             ));
         }
 
-        let named = IdArgs { ids }.read(context.console)?;
-        if let Some(word) = named.malformed.first() {
-            return Err(Error::usage(format!("'{word}' is not a valid id")));
+        let named_ids = IdArgs { ids }.read(context.console)?;
+        if let Some(argument) = named_ids.malformed.first() {
+            return Err(Error::usage(format!("'{argument}' is not a valid id")));
         }
 
-        let selection = json!({"ids": named.ids.len(), "with_followers": true});
-        let tails = SelectedItems::new(MemberSelection::Tails(named.ids, table), selection);
-        changes::run(context, verb, &tails, change, &bulk).await
+        let selection = json!({"ids": named_ids.ids.len(), "with_followers": true});
+        let tails = SelectedItems::new(MemberSelection::Tails(named_ids.ids, table), selection);
+        changes::run(context, verb, &tails, change_args, &bulk).await
     }
 }

@@ -1,4 +1,5 @@
-//! Messages about changes that need approval. Such a change is stored as a plan and stops.
+//! Messages about changes that need an approver. Such a change is stored as a plan, and the command
+//! exits without applying it.
 
 use uuid::Uuid;
 
@@ -8,9 +9,10 @@ use crate::error::{Error, ExitStatus};
 use crate::invocation::suggest::command;
 use crate::store::operator::bulk::OperationProgress;
 
+/// Names the approval in the list of requirements that ends a dry run.
 pub const NEEDED: &str = "approval from another database role";
 pub const BREAK_GLASS_HINT: &str = "in an emergency, `--break-glass` skips the approval; this is \
-                             recorded permanently in the audit log";
+                                    recorded permanently in the audit log";
 
 /// The error for an operation that waits for approval, with the next steps.
 pub fn missing(operation: Uuid, action: &str) -> Error {
@@ -42,12 +44,12 @@ pub fn approval_status(operation: &OperationProgress, now: Instant) -> Option<St
     if let Some(bypassed_at) = operation.glass_broken_at {
         return Some(format!("the approval was skipped {}", bypassed_at.ago(now)));
     }
-    let (Some(decision), Some(at)) = (&operation.decision, operation.decided_at) else {
+    let (Some(decision), Some(decided_at)) = (&operation.decision, operation.decided_at) else {
         return operation.awaits.then(|| "waiting for approval".to_owned());
     };
 
     let approver = operation.decided_by.as_deref().unwrap_or("somebody");
-    let why = operation.decided_why.as_deref().unwrap_or_default();
+    let reason = operation.decided_why.as_deref().unwrap_or_default();
     let validity = if operation.awaits {
         "; this decision is no longer valid"
     } else {
@@ -55,8 +57,8 @@ pub fn approval_status(operation: &OperationProgress, now: Instant) -> Option<St
     };
 
     Some(format!(
-        "{decision} {} by {approver}: {why}{validity}",
-        at.ago(now)
+        "{decision} {} by {approver}: {reason}{validity}",
+        decided_at.ago(now)
     ))
 }
 

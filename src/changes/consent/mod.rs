@@ -1,4 +1,5 @@
-//! What a change needs before it runs: the operator's confirmation, and sometimes an approver's.
+//! Obtains consent for a change: the operator's confirmation and, if a policy requires it, the
+//! approval of a second person.
 
 pub mod approver;
 pub mod prompt;

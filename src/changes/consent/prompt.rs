@@ -1,4 +1,4 @@
-//! Gets the operator's own approval of a change.
+//! Asks the operator to confirm a change.
 
 use crate::domain::approval::{self, ApprovalStatus};
 use crate::domain::change::ChangeAction;
@@ -7,7 +7,7 @@ use crate::output::terminal::{self, Console};
 use crate::session::context::{ChangeRoute, Context};
 use crate::settings::Sourced;
 
-/// Asks whether to change `ready` of `matched` items.
+/// The details of the prompt that asks whether to change `ready` of `matched` items.
 pub struct ConfirmationQuestion<'a> {
     pub action: ChangeAction,
     pub service: &'a str,
@@ -15,10 +15,10 @@ pub struct ConfirmationQuestion<'a> {
     pub matched: u64,
 }
 
-/// Gets the operator's approval, and returns whether there was a prompt.
+/// Obtains the operator's confirmation, and returns whether a prompt was shown.
 ///
-/// `describe_change` is called only if there is a prompt. Fails (5) if the operator declines or
-/// nobody can be asked.
+/// `describe_change` is called only before a prompt. Fails with [`ExitStatus::Declined`] if the
+/// operator declines, or if the run is unattended and lacks `--yes`.
 pub fn confirm_change(
     context: &mut Context<'_>,
     question: &ConfirmationQuestion<'_>,
@@ -26,7 +26,7 @@ pub fn confirm_change(
     describe_change: impl FnOnce(&mut Console),
 ) -> Result<bool> {
     if matches!(context.route, ChangeRoute::OnRunner(_)) {
-        // The requester has agreed, and has seen the warnings about their own connection.
+        // The requester has already confirmed, and has seen the warnings about their connection.
         return Ok(false);
     }
 
@@ -64,7 +64,8 @@ fn warn_about_target(context: &mut Context<'_>, service: &str) {
     }
 }
 
-/// Asks the question. In production, the operator has to answer with the name of the database.
+/// Shows the prompt and returns whether the operator agreed. In production, the operator has to
+/// type the name of the database.
 fn prompt(context: &Context<'_>, question: &ConfirmationQuestion<'_>) -> Result<bool> {
     let action = question.action.name();
     let text = format!("{action} {} of {}?", question.ready, question.matched);

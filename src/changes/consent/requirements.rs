@@ -1,4 +1,4 @@
-//! What a change needs before it may run, and the closing lines of a dry run, which say so.
+//! Checks the flags that a change requires, and lists the missing ones at the end of a dry run.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,8 +11,8 @@ pub const DRY_RUN_NOTE: &str = "Dry run: nothing was changed";
 /// An unattended change of more items than this must say how many it expects.
 const MAX_UNATTENDED_ITEMS: u64 = 100;
 
-/// The flags that approve an unattended change of `count` items. `count_is_optional` means that no
-/// `--expect` has to be added.
+/// Returns the flags that an unattended change of `count` items requires. `--expect` is omitted if
+/// `count_is_optional` is set.
 pub fn confirmation_flags(console: &Console, count: u64, count_is_optional: bool) -> Vec<String> {
     if console.is_interactive() {
         return Vec::new();
@@ -25,8 +25,8 @@ pub fn confirmation_flags(console: &Console, count: u64, count_is_optional: bool
     flags
 }
 
-/// Whether the input already fixes the number of items: one operation, one file, or findings that
-/// somebody reviewed.
+/// Whether the input already fixes the number of items: one operation, one file, or reviewed
+/// findings.
 pub fn has_implied_count(action: ChangeAction) -> bool {
     matches!(
         action,
@@ -89,6 +89,7 @@ pub fn warn_of_unused<'f>(
     }
 }
 
+/// Counts the items that a real run would change, with and without additional override flags.
 #[derive(Clone, Debug, Default)]
 pub struct RunRequirements {
     /// How many items would, or might, be changed.
@@ -99,10 +100,12 @@ pub struct RunRequirements {
 }
 
 impl RunRequirements {
+    /// Counts an item as ready, or under the override flags that would make it ready.
     pub fn add<F>(&mut self, item: &PlannedItem<F>, overrides: &[&'static str]) {
         if item.is_ready(overrides) {
             self.ready += 1;
         } else if item.facts.is_some() {
+            // This is `None` if any objection has no override flag.
             let flags: Option<BTreeSet<&str>> = item
                 .remaining_objections(overrides)
                 .map(|objection| objection.flag)
@@ -116,9 +119,9 @@ impl RunRequirements {
         }
     }
 
-    /// Prints what the real run would need. `approval` lists the flags that approve it, and `also`
-    /// what it needs besides flags.
-    pub fn print(&self, console: &mut Console, approval: &[String], also: &[&str]) {
+    /// Prints the requirements of the real run: `required_flags`, any indispensable override flags,
+    /// and `other_needs`, such as an approver.
+    pub fn print(&self, console: &mut Console, required_flags: &[String], other_needs: &[&str]) {
         // If nothing would change without one particular set of flags, that set is a requirement.
         let required_overrides = if self.ready == 0 && self.ready_with_flags.len() == 1 {
             self.ready_with_flags.keys().next()
@@ -126,7 +129,7 @@ impl RunRequirements {
             None
         };
 
-        // A preview for people names the flags beside the reasons for skipping.
+        // A human-readable preview already names the flags beside the reasons for skipping.
         let preview_names_flags =
             self.ready > 0 && console.layout().is_for_people() && !console.layout().wide;
         if required_overrides.is_none() && !preview_names_flags {
@@ -140,7 +143,7 @@ impl RunRequirements {
             return;
         }
 
-        let mut flags = approval.to_vec();
+        let mut flags = required_flags.to_vec();
         flags.extend(required_overrides.cloned());
         let flags = flags.join(" ");
 
@@ -148,7 +151,7 @@ impl RunRequirements {
         if self.ready == 0 && required_overrides.is_none() {
             needs.push("some of the flags above");
         }
-        needs.extend(also);
+        needs.extend(other_needs);
         needs.retain(|need| !need.is_empty());
 
         if needs.is_empty() {

@@ -1,4 +1,4 @@
-//! A verb without its type, so that the engine is compiled once rather than once for each verb.
+//! A type-erased verb, so that the engine is compiled once rather than once for each verb.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,24 +16,24 @@ use crate::store::operator::bulk::MemberClaim;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{AuditedTx, ReadTx};
 
-/// What the operator allows and expects of a batch of items.
+/// The operator's overrides and expectations for a batch of items.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct BatchTerms<'a> {
     /// The override flags.
     pub overrides: &'a [&'static str],
-    /// How many of the ids have to name a row.
+    /// The number of ids that must match a row (`--expect`).
     pub expected: Option<u64>,
     /// The items that the operator saw as refused before agreeing to the others.
     pub left_out: &'a [ItemOutcome],
 }
 
-/// A plan that is only shown. It lacks the facts that applying it would need.
+/// The plan of a batch, for display only. It lacks the facts that are needed to apply it.
 pub struct BatchForecast {
     pub items: Vec<PlannedItem<()>>,
     pub subjects: BTreeMap<Uuid, ItemSubject>,
 }
 
-/// What the engine needs of a [`Verb`]. Every verb implements it.
+/// The dyn-compatible interface of a [`Verb`]. It is implemented for every verb.
 pub trait AnyVerb {
     fn action(&self) -> ChangeAction;
     fn begin(&self, table: Option<WorkTable>);
@@ -42,18 +42,20 @@ pub trait AnyVerb {
     fn chunk(&self, capabilities: &Capabilities) -> u32;
     fn is_shared(&self) -> bool;
 
-    /// Plans without locks. `earlier` has the dead letters that earlier batches of the same preview
-    /// would change, and `describe` also fetches the subjects.
+    /// Plans a batch without taking locks.
+    ///
+    /// `earlier_ready_ids` holds the dead letters that earlier batches of the same preview would
+    /// change. If `with_subjects` is set, the descriptions of the items are fetched too.
     fn forecast<'a>(
         &'a self,
         tx: &'a mut ReadTx<'_>,
         ids: &'a [Uuid],
         terms: BatchTerms<'a>,
-        earlier: &'a BTreeSet<Uuid>,
-        describe: bool,
+        earlier_ready_ids: &'a BTreeSet<Uuid>,
+        with_subjects: bool,
     ) -> LocalBoxFuture<'a, Result<BatchForecast>>;
 
-    /// Locks, plans and applies.
+    /// Locks the claimed rows, plans the batch under those locks and applies it.
     fn change<'a>(
         &'a self,
         tx: &'a mut AuditedTx<'_>,
@@ -93,18 +95,18 @@ impl<V: Verb> AnyVerb for V {
         tx: &'a mut ReadTx<'_>,
         ids: &'a [Uuid],
         terms: BatchTerms<'a>,
-        earlier: &'a BTreeSet<Uuid>,
-        describe: bool,
+        earlier_ready_ids: &'a BTreeSet<Uuid>,
+        with_subjects: bool,
     ) -> LocalBoxFuture<'a, Result<BatchForecast>> {
         Box::pin(async move {
             let mut planned = self.plan(tx, ids).await?;
-            let subjects = if describe {
+            let subjects = if with_subjects {
                 self.subjects(tx, &planned).await?
             } else {
                 BTreeMap::new()
             };
 
-            LapsedObjections::take_from(&mut planned, terms.overrides, earlier);
+            LapsedObjections::take_from(&mut planned, terms.overrides, earlier_ready_ids);
             items::object_to_count(&mut planned, terms.expected);
             self.judge_batch(&mut planned, terms.overrides);
 

@@ -21,14 +21,15 @@ use crate::store::{AuditedTx, CommitMode, ReadTx, TxDecision, TxResult};
 /// An id with its work table, if known, because an id can be in two tables.
 pub(super) type MemberKey = (Option<WorkTable>, Uuid);
 
-/// What the operator agreed to.
+/// The exact change that the operator agreed to.
 #[derive(Default)]
 pub(super) struct Consent {
-    /// The override flags that were given, or granted by a yes at the prompt.
+    /// The override flags that were given, or granted at the prompt.
     pub overrides: Vec<&'static str>,
     /// The matches of a filter that were shown. No others may change.
     pub shown: Option<BTreeSet<MemberKey>>,
-    /// The items that were shown as refused. They stay so if the change is made in one transaction.
+    /// The items that were shown as refused. A change in one transaction skips them even if their
+    /// objections have since gone away.
     pub left_out: Vec<ItemOutcome>,
     pub prompted: bool,
 }
@@ -52,7 +53,8 @@ impl ChangeRun<'_> {
             .map(Confirmation::Given)
     }
 
-    /// With `--yes` nothing is shown, except for a warning that names the service in production.
+    /// Builds a proposal without an assessment, for `--yes`. The name of the service is fetched
+    /// only in production, where a warning shows it.
     pub(super) async fn unassessed(&self, context: &mut Context<'_>) -> Result<ChangeProposal> {
         let service = if self.production {
             context
@@ -98,6 +100,7 @@ impl ChangeRun<'_> {
         Ok(proposal)
     }
 
+    /// Assesses the matches of a filter, and prompts if they fit into one transaction.
     async fn confirm_matches(&self, context: &mut Context<'_>) -> Result<Confirmation> {
         let overrides = self.verb.overrides();
         let trial = TrialRun::default();
@@ -121,16 +124,16 @@ impl ChangeRun<'_> {
             Ok(TxDecision::RollBack(proposal))
         };
 
-        let begun = context
+        let tx_result = context
             .store
             .operate(&self.request, CommitMode::Apply, assess)
             .await?;
         drop(progress);
         context.adopt_server_clock();
 
-        let TxResult::RolledBack(proposal) = begun else {
+        let TxResult::RolledBack(proposal) = tx_result else {
             return Ok(Confirmation::Deferred(Box::new(
-                StoredPlan::from_tx_result(begun)?,
+                StoredPlan::from_tx_result(tx_result)?,
             )));
         };
 
@@ -140,7 +143,7 @@ impl ChangeRun<'_> {
         }))
     }
 
-    /// Prompts if necessary, and notes what a yes grants and what it leaves out.
+    /// Prompts if necessary, and records the granted overrides and the excluded items.
     pub(super) fn ask_for_consent(
         &self,
         context: &mut Context<'_>,

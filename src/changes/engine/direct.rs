@@ -23,12 +23,12 @@ pub(super) enum DirectResult {
     TooLarge(Box<StoredPlan>),
     /// Other sessions have locked some of the rows.
     RowsLocked,
-    /// Triggers in the `whizbang_operator` schema decide this, once they see the size of the
-    /// change.
+    /// The change needs approval. Triggers in the `whizbang_operator` schema decide this once the
+    /// size of the change is known.
     NeedsApprover,
 }
 
-/// Whether a transaction skips a required approval. That is recorded permanently.
+/// Whether a transaction skips a required approval. A bypass is recorded permanently.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ApprovalMode {
     Enforced,
@@ -36,6 +36,8 @@ pub(super) enum ApprovalMode {
 }
 
 impl ChangeRun<'_> {
+    /// Tries to apply the change in one transaction.
+    ///
     /// `--break-glass` is used only after a first attempt has shown that the change needs it.
     pub(super) async fn apply_directly(
         &self,
@@ -43,32 +45,35 @@ impl ChangeRun<'_> {
         consent: &Consent,
     ) -> Result<DirectResult> {
         match self
-            .attempt(context, consent, ApprovalMode::Enforced)
+            .try_apply(context, consent, ApprovalMode::Enforced)
             .await?
         {
             DirectResult::NeedsApprover if self.flags.break_glass => {
-                self.attempt(context, consent, ApprovalMode::Bypassed).await
+                self.try_apply(context, consent, ApprovalMode::Bypassed)
+                    .await
             }
-            direct => Ok(direct),
+            result => Ok(result),
         }
     }
 
-    async fn attempt(
+    async fn try_apply(
         &self,
         context: &mut Context<'_>,
         consent: &Consent,
-        glass: ApprovalMode,
+        approval_mode: ApprovalMode,
     ) -> Result<DirectResult> {
         let progress = self.progress(context);
-        let work =
-            async |tx: &mut AuditedTx<'_>| self.change_or_plan(tx, consent, glass, &progress).await;
+        let work = async |tx: &mut AuditedTx<'_>| {
+            self.change_or_plan(tx, consent, approval_mode, &progress)
+                .await
+        };
         let result = context
             .store
             .operate(&self.request, CommitMode::Apply, work)
             .await?;
 
         Ok(match result {
-            TxResult::Done(settled) => DirectResult::Applied(settled),
+            TxResult::Done(result) => DirectResult::Applied(result),
             TxResult::Planned(plan, proposal) => {
                 DirectResult::TooLarge(Box::new(StoredPlan { plan, proposal }))
             }
@@ -77,11 +82,12 @@ impl ChangeRun<'_> {
         })
     }
 
+    /// Changes the items, or saves them as a plan if they don't fit into one transaction.
     async fn change_or_plan(
         &self,
         tx: &mut AuditedTx<'_>,
         consent: &Consent,
-        glass: ApprovalMode,
+        approval_mode: ApprovalMode,
         progress: &ProgressIndicator,
     ) -> Result<TxDecision<ChangeProposal>> {
         if let Some(ids) = self.named {
@@ -91,7 +97,7 @@ impl ChangeRun<'_> {
                     vec![MemberClaim::from_ids(ids)],
                     OnLocked::Wait,
                     consent,
-                    glass,
+                    approval_mode,
                 )
                 .await;
         }
@@ -104,7 +110,7 @@ impl ChangeRun<'_> {
                 claim.retain(|id| shown.contains(&(table, id)));
             }
             return self
-                .change_claims(tx, claims, OnLocked::Refuse, consent, glass)
+                .change_claims(tx, claims, OnLocked::Refuse, consent, approval_mode)
                 .await;
         }
 
@@ -120,21 +126,20 @@ impl ChangeRun<'_> {
         }
 
         let claims = take_all(tx).await?;
-        self.change_claims(tx, claims, OnLocked::Defer, consent, glass)
+        self.change_claims(tx, claims, OnLocked::Defer, consent, approval_mode)
             .await
     }
 
-    /// Applies all claims in this transaction, or leaves them all if a locked row has to be
-    /// deferred.
+    /// Applies all claims in this transaction, or rolls back if a locked row has to be deferred.
     pub(super) async fn change_claims<T: Default>(
         &self,
         tx: &mut AuditedTx<'_>,
         claims: Vec<MemberClaim>,
         on_locked: OnLocked,
         consent: &Consent,
-        glass: ApprovalMode,
+        approval_mode: ApprovalMode,
     ) -> Result<TxDecision<T>> {
-        if glass == ApprovalMode::Bypassed {
+        if approval_mode == ApprovalMode::Bypassed {
             approvals::break_glass(tx).await?;
         }
 
@@ -164,7 +169,13 @@ impl ChangeRun<'_> {
             return Ok(TxDecision::RollBack(T::default()));
         }
 
-        outcomes.extend(self.chosen.malformed.iter().map(|word| malformed(word)));
+        // Malformed ids are recorded too, with the ordinals that follow those of the items.
+        outcomes.extend(
+            self.chosen
+                .malformed
+                .iter()
+                .map(|argument| malformed(argument)),
+        );
         let first_malformed = ordinals.len();
         ordinals.extend((0..).take(outcomes.len()).skip(first_malformed));
         Ok(TxDecision::Done(ordinals, outcomes))

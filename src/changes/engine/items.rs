@@ -62,13 +62,16 @@ pub async fn change<V: Verb>(
         .zip(&planned)
         .filter(|(_, item)| item.is_ready(overrides))
         .collect();
-    let precedence = |item: &PlannedItem<V::Facts>| lapsed.for_item(item, overrides).cloned();
-    let mut applied = apply_ready(tx, verb, &ready, precedence).await?.into_iter();
+    let waiting_objection =
+        |item: &PlannedItem<V::Facts>| lapsed.for_item(item, overrides).cloned();
+    let mut applied = apply_ready(tx, verb, &ready, waiting_objection)
+        .await?
+        .into_iter();
 
     let mut outcomes = Vec::with_capacity(planned.len());
     for (index, item) in planned.iter().enumerate() {
         let mut outcome = if item.is_ready(overrides) {
-            applied.next().ok_or_else(|| lost_an_item(verb))?
+            applied.next().ok_or_else(|| missing_outcome_error(verb))?
         } else {
             refused(item, overrides)
         };
@@ -80,8 +83,8 @@ pub async fn change<V: Verb>(
     Ok(outcomes)
 }
 
-/// Objects to the items whose row someone else finished or moved while we waited for its lock. If
-/// the id names another row now, we hold no lock on that row.
+/// Objects to the items whose row another session finished or moved while this one waited for its
+/// lock. The id may then refer to a different row, which is not locked.
 fn object_to_moved_rows<F>(
     planned: &mut [PlannedItem<F>],
     locked_targets: Vec<Option<ItemTarget>>,
@@ -95,8 +98,8 @@ fn object_to_moved_rows<F>(
     }
 }
 
-/// Objects to the ready items whose rows we could not lock. An item that is refused anyway needs no
-/// locks.
+/// Objects to the ready items whose rows could not be locked. An item that is refused anyway needs
+/// no locks.
 fn object_to_missing_locks<V: Verb>(
     verb: &V,
     planned: &mut [PlannedItem<V::Facts>],
@@ -115,37 +118,41 @@ fn object_to_missing_locks<V: Verb>(
 /// Applies the items together. If the server refuses that, applies them one by one, so that one bad
 /// item does not stop the rest.
 ///
-/// `precedence` returns the objection to an item that has to wait for another.
+/// `waiting_objection` returns the objection to an item that has to wait for another.
 async fn apply_ready<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
     ready: &[(i32, &PlannedItem<V::Facts>)],
-    precedence: impl Fn(&PlannedItem<V::Facts>) -> Option<Objection>,
+    waiting_objection: impl Fn(&PlannedItem<V::Facts>) -> Option<Objection>,
 ) -> Result<Vec<ItemOutcome>> {
     if ready.is_empty() {
         return Ok(Vec::new());
     }
-    if let Ok(outcomes) = tx.attempt(async |tx| apply(tx, verb, ready).await).await? {
+    if let Ok(outcomes) = tx
+        .attempt(async |tx| apply_and_observe(tx, verb, ready).await)
+        .await?
+    {
         return Ok(outcomes);
     }
-    apply_one_by_one(tx, verb, ready, precedence).await
+    apply_one_by_one(tx, verb, ready, waiting_objection).await
 }
 
-/// Applies each item as soon as the one that it waits for has been changed, and refuses those whose
-/// turn never comes.
+/// Applies the items individually, each after the item that it waits for. An item is refused if
+/// the item that it waits for is not changed.
 async fn apply_one_by_one<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
     ready: &[(i32, &PlannedItem<V::Facts>)],
-    precedence: impl Fn(&PlannedItem<V::Facts>) -> Option<Objection>,
+    waiting_objection: impl Fn(&PlannedItem<V::Facts>) -> Option<Objection>,
 ) -> Result<Vec<ItemOutcome>> {
     let mut outcomes: Vec<Option<ItemOutcome>> = vec![None; ready.len()];
-    let mut changed = BTreeSet::new();
+    let mut changed_dead_letters = BTreeSet::new();
     loop {
         let is_next = |&index: &usize| {
             let (_, item) = ready[index];
-            let awaited = precedence(item).and_then(|objection| objection.lapses_with);
-            outcomes[index].is_none() && awaited.is_none_or(|letter| changed.contains(&letter))
+            let awaited = waiting_objection(item).and_then(|objection| objection.lapses_with);
+            outcomes[index].is_none()
+                && awaited.is_none_or(|awaited_id| changed_dead_letters.contains(&awaited_id))
         };
         let next: Vec<usize> = (0..ready.len()).filter(is_next).collect();
         if next.is_empty() {
@@ -155,14 +162,14 @@ async fn apply_one_by_one<V: Verb>(
         for index in next {
             let (_, item) = ready[index];
             let attempt = tx
-                .attempt(async |tx| apply(tx, verb, &ready[index..=index]).await)
+                .attempt(async |tx| apply_and_observe(tx, verb, &ready[index..=index]).await)
                 .await?;
             let outcome = match attempt {
-                Ok(mut outcome) => outcome.pop().ok_or_else(|| lost_an_item(verb))?,
-                Err(why) => refused_by_server(item, &why),
+                Ok(mut outcome) => outcome.pop().ok_or_else(|| missing_outcome_error(verb))?,
+                Err(error) => refused_by_server(item, &error),
             };
             if outcome.result == ItemResult::Done {
-                changed.extend(item.dead_letter_id());
+                changed_dead_letters.extend(item.dead_letter_id());
             }
             outcomes[index] = Some(outcome);
         }
@@ -171,12 +178,14 @@ async fn apply_one_by_one<V: Verb>(
     Ok(outcomes
         .into_iter()
         .zip(ready)
-        .map(|(outcome, (_, item))| outcome.unwrap_or_else(|| held_back(item, precedence(item))))
+        .map(|(outcome, (_, item))| {
+            outcome.unwrap_or_else(|| held_back_outcome(item, waiting_objection(item)))
+        })
         .collect())
 }
 
-/// The outcome of an item that waited for another one in vain.
-fn held_back<F>(item: &PlannedItem<F>, objection: Option<Objection>) -> ItemOutcome {
+/// The outcome of an item that waited for another item, which was not changed.
+fn held_back_outcome<F>(item: &PlannedItem<F>, objection: Option<Objection>) -> ItemOutcome {
     let waiting = PlannedItem::<()> {
         target: item.target.clone(),
         objections: Vec::from_iter(objection),
@@ -185,11 +194,11 @@ fn held_back<F>(item: &PlannedItem<F>, objection: Option<Objection>) -> ItemOutc
     refused(&waiting, &[])
 }
 
-fn lost_an_item(verb: &impl Verb) -> Error {
+fn missing_outcome_error(verb: &impl Verb) -> Error {
     Error::bug(format!("{} lost an item", verb.action().name()))
 }
 
-async fn apply<V: Verb>(
+async fn apply_and_observe<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
     items: &[(i32, &PlannedItem<V::Facts>)],
@@ -197,28 +206,28 @@ async fn apply<V: Verb>(
     side_effects::observe(tx, async |tx| verb.apply(tx, items).await).await
 }
 
-/// Keeps refusing what the operator saw as refused. Its reason may have passed while the prompt was
-/// open, but a yes covers only what was shown to change.
+/// Objects to the items that the preview showed as refused. Their objections may have gone away
+/// while the prompt was open, but the operator confirmed only the other items.
 fn object_to_left_out<F>(
     planned: &mut [PlannedItem<F>],
     overrides: &[&'static str],
     left_out: &[ItemOutcome],
 ) {
     for item in planned.iter_mut().filter(|item| item.is_ready(overrides)) {
-        let named = item.requested_id.to_string();
+        let requested_id = item.requested_id.to_string();
         // A filter can match one id in two tables.
-        let is_item = |shown: &&ItemOutcome| {
+        let is_same_item = |shown: &&ItemOutcome| {
             let tables = shown.target.as_ref().zip(item.target.as_ref());
-            shown.requested_id == named
-                && tables.is_none_or(|(shown, now)| shown.source_table == now.source_table)
+            shown.requested_id == requested_id
+                && tables.is_none_or(|(shown, current)| shown.source_table == current.source_table)
         };
 
-        if let Some(shown) = left_out.iter().find(is_item) {
-            let why = format!(
+        if let Some(shown) = left_out.iter().find(is_same_item) {
+            let message = format!(
                 "it was not included in the change you confirmed (preview: {})",
                 shown.message
             );
-            item.objections.push(Objection::new("not-agreed", why));
+            item.objections.push(Objection::new("not-agreed", message));
         }
     }
 }

@@ -9,9 +9,9 @@ use uuid::Uuid;
 
 use crate::domain::change::{ItemTarget, Objection, PlannedItem};
 
-const LOCKED: &str = "locked";
+const LOCKED_CODE: &str = "locked";
 
-/// What to do with an item whose row is locked.
+/// The policy for an item whose row is locked by another session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnLocked {
     /// Wait for the lock if there is a single item, and refuse otherwise. Used for a few named ids.
@@ -33,16 +33,17 @@ pub struct Locks {
 }
 
 impl Locks {
-    /// `found` has one entry for each id. If its row vanishes before the plan, the item is refused
-    /// as `gone`.
-    pub fn new<F>(rows: BTreeSet<Uuid>, found: Vec<PlannedItem<F>>) -> Self {
+    /// Records the locked rows and the result of looking up each id. If a row vanishes before the
+    /// plan, its item is refused as `gone`.
+    pub fn new<F>(rows: BTreeSet<Uuid>, looked_up: Vec<PlannedItem<F>>) -> Self {
         Self {
             rows,
-            targets: found.into_iter().map(|item| item.target).collect(),
+            targets: looked_up.into_iter().map(|item| item.target).collect(),
         }
     }
 
-    /// For rows that were not read first, so that a vanished row looks like one that never existed.
+    /// Records rows that were locked without a lookup. A vanished row then looks like one that
+    /// never existed.
     pub fn without_lookup(rows: BTreeSet<Uuid>) -> Self {
         Self {
             rows,
@@ -51,12 +52,12 @@ impl Locks {
     }
 }
 
-pub fn objection(why: &str) -> Objection {
-    Objection::new(LOCKED, why)
+pub fn objection(message: &str) -> Objection {
+    Objection::new(LOCKED_CODE, message)
 }
 
-/// Objects to the followers of locked items, which would overtake them. Returns the indexes of
-/// both.
+/// Objects to the followers of locked items, so that they cannot overtake those items. Returns the
+/// indexes of the locked items and their followers.
 pub(super) fn hold_back_followers<F>(planned: &mut [PlannedItem<F>]) -> BTreeSet<usize> {
     let mut held_back = BTreeSet::new();
     let mut blocked_streams = BTreeSet::new();
@@ -65,7 +66,7 @@ pub(super) fn hold_back_followers<F>(planned: &mut [PlannedItem<F>]) -> BTreeSet
         let is_locked = item
             .objections
             .iter()
-            .any(|objection| objection.code == LOCKED);
+            .any(|objection| objection.code == LOCKED_CODE);
         let is_follower = stream.is_some_and(|stream| blocked_streams.contains(&stream));
         if !is_locked && !is_follower {
             continue;

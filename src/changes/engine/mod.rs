@@ -1,5 +1,4 @@
-//! One path for every change, of one message or of forty thousand: select, assess, approve, apply,
-//! report.
+//! Runs every change through the same steps: select, assess, approve, apply and report.
 //!
 //! A change that fits into one transaction gets one audit record. A larger one, or one that needs a
 //! plan because of a flag or an approval, is stored as an operation and applied in chunks. No lock
@@ -79,14 +78,14 @@ struct ChangeRun<'a> {
     confirmed: Option<ConfirmedPreview>,
     /// How many items were left out of the plan because the requester saw them refused.
     left_out: Cell<u64>,
-    /// How many matches of the filter are not selected, because they need no change.
+    /// How many matches of the filter were not selected, because they need no change.
     no_ops: u64,
 }
 
 /// Runs a change from selection to exit code.
 ///
 /// Fails if approval is missing (5) or the number of items is unexpected (6). An output error (74)
-/// says whether the change was made.
+/// states whether the change was made.
 pub async fn run(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,
@@ -208,7 +207,7 @@ impl<'a> ChangeRun<'a> {
         self.require_canary_choice(count)
     }
 
-    /// Counts the matches that need no change, and says that they are ignored.
+    /// Counts the matches that need no change, and prints a note that they are ignored.
     async fn count_no_ops(&mut self, context: &mut Context<'_>) -> Result<()> {
         let members = &self.chosen.members;
         if members.no_ops().is_empty() {
@@ -249,7 +248,7 @@ impl<'a> ChangeRun<'a> {
         };
 
         match self.apply_directly(context, &consent).await? {
-            DirectResult::Applied(settled) => self.report(context, &settled, &consent),
+            DirectResult::Applied(result) => self.report(context, &result, &consent),
             DirectResult::TooLarge(plan) => self.apply_plan(context, &plan, Some(&consent)).await,
             DirectResult::NeedsApprover if !self.action().can_be_planned() => {
                 Err(approver::cannot_wait(self.action().name()))
@@ -269,13 +268,8 @@ impl<'a> ChangeRun<'a> {
     }
 
     fn fits_one_transaction(&self, count: u64) -> bool {
-        count
-            <= u64::from(
-                self.bulk
-                    .chunk
-                    .unwrap_or(DEFAULT_CHUNK_SIZE)
-                    .min(DEFAULT_CHUNK_SIZE),
-            )
+        let chunk_size = self.bulk.chunk.unwrap_or(DEFAULT_CHUNK_SIZE);
+        count <= u64::from(chunk_size.min(DEFAULT_CHUNK_SIZE))
     }
 
     fn require_canary_choice(&self, count: u64) -> Result<()> {
@@ -295,8 +289,8 @@ impl<'a> ChangeRun<'a> {
 
     /// Selects the members of the transaction's operation, and returns their number.
     async fn select(&self, tx: &mut AuditedTx<'_>) -> Result<u64> {
-        if let Some(word) = self.chosen.malformed.first() {
-            return Err(Error::usage(format!("'{word}' is not a valid id"))
+        if let Some(argument) = self.chosen.malformed.first() {
+            return Err(Error::usage(format!("'{argument}' is not a valid id"))
                 .hint("all ids must be valid to plan them as one operation"));
         }
 
@@ -328,18 +322,18 @@ impl<'a> ChangeRun<'a> {
     fn report(
         &self,
         context: &mut Context<'_>,
-        settled: &OperationResult,
+        result: &OperationResult,
         consent: &Consent,
     ) -> Result<Conclusion> {
         context.adopt_server_clock();
         let report = ItemReport {
             overrides: &consent.overrides,
             warn: !consent.prompted,
-            ..ItemReport::new(self.action(), ReportStage::Result, settled)
+            ..ItemReport::new(self.action(), ReportStage::Result, result)
         };
         let conclusion = report.print_or_summarize(context, self.named.is_some())?;
 
-        let tally = settled.tally();
+        let tally = result.tally();
         let exit_status = if tally.matched() > 0 {
             status(tally)
         } else {
@@ -348,18 +342,22 @@ impl<'a> ChangeRun<'a> {
         Ok(conclusion.with_status(exit_status))
     }
 
-    /// An empty list of ids is normal in a pipe, so it is not an error and is not recorded.
+    /// Reports an empty list of ids. That is normal in a pipeline, so it is not an error and is not
+    /// recorded.
     fn report_no_ids(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         if self.flags.expect.is_some_and(|expected| expected > 0) {
             warn_of_unused(context.console, ["--expect"], "on an empty list of ids");
         }
 
-        let nothing = self.settled(Vec::new());
+        let empty_result = self.settled(Vec::new());
         let overrides = self.verb.overrides();
-        let conclusion =
-            ItemReport::new(self.action(), ReportStage::from_flags(self.flags), &nothing)
-                .with_overrides(&overrides)
-                .print(context)?;
+        let conclusion = ItemReport::new(
+            self.action(),
+            ReportStage::from_flags(self.flags),
+            &empty_result,
+        )
+        .with_overrides(&overrides)
+        .print(context)?;
         Ok(conclusion.with_status(context.status_of_list(0)))
     }
 

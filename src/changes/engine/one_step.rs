@@ -1,5 +1,5 @@
-//! The path of every change that is not a [`Verb`](crate::changes::Verb): reason, `--expect`, dry
-//! run, approver, prompt, report.
+//! Runs the changes that are not a [`Verb`](crate::changes::Verb). They share its handling of the
+//! reason, `--expect`, dry runs, approval, the prompt and the report.
 
 use serde_json::Value;
 use uuid::Uuid;
@@ -24,11 +24,11 @@ use crate::store::{AuditedTx, CommitMode, OperationResult, OperationSpec};
 /// When the operator has to confirm a change.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum PromptPolicy {
-    /// On a terminal, and otherwise with `--yes`.
+    /// Prompt on a terminal, and require `--yes` otherwise.
     Always,
-    /// Released scripts run this change without `--yes`.
+    /// Prompt on a terminal, but don't require `--yes`, because existing scripts run without it.
     OnTerminal,
-    /// The change only stops work.
+    /// Never prompt. This is for changes that only stop work.
     Never,
 }
 
@@ -39,6 +39,7 @@ enum OneStepItems {
     Stored(ItemTally),
 }
 
+/// A change that is approved and applied as a whole, rather than item by item.
 pub struct OneStepChange {
     flags: ChangeArgs,
     request: OperationSpec,
@@ -57,6 +58,7 @@ impl OneStepChange {
     pub fn new(context: &Context<'_>, action: ChangeAction, flags: &ChangeArgs) -> Result<Self> {
         let request = new_request(context, action, &reason(context, flags)?)?;
         let step = Self::from_request(request, flags);
+        // Validate the requested columns before anything is changed.
         context
             .console
             .layout()
@@ -68,7 +70,7 @@ impl OneStepChange {
     pub fn with_reason(
         context: &Context<'_>,
         action: ChangeAction,
-        why: &ActionReason,
+        action_reason: &ActionReason,
         yes: bool,
     ) -> Result<Self> {
         let flags = ChangeArgs {
@@ -76,7 +78,7 @@ impl OneStepChange {
             ..ChangeArgs::default()
         };
         Ok(Self::from_request(
-            new_request(context, action, why)?,
+            new_request(context, action, action_reason)?,
             &flags,
         ))
     }
@@ -88,7 +90,7 @@ impl OneStepChange {
         operation: &OperationProgress,
         flags: &ChangeArgs,
     ) -> Result<Self> {
-        let why = reason(context, flags)?;
+        let action_reason = reason(context, flags)?;
         let action = operation.action().ok_or_else(|| {
             Error::schema(format!(
                 "this version of whizbang doesn't support the action '{}'",
@@ -101,7 +103,7 @@ impl OneStepChange {
         let request = OperationSpec {
             operation_id: id,
             parameters: operation.parameters.clone(),
-            ..new_request(context, action, &why)?
+            ..new_request(context, action, &action_reason)?
         };
 
         Ok(Self {
@@ -134,7 +136,7 @@ impl OneStepChange {
         }
     }
 
-    /// The predicted outcomes. Those that would be changed are pending.
+    /// Sets the predicted outcomes. The items that would be changed must be pending.
     pub fn items(mut self, items: Vec<ItemOutcome>) -> Self {
         self.request.named = items.iter().map(|item| item.requested_id.clone()).collect();
         Self {
@@ -164,7 +166,7 @@ impl OneStepChange {
         }
     }
 
-    /// An error here ends the real run before the prompt. A dry run only reports it.
+    /// Sets a check whose error ends the real run before the prompt. A dry run only reports it.
     pub fn precondition(self, precondition: Result<()>) -> Self {
         Self {
             precondition,
@@ -172,8 +174,8 @@ impl OneStepChange {
         }
     }
 
-    /// The revision of the item that the prompt describes. A runner refuses if it finds another
-    /// one.
+    /// Sets the revision of the item that the prompt describes. A runner refuses the change if the
+    /// revision has changed since.
     pub fn revision(self, revision: String) -> Self {
         Self {
             revision: Some(revision),
@@ -207,13 +209,13 @@ impl OneStepChange {
     async fn submit_to_runner(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         let will_prompt = !self.is_confirmed(context);
         if will_prompt && self.tally().pending == 0 {
-            // There would be nothing to ask about, and the runner might not refuse what is refused
-            // here.
-            let refused = OperationResult {
+            // No item is ready, so there is nothing to confirm. Submitting the request would be
+            // unsafe, because the runner might accept items that were refused here.
+            let unchanged = OperationResult {
                 operation_id: Uuid::nil(),
-                outcomes: self.listed().to_vec(),
+                outcomes: self.listed_outcomes().to_vec(),
             };
-            ItemReport::new(self.action(), ReportStage::Preview, &refused).print(context)?;
+            ItemReport::new(self.action(), ReportStage::Preview, &unchanged).print(context)?;
             self.precondition?;
             return Ok(ExitStatus::Conflict.into());
         }
@@ -235,22 +237,22 @@ impl OneStepChange {
         requests::submit(context, &request, additions).await
     }
 
-    /// Like [`run`](Self::run), for a `write` that does all items in one transaction. A dry run
-    /// rolls it back.
+    /// Like [`run`](Self::run), but `write` changes all items in one transaction. A dry run rolls
+    /// that transaction back.
     pub async fn write(
         self,
         context: &mut Context<'_>,
         write: impl AsyncFn(&mut AuditedTx<'_>) -> Result<()>,
     ) -> Result<Conclusion> {
-        let done: Vec<ItemOutcome> = self
-            .listed()
+        let done_outcomes: Vec<ItemOutcome> = self
+            .listed_outcomes()
             .iter()
             .map(|item| ItemOutcome {
                 result: ItemResult::Done,
                 ..item.clone()
             })
             .collect();
-        let work = async |tx: &mut AuditedTx<'_>| write(tx).await.map(|()| done.clone());
+        let work = async |tx: &mut AuditedTx<'_>| write(tx).await.map(|()| done_outcomes.clone());
 
         if self.flags.dry_run && !context.is_requester() {
             context
@@ -260,11 +262,11 @@ impl OneStepChange {
         }
 
         self.run(context, async |context, request| {
-            let settled = context
+            let result = context
                 .store
                 .mutate(request, CommitMode::Apply, work)
                 .await?;
-            Self::report(context, request.action, &settled)
+            Self::report(context, request.action, &result)
         })
         .await
     }
@@ -273,13 +275,13 @@ impl OneStepChange {
     pub fn report(
         context: &mut Context<'_>,
         action: ChangeAction,
-        settled: &OperationResult,
+        result: &OperationResult,
     ) -> Result<Conclusion> {
         context.adopt_server_clock();
-        ItemReport::new(action, ReportStage::Result, settled).print(context)
+        ItemReport::new(action, ReportStage::Result, result).print(context)
     }
 
-    fn listed(&self) -> &[ItemOutcome] {
+    fn listed_outcomes(&self) -> &[ItemOutcome] {
         match &self.items {
             OneStepItems::Listed(items) => items,
             OneStepItems::Stored(_) => &[],
@@ -324,7 +326,7 @@ impl OneStepChange {
         self.needs_approver == Some(true) && !self.flags.break_glass
     }
 
-    /// Whether the real run can do without a prompt.
+    /// Whether the real run needs no prompt.
     fn is_confirmed(&self, context: &Context<'_>) -> bool {
         self.flags.yes
             || self.tally().matched() == 0
@@ -338,11 +340,11 @@ impl OneStepChange {
         let ready = self.tally().pending;
         let conclusion = match &self.items {
             OneStepItems::Listed(items) => {
-                let settled = OperationResult {
+                let result = OperationResult {
                     operation_id: id,
                     outcomes: items.clone(),
                 };
-                ItemReport::new(action, ReportStage::Preview, &settled).print(context)?
+                ItemReport::new(action, ReportStage::Preview, &result).print(context)?
             }
             OneStepItems::Stored(tally) => {
                 report::report_recorded(context, id, action.name(), *tally).await?;
@@ -364,7 +366,7 @@ impl OneStepChange {
             let count_is_optional = true;
             confirmation_flags(context.console, ready, count_is_optional)
         };
-        let also: &[&str] = if self.waits_for_approver() {
+        let other_needs: &[&str] = if self.waits_for_approver() {
             &[approver::NEEDED]
         } else {
             &[]
@@ -373,7 +375,7 @@ impl OneStepChange {
             ready,
             ..RunRequirements::default()
         };
-        requirements.print(context.console, &flags, also);
+        requirements.print(context.console, &flags, other_needs);
 
         Ok(conclusion)
     }
@@ -383,7 +385,7 @@ impl OneStepChange {
         std::mem::replace(&mut self.precondition, Ok(()))?;
         if self.waits_for_approver() {
             self.store_plan(context).await?;
-            self.describe(context.console);
+            self.print_items(context.console);
             return Err(approver::missing(
                 self.request.operation_id,
                 self.action().name(),
@@ -399,7 +401,7 @@ impl OneStepChange {
                 matched: tally.matched(),
             };
             let yes = self.is_confirmed(context);
-            confirm_change(context, &question, yes, |console| self.describe(console))?;
+            confirm_change(context, &question, yes, |console| self.print_items(console))?;
         }
 
         if self.needs_approver == Some(true) {
@@ -413,13 +415,14 @@ impl OneStepChange {
         Ok(self.request)
     }
 
-    fn describe(&self, console: &mut Console) {
-        for item in self.listed() {
+    fn print_items(&self, console: &mut Console) {
+        for item in self.listed_outcomes() {
             console.note(&format!("{}: {}", item.requested_id, item.message));
         }
     }
 
-    /// An approval, or its bypass, is recorded on a stored plan.
+    /// Stores the change as a plan unless it already is one. Approvals and their bypasses can only
+    /// be recorded on a plan.
     async fn store_plan(&self, context: &mut Context<'_>) -> Result<()> {
         match self.items {
             OneStepItems::Listed(_) => context.store.propose(&self.request).await.map(drop),

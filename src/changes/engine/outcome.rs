@@ -8,6 +8,7 @@ use crate::store::OperationResult;
 
 pub(super) const SERVER_REFUSED: &str = "server-refused";
 
+/// The outcome of an item that was changed. `after` describes the new state of its row.
 pub fn done<F>(item: &PlannedItem<F>, message: impl Into<String>, after: Value) -> ItemOutcome {
     ItemOutcome {
         requested_id: item.requested_id.to_string(),
@@ -20,13 +21,13 @@ pub fn done<F>(item: &PlannedItem<F>, message: impl Into<String>, after: Value) 
     }
 }
 
-/// The code of an item that was handed to the service, which does the rest by itself.
+/// The code of an item that was handed to the service, which finishes it automatically.
 pub const HANDED_OVER: &str = "handed-over";
 
 /// Marks the items that were handed to the service as pending, because for the operator they are
 /// not done yet.
-pub fn as_reported(settled: &OperationResult) -> OperationResult {
-    let mut reported = settled.clone();
+pub fn as_reported(result: &OperationResult) -> OperationResult {
+    let mut reported = result.clone();
     for outcome in &mut reported.outcomes {
         if outcome.code.as_deref() == Some(HANDED_OVER) {
             outcome.result = ItemResult::Pending;
@@ -71,19 +72,19 @@ pub fn refused<F>(item: &PlannedItem<F>, overrides: &[&'static str]) -> ItemOutc
     }
 }
 
-pub(super) fn refused_by_server<F>(item: &PlannedItem<F>, why: &Error) -> ItemOutcome {
+pub(super) fn refused_by_server<F>(item: &PlannedItem<F>, error: &Error) -> ItemOutcome {
     ItemOutcome {
         result: ItemResult::Failed,
         code: Some(SERVER_REFUSED.to_owned()),
-        ..done(item, why.with_causes(), Value::Null)
+        ..done(item, error.with_causes(), Value::Null)
     }
 }
 
 /// The outcome of an argument that is not an id.
-pub fn malformed(word: &str) -> ItemOutcome {
+pub fn malformed(argument: &str) -> ItemOutcome {
     ItemOutcome {
         code: Some("malformed-id".to_owned()),
-        ..ItemOutcome::new(word, ItemResult::Failed, "not a valid id")
+        ..ItemOutcome::new(argument, ItemResult::Failed, "not a valid id")
     }
 }
 

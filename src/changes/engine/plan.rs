@@ -21,11 +21,11 @@ use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult, UnfinishedWork};
 pub(super) const RESERVED_LATER: &str =
     "the dead letters will be held once the plan is approved and applied";
 
-/// What the operator is asked to approve.
+/// The change that the operator is asked to confirm.
 #[derive(Default)]
 pub(super) struct ChangeProposal {
     pub service: String,
-    /// `None` if nobody would see it.
+    /// `None` if the assessment is not needed, as with `--yes`.
     pub assessment: Option<Assessment>,
 }
 
@@ -35,8 +35,8 @@ pub(super) struct StoredPlan {
 }
 
 impl StoredPlan {
-    pub fn from_tx_result(begun: TxResult<ChangeProposal>) -> Result<Self> {
-        match begun {
+    pub fn from_tx_result(tx_result: TxResult<ChangeProposal>) -> Result<Self> {
+        match tx_result {
             TxResult::Planned(plan, proposal) => Ok(Self { plan, proposal }),
             TxResult::NeedsApprover(refusal) => Err(refusal),
             TxResult::Done(_) | TxResult::RolledBack(_) => Err(Error::bug("a plan was not saved")),
@@ -98,8 +98,8 @@ impl ChangeRun<'_> {
     ) -> Result<ChangeProposal> {
         let service = tx.capabilities().service.clone();
 
-        // Chunks know nothing of the preview, so what it showed as refused must stay out of the
-        // plan.
+        // Chunks are applied without the preview, so the items that it showed as refused must stay
+        // out of the plan.
         if let Some(confirmed) = &self.confirmed {
             let dropped = drop_members(tx, &confirmed.refused).await?;
             self.left_out.set(dropped);
@@ -114,7 +114,7 @@ impl ChangeRun<'_> {
         }
 
         self.require_canary_choice(count)?;
-        let canary = match self.pace.canary {
+        let canary_size = match self.pace.canary {
             Some(count) => choose_canary(tx, count).await?,
             None => 0,
         };
@@ -124,7 +124,8 @@ impl ChangeRun<'_> {
         let assessment = if !self.applies_now || self.pace.measures_drift() || !self.flags.yes {
             let members = &self.chosen.members;
             let assessment =
-                Assessment::for_members(tx, self.verb, members, canary, options, progress).await?;
+                Assessment::for_members(tx, self.verb, members, canary_size, options, progress)
+                    .await?;
             let judged = assessment.judged.cast_signed();
             save_judged_counts(tx, judged, assessment.ready().cast_signed()).await?;
             Some(assessment)
@@ -133,9 +134,9 @@ impl ChangeRun<'_> {
             None
         };
 
-        let all = true;
+        let show_all = true;
         let warnings = match &assessment {
-            Some(assessment) => assessment.warning_lines(all),
+            Some(assessment) => assessment.warning_lines(show_all),
             None => Vec::new(),
         };
         let plan_options = PlanOptions {
@@ -163,8 +164,8 @@ impl ChangeRun<'_> {
         consent: Option<&Consent>,
     ) -> Result<Conclusion> {
         context.adopt_server_clock();
-        let request = &self.request;
-        let attribution = bulk::attribution(request);
+        let spec = &self.request;
+        let attribution = bulk::attribution(spec);
 
         if plan.members == 0 {
             let consent = Consent {
@@ -176,37 +177,32 @@ impl ChangeRun<'_> {
 
         if plan.awaits && !self.flags.break_glass {
             self.report_waiting(context, plan, consent).await?;
-            return Err(approver::missing(
-                request.operation_id,
-                self.action().name(),
-            ));
+            return Err(approver::missing(spec.operation_id, self.action().name()));
         }
 
         context
             .store
             .progress()
-            .set_unfinished(Some(UnfinishedWork::Items(request.operation_id)));
+            .set_unfinished(Some(UnfinishedWork::Items(spec.operation_id)));
 
         if consent.is_none()
             && let Err(declined) = self.ask_for_consent(context, proposal)
         {
-            context
-                .store
-                .cancel_operation(request, &attribution)
-                .await?;
+            context.store.cancel_operation(spec, &attribution).await?;
             return Err(declined);
         }
 
         if plan.awaits {
-            context.store.break_glass(request, &attribution).await?;
+            context.store.break_glass(spec, &attribution).await?;
         }
         if self.bulk.reserve {
-            bulk::reserve(context, request).await?;
+            bulk::reserve(context, spec).await?;
         }
 
-        bulk::apply(context, self.verb, request, self.bulk.chunk, self.pace).await
+        bulk::apply(context, self.verb, spec, self.bulk.chunk, self.pace).await
     }
 
+    /// Prints the items of a plan that is waiting for approval.
     async fn report_waiting(
         &self,
         context: &mut Context<'_>,

@@ -1,4 +1,6 @@
 //! Lets an item be changed if the earlier message that it has to wait for is changed with it.
+//!
+//! The objection to such an item is said to *lapse*.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +8,7 @@ use uuid::Uuid;
 
 use crate::domain::change::{Objection, PlannedItem};
 
-/// The objections that have lapsed, by the id of their item. Each holds again if the earlier item
+/// The objections that have lapsed, by the id of their item. Each applies again if the earlier item
 /// fails.
 #[derive(Default)]
 pub(super) struct LapsedObjections {
@@ -14,28 +16,31 @@ pub(super) struct LapsedObjections {
 }
 
 impl LapsedObjections {
-    /// Removes the objections that lapse because another item is ready, or is among the dead
-    /// letters in `earlier`.
+    /// Removes the objections that lapse because the awaited dead letter is ready, either in this
+    /// batch or in an earlier one (`earlier_ready_ids`).
     pub fn take_from<F>(
         planned: &mut [PlannedItem<F>],
         overrides: &[&'static str],
-        earlier: &BTreeSet<Uuid>,
+        earlier_ready_ids: &BTreeSet<Uuid>,
     ) -> Self {
-        let mut waiting: BTreeMap<Uuid, Vec<usize>> = BTreeMap::new();
+        let mut waiting_by_awaited_id: BTreeMap<Uuid, Vec<usize>> = BTreeMap::new();
         for (index, item) in planned.iter().enumerate() {
             for objection in &item.objections {
                 if let Some(awaited) = objection.lapses_with {
-                    waiting.entry(awaited).or_default().push(index);
+                    waiting_by_awaited_id
+                        .entry(awaited)
+                        .or_default()
+                        .push(index);
                 }
             }
         }
 
-        let mut ready_letters: Vec<Uuid> = waiting
+        let mut ready_ids: Vec<Uuid> = waiting_by_awaited_id
             .keys()
             .copied()
-            .filter(|letter| earlier.contains(letter))
+            .filter(|dead_letter_id| earlier_ready_ids.contains(dead_letter_id))
             .collect();
-        ready_letters.extend(
+        ready_ids.extend(
             planned
                 .iter()
                 .filter(|item| item.is_ready(overrides))
@@ -43,18 +48,21 @@ impl LapsedObjections {
         );
 
         let mut lapsed = Self::default();
-        while let Some(letter) = ready_letters.pop() {
-            for index in waiting.remove(&letter).unwrap_or_default() {
+        while let Some(dead_letter_id) = ready_ids.pop() {
+            for index in waiting_by_awaited_id
+                .remove(&dead_letter_id)
+                .unwrap_or_default()
+            {
                 let item = &mut planned[index];
-                let removed = item
-                    .objections
-                    .extract_if(.., |objection| objection.lapses_with == Some(letter));
+                let removed = item.objections.extract_if(.., |objection| {
+                    objection.lapses_with == Some(dead_letter_id)
+                });
                 lapsed
                     .by_item
                     .extend(removed.map(|objection| (item.requested_id, objection)));
 
                 if item.is_ready(overrides) {
-                    ready_letters.extend(item.dead_letter_id());
+                    ready_ids.extend(item.dead_letter_id());
                 }
             }
         }
@@ -68,11 +76,12 @@ impl LapsedObjections {
             item.objections
                 .extend(self.by_item.get(&item.requested_id).cloned());
         }
+        // Remove again the objections whose earlier item is still ready.
         Self::take_from(planned, overrides, &BTreeSet::new());
     }
 
-    /// The objection to an item that holds again unless the dead letter which it names is changed
-    /// first.
+    /// Returns the lapsed objection to an item. It applies again unless the dead letter that it
+    /// names is changed first.
     pub fn for_item<F>(
         &self,
         item: &PlannedItem<F>,
@@ -110,7 +119,7 @@ mod tests {
         }
     }
 
-    fn ready<const N: usize>(mut items: [PlannedItem<()>; N], earlier: &[u128]) -> [bool; N] {
+    fn readiness<const N: usize>(mut items: [PlannedItem<()>; N], earlier: &[u128]) -> [bool; N] {
         let earlier = earlier.iter().copied().map(Uuid::from_u128).collect();
         LapsedObjections::take_from(&mut items, &[], &earlier);
         items.map(|item| item.is_ready(&[]))
@@ -119,19 +128,22 @@ mod tests {
     #[test]
     fn a_whole_stream_is_ready_in_any_order() {
         assert_eq!(
-            ready([item(3, Some(2)), item(1, None), item(2, Some(1))], &[]),
+            readiness([item(3, Some(2)), item(1, None), item(2, Some(1))], &[]),
             [true; 3]
         );
     }
 
     #[test]
     fn everything_behind_a_missing_or_refused_item_stays_refused() {
-        assert_eq!(ready([item(2, Some(1)), item(3, Some(2))], &[]), [false; 2]);
+        assert_eq!(
+            readiness([item(2, Some(1)), item(3, Some(2))], &[]),
+            [false; 2]
+        );
 
         let mut refused = item(2, Some(1));
         refused.objections.push(Objection::new("too-long", ""));
         assert_eq!(
-            ready([item(1, None), refused, item(3, Some(2))], &[]),
+            readiness([item(1, None), refused, item(3, Some(2))], &[]),
             [true, false, false]
         );
     }
@@ -158,6 +170,9 @@ mod tests {
 
     #[test]
     fn an_item_of_an_earlier_batch_counts() {
-        assert_eq!(ready([item(2, Some(1)), item(3, Some(2))], &[1]), [true; 2]);
+        assert_eq!(
+            readiness([item(2, Some(1)), item(3, Some(2))], &[1]),
+            [true; 2]
+        );
     }
 }

@@ -1,4 +1,4 @@
-//! `--dry-run` and `--plan-only`: what a change would do and what it would need.
+//! Previews a change and its requirements, for `--dry-run` and `--plan-only`.
 
 use super::ChangeRun;
 use super::confirmation::Consent;
@@ -23,7 +23,7 @@ impl ChangeRun<'_> {
         let dry_run = self.flags.dry_run;
         let overrides = self.verb.overrides();
         let trial = if dry_run && !context.is_requester() {
-            self.try_out(context).await?
+            self.run_trial(context).await?
         } else {
             TrialRun::default()
         };
@@ -44,10 +44,10 @@ impl ChangeRun<'_> {
             .assessment
             .ok_or_else(|| Error::bug("a preview has no assessment"))?;
 
-        let awaits = plan.as_ref().is_some_and(|plan| plan.awaits);
-        let kept = self.bulk.plan_only && assessment.members > 0;
-        if kept && self.bulk.reserve {
-            if awaits {
+        let awaits_approval = plan.as_ref().is_some_and(|plan| plan.awaits);
+        let is_saved = self.bulk.plan_only && assessment.members > 0;
+        if is_saved && self.bulk.reserve {
+            if awaits_approval {
                 context.console.note(RESERVED_LATER);
             } else {
                 bulk::reserve(context, &self.request).await?;
@@ -60,15 +60,20 @@ impl ChangeRun<'_> {
             named: self.named.is_some(),
             overrides: &overrides,
             digest: plan.as_ref().map(|plan| plan.digest.as_str()),
-            kept: kept.then_some(self.request.operation_id),
+            kept: is_saved.then_some(self.request.operation_id),
         };
         let conclusion = preview.print(context)?;
 
-        if kept {
-            self.print_how_to_apply(context, awaits);
+        if is_saved {
+            self.print_how_to_apply(context, awaits_approval);
         } else {
             trial.print_why_plan_only(context.console);
-            self.print_requirements(context, &assessment, awaits || trial.needs_approver, &trial);
+            self.print_requirements(
+                context,
+                &assessment,
+                awaits_approval || trial.needs_approver,
+                &trial,
+            );
         }
 
         if context.is_requester() {
@@ -81,9 +86,9 @@ impl ChangeRun<'_> {
         Ok(conclusion)
     }
 
-    fn print_how_to_apply(&self, context: &mut Context<'_>, awaits: bool) {
+    fn print_how_to_apply(&self, context: &mut Context<'_>, awaits_approval: bool) {
         let operation = self.request.operation_id;
-        let next = if awaits {
+        let next_step = if awaits_approval {
             format!(
                 "Someone with a different database role must approve it: {}",
                 command!("operation approve {operation}")
@@ -92,28 +97,28 @@ impl ChangeRun<'_> {
             format!("Apply it with {}", command!("operation apply {operation}"))
         };
 
-        context
-            .console
-            .note(&format!("The plan was saved but not applied yet. {next}"));
+        context.console.note(&format!(
+            "The plan was saved but not applied yet. {next_step}"
+        ));
     }
 
     /// Makes the whole change and rolls it back. A required approval is skipped, to show what would
     /// follow it.
-    async fn try_out(&self, context: &mut Context<'_>) -> Result<TrialRun> {
-        let first = self.try_once(context, ApprovalMode::Enforced).await;
-        if !matches!(first, Ok(TxResult::NeedsApprover(_))) {
-            return TrialRun::from_attempt(first);
+    async fn run_trial(&self, context: &mut Context<'_>) -> Result<TrialRun> {
+        let first_attempt = self.attempt_trial(context, ApprovalMode::Enforced).await;
+        if !matches!(first_attempt, Ok(TxResult::NeedsApprover(_))) {
+            return TrialRun::from_attempt(first_attempt);
         }
         let mut trial =
-            TrialRun::from_attempt(self.try_once(context, ApprovalMode::Bypassed).await)?;
+            TrialRun::from_attempt(self.attempt_trial(context, ApprovalMode::Bypassed).await)?;
         trial.needs_approver = true;
         Ok(trial)
     }
 
-    async fn try_once(
+    async fn attempt_trial(
         &self,
         context: &mut Context<'_>,
-        glass: ApprovalMode,
+        approval_mode: ApprovalMode,
     ) -> Result<TxResult<trial::NotTried>> {
         let consent = Consent {
             overrides: self.verb.overrides(),
@@ -132,7 +137,7 @@ impl ChangeRun<'_> {
                 Some(ids) => (vec![MemberClaim::from_ids(ids)], OnLocked::Wait),
                 None => (take_all(tx).await?, OnLocked::Defer),
             };
-            self.change_claims(tx, claims, on_locked, &consent, glass)
+            self.change_claims(tx, claims, on_locked, &consent, approval_mode)
                 .await
         };
 
@@ -142,21 +147,21 @@ impl ChangeRun<'_> {
             .await
     }
 
-    /// Prints what the real run would need.
+    /// Prints the requirements of the real run.
     fn print_requirements(
         &self,
         context: &mut Context<'_>,
         assessment: &Assessment,
-        awaits: bool,
+        awaits_approval: bool,
         trial: &TrialRun,
     ) {
         let count = assessment.members;
         let count_is_optional = has_implied_count(self.action())
             || self.flags.expect.is_some()
             || self.bulk.max_items.is_some();
-        let mut approval = confirmation_flags(context.console, count, count_is_optional);
+        let mut required_flags = confirmation_flags(context.console, count, count_is_optional);
         if self.flags.yes {
-            approval.retain(|flag| flag != "--yes");
+            required_flags.retain(|flag| flag != "--yes");
         }
 
         let canary_choice = self
@@ -164,15 +169,20 @@ impl ChangeRun<'_> {
             .pace
             .require_canary_choice(self.action(), &self.pace, count);
         if self.production && canary_choice.is_err() {
-            approval.push("--canary 50 or --no-canary".to_owned());
+            required_flags.push("--canary 50 or --no-canary".to_owned());
         }
 
-        let also: &[&str] = if awaits && !self.flags.break_glass {
+        let other_needs: &[&str] = if awaits_approval && !self.flags.break_glass {
             &[approver::NEEDED]
         } else {
             &[]
         };
-        trial.conclude(context.console, &assessment.requirements(), &approval, also);
+        trial.conclude(
+            context.console,
+            &assessment.requirements(),
+            &required_flags,
+            other_needs,
+        );
     }
 
     /// Counts the matches in a read-only transaction. A dry run falls back to this when it cannot

@@ -1,5 +1,5 @@
-//! A change by a role that can't write: a read-only preview and the usual prompt, then a request to
-//! a runner.
+//! Handles a change by a role that can't write: shows a read-only preview and the usual prompt,
+//! then submits a request to a runner.
 
 use uuid::Uuid;
 
@@ -18,6 +18,7 @@ use crate::store::ReadTx;
 use crate::store::operator::bulk::{MemberSelection, matches};
 
 impl ChangeRun<'_> {
+    /// Obtains the operator's confirmation, and submits the change to a runner.
     pub(super) async fn request(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let mut additions = RequestAdditions::default();
         match &self.chosen.members {
@@ -59,14 +60,14 @@ impl ChangeRun<'_> {
         context: &mut Context<'_>,
         conclusion: Conclusion,
     ) -> Conclusion {
-        let left_out = self.left_out.get();
-        if left_out == 0 {
+        let left_out_count = self.left_out.get();
+        if left_out_count == 0 {
             return conclusion;
         }
 
         context.console.note(&format!(
             "excluded {} marked as skipped in the preview",
-            counted(left_out, "item", "items")
+            counted(left_out_count, "item", "items")
         ));
 
         match (conclusion.status, conclusion.operation_id) {

@@ -1,5 +1,5 @@
-//! Notices when the service's triggers or functions write to tables that we don't save, so that an
-//! undo never claims to restore them.
+//! Detects when the service's triggers or functions write to tables whose rows are not saved, so
+//! that an undo never claims to restore them.
 
 use serde_json::{Value, json};
 
@@ -9,7 +9,7 @@ use crate::store::AuditedTx;
 use crate::store::service::writes::table_writes::TableWrites;
 
 /// Recorded instead of the tables if the server doesn't count writes.
-const UNKNOWN: &str = "unknown";
+const UNKNOWN_TABLES: &str = "unknown";
 
 /// Runs `write`, and adds its side effects to the outcomes of the changed items. The server counts
 /// by transaction, so every item gets the side effects of the whole batch.
@@ -30,7 +30,7 @@ pub(super) async fn observe(
             (json!(tables), warning)
         }
         None => (
-            json!(UNKNOWN),
+            json!(UNKNOWN_TABLES),
             "can't tell whether other tables changed, because track_counts is off".to_owned(),
         ),
     };
@@ -50,7 +50,7 @@ pub(super) async fn observe(
 
 /// The warning for undoing an item with these recorded side effects.
 pub fn not_undone(recorded: &Value) -> Option<String> {
-    if recorded == UNKNOWN {
+    if recorded == UNKNOWN_TABLES {
         return Some(
             "the original change may have written to other tables, which are not restored"
                 .to_owned(),

@@ -1,5 +1,5 @@
-//! A dry run makes the real change and rolls it back, because nothing else shows how the server
-//! would respond.
+//! The trial of a dry run, which makes the real change and rolls it back. Nothing else shows how
+//! the server would respond.
 
 use std::collections::BTreeMap;
 
@@ -35,20 +35,20 @@ pub(super) struct TrialRun {
 }
 
 impl TrialRun {
-    /// Takes the result of an attempt that was rolled back. Fails only if its error would also
-    /// prevent a plan.
+    /// Builds the trial from an attempt that was rolled back. Fails only if the attempt's error
+    /// would also prevent a plan.
     pub fn from_attempt(attempt: Result<TxResult<NotTried>>) -> Result<Self> {
         let mut trial = Self::default();
         match attempt {
-            Ok(TxResult::Done(settled)) => {
-                trial.outcomes = settled
+            Ok(TxResult::Done(result)) => {
+                trial.outcomes = result
                     .outcomes
                     .into_iter()
                     .map(|outcome| (outcome.requested_id.clone(), outcome))
                     .collect();
             }
-            Ok(TxResult::RolledBack(why) | TxResult::Planned(_, why)) => {
-                trial.not_tried = Some(why)
+            Ok(TxResult::RolledBack(reason) | TxResult::Planned(_, reason)) => {
+                trial.not_tried = Some(reason);
             }
             Ok(TxResult::NeedsApprover(refusal)) => return Err(refusal),
             Err(error) => match error.status() {
@@ -62,18 +62,18 @@ impl TrialRun {
         Ok(trial)
     }
 
-    pub fn outcome(&self, named: Uuid) -> Option<&ItemOutcome> {
-        self.outcomes.get(&named.to_string())
+    pub fn outcome(&self, requested_id: Uuid) -> Option<&ItemOutcome> {
+        self.outcomes.get(&requested_id.to_string())
     }
 
     /// Explains why only the plan is shown, if the trial was skipped or failed.
     pub fn print_why_plan_only(&self, console: &mut Console) {
-        if let Some(why) = self.not_tried {
-            let why = match why {
+        if let Some(reason) = self.not_tried {
+            let reason = match reason {
                 NotTried::RowsLocked => "some rows are locked by other sessions",
                 NotTried::TooMany => "a trial run on this many rows would block the workers",
             };
-            console.note(&format!("this dry run shows only the plan: {why}"));
+            console.note(&format!("this dry run shows only the plan: {reason}"));
         }
 
         if let Some(error) = &self.refusal {
@@ -87,14 +87,14 @@ impl TrialRun {
         }
     }
 
-    /// Prints what the real run would need (see [`RunRequirements::print`]), or that it would be
-    /// refused.
+    /// Prints the requirements of the real run (see [`RunRequirements::print`]), or the reason why
+    /// it would be refused.
     pub fn conclude(
         &self,
         console: &mut Console,
         requirements: &RunRequirements,
-        approval: &[String],
-        also: &[&str],
+        required_flags: &[String],
+        other_needs: &[&str],
     ) {
         match &self.refusal {
             Some(refusal) => {
@@ -103,7 +103,7 @@ impl TrialRun {
                     "{DRY_RUN_NOTE}; the real run would be refused: {refusal}"
                 ));
             }
-            None => requirements.print(console, approval, also),
+            None => requirements.print(console, required_flags, other_needs),
         }
     }
 }

@@ -12,7 +12,7 @@ use crate::output::terminal::Console;
 /// Parts of the totals that are reported separately.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Subtotals {
-    /// Failed items whose id names nothing. They do not count as matches.
+    /// Failed items whose id matches no row. They do not count as matches.
     pub not_found: u64,
     /// Pending items that the service will finish.
     pub handed_over: u64,
@@ -36,15 +36,16 @@ impl Subtotals {
 /// `message report` is suggested for up to this many messages.
 const MAX_MESSAGES_TO_REPORT: u64 = 10;
 
-/// The totals as a sentence. Counts of zero are left out, except for the done items of a real run.
+/// Formats the totals as a sentence. Counts of zero are left out, except for the done items of a
+/// real run.
 pub(super) fn totals(
     action: &str,
     tally: ItemTally,
     subtotals: Subtotals,
     stage: ReportStage,
 ) -> String {
-    let preview = stage == ReportStage::Preview;
-    let past = action.parse().map_or("done", ChangeAction::past_tense);
+    let is_preview = stage == ReportStage::Preview;
+    let past_tense = action.parse().map_or("done", ChangeAction::past_tense);
     let ItemTally {
         done,
         skipped,
@@ -53,14 +54,14 @@ pub(super) fn totals(
     } = tally;
 
     // The two sets of counts can disagree, because the operation may advance between the reads.
-    let handed_over = if preview {
+    let handed_over = if is_preview {
         0
     } else {
         subtotals.handed_over.min(pending)
     };
     let not_found = subtotals.not_found.min(failed);
-    let pending_label = if preview {
-        format!("would be {past}")
+    let pending_label = if is_preview {
+        format!("would be {past_tense}")
     } else {
         "left to do".to_owned()
     };
@@ -73,8 +74,8 @@ pub(super) fn totals(
     ];
 
     let mut text = format!("{action}: {} matched", tally.matched() - not_found);
-    if done > 0 || !preview {
-        text += &format!(", {done} {past}");
+    if done > 0 || !is_preview {
+        text += &format!(", {done} {past_tense}");
     }
     for (count, label) in counts {
         if count > 0 {

@@ -29,7 +29,7 @@ pub struct ResultRow {
     pub(super) group: ResultGroup,
 }
 
-const COLUMNS: &[Field<ChangeItemRow>] = &[
+const ITEM_COLUMNS: &[Field<ChangeItemRow>] = &[
     Column::new(
         "id",
         "the id as specified; `-o ids` prints only items that are done (in a preview, pending)",
@@ -72,7 +72,7 @@ const COLUMNS: &[Field<ChangeItemRow>] = &[
         "columns of a replayed row that could not be restored",
     )
     .wide_only()
-    .with_cell(|item| lost(&item.outcome)),
+    .with_cell(|item| lost_columns_cell(&item.outcome)),
     Column::new("after", "the state of the row after the change")
         .wide_only()
         .with_cell(|item| match &item.outcome.after {
@@ -90,7 +90,7 @@ const COLUMNS: &[Field<ChangeItemRow>] = &[
         .with_cell(|item| item.outcome.message.as_str().into()),
 ];
 
-const TOTALS: &[(&str, &str)] = &[
+const ITEM_SUMMARY_FIELDS: &[(&str, &str)] = &[
     (
         "operation_id",
         "the operation id in the audit log (not in a preview); null if there were no items, \
@@ -108,14 +108,15 @@ const TOTALS: &[(&str, &str)] = &[
     ("pending", "in a preview: items that would be changed"),
 ];
 
+/// The report of a change that was applied in one transaction.
 pub static KIND: ReportKind<ChangeItemRow> = ReportKind {
     name: "change",
     version: 1,
     doc: "The result of a change for one item",
-    columns: COLUMNS,
+    columns: ITEM_COLUMNS,
     id: "id",
     shape: ReportShape::Advice,
-    summary: TOTALS,
+    summary: ITEM_SUMMARY_FIELDS,
 };
 
 /// The report of a dry run.
@@ -123,12 +124,13 @@ pub static PREVIEW: ReportKind<ChangeItemRow> = ReportKind {
     name: "preview",
     version: 1,
     doc: "The expected result of a change for one item, in a preview",
-    columns: COLUMNS,
+    columns: ITEM_COLUMNS,
     id: "id",
     shape: ReportShape::Advice,
-    summary: TOTALS,
+    summary: ITEM_SUMMARY_FIELDS,
 };
 
+/// The report of a planned change, by group of items.
 pub static PLAN: ReportKind<PlanRow> = ReportKind {
     name: "plan",
     version: 1,
@@ -190,6 +192,7 @@ pub static PLAN: ReportKind<PlanRow> = ReportKind {
     ],
 };
 
+/// The report of a change that was applied in chunks.
 pub static RESULTS: ReportKind<ResultRow> = ReportKind {
     name: "operation-results",
     version: 1,
@@ -241,7 +244,7 @@ pub static RESULTS: ReportKind<ResultRow> = ReportKind {
 };
 
 /// The columns that could not be restored, for verbs that restore rows.
-fn lost(outcome: &ItemOutcome) -> Cell {
+fn lost_columns_cell(outcome: &ItemOutcome) -> Cell {
     let Some(names) = outcome.after.get("lost").and_then(Value::as_array) else {
         return Cell::None;
     };

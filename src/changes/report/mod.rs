@@ -32,37 +32,48 @@ use crate::session::context::Context;
 use crate::store::OperationResult;
 use crate::store::operator::bulk::{self, ResultGroup};
 
-/// A person sees up to this many results one by one, whether ids or a filter selected them.
+/// Human-readable output lists up to this many results individually, whether ids or a filter
+/// selected them.
 pub(super) const MAX_LISTED_ITEMS: usize = 10;
+/// The limit for a preview without `--wide`, because each of its items takes several lines.
+const MAX_PREVIEWED_ITEMS: usize = 2;
 
-/// Whether a preview for people describes each item. That takes several lines for each.
+/// Whether a human-readable preview describes each item individually.
 fn lists_items(assessment: &Assessment, wide: bool) -> bool {
     let count = assessment.items.len();
-    let max_items = if wide { MAX_LISTED_ITEMS } else { 2 };
+    let max_items = if wide {
+        MAX_LISTED_ITEMS
+    } else {
+        MAX_PREVIEWED_ITEMS
+    };
     count as u64 == assessment.members && count <= max_items
 }
 
 /// Whether to list the items of a result one by one.
 ///
-/// Machine formats and `--columns` keep the shapes of version 0.1.0, which differ between ids
-/// (`named`) and filters.
-fn one_by_one(layout: &Layout, named: bool, items: usize) -> bool {
+/// Machine-readable formats and `--columns` keep the reports of version 0.1.0, which differ between
+/// a selection by ids and one by a filter.
+fn should_list_results(layout: &Layout, selected_by_ids: bool, item_count: usize) -> bool {
     if is_for_people(layout) {
-        items <= MAX_LISTED_ITEMS
+        item_count <= MAX_LISTED_ITEMS
     } else {
-        named
+        selected_by_ids
     }
 }
 
-/// Whether the output is for a person who did not give `--columns`.
+/// Whether the output is human-readable and has the default columns.
 fn is_for_people(layout: &Layout) -> bool {
     layout.is_for_people() && layout.columns.is_none()
 }
 
 /// Rejects output options that the report cannot satisfy, before anything is changed.
-pub(super) fn check_layout(layout: &Layout, named: bool, stage: ReportStage) -> Result<()> {
+pub(super) fn check_layout(
+    layout: &Layout,
+    selected_by_ids: bool,
+    stage: ReportStage,
+) -> Result<()> {
     match stage {
-        _ if named => layout.select_columns(stage.kind())?,
+        _ if selected_by_ids => layout.select_columns(stage.kind())?,
         ReportStage::Preview => layout.select_columns(&PLAN)?,
         ReportStage::Result => layout.select_columns(&RESULTS)?,
     };
@@ -83,7 +94,7 @@ fn is_changed(outcome: &ItemOutcome) -> bool {
 }
 
 /// Prints the warnings of the items that are, or would be, changed.
-fn warn_of_items(console: &mut Console, outcomes: &[ItemOutcome]) {
+fn print_item_warnings(console: &mut Console, outcomes: &[ItemOutcome]) {
     let changed = outcomes.iter().filter(|outcome| is_changed(outcome));
 
     // With a single item, there is no need to say which one is meant.
@@ -120,7 +131,7 @@ pub(super) fn describe_before_prompt(
                 _ => console.warn(&line),
             }
         }
-        warn_of_items(console, &assessment.items);
+        print_item_warnings(console, &assessment.items);
         console.note(&totals);
     } else {
         for line in assessment.common() {
@@ -136,7 +147,7 @@ pub(super) fn describe_before_prompt(
     }
 }
 
-/// Whether a report tells what would happen, or what did.
+/// Whether a report predicts a change or describes one that was made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ReportStage {
     Preview,
@@ -160,7 +171,7 @@ impl ReportStage {
     }
 }
 
-/// The items of a change or a preview, with totals.
+/// A report that lists the items of a change or a preview, with totals.
 pub(super) struct ItemReport<'a> {
     pub action: ChangeAction,
     pub stage: ReportStage,
@@ -190,12 +201,15 @@ impl<'a> ItemReport<'a> {
         (!self.settled.outcomes.is_empty()).then_some(self.settled.operation_id)
     }
 
-    /// Prints a result item by item, or in groups if there are many. `named` means that ids
-    /// selected the items.
-    pub fn print_or_summarize(&self, context: &mut Context<'_>, named: bool) -> Result<Conclusion> {
+    /// Prints a result item by item, or in groups if there are many.
+    pub fn print_or_summarize(
+        &self,
+        context: &mut Context<'_>,
+        selected_by_ids: bool,
+    ) -> Result<Conclusion> {
         let outcomes = &self.settled.outcomes;
         let layout = context.console.layout();
-        if one_by_one(layout, named, outcomes.len()) {
+        if should_list_results(layout, selected_by_ids, outcomes.len()) {
             return self.print(context);
         }
 
@@ -208,16 +222,18 @@ impl<'a> ItemReport<'a> {
         report_run(context, run, &ItemWarnings::from_outcomes(outcomes))
     }
 
-    /// If standard output fails, the notes still go to standard error, and the error (74) says
+    /// Prints the items, their warnings, the totals and the follow-up commands.
+    ///
+    /// If standard output fails, the notes still go to standard error, and the error (74) states
     /// whether the change was made.
     pub fn print(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let changed = self.settled.tally();
+        let tally = self.settled.tally();
         let reported = as_reported(self.settled);
         let outcomes = &reported.outcomes;
 
-        let written = self.emit(context.console, &reported);
+        let write_result = self.emit(context.console, &reported);
         if self.warn && context.console.layout().is_for_people() {
-            warn_of_items(context.console, outcomes);
+            print_item_warnings(context.console, outcomes);
         }
 
         let subtotals =
@@ -226,22 +242,22 @@ impl<'a> ItemReport<'a> {
         context.console.note(&totals);
 
         if self.stage == ReportStage::Preview {
-            written?;
-            let unchanged = changed.skipped + changed.failed;
-            return Ok(previewed(changed.pending, unchanged, outcomes).into());
+            write_result?;
+            let unchanged = tally.skipped + tally.failed;
+            return Ok(previewed(tally.pending, unchanged, outcomes).into());
         }
         let Some(operation) = self.recorded_operation() else {
-            return written.map(|()| ExitStatus::Ok.into());
+            return write_result.map(|()| ExitStatus::Ok.into());
         };
 
-        follow_up(context.console, self.action, operation, changed);
-        written.map_err(|error| output_error(error, operation, changed))?;
-        Ok(conclusion(operation, changed))
+        follow_up(context.console, self.action, operation, tally);
+        write_result.map_err(|error| add_change_state(error, operation, tally))?;
+        Ok(to_conclusion(operation, tally))
     }
 
     /// Writes the rows and the summary to standard output.
     fn emit(&self, console: &mut Console, reported: &OperationResult) -> Result<()> {
-        // The next command of a pipe must not act on what this one left alone.
+        // The next command of a pipeline must not act on the items that this one skipped.
         let only_changed = console.layout().format == Format::Ids;
         let rows: Vec<_> = reported
             .outcomes
@@ -267,23 +283,23 @@ impl<'a> ItemReport<'a> {
     }
 }
 
-fn conclusion(operation: Uuid, tally: ItemTally) -> Conclusion {
+fn to_conclusion(operation: Uuid, tally: ItemTally) -> Conclusion {
     Conclusion {
         operation_id: (tally.done > 0).then_some(operation),
         ..status(tally).into()
     }
 }
 
-/// Adds to an output error whether the change was made.
-fn output_error(error: Error, operation: Uuid, tally: ItemTally) -> Error {
-    let what = if tally.done > 0 {
+/// Rewords an output error to state whether the change was made.
+fn add_change_state(error: Error, operation: Uuid, tally: ItemTally) -> Error {
+    let state = if tally.done > 0 {
         "the change was made"
     } else {
         "nothing was changed"
     };
 
     error
-        .with_message(format!("{what}, but the report could not be written"))
+        .with_message(format!("{state}, but the report could not be written"))
         .hint(format!(
             "run {} to see the result for each item",
             command!("audit show {operation}")
@@ -301,8 +317,8 @@ pub(super) struct RunResults {
 
 /// Prints the results of an operation, and the warnings about the items that this run changed.
 ///
-/// People get sentences about what was skipped instead of a table. The notes go to standard error
-/// even if standard output fails.
+/// Human-readable output describes the skipped items in sentences instead of a table. The notes go
+/// to standard error even if standard output fails.
 pub(super) fn report_run(
     context: &mut Context<'_>,
     run: RunResults,
@@ -312,18 +328,18 @@ pub(super) fn report_run(
         action,
         operation,
         mut groups,
-        tally: changed,
+        tally: stored_tally,
     } = run;
-    let tally = count_handed_over_as_pending(&mut groups, changed);
-    let subtotals = subtotals(&groups);
-    let for_people = is_for_people(context.console.layout());
-    let not_done: Vec<String> = groups
+    let tally = count_handed_over_as_pending(&mut groups, stored_tally);
+    let subtotals = sum_subtotals(&groups);
+    let is_human_readable = is_for_people(context.console.layout());
+    let unchanged_lines: Vec<String> = groups
         .iter()
         .filter(|group| group.result != ItemResult::Done.name())
         .map(describe_group)
         .collect();
 
-    let written = if for_people {
+    let write_result = if is_human_readable {
         Ok(())
     } else {
         emit_groups(
@@ -336,7 +352,7 @@ pub(super) fn report_run(
         )
     };
 
-    // Machine formats have the warnings in the summary.
+    // Machine-readable formats have the warnings in the summary.
     let console = &mut *context.console;
     if console.layout().is_for_people() {
         for line in warnings.lines() {
@@ -351,11 +367,11 @@ pub(super) fn report_run(
     ));
 
     let Some(operation) = operation else {
-        return written.map(|()| ExitStatus::Ok.into());
+        return write_result.map(|()| ExitStatus::Ok.into());
     };
 
-    if for_people {
-        for line in not_done {
+    if is_human_readable {
+        for line in unchanged_lines {
             console.note(&format!("  {line}"));
         }
     }
@@ -363,10 +379,10 @@ pub(super) fn report_run(
         let details = command!("audit show {operation} --result skipped,failed");
         console.note(&format!("  details: {}", details.line()));
     }
-    follow_up(console, action, operation, changed);
+    follow_up(console, action, operation, stored_tally);
 
-    written.map_err(|error| output_error(error, operation, changed))?;
-    Ok(conclusion(operation, changed))
+    write_result.map_err(|error| add_change_state(error, operation, stored_tally))?;
+    Ok(to_conclusion(operation, stored_tally))
 }
 
 /// Prints the results of an operation from the audit log.
@@ -381,13 +397,13 @@ pub async fn report_recorded(
         .read_bare(async |tx| bulk::results(tx, operation).await)
         .await?;
     let tally = count_handed_over_as_pending(&mut groups, tally);
-    let subtotals = subtotals(&groups);
+    let subtotals = sum_subtotals(&groups);
 
-    let written = emit_groups(context, Some(operation), action, groups, tally, None);
+    let write_result = emit_groups(context, Some(operation), action, groups, tally, None);
     context
         .console
         .note(&totals(action, tally, subtotals, ReportStage::Result));
-    written
+    write_result
 }
 
 /// Counts the items that were handed to the service as pending, because for the operator they are
@@ -409,7 +425,7 @@ fn count_handed_over_as_pending(groups: &mut [ResultGroup], tally: ItemTally) ->
     }
 }
 
-fn subtotals(groups: &[ResultGroup]) -> Subtotals {
+fn sum_subtotals(groups: &[ResultGroup]) -> Subtotals {
     let codes = groups
         .iter()
         .map(|group| (group.code.as_deref(), group.count.unsigned_abs()));
@@ -419,7 +435,8 @@ fn subtotals(groups: &[ResultGroup]) -> Subtotals {
 /// Groups outcomes by result and code, in the same order as the audit log. `by_reason` also groups
 /// by message.
 fn group_outcomes(outcomes: &[ItemOutcome], by_reason: bool) -> Vec<ResultGroup> {
-    let mut alike: BTreeMap<(&str, Option<&String>, String), (i64, GroupExample)> = BTreeMap::new();
+    let mut by_key: BTreeMap<(&str, Option<&String>, String), (i64, GroupExample)> =
+        BTreeMap::new();
     for outcome in outcomes {
         let reason = if by_reason {
             masked(&outcome.message)
@@ -427,14 +444,14 @@ fn group_outcomes(outcomes: &[ItemOutcome], by_reason: bool) -> Vec<ResultGroup>
             String::new()
         };
         let key = (outcome.result.name(), outcome.code.as_ref(), reason);
-        let (count, example) = alike
+        let (count, example) = by_key
             .entry(key)
             .or_insert_with(|| (0, GroupExample::new(&outcome.message)));
         *count += 1;
         example.add(&outcome.message);
     }
 
-    let mut groups: Vec<ResultGroup> = alike
+    let mut groups: Vec<ResultGroup> = by_key
         .into_iter()
         .map(|((result, code, _), (count, example))| ResultGroup {
             result: result.to_owned(),
@@ -461,11 +478,11 @@ fn emit_groups(
         groups.truncate(1);
     }
 
-    let for_people = context.console.layout().is_for_people();
+    let is_human_readable = context.console.layout().is_for_people();
     let mut rows = Vec::with_capacity(groups.len());
     for mut group in groups {
         group.message = group.example().map(|example| {
-            if for_people {
+            if is_human_readable {
                 example.to_string()
             } else {
                 example.text
@@ -486,7 +503,8 @@ fn emit_groups(
     context.console.emit(&RESULTS, &rows, None, &summary)
 }
 
-/// `unchanged` counts all items that would not be changed, including unknown ids.
+/// Builds the counts of a preview. `unchanged` counts all items that would not be changed,
+/// including unknown ids.
 fn previewed(ready: u64, unchanged: u64, outcomes: &[ItemOutcome]) -> PreviewCounts {
     let unknown = outcomes
         .iter()

@@ -1,4 +1,4 @@
-//! Prints what a change would do.
+//! Prints the preview of a change.
 
 use serde_json::json;
 use uuid::Uuid;
@@ -22,7 +22,7 @@ pub(in crate::changes) struct PreviewReport<'a> {
     pub overrides: &'a [&'static str],
     /// Identifies the plan, if one was made.
     pub digest: Option<&'a str>,
-    /// The operation, if its plan can be applied later.
+    /// The id of the operation, if its plan was saved to be applied later.
     pub kept: Option<Uuid>,
 }
 
@@ -36,13 +36,13 @@ impl PreviewReport<'_> {
         } = self.assessment;
 
         let layout = context.console.layout();
-        let one_by_one = if is_for_people(layout) {
+        let lists_each_item = if is_for_people(layout) {
             lists_items(self.assessment, layout.wide)
         } else {
             self.named && items.len() as u64 == *members
         };
 
-        if self.kept.is_none() && one_by_one {
+        if self.kept.is_none() && lists_each_item {
             self.print_items(context)?;
         } else if is_for_people(layout) {
             self.print_summary(context)?;
@@ -51,41 +51,41 @@ impl PreviewReport<'_> {
         }
 
         let skipped = judged - self.assessment.ready();
-        let previewed = previewed(members.saturating_sub(skipped), skipped, items);
+        let counts = previewed(members.saturating_sub(skipped), skipped, items);
         let status = if self.named {
             ExitStatus::Ok
         } else {
             context.status_of_list(*members)
         };
-        Ok(Conclusion::from(previewed).with_status(status))
+        Ok(Conclusion::from(counts).with_status(status))
     }
 
     fn print_items(&self, context: &mut Context<'_>) -> Result<()> {
-        let for_people = is_for_people(context.console.layout());
+        let is_human_readable = is_for_people(context.console.layout());
         let mut outcomes = self.assessment.items.clone();
         for outcome in &mut outcomes {
             if outcome.result == ItemResult::Done {
                 outcome.result = ItemResult::Pending;
             }
-            if for_people {
+            if is_human_readable {
                 outcome.message = self.assessment.describe(outcome);
             }
         }
 
-        let settled = OperationResult {
+        let result = OperationResult {
             operation_id: Uuid::nil(),
             outcomes,
         };
-        ItemReport::new(self.action, ReportStage::Preview, &settled)
+        ItemReport::new(self.action, ReportStage::Preview, &result)
             .with_overrides(self.overrides)
             .print(context)?;
         Ok(())
     }
 
-    /// Prints what the items have in common, the warnings and the objections.
+    /// Prints the items' shared properties, the warnings and the objections.
     fn print_summary(&self, context: &mut Context<'_>) -> Result<()> {
-        let common = self.assessment.common();
-        let text: String = common
+        let lines = self.assessment.common();
+        let text: String = lines
             .iter()
             .map(|line| format!("  {}\n", escape_terminal(line)))
             .collect();
@@ -95,7 +95,7 @@ impl PreviewReport<'_> {
         for line in self.assessment.warning_lines(wide) {
             context.console.warn(&line);
         }
-        context.console.note(&self.totals());
+        context.console.note(&self.format_totals());
         for line in self.assessment.skip_reasons(wide) {
             context.console.note(&format!("  {line}"));
         }
@@ -113,7 +113,7 @@ impl PreviewReport<'_> {
 
         let mut groups = assessment.groups();
         if context.console.layout().format == Format::Ids {
-            // Print the operation id only once. A plan that is not kept has no id.
+            // Print the operation id only once. A plan that is not saved has no id.
             groups.truncate(if kept.is_some() { 1 } else { 0 });
         }
         let rows: Vec<_> = groups
@@ -133,12 +133,12 @@ impl PreviewReport<'_> {
         summary.insert("ready".to_owned(), json!(assessment.ready()));
 
         context.console.emit(&PLAN, &rows, None, &summary)?;
-        context.console.note(&self.totals());
+        context.console.note(&self.format_totals());
         Ok(())
     }
 
-    /// How many items would be changed, and how many would not, as a sentence.
-    fn totals(&self) -> String {
+    /// Formats the numbers of items that would and would not be changed as a sentence.
+    fn format_totals(&self) -> String {
         let Assessment {
             members, judged, ..
         } = *self.assessment;
@@ -148,8 +148,8 @@ impl PreviewReport<'_> {
         }
 
         let ready = self.assessment.ready();
-        let past = self.action.past_tense();
-        let mut text = format!("{action}: {members} matched, {ready} would be {past}");
+        let past_tense = self.action.past_tense();
+        let mut text = format!("{action}: {members} matched, {ready} would be {past_tense}");
         let skipped = judged - ready;
         if skipped > 0 {
             text += &format!(", {skipped} skipped");

@@ -1,4 +1,4 @@
-//! Describes an item by its type and error, which is how the person on call recognizes it.
+//! Describes an item by its type and error, so that an operator can recognize it.
 
 use crate::base::text::{escape_terminal, first_line, truncate_width};
 use crate::domain::dead_letter::DeadLetter;
@@ -6,9 +6,9 @@ use crate::domain::signature::{ErrorSignature, normalized, signature};
 use crate::domain::work_row::WorkRow;
 use crate::output::format::{short_error, short_type};
 
-const ERROR_WIDTH: usize = 60;
+const MAX_ERROR_WIDTH: usize = 60;
 
-/// A message, or the work of a projection.
+/// The identifying details of a message, or of a projection's work row.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ItemSubject {
     /// The message type, or the name of the projection.
@@ -17,7 +17,8 @@ pub struct ItemSubject {
 }
 
 impl ItemSubject {
-    /// The error is passed separately, because most queries for dead letters do not fetch it.
+    /// Describes a dead letter. The error is passed separately, because most queries for dead
+    /// letters do not fetch it.
     pub fn from_dead_letter(letter: &DeadLetter, error: Option<String>) -> Self {
         let name = letter
             .perspective_name
@@ -37,11 +38,11 @@ impl ItemSubject {
         }
     }
 
-    /// The type without namespace and assembly, and the first line of the error.
+    /// Formats the type without its namespace and assembly, and the first line of the error.
     pub fn describe(&self) -> String {
         let name = escape_terminal(short_type(&self.name));
         let error_line = escape_terminal(first_line(self.error.as_deref().unwrap_or_default()));
-        let error = truncate_width(short_error(&error_line), ERROR_WIDTH);
+        let error = truncate_width(short_error(&error_line), MAX_ERROR_WIDTH);
 
         let mut parts = vec![name, error];
         parts.retain(|part| !part.is_empty());

@@ -10,11 +10,12 @@ use crate::domain::group_example::GroupExample;
 use crate::domain::replay::restore::DEFAULTED_COLUMNS;
 use crate::domain::signature::masked;
 
-/// How many kinds a plan records.
+/// How many kinds of warning a plan records.
 const MAX_RECORDED_KINDS: usize = 8;
-/// How many kinds are printed with a result. People don't read more.
+/// How many kinds of warning are printed with a result.
 const MAX_PRINTED_KINDS: usize = 3;
 
+/// The warnings about a set of items, counted by kind.
 #[derive(Clone, Debug, Default)]
 pub struct ItemWarnings {
     kinds: BTreeMap<String, WarningKind>,
@@ -24,7 +25,7 @@ pub struct ItemWarnings {
 struct WarningKind {
     count: u64,
     /// The id of the first item with this warning.
-    named: String,
+    first_id: String,
     example: GroupExample,
 }
 
@@ -41,14 +42,18 @@ impl ItemWarnings {
         warnings
     }
 
-    pub fn add<'w>(&mut self, named: impl ToString, texts: impl IntoIterator<Item = &'w String>) {
+    pub fn add<'w>(
+        &mut self,
+        requested_id: impl ToString,
+        texts: impl IntoIterator<Item = &'w String>,
+    ) {
         for text in texts {
             let kind = self
                 .kinds
                 .entry(masked(text))
                 .or_insert_with(|| WarningKind {
                     count: 0,
-                    named: named.to_string(),
+                    first_id: requested_id.to_string(),
                     example: GroupExample::new(text),
                 });
             kind.example.add(text);
@@ -82,19 +87,19 @@ impl ItemWarnings {
         kinds
     }
 
-    /// One sentence for each kind, the most frequent first.
+    /// Formats one sentence for each kind, the most frequent first.
     pub fn lines(&self) -> impl Iterator<Item = String> {
         let kinds = self.most_frequent_first();
         let mut lines: Vec<String> = kinds
             .iter()
             .take(MAX_PRINTED_KINDS)
-            .map(|kind| kind.line())
+            .map(|kind| kind.format_line())
             .collect();
 
-        let more = kinds.len().saturating_sub(MAX_PRINTED_KINDS);
-        if more > 0 {
+        let omitted_count = kinds.len().saturating_sub(MAX_PRINTED_KINDS);
+        if omitted_count > 0 {
             lines.push(format!(
-                "other warnings not shown: {more} (use `-o json` to see them all)"
+                "other warnings not shown: {omitted_count} (use `-o json` to see them all)"
             ));
         }
         lines.into_iter()
@@ -103,19 +108,19 @@ impl ItemWarnings {
     pub fn value(&self) -> Value {
         self.most_frequent_first()
             .into_iter()
-            .map(
-                |kind| json!({"count": kind.count, "id": kind.named, "message": kind.example.text}),
-            )
+.map(|kind| {
+json!({"count": kind.count, "id": kind.first_id, "message": kind.example.text})
+})
             .collect()
     }
 }
 
 impl WarningKind {
-    fn line(&self) -> String {
+    fn format_line(&self) -> String {
         let text = &self.example.text;
         match self.count {
-            1 => format!("{}: {text}", self.named),
-            count => format!("{count} items, such as {}: {text}", self.named),
+            1 => format!("{}: {text}", self.first_id),
+            count => format!("{count} items, such as {}: {text}", self.first_id),
         }
     }
 }

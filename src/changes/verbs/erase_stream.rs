@@ -1,4 +1,5 @@
-//! The rules of `stream erase`. Its items are streams.
+//! The rules of `stream erase`, which deletes the dead letters and saved rows of purged streams.
+//! The items are streams rather than messages.
 
 use serde_json::json;
 use uuid::Uuid;
@@ -26,7 +27,7 @@ impl Verb for EraseStreamVerb {
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<()>>> {
         tx.capabilities().require_erasure()?;
-        let purged = erasure::leftovers(tx, Some(ids)).await?;
+        let purged_streams = erasure::leftovers(tx, Some(ids)).await?;
 
         let mut warnings = vec![
             "this can't be undone and no copy is kept; ids, reasons and command lines remain in \
@@ -40,7 +41,7 @@ impl Verb for EraseStreamVerb {
         }
 
         let planned = ids.iter().map(|&stream| {
-            let leftovers = purged
+            let leftovers = purged_streams
                 .iter()
                 .find(|leftovers| leftovers.stream_id == stream);
             plan_stream(stream, leftovers, &warnings)
@@ -59,23 +60,24 @@ impl Verb for EraseStreamVerb {
         items: &[(i32, &PlannedItem<()>)],
     ) -> Result<Vec<ItemOutcome>> {
         let streams: Vec<Uuid> = items.iter().map(|(_, item)| item.requested_id).collect();
-        // Dead letters first. A change that holds one of them commits its copy before the delete
-        // can proceed.
-        let letters = purges::erase(tx, &streams).await?;
-        let rows = erasure::erase_saved_rows(tx, &streams).await?;
+        // Delete the dead letters first. That waits for any change that has locked one of them, so
+        // the row that such a change saves is committed in time to be erased too.
+        let dead_letter_counts = purges::erase(tx, &streams).await?;
+        let saved_row_counts = erasure::erase_saved_rows(tx, &streams).await?;
 
         let outcome = |(_, item): &(i32, &PlannedItem<()>)| {
-            let letters = letters.get(&item.requested_id).copied().unwrap_or_default();
-            let rows = rows.get(&item.requested_id).copied().unwrap_or_default();
-            let after = json!({"dead_letters": letters, "saved_rows": rows});
-            done(item, effect(letters, rows), after)
+            let stream = &item.requested_id;
+            let dead_letters = dead_letter_counts.get(stream).copied().unwrap_or_default();
+            let saved_rows = saved_row_counts.get(stream).copied().unwrap_or_default();
+            let after = json!({"dead_letters": dead_letters, "saved_rows": saved_rows});
+            done(item, describe_effect(dead_letters, saved_rows), after)
         };
 
         Ok(items.iter().map(outcome).collect())
     }
 }
 
-/// `leftovers` is `None` if the stream has not been purged.
+/// Plans the erasure of one stream. `leftovers` is `None` if the stream has not been purged.
 fn plan_stream(
     stream: Uuid,
     leftovers: Option<&StreamLeftovers>,
@@ -103,7 +105,7 @@ fn plan_stream(
         return item;
     };
 
-    item.effect = effect(leftovers.dead_letters, leftovers.saved_rows);
+    item.effect = describe_effect(leftovers.dead_letters, leftovers.saved_rows);
     if leftovers.dead_letters == 0 && leftovers.saved_rows == 0 {
         let message = "the stream has nothing left to erase";
         item.objections.push(Objection::new("erased", message));
@@ -113,7 +115,7 @@ fn plan_stream(
     item
 }
 
-fn effect(dead_letters: i64, saved_rows: i64) -> String {
+fn describe_effect(dead_letters: i64, saved_rows: i64) -> String {
     format!(
         "{} and {} deleted",
         counted(dead_letters, "dead letter", "dead letters"),

@@ -30,82 +30,83 @@ use crate::flags::recorded::options;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
 
-/// Fails with schema (7) if an option is missing or cannot be read.
+/// Rebuilds a verb from the parameters of its operation. Fails with a schema error (7) if an option
+/// is missing or cannot be read.
 pub async fn from_plan(
     context: &mut Context<'_>,
-    request: &OperationSpec,
+    spec: &OperationSpec,
     flags: &ChangeArgs,
 ) -> Result<Box<dyn AnyVerb>> {
-    let plan = &request.parameters;
+    let parameters = &spec.parameters;
     // The notes on the dead letters name the current actor and reason, not the planner's.
-    let author = NoteAuthor::for_action(context, request.action, flags)?;
+    let author = NoteAuthor::for_action(context, spec.action, flags)?;
 
-    Ok(match request.action {
-        ChangeAction::Replay => Box::new(replay::from_plan(plan, &context.settings)?),
+    Ok(match spec.action {
+        ChangeAction::Replay => Box::new(replay::from_plan(parameters, &context.settings)?),
         ChangeAction::Erase => Box::new(EraseStreamVerb),
-        ChangeAction::Import => Box::new(import::from_plan(plan, author, context).await?),
-        ChangeAction::Resolve => Box::new(options::<ResolveFindingVerb>(plan)?),
-        ChangeAction::Undo => Box::new(undo::from_plan(plan)?),
+        ChangeAction::Import => Box::new(import::from_plan(parameters, author, context).await?),
+        ChangeAction::Resolve => Box::new(options::<ResolveFindingVerb>(parameters)?),
+        ChangeAction::Undo => Box::new(undo::from_plan(parameters)?),
         ChangeAction::Promote
         | ChangeAction::Park
         | ChangeAction::Unpark
         | ChangeAction::Retry
-        | ChangeAction::Release => work_row_verb(request.action, plan, author)?,
-        action => dead_letter_verb(context, action, plan, author)?,
+        | ChangeAction::Release => work_row_verb(spec.action, parameters, author)?,
+        action => dead_letter_verb(context, action, parameters, author)?,
     })
 }
 
 fn work_row_verb(
     action: ChangeAction,
-    plan: &Value,
+    parameters: &Value,
     author: NoteAuthor,
 ) -> Result<Box<dyn AnyVerb>> {
-    let retention = RetentionFlag::recorded(plan);
-    let rerun = RerunGuard::recorded(plan);
+    let retention = RetentionFlag::from_recorded(parameters);
+    let rerun = RerunGuard::from_recorded(parameters);
 
     Ok(match action {
         ChangeAction::Promote => Box::new(PromoteVerb::new(
             author,
-            options(plan)?,
-            WorkRowGuardArgs::recorded(plan)?,
+            options(parameters)?,
+            WorkRowGuardArgs::recorded(parameters)?,
         )),
         ChangeAction::Park => {
-            let until = options::<ParkOptions>(plan)?.moment()?;
-            let reset = ResetFlag::recorded(plan);
-            let guards = WorkRowGuardArgs::recorded(plan)?;
+            let until = options::<ParkOptions>(parameters)?.moment()?;
+            let reset = ResetFlag::from_recorded(parameters);
+            let guards = WorkRowGuardArgs::recorded(parameters)?;
             Box::new(ParkVerb::new(until, retention, reset, guards))
         }
         ChangeAction::Unpark => {
-            let cap = options(plan)?;
-            let guards = WorkRowGuardArgs::recorded(plan)?;
-            Box::new(UnparkVerb::new(cap, retention, guards, rerun))
+            let attempt_limit = options(parameters)?;
+            let guards = WorkRowGuardArgs::recorded(parameters)?;
+            Box::new(UnparkVerb::new(attempt_limit, retention, guards, rerun))
         }
         ChangeAction::Retry => {
-            let at = options::<RetryOptions>(plan)?.moment()?;
-            let cap = options(plan)?;
-            let guards = WorkRowGuardArgs::recorded(plan)?;
-            Box::new(RetryVerb::new(at, cap, retention, guards, rerun))
+            let at = options::<RetryOptions>(parameters)?.moment()?;
+            let attempt_limit = options(parameters)?;
+            let guards = WorkRowGuardArgs::recorded(parameters)?;
+            Box::new(RetryVerb::new(at, attempt_limit, retention, guards, rerun))
         }
         ChangeAction::Release => {
-            let guards = WorkRowGuardArgs::recorded(plan)?;
+            let guards = WorkRowGuardArgs::recorded(parameters)?;
             Box::new(release_lease::ReleaseLeaseVerb::new(retention, guards))
         }
-        action => return Err(never_planned(action)),
+        action => return Err(unplannable_action_error(action)),
     })
 }
 
 fn dead_letter_verb(
     context: &Context<'_>,
     action: ChangeAction,
-    plan: &Value,
+    parameters: &Value,
     author: NoteAuthor,
 ) -> Result<Box<dyn AnyVerb>> {
-    let guard = DispositionGuard::recorded(plan);
-    let handover = HandoverChecks::recorded(plan, &context.settings);
+    let guard = DispositionGuard::from_recorded(parameters);
+    let handover = HandoverChecks::recorded(parameters, &context.settings);
 
     Ok(match action {
         ChangeAction::Hold => Box::new(HoldVerb {
-            options: options(plan)?,
+            options: options(parameters)?,
             guard,
             handover,
             author,
@@ -117,37 +118,37 @@ fn dead_letter_verb(
         }),
         ChangeAction::GiveUp => Box::new(give_up_verb(author)),
         ChangeAction::RetryByService => Box::new(retry_by_service::RetryByServiceVerb {
-            at: options::<RetryOptions>(plan)?.moment()?,
+            at: options::<RetryOptions>(parameters)?.moment()?,
             guard,
             handover,
             author,
         }),
         ChangeAction::Note => {
-            let options: NoteOptions = options(plan)?;
+            let options: NoteOptions = options(parameters)?;
             Box::new(NoteVerb {
                 author: NoteAuthor::with_text(context, options.text.clone())?,
                 options,
             })
         }
         ChangeAction::Sweep => Box::new(SweepVerb {
-            options: options(plan)?,
+            options: options(parameters)?,
             handover,
             author,
         }),
         ChangeAction::ReleaseCohort => Box::new(release_cohort::ReleaseCohortVerb {
-            options: options(plan)?,
+            options: options(parameters)?,
             handover,
             author,
         }),
         ChangeAction::Purge => Box::new(PurgeVerb {
-            options: options(plan)?,
-            guard: OwnerGuard::recorded(plan),
+            options: options(parameters)?,
+            guard: OwnerGuard::from_recorded(parameters),
         }),
-        ChangeAction::Restore => Box::new(options::<RestoreVerb>(plan)?),
-        action => return Err(never_planned(action)),
+        ChangeAction::Restore => Box::new(options::<RestoreVerb>(parameters)?),
+        action => return Err(unplannable_action_error(action)),
     })
 }
 
-fn never_planned(action: ChangeAction) -> Error {
+fn unplannable_action_error(action: ChangeAction) -> Error {
     Error::bug(format!("nothing plans '{}'", action.name()))
 }

@@ -1,4 +1,4 @@
-//! The rules of `finding resolve`.
+//! The rules of `finding resolve`, which closes findings that an operator has dealt with.
 
 use std::collections::BTreeMap;
 
@@ -19,11 +19,14 @@ pub struct ResolveFindingVerb {
 }
 
 impl ResolveFindingVerb {
-    /// Picks the finding with this id, or else the only open finding about it.
-    fn choose(id: Uuid, found: &[InvariantFinding]) -> PlannedItem<InvariantFinding> {
-        match Self::candidates(id, found).as_slice() {
+    /// Picks the finding with this id, or else the only open finding whose key or saga has this id.
+    fn choose_finding(
+        id: Uuid,
+        known_findings: &[InvariantFinding],
+    ) -> PlannedItem<InvariantFinding> {
+        match Self::candidates(id, known_findings).as_slice() {
             [] => PlannedItem::unknown(id, "no finding matches this id"),
-            [finding] => Self::judge(id, finding),
+            [finding] => Self::plan_item(id, finding),
             several => {
                 let candidates: Vec<String> = several
                     .iter()
@@ -43,14 +46,18 @@ impl ResolveFindingVerb {
         }
     }
 
-    /// The finding with this id, or else the open findings about it, or else all findings about it.
-    fn candidates(id: Uuid, found: &[InvariantFinding]) -> Vec<&InvariantFinding> {
-        if let Some(finding) = found.iter().find(|finding| finding.finding_id == id) {
+    /// Returns the finding with this id. Otherwise returns the findings whose key or saga has this
+    /// id, limited to the open ones if there are any.
+    fn candidates(id: Uuid, known_findings: &[InvariantFinding]) -> Vec<&InvariantFinding> {
+        if let Some(finding) = known_findings
+            .iter()
+            .find(|finding| finding.finding_id == id)
+        {
             return vec![finding];
         }
 
         let key = id.to_string();
-        let mut related: Vec<&InvariantFinding> = found
+        let mut related: Vec<&InvariantFinding> = known_findings
             .iter()
             .filter(|finding| finding.key == key || finding.saga_id.as_ref() == Some(&key))
             .collect();
@@ -60,7 +67,7 @@ impl ResolveFindingVerb {
         related
     }
 
-    fn judge(id: Uuid, finding: &InvariantFinding) -> PlannedItem<InvariantFinding> {
+    fn plan_item(id: Uuid, finding: &InvariantFinding) -> PlannedItem<InvariantFinding> {
         let mut objections = Vec::new();
         match finding.state.as_str() {
             "open" => {}
@@ -95,7 +102,7 @@ impl ResolveFindingVerb {
     }
 }
 
-/// Reads the findings that have one of these ids, or are about one.
+/// Reads the findings whose own id, key or saga id is in `ids`.
 async fn read_findings(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<InvariantFinding>> {
     let service = tx.capabilities().service.clone();
     let keys: Vec<String> = ids.iter().map(Uuid::to_string).collect();
@@ -122,16 +129,16 @@ impl Verb for ResolveFindingVerb {
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
     ) -> Result<Vec<PlannedItem<InvariantFinding>>> {
-        let found = read_findings(tx, ids).await?;
+        let known_findings = read_findings(tx, ids).await?;
 
         let mut id_by_finding: BTreeMap<Uuid, Uuid> = BTreeMap::new();
         let mut planned = Vec::with_capacity(ids.len());
         for &id in ids {
-            let mut item = Self::choose(id, &found);
+            let mut item = Self::choose_finding(id, &known_findings);
             if let Some(finding) = &item.facts
-                && let Some(earlier) = id_by_finding.insert(finding.finding_id, id)
+                && let Some(earlier_id) = id_by_finding.insert(finding.finding_id, id)
             {
-                let message = format!("{earlier} refers to the same finding");
+                let message = format!("{earlier_id} refers to the same finding");
                 item.objections.push(Objection::new("duplicate", message));
             }
             planned.push(item);
@@ -147,9 +154,11 @@ impl Verb for ResolveFindingVerb {
     }
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        let found = read_findings(tx, ids).await?;
-        let planned: Vec<PlannedItem<InvariantFinding>> =
-            ids.iter().map(|&id| Self::choose(id, &found)).collect();
+        let known_findings = read_findings(tx, ids).await?;
+        let planned: Vec<PlannedItem<InvariantFinding>> = ids
+            .iter()
+            .map(|&id| Self::choose_finding(id, &known_findings))
+            .collect();
         let rows: Vec<Uuid> = planned.iter().flat_map(|item| self.rows(item)).collect();
         Ok(Locks::new(findings::lock(tx, &rows).await?, planned))
     }

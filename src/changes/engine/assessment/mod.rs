@@ -1,5 +1,9 @@
 //! Assesses a change before it is made: how many items there are, of which kinds, and with which
 //! objections.
+//!
+//! The *members* of a change are all its selected items. To *judge* a member is to plan it
+//! individually and predict its outcome, which is too slow to do for every member of a large
+//! change.
 
 mod summary;
 
@@ -27,11 +31,13 @@ use crate::store::operator::bulk::{self, GroupSpan, MemberClaim, MemberKinds, Me
 use crate::store::{AuditedTx, ReadTx};
 
 /// The timeout for judging items. After that, counts are reported as "at least".
-const TIMEOUT: Duration = Duration::from_secs(3);
+const JUDGING_TIMEOUT: Duration = Duration::from_secs(3);
 /// How many items are judged at once.
 const BATCH_SIZE: i64 = 500;
+/// How many example items the `plan` report shows.
 const MAX_SAMPLES: usize = 5;
 
+/// The predicted result of a change.
 #[derive(Debug, Default)]
 pub struct Assessment {
     pub members: u64,
@@ -52,27 +58,35 @@ pub struct Assessment {
     errors: BTreeMap<String, String>,
     requirements: RunRequirements,
     /// The count and an example for each objection code and override hint.
-    objections: BTreeMap<(&'static str, String), (u64, GroupExample)>,
+    objections: BTreeMap<ObjectionKey, (u64, GroupExample)>,
     /// Items that had no objection but did not succeed in the trial, counted by reason.
     tried: BTreeMap<String, u64>,
     /// Overridden objections, counted by code and flag.
     overridden: BTreeMap<(&'static str, &'static str), u64>,
-    /// What would happen to the dead letters without a replay, with counts.
+    /// The dead letters, counted by what would happen to them without a replay.
     statuses: Vec<(String, i64)>,
     /// Warnings that are counted over all members, regardless of objections.
     common_warnings: Vec<(String, u64)>,
     warnings: ItemWarnings,
-    /// The override flags that a yes at the prompt grants.
+    /// The override flags that are granted by confirming at the prompt.
     pub granted_at_prompt: BTreeSet<&'static str>,
-    /// How many items need that yes.
+    /// How many items need those flags.
     needs_yes: u64,
     /// The objections to the first of those items.
     needs_yes_reason: String,
 }
 
-/// Items that have something in common.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct ObjectionKey {
+    code: &'static str,
+    /// A suffix that explains how to override the objection. Empty if that is impossible.
+    override_hint: String,
+}
+
+/// A group of items that share a property, such as their type. It is a row of the `plan` report.
 #[derive(Clone, Debug)]
 pub struct PlanGroup {
+    /// The name of the shared property.
     pub by: &'static str,
     pub value: String,
     pub span: GroupSpan,
@@ -103,8 +117,8 @@ pub(super) struct JudgeOptions<'a> {
     pub overrides: &'a [&'static str],
     /// The result of the dry run's rolled-back attempt.
     pub trial: &'a TrialRun,
-    /// Whether a prompt about a single item follows, where a yes can override some objections. For
-    /// several items, a yes equals `--yes`.
+    /// Whether a prompt about a single item follows. Confirming it overrides some objections, while
+    /// confirming several items is the same as `--yes`.
     pub prompts_for_one_item: bool,
 }
 
@@ -122,13 +136,13 @@ pub(super) async fn resolve_options(tx: &mut AuditedTx<'_>, verb: &dyn AnyVerb) 
     let (claim, _) = bulk::page(tx, i32::MIN, 1).await?;
     verb.begin(claim.table);
 
-    let describe = false;
+    let with_subjects = false;
     verb.forecast(
         tx,
         &claim.ids,
         BatchTerms::default(),
         &BTreeSet::new(),
-        describe,
+        with_subjects,
     )
     .await?;
     Ok(())
@@ -153,16 +167,16 @@ impl Assessment {
             expected,
             ..options.terms()
         };
-        let describe = true;
+        let with_subjects = true;
         let forecast = verb
-            .forecast(tx, ids, terms, &BTreeSet::new(), describe)
+            .forecast(tx, ids, terms, &BTreeSet::new(), with_subjects)
             .await?;
-        assessment.judge(forecast, options, usize::MAX);
-        assessment.count_subjects();
+        assessment.judge_batch(forecast, options, usize::MAX);
+        assessment.group_subjects();
 
         assessment.judged = assessment.members;
-        for word in malformed_ids {
-            assessment.items.push(malformed(word));
+        for argument in malformed_ids {
+            assessment.items.push(malformed(argument));
         }
 
         Ok(assessment)
@@ -173,26 +187,26 @@ impl Assessment {
         tx: &mut AuditedTx<'_>,
         verb: &dyn AnyVerb,
         members: &MemberSelection,
-        canary: usize,
+        canary_size: usize,
         options: &JudgeOptions<'_>,
         progress: &ProgressIndicator,
     ) -> Result<Self> {
         let size = bulk::size(tx).await?;
-        let seen = bulk::summarize(tx, members).await?;
+        let summary = bulk::summarize(tx, members).await?;
         let count = size.members.unsigned_abs();
 
-        let mut common = grouped(&seen.kinds, count);
-        if canary > 0 {
-            common.push(PlanGroup::new("canary", "", canary as u64));
+        let mut common = group_by_kind(&summary.kinds, count);
+        if canary_size > 0 {
+            common.push(PlanGroup::new("canary", "", canary_size as u64));
         }
         common.push(PlanGroup::new("streams", "", size.streams.unsigned_abs()));
-        let signatures = seen
+        let signatures = summary
             .signatures
             .into_iter()
             .map(|(signature, count)| (ErrorGroupKey(signature).to_string(), count));
         common.extend(signature_groups(signatures));
 
-        let errors = seen
+        let errors = summary
             .errors
             .into_iter()
             .map(|(signature, error)| (signature.to_string(), error))
@@ -208,7 +222,7 @@ impl Assessment {
             .await?;
 
         if verb.action() == ChangeAction::Replay {
-            assessment.statuses = bulk::statuses(&seen.kinds, tx.capabilities().recovery());
+            assessment.statuses = bulk::statuses(&summary.kinds, tx.capabilities().recovery());
             assessment.common_warnings = bulk::warnings(tx)
                 .await?
                 .into_iter()
@@ -227,17 +241,17 @@ impl Assessment {
         options: &JudgeOptions<'_>,
         progress: &ProgressIndicator,
     ) -> Result<()> {
-        let describe = self.members <= MAX_LISTED_ITEMS as u64;
+        let with_subjects = self.members <= MAX_LISTED_ITEMS as u64;
         progress.begin(self.members);
 
         let started_at = Instant::now();
-        let mut from = i32::MIN;
-        while started_at.elapsed() <= TIMEOUT {
-            let (claim, next) = bulk::page(tx, from, BATCH_SIZE).await?;
+        let mut from_ordinal = i32::MIN;
+        while started_at.elapsed() <= JUDGING_TIMEOUT {
+            let (claim, next_ordinal) = bulk::page(tx, from_ordinal, BATCH_SIZE).await?;
             if claim.ids.is_empty() {
                 break;
             }
-            from = next;
+            from_ordinal = next_ordinal;
 
             verb.begin(claim.table);
             let forecast = verb
@@ -246,10 +260,10 @@ impl Assessment {
                     &claim.ids,
                     options.terms(),
                     &self.ready_letters,
-                    describe,
+                    with_subjects,
                 )
                 .await?;
-            self.judge(forecast, options, BATCH_SIZE as usize);
+            self.judge_batch(forecast, options, BATCH_SIZE as usize);
             progress.set(self.judged);
         }
         Ok(())
@@ -267,13 +281,13 @@ impl Assessment {
         let count = matches.iter().map(|claim| claim.ids.len() as u64).sum();
         let mut assessment = Self {
             members: count,
-            common: grouped(&MemberKinds::new(), count),
+            common: group_by_kind(&MemberKinds::new(), count),
             ..Self::default()
         };
         progress.begin(count);
 
         let started_at = Instant::now();
-        let describe = true;
+        let with_subjects = true;
         let batches = matches.iter().flat_map(|claim| {
             claim
                 .ids
@@ -281,7 +295,7 @@ impl Assessment {
                 .map(|ids| (claim.table, ids))
         });
         for (table, ids) in batches {
-            if started_at.elapsed() > TIMEOUT {
+            if started_at.elapsed() > JUDGING_TIMEOUT {
                 break;
             }
 
@@ -292,30 +306,33 @@ impl Assessment {
                     ids,
                     options.terms(),
                     &assessment.ready_letters,
-                    describe,
+                    with_subjects,
                 )
                 .await?;
-            assessment.judge(forecast, options, BATCH_SIZE as usize);
+            assessment.judge_batch(forecast, options, BATCH_SIZE as usize);
             progress.set(assessment.judged);
         }
 
         if assessment.judged == count {
-            assessment.count_subjects();
+            assessment.group_subjects();
         } else if let Some(kinds) = bulk::count_by_kind(tx, members).await? {
-            assessment.common = grouped(&kinds, count);
+            assessment.common = group_by_kind(&kinds, count);
         }
 
         Ok(assessment)
     }
 
     /// Counts the matches without judging them, for sessions that cannot write a plan. Returns
-    /// `None` for members that cannot be counted this way.
+    /// `None` if the selection cannot be counted in a read-only transaction.
     pub async fn counted(tx: &mut ReadTx<'_>, members: &MemberSelection) -> Result<Option<Self>> {
         let common = match (bulk::count_by_kind(tx, members).await?, members) {
-            (Some(kinds), _) => grouped(&kinds, 0),
-            (None, MemberSelection::Ids(ids)) => grouped(&MemberKinds::new(), ids.len() as u64),
+            (Some(kinds), _) => group_by_kind(&kinds, 0),
+            (None, MemberSelection::Ids(ids)) => {
+                group_by_kind(&MemberKinds::new(), ids.len() as u64)
+            }
             (None, _) => return Ok(None),
         };
+        // The first group is the total.
         let members = common[0].span.count.unsigned_abs();
 
         Ok(Some(Self {
@@ -326,7 +343,7 @@ impl Assessment {
     }
 
     /// Groups named items by type and error, like the members of a plan.
-    fn count_subjects(&mut self) {
+    fn group_subjects(&mut self) {
         let mut types = BTreeMap::new();
         let mut signatures = BTreeMap::new();
         for subject in self.subjects.values() {
@@ -347,7 +364,12 @@ impl Assessment {
     }
 
     /// Adds a batch of items, and keeps up to `max_outcomes` outcomes in total.
-    fn judge(&mut self, forecast: BatchForecast, options: &JudgeOptions<'_>, max_outcomes: usize) {
+    fn judge_batch(
+        &mut self,
+        forecast: BatchForecast,
+        options: &JudgeOptions<'_>,
+        max_outcomes: usize,
+    ) {
         for (id, subject) in forecast.subjects {
             self.subjects.insert(id.to_string(), subject);
         }
@@ -368,26 +390,26 @@ impl Assessment {
     fn judge_item(&mut self, item: &PlannedItem<()>, options: &JudgeOptions<'_>) -> ItemOutcome {
         let overrides = options.overrides;
         let is_ready = item.is_ready(overrides);
-        let tried = if is_ready {
+        let trial_outcome = if is_ready {
             options.trial.outcome(item.requested_id)
         } else {
             None
         };
-        let granted = if options.prompts_for_one_item {
-            granted_by_yes(item, overrides)
+        let granted_flags = if options.prompts_for_one_item {
+            flags_granted_by_confirming(item, overrides)
         } else {
             Vec::new()
         };
 
-        let mut outcome = match tried {
-            Some(tried) => tried.clone(),
-            None if is_ready || !granted.is_empty() => {
+        let mut outcome = match trial_outcome {
+            Some(trial_outcome) => trial_outcome.clone(),
+            None if is_ready || !granted_flags.is_empty() => {
                 done(item, item.effect.clone(), serde_json::Value::Null)
             }
             None => refused(item, overrides),
         };
 
-        if !granted.is_empty() {
+        if !granted_flags.is_empty() {
             let objections: Vec<String> = item
                 .remaining_objections(overrides)
                 .map(|objection| objection.message.clone())
@@ -396,7 +418,7 @@ impl Assessment {
                 self.needs_yes_reason = objections.join("; ");
             }
             self.needs_yes += 1;
-            self.granted_at_prompt.extend(granted);
+            self.granted_at_prompt.extend(granted_flags);
             outcome.warnings.extend(objections);
         }
 
@@ -414,7 +436,7 @@ impl Assessment {
             outcome.warnings.extend(overridden);
         }
 
-        if tried.is_some_and(|tried| tried.result != ItemResult::Done) {
+        if trial_outcome.is_some_and(|trial_outcome| trial_outcome.result != ItemResult::Done) {
             let code = outcome.code.as_deref().unwrap_or_default();
             let reason = format!("{code}: {}", outcome.message);
             *self.tried.entry(reason).or_default() += 1;
@@ -429,7 +451,7 @@ impl Assessment {
         &mut self,
         item: &PlannedItem<F>,
         overrides: &[&'static str],
-        asked: bool,
+        prompts_for_one_item: bool,
     ) {
         for objection in &item.objections {
             if let Some(flag) = objection.flag.filter(|flag| overrides.contains(flag)) {
@@ -438,8 +460,8 @@ impl Assessment {
         }
 
         for objection in item.decisive_objections(overrides) {
-            let flag = match objection.flag {
-                Some(_) if asked && objection.can_be_confirmed => {
+            let override_hint = match objection.flag {
+                Some(_) if prompts_for_one_item && objection.can_be_confirmed => {
                     " (allowed if you confirm)".to_owned()
                 }
                 Some(flag) => format!(" ({flag} overrides)"),
@@ -447,7 +469,10 @@ impl Assessment {
             };
             let (count, example) = self
                 .objections
-                .entry((objection.code, flag))
+                .entry(ObjectionKey {
+                    code: objection.code,
+                    override_hint,
+                })
                 .or_insert_with(|| (0, GroupExample::new(&objection.message)));
             *count += 1;
             example.add(&objection.message);
@@ -459,21 +484,21 @@ impl Assessment {
         self.requirements.ready
     }
 
-    /// An upper bound, which assumes that every item not yet judged is ready.
+    /// An upper bound for the number of changed items, which assumes that unjudged items are ready.
     fn ready_at_most(&self) -> u64 {
         self.ready() + self.members - self.judged
     }
 
-    /// The most items that would be changed if the operator says yes.
+    /// An upper bound for the number of changed items if the operator confirms at the prompt.
     pub fn ready_if_confirmed(&self) -> u64 {
         self.ready_at_most() + self.needs_yes
     }
 
-    /// The totals for the prompt: how many items are ready, how many need a yes and why, and how
-    /// many stay unchanged.
-    pub fn prompt_totals(&self, past: &str) -> String {
+    /// Formats the totals for the prompt: how many items are ready, how many need confirmation and
+    /// why, and how many stay unchanged.
+    pub fn prompt_totals(&self, past_tense: &str) -> String {
         let mut text = format!(
-            "{} matched, {} can be {past}",
+            "{} matched, {} can be {past_tense}",
             self.members,
             self.ready_at_most()
         );
@@ -491,7 +516,7 @@ impl Assessment {
         text
     }
 
-    /// The message of an item, prefixed with its type and error.
+    /// Formats the message of an item, prefixed with its type and error.
     pub fn describe(&self, item: &ItemOutcome) -> String {
         match self
             .subjects
@@ -515,8 +540,15 @@ impl Assessment {
         let at_least = self.judged < self.members;
         let mut groups = self.common.clone();
 
-        for ((code, flag), (count, _)) in &self.objections {
-            let group = PlanGroup::new("objection", format!("{code}{flag}"), *count);
+        for (
+            ObjectionKey {
+                code,
+                override_hint,
+            },
+            (count, _),
+        ) in &self.objections
+        {
+            let group = PlanGroup::new("objection", format!("{code}{override_hint}"), *count);
             groups.push(group.with_at_least(at_least));
         }
         for (reason, count) in &self.tried {
@@ -557,8 +589,12 @@ impl Assessment {
     }
 }
 
-/// The flags that a yes would grant, if they are enough to make the item ready.
-fn granted_by_yes<F>(item: &PlannedItem<F>, overrides: &[&'static str]) -> Vec<&'static str> {
+/// Returns the override flags that confirming would grant, or none if they would not make the item
+/// ready.
+fn flags_granted_by_confirming<F>(
+    item: &PlannedItem<F>,
+    overrides: &[&'static str],
+) -> Vec<&'static str> {
     if item.is_ready(overrides) {
         return Vec::new();
     }
@@ -586,13 +622,13 @@ fn signature_groups(counts: impl Iterator<Item = (String, i64)>) -> Vec<PlanGrou
         .collect()
 }
 
-/// Groups the members: the total, then by table, reason and type. If `kinds` is empty, there is
-/// only the total `members`.
-fn grouped(kinds: &MemberKinds, members: u64) -> Vec<PlanGroup> {
+/// Groups the members: the total, then by table, reason and type. If `kinds` is empty, the only
+/// group is the total, with `member_count` items.
+fn group_by_kind(kinds: &MemberKinds, member_count: u64) -> Vec<PlanGroup> {
     const KEYS: [&str; 4] = ["all", "table", "reason", "type"];
 
     if kinds.is_empty() {
-        return vec![PlanGroup::new("all", "", members)];
+        return vec![PlanGroup::new("all", "", member_count)];
     }
 
     let mut spans: BTreeMap<(usize, String), GroupSpan> = BTreeMap::new();

@@ -1,27 +1,28 @@
-//! Summarizes an assessment in a few lines for people. Machine formats have all the details.
+//! Summarizes an assessment in a few human-readable lines. Machine-readable formats have all the
+//! details.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::{Assessment, PlanGroup};
+use super::{Assessment, ObjectionKey, PlanGroup};
 use crate::base::text::{counted, truncate_width};
 use crate::output::format::{short_error, short_type};
 
 /// The width that keeps an indented line within 80 columns.
-const WIDTH: usize = 78;
+const MAX_LINE_WIDTH: usize = 78;
 /// How many lines or values of each kind are shown, unless the user asks for all.
 const MAX_LINES: usize = 3;
 
 impl Assessment {
     /// Describes the items by their types and their most frequent errors.
     pub fn common(&self) -> Vec<String> {
-        let mut lines = vec![self.types_line(), self.origin_line()];
+        let mut lines = vec![self.format_types(), self.format_origin()];
         lines.retain(|line| !line.is_empty());
-        lines.extend(self.error_lines());
+        lines.extend(self.format_errors());
 
         lines
             .iter()
-            .map(|line| truncate_width(line, WIDTH).into_owned())
+            .map(|line| truncate_width(line, MAX_LINE_WIDTH).into_owned())
             .collect()
     }
 
@@ -29,17 +30,19 @@ impl Assessment {
         self.common.iter().filter(move |group| group.by == key)
     }
 
-    fn types_line(&self) -> String {
+    fn format_types(&self) -> String {
         let mut types: Vec<String> = self
             .groups_by("type")
             .map(|group| format!("{} {}", group.span.count, short_type(&group.value)))
             .collect();
-        shorten(&mut types, |more| format!("{more} other types"));
+        truncate_lines(&mut types, |omitted_count| {
+            format!("{omitted_count} other types")
+        });
         types.join(", ")
     }
 
     /// Names the tables, the number of streams and the size of the canary.
-    fn origin_line(&self) -> String {
+    fn format_origin(&self) -> String {
         let mut parts = Vec::new();
         let tables: Vec<&str> = self
             .groups_by("table")
@@ -57,7 +60,7 @@ impl Assessment {
         parts.join("; ")
     }
 
-    fn error_lines(&self) -> Vec<String> {
+    fn format_errors(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for group in self.groups_by("signature") {
             let error = self
@@ -66,16 +69,18 @@ impl Assessment {
                 .map_or("no error text", |text| short_error(text));
             lines.push(format!("{} {error}", group.span.count));
         }
-        shorten(&mut lines, |more| format!("{more} other errors"));
+        truncate_lines(&mut lines, |omitted_count| {
+            format!("{omitted_count} other errors")
+        });
         lines
     }
 
-    /// Says why items would be skipped, the most frequent reason first. An item can have several
-    /// reasons.
-    pub fn skip_reasons(&self, all: bool) -> Vec<String> {
+    /// Lists the reasons why items would be skipped, the most frequent first. An item can have
+    /// several reasons.
+    pub fn skip_reasons(&self, show_all: bool) -> Vec<String> {
         let mut reasons: Vec<(u64, String)> = Vec::new();
-        for ((_, flag), (count, example)) in &self.objections {
-            let flag = flag.replace(" overrides", "");
+        for (ObjectionKey { override_hint, .. }, (count, example)) in &self.objections {
+            let flag = override_hint.replace(" overrides", "");
             reasons.push((*count, format!("{example}{flag}")));
         }
         for (reason, count) in &self.tried {
@@ -87,16 +92,16 @@ impl Assessment {
             .iter()
             .map(|(count, reason)| format!("{count}: {reason}"))
             .collect();
-        if !all {
-            shorten(&mut lines, |more| {
-                format!("{more} other reasons (use --dry-run --wide to see them)")
+        if !show_all {
+            truncate_lines(&mut lines, |omitted_count| {
+                format!("{omitted_count} other reasons (use --dry-run --wide to see them)")
             });
         }
         lines
     }
 
-    /// The warnings with their numbers of items, the most frequent first.
-    pub fn warning_lines(&self, all: bool) -> Vec<String> {
+    /// Lists the warnings with their item counts, the most frequent first.
+    pub fn warning_lines(&self, show_all: bool) -> Vec<String> {
         let at_least = if self.judged < self.members {
             "at least "
         } else {
@@ -120,20 +125,20 @@ impl Assessment {
                 format!("{at_least}{}: {text}", counted(count, "item", "items"))
             })
             .collect();
-        if !all {
-            shorten(&mut lines, |more| {
-                format!("{more} other warnings (use --dry-run --wide to see them)")
+        if !show_all {
+            truncate_lines(&mut lines, |omitted_count| {
+                format!("{omitted_count} other warnings (use --dry-run --wide to see them)")
             });
         }
         lines
     }
 }
 
-/// Keeps at most [`MAX_LINES`] lines. If there are more, the last one counts those that it
-/// replaces.
-fn shorten(lines: &mut Vec<String>, rest: impl FnOnce(usize) -> String) {
+/// Keeps at most [`MAX_LINES`] lines. If there are more, the last line reports how many were
+/// omitted.
+fn truncate_lines(lines: &mut Vec<String>, describe_omitted: impl FnOnce(usize) -> String) {
     if lines.len() > MAX_LINES {
-        let more = lines.drain(MAX_LINES - 1..).count();
-        lines.push(rest(more));
+        let omitted_count = lines.drain(MAX_LINES - 1..).count();
+        lines.push(describe_omitted(omitted_count));
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::flags::DEFAULT_CHUNK_SIZE;
-use super::pace::{BulkPace, EarlyStop, Pacer};
+use super::pace::{BulkPace, ChunkLimits, EarlyStop, Pacer};
 use super::second_connection::SecondConnection;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::locks::OnLocked;
@@ -20,7 +20,7 @@ use crate::session::context::Context;
 use crate::store::operator::bulk::{ChunkResult, MemberClaim, OrdinalWindow, results, totals};
 use crate::store::{AuditedTx, OperationSpec, Store, UnfinishedWork};
 
-/// How often a chunk that ran into another session's locks is retried.
+/// How many times a chunk that ran into another session's locks is retried.
 const MAX_RETRIES: u32 = 10;
 const RETRY_DELAY: Duration = Duration::from_millis(300);
 
@@ -31,15 +31,15 @@ const RETRY_DELAY: Duration = Duration::from_millis(300);
 pub async fn apply(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,
-    request: &OperationSpec,
-    chunk: Option<u32>,
+    spec: &OperationSpec,
+    requested_chunk_size: Option<u32>,
     pace: BulkPace,
 ) -> Result<Conclusion> {
-    let operation = request.operation_id;
+    let operation = spec.operation_id;
     let chunks = OperationChunks {
         verb,
-        request,
-        size: chunk_size(context, verb, chunk, pace).await?,
+        spec,
+        size: resolve_chunk_size(context, verb, requested_chunk_size, pace).await?,
     };
 
     context
@@ -50,24 +50,24 @@ pub async fn apply(
     context.store.progress().set_unfinished(None);
     context.adopt_server_clock();
 
-    let ended = context
+    let result_groups = context
         .store
         .read_bare(async |tx| results(tx, operation).await)
         .await?;
     let run = RunResults {
-        action: request.action,
+        action: spec.action,
         operation: Some(operation),
-        groups: ended,
+        groups: result_groups,
         tally: summary.tally,
     };
-    let reported = report_run(context, run, &summary.warnings);
-    if let Some(stop) = &summary.stopped {
+    let conclusion = report_run(context, run, &summary.warnings);
+    if let Some(stop) = &summary.early_stop {
         report_stop(context.console, operation, stop);
     }
-    reported
+    conclusion
 }
 
-async fn chunk_size(
+async fn resolve_chunk_size(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,
     requested: Option<u32>,
@@ -91,7 +91,7 @@ async fn apply_on_all_connections(
     chunks: &OperationChunks<'_>,
     pace: BulkPace,
 ) -> Result<ChunkSummary> {
-    let tally = current_totals(context, chunks.request.operation_id).await?;
+    let tally = fetch_totals(context, chunks.spec.operation_id).await?;
     let second = SecondConnection::default();
     if !chunks.verb.is_shared() || pace != BulkPace::default() {
         return apply_chunks(context, chunks, pace, tally, &second).await;
@@ -103,14 +103,14 @@ async fn apply_on_all_connections(
         second.end();
         summary
     };
-    let (summary, more_warnings) = tokio::join!(first, second.run(second_store, chunks, tally));
+    let (summary, second_warnings) = tokio::join!(first, second.run(second_store, chunks, tally));
 
     let mut summary = summary?;
-    summary.warnings.merge(more_warnings);
+    summary.warnings.merge(second_warnings);
     Ok(summary)
 }
 
-/// Says why the pacer stopped the operation, and how to continue.
+/// Prints why the pacer stopped the operation, and how to continue.
 fn report_stop(console: &mut Console, operation: Uuid, stop: &EarlyStop) {
     console.warn(&format!("stopped: {}", stop.why));
 
@@ -130,7 +130,7 @@ fn report_stop(console: &mut Console, operation: Uuid, stop: &EarlyStop) {
 /// The chunks of one operation.
 pub(super) struct OperationChunks<'a> {
     verb: &'a dyn AnyVerb,
-    request: &'a OperationSpec,
+    spec: &'a OperationSpec,
     pub size: u32,
 }
 
@@ -157,13 +157,9 @@ impl OperationChunks<'_> {
         };
 
         let chunk = store
-            .chunk(
-                self.request,
-                &super::attribution(self.request),
-                window,
-                work,
-            )
+            .chunk(self.spec, &super::attribution(self.spec), window, work)
             .await?;
+        // Only a committed chunk has a tally.
         if chunk.as_ref().is_some_and(|chunk| chunk.tally.is_some()) {
             warnings.merge(chunk_warnings);
         }
@@ -176,7 +172,7 @@ impl OperationChunks<'_> {
 struct ChunkSummary {
     tally: ItemTally,
     warnings: ItemWarnings,
-    stopped: Option<EarlyStop>,
+    early_stop: Option<EarlyStop>,
 }
 
 /// Applies chunks until none is left or the pacer stops.
@@ -187,19 +183,20 @@ async fn apply_chunks(
     tally: ItemTally,
     second: &SecondConnection,
 ) -> Result<ChunkSummary> {
-    let request = chunks.request;
+    let spec = chunks.spec;
     let total = tally.pending;
-    let mut pacer = Pacer::new(pace, request, context.is_takeover());
-    let progress = context.console.progress(request.action.name(), Some(total));
-    let mut scan = ChunkScan::new(request.operation_id, tally);
+    let mut pacer = Pacer::new(pace, spec, context.is_takeover());
+    let progress = context.console.progress(spec.action.name(), Some(total));
+    let mut scan = ChunkScan::new(spec.operation_id, tally);
     let mut warnings = ItemWarnings::default();
-    let mut stopped = None;
+    let mut early_stop = None;
 
     while scan.tally.pending > 0 {
-        let (size, below) = match pacer.next(context, chunks.size, scan.tally).await? {
-            Ok(next) => next,
+        let ChunkLimits { size, below } = match pacer.next(context, chunks.size, scan.tally).await?
+        {
+            Ok(limits) => limits,
             Err(stop) => {
-                stopped = Some(stop);
+                early_stop = Some(stop);
                 break;
             }
         };
@@ -227,7 +224,7 @@ async fn apply_chunks(
                 // next try reads it again.
                 ExitStatus::Schema if scan.retries == 0 => scan.retries += 1,
                 ExitStatus::Conflict => scan.back_off(context, second, error).await?,
-                _ => return Err(with_resume_hints(error, request.operation_id)),
+                _ => return Err(with_resume_hints(error, spec.operation_id)),
             },
         }
 
@@ -240,7 +237,7 @@ async fn apply_chunks(
     Ok(ChunkSummary {
         tally: scan.tally,
         warnings,
-        stopped,
+        early_stop,
     })
 }
 
@@ -252,7 +249,7 @@ struct ChunkScan {
     from: i32,
     /// Whether a chunk was committed since the scan last reached the end.
     made_progress: bool,
-    /// How many tries in a row have changed nothing.
+    /// How many consecutive attempts have changed nothing.
     retries: u32,
     on_locked: OnLocked,
 }
@@ -296,7 +293,7 @@ impl ChunkScan {
         self.from = i32::MIN;
 
         // A session that shares the operation may have finished it.
-        let tally = current_totals(context, self.operation).await?;
+        let tally = fetch_totals(context, self.operation).await?;
         if tally == self.tally {
             self.retries += 1;
         } else {
@@ -307,6 +304,7 @@ impl ChunkScan {
         if self.retries > MAX_RETRIES {
             return Err(with_resume_hints(conflict, self.operation));
         }
+        // The last attempt skips the locked rows, so that the operation can finish.
         if self.retries == MAX_RETRIES {
             self.on_locked = OnLocked::Refuse;
         }
@@ -317,7 +315,7 @@ impl ChunkScan {
     }
 }
 
-async fn current_totals(context: &mut Context<'_>, operation: Uuid) -> Result<ItemTally> {
+async fn fetch_totals(context: &mut Context<'_>, operation: Uuid) -> Result<ItemTally> {
     let totals = context
         .store
         .read_bare(async |tx| totals(tx, operation).await)

@@ -13,8 +13,8 @@ pub struct BulkArgs {
     /// Save the change as a plan to run later with `operation apply`
     #[arg(long, conflicts_with_all = ["dry_run", "yes"])]
     pub plan_only: bool,
-    /// Hold the dead letters until the operation comes to them; only a replay takes them away from
-    /// the service.
+    // Holds the dead letters until the operation reaches them, so that the service does not
+    // recover them first. Only `replay` sets this.
     #[arg(skip)]
     pub reserve: bool,
     /// Do nothing if more than N items match

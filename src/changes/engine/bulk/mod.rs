@@ -2,7 +2,7 @@
 //! changed in chunks.
 //!
 //! `operation apply` rebuilds the verb from the recorded `parameters()` and `overrides()`, so these
-//! must hold all that it needs.
+//! must describe the verb completely.
 //!
 //! To avoid deadlocks, every chunk locks in the same order: the operation (shared), its members,
 //! the rows of the service, the row of the operation, the end of the audit chain.
@@ -23,41 +23,41 @@ use crate::session::context::Context;
 use crate::store::OperationSpec;
 use crate::store::operator::bulk::Attribution;
 
-/// What every plan records besides its pace and the options of its verb.
+/// The options that every plan records, besides its pace and the options of its verb.
 #[derive(Default, Deserialize, Serialize)]
 #[serde(default)]
 pub struct PlanOptions {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub reserve: bool,
-    /// The warnings that the planner saw, for whoever approves or applies the plan.
+    /// The warnings at planning time, which are shown again when the plan is approved or applied.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }
 
-/// Holds the dead letters of a planned operation until their turn comes.
-pub async fn reserve(context: &mut Context<'_>, request: &OperationSpec) -> Result<()> {
-    let operation = request.operation_id;
-    let held = context
+/// Holds the dead letters of a planned operation until their chunk is applied.
+pub async fn reserve(context: &mut Context<'_>, spec: &OperationSpec) -> Result<()> {
+    let operation = spec.operation_id;
+    let held_count = context
         .store
-        .reserve(request, &attribution(request))
+        .reserve(spec, &attribution(spec))
         .await
         .map_err(|error| with_resume_hints(error, operation))?;
     context.console.note(&format!(
-        "dead letters held for this operation, even across deploys: {held}"
+        "dead letters held for this operation, even across deploys: {held_count}"
     ));
     Ok(())
 }
 
 /// The current actor, to be recorded with each chunk.
-pub fn attribution(request: &OperationSpec) -> Attribution {
-    let actor = &request.actor;
+pub fn attribution(spec: &OperationSpec) -> Attribution {
+    let actor = &spec.actor;
     Attribution {
         record: json!({
             "actor": actor.name,
             "os_user": actor.os_user,
             "host": actor.host,
-            "reason": request.reason,
-            "ticket": request.ticket,
+            "reason": spec.reason,
+            "ticket": spec.ticket,
         }),
     }
 }

@@ -1,6 +1,9 @@
 //! The speed and the stop conditions of a bulk change: rate, back-pressure, drift and canary.
 //!
-//! They are recorded with the plan, so that a resumed operation runs under the same conditions.
+//! *Drift* is the share of items that can no longer be changed as planned. A *refailure* is a
+//! message that fails again after the operation let it run.
+//!
+//! The conditions are recorded with the plan, so that they also apply to a resumed operation.
 
 use std::time::{Duration, Instant};
 
@@ -22,9 +25,9 @@ use crate::store::operator::bulk::{self, OperationProgress};
 use crate::store::operator::outcomes;
 
 /// In production, a larger replay needs `--canary` or `--no-canary`.
-const CANARY_IN_PRODUCTION: u64 = 1_000;
+const MAX_REPLAY_WITHOUT_CANARY: u64 = 1_000;
 /// The default of `--canary-wait`.
-const CANARY_WAIT: Duration = Duration::from_secs(300);
+const DEFAULT_CANARY_WAIT: Duration = Duration::from_secs(300);
 /// The default of `--stop-on-refailure`, in per cent. It applies only with a canary.
 const DEFAULT_REFAILURE_PERCENT: u32 = 10;
 /// The polling interval while the operation waits.
@@ -32,7 +35,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How often a running operation checks for messages that failed again.
 const REFAILURE_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// The smallest sample for which a failure rate is meaningful.
-const MIN_SAMPLE: usize = 20;
+const MIN_SAMPLE_SIZE: usize = 20;
 
 // Flags for the speed of a bulk change, and the conditions that stop it.
 #[derive(Args, Clone, Debug, Default, PartialEq, Eq)]
@@ -93,7 +96,7 @@ impl PaceArgs {
     /// Merges the flags over the recorded pace. A canary is a usage error for an action that runs
     /// no messages.
     pub fn pace(&self, action: ChangeAction, recorded: &Value) -> Result<BulkPace> {
-        let recorded = BulkPace::recorded(recorded);
+        let recorded = BulkPace::from_recorded(recorded);
         let canary = if self.no_canary {
             None
         } else {
@@ -106,7 +109,7 @@ impl PaceArgs {
             canary,
             canary_wait: self.canary_wait.or(recorded.canary_wait),
             stop_on_refailure: self.stop_on_refailure.or(recorded.stop_on_refailure),
-            new_canary: self.canary.is_some() && !self.no_canary,
+            starts_new_canary: self.canary.is_some() && !self.no_canary,
         };
 
         if (pace.canary.is_some() || pace.stop_on_refailure.is_some()) && !runs_messages(action) {
@@ -140,7 +143,7 @@ impl PaceArgs {
 
         flags
             .into_iter()
-            .filter_map(|(flag, given)| given.then_some(flag))
+            .filter_map(|(flag, is_set)| is_set.then_some(flag))
     }
 
     /// Requires `--canary` or `--no-canary` for a large replay, so that production is not flooded
@@ -151,18 +154,20 @@ impl PaceArgs {
         pace: &BulkPace,
         count: u64,
     ) -> Result<()> {
-        let is_large_replay = action == ChangeAction::Replay && count > CANARY_IN_PRODUCTION;
+        let is_large_replay = action == ChangeAction::Replay && count > MAX_REPLAY_WITHOUT_CANARY;
         if !is_large_replay || pace.canary.is_some() || self.canary.is_some() || self.no_canary {
             return Ok(());
         }
 
         Err(Error::usage(format!(
-            "in production, a replay of more than {CANARY_IN_PRODUCTION} messages needs a canary"
+            "in production, a replay of more than {MAX_REPLAY_WITHOUT_CANARY} messages needs a \
+             canary"
         ))
         .hint("use `--canary 50`, or `--no-canary` to skip it"))
     }
 }
 
+/// The effective limits of a bulk change, from its flags and its recorded plan.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct BulkPace {
     rate: Option<u32>,
@@ -172,7 +177,7 @@ pub struct BulkPace {
     canary_wait: Option<Duration>,
     stop_on_refailure: Option<u32>,
     /// Whether this run was given `--canary`, in which case earlier progress does not count.
-    new_canary: bool,
+    starts_new_canary: bool,
 }
 
 impl BulkPace {
@@ -199,7 +204,7 @@ impl BulkPace {
         })
     }
 
-    fn recorded(parameters: &Value) -> Self {
+    fn from_recorded(parameters: &Value) -> Self {
         let number = |name: &str| {
             parameters["pace"][name]
                 .as_u64()
@@ -213,7 +218,7 @@ impl BulkPace {
             canary: number("canary"),
             canary_wait: number("canary_wait").map(|seconds| Duration::from_secs(seconds.into())),
             stop_on_refailure: number("stop_on_refailure"),
-            new_canary: false,
+            starts_new_canary: false,
         }
     }
 
@@ -251,20 +256,36 @@ enum CanaryStatus {
     Failed(EarlyStop),
 }
 
+/// The limits of the next chunk.
+pub struct ChunkLimits {
+    /// The maximum number of items.
+    pub size: u32,
+    /// The exclusive upper bound of the items' ordinals.
+    pub below: Option<i32>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct RefailureCounts {
+    /// How many messages failed again.
+    refailed: usize,
+    /// How many messages are no longer waiting.
+    settled: usize,
+}
+
 /// The wait for the outcome of a canary.
 struct CanaryWait {
     timeout: Duration,
     started_at: Option<Instant>,
 }
 
-/// Keeps the pace of one run of an operation.
+/// Enforces the limits and stop conditions during one run of an operation.
 pub struct Pacer {
     pace: BulkPace,
-    request: OperationSpec,
+    spec: OperationSpec,
     operation: Uuid,
     started_at: Instant,
-    /// How many items this run has dealt with.
-    done: u64,
+    /// How many items this run has processed.
+    processed_count: u64,
     /// When the interval until the next check for failures began.
     checked_at: Instant,
     /// Whether the canary has passed, as far as this run knows.
@@ -276,28 +297,28 @@ pub struct Pacer {
     canary_below: i32,
     /// Whether a new canary runs although the operation has already got past an earlier one.
     repeats_canary: bool,
-    /// How many messages had failed again, and how many were no longer waiting, when this run
-    /// began. They do not count towards its failure rate.
-    baseline: Option<(usize, usize)>,
-    /// How many items were skipped or failed before this run. The operator who resumes knows about
-    /// them.
+    /// The counts when this run began. They do not count towards its failure rate.
+    baseline: Option<RefailureCounts>,
+    /// How many items were skipped or failed before this run. They do not count as drift, because
+    /// the operator who resumes has seen them.
     not_done_before: Option<u64>,
-    /// Whether a runner continues this without anybody having seen what went wrong before.
+    /// Whether a runner resumed the operation automatically, so that no operator has seen the
+    /// earlier failures.
     is_takeover: bool,
-    paused: bool,
+    is_paused: bool,
     /// The latest count of messages that failed again.
     pub refailed: Option<usize>,
 }
 
 impl Pacer {
-    pub fn new(pace: BulkPace, request: &OperationSpec, is_takeover: bool) -> Self {
+    pub fn new(pace: BulkPace, spec: &OperationSpec, is_takeover: bool) -> Self {
         let now = Instant::now();
         Self {
             pace,
-            request: request.clone(),
-            operation: request.operation_id,
+            spec: spec.clone(),
+            operation: spec.operation_id,
             started_at: now,
-            done: 0,
+            processed_count: 0,
             checked_at: now,
             canary_passed: pace.canary.is_none(),
             canary_below: 0,
@@ -305,19 +326,18 @@ impl Pacer {
             baseline: None,
             not_done_before: is_takeover.then_some(0),
             is_takeover,
-            paused: false,
+            is_paused: false,
             refailed: None,
         }
     }
 
-    /// Waits until the next chunk may begin. Returns its maximum size, and the ordinal that its
-    /// items must stay below.
+    /// Waits until the next chunk may begin and returns its limits, or the reason to stop instead.
     pub async fn next(
         &mut self,
         context: &mut Context<'_>,
-        chunk: u32,
+        chunk_size: u32,
         tally: ItemTally,
-    ) -> Result<Result<(u32, Option<i32>), EarlyStop>> {
+    ) -> Result<Result<ChunkLimits, EarlyStop>> {
         if let Some(stop) = self.check_drift(context, tally).await? {
             return Ok(Err(stop));
         }
@@ -340,15 +360,21 @@ impl Pacer {
         self.wait_for_backlog(context).await?;
 
         let Some(rate) = self.pace.rate else {
-            return Ok(Ok((chunk, below)));
+            return Ok(Ok(ChunkLimits {
+                size: chunk_size,
+                below,
+            }));
         };
-        let due = Duration::from_secs_f64(self.done as f64 / f64::from(rate));
-        tokio::time::sleep(due.saturating_sub(self.started_at.elapsed())).await;
-        Ok(Ok((chunk.min(rate), below)))
+        let due_after = Duration::from_secs_f64(self.processed_count as f64 / f64::from(rate));
+        tokio::time::sleep(due_after.saturating_sub(self.started_at.elapsed())).await;
+        Ok(Ok(ChunkLimits {
+            size: chunk_size.min(rate),
+            below,
+        }))
     }
 
-    pub fn advance(&mut self, items: u64) {
-        self.done += items;
+    pub fn advance(&mut self, item_count: u64) {
+        self.processed_count += item_count;
     }
 
     /// Stops if the refused items exceed the plan's prediction by more than `--max-drift`.
@@ -385,7 +411,7 @@ impl Pacer {
     /// Lets the canary go first, and waits for its outcome.
     async fn run_canary(&mut self, context: &mut Context<'_>) -> Result<CanaryStatus> {
         let mut wait = CanaryWait {
-            timeout: self.pace.canary_wait.unwrap_or(CANARY_WAIT),
+            timeout: self.pace.canary_wait.unwrap_or(DEFAULT_CANARY_WAIT),
             started_at: None,
         };
 
@@ -395,8 +421,8 @@ impl Pacer {
                 .read_bare(async |tx| bulk::canary(tx, self.operation, self.canary_below).await)
                 .await?;
 
-            if self.pace.new_canary {
-                self.pace.new_canary = false;
+            if self.pace.starts_new_canary {
+                self.pace.starts_new_canary = false;
                 // After a takeover, the latest canary may be this run's own, so it still has to be
                 // judged.
                 self.canary_below = if self.is_takeover { 0 } else { canary.first };
@@ -412,18 +438,18 @@ impl Pacer {
         Ok(CanaryStatus::Passed)
     }
 
-    /// Adds items to a canary of which too few are `done`, and returns whether there were any to
-    /// add. Skipped items prove nothing, so others take their place.
-    async fn top_up_canary(&self, context: &mut Context<'_>, done: i64) -> Result<bool> {
+    /// Adds items to a canary that is below its size, and returns whether any were added. Skipped
+    /// items prove nothing, so others take their place.
+    async fn top_up_canary(&self, context: &mut Context<'_>, done_count: i64) -> Result<bool> {
         let wanted = self.pace.canary.unwrap_or_default();
-        match u32::try_from(i64::from(wanted).saturating_sub(done)) {
+        match u32::try_from(i64::from(wanted).saturating_sub(done_count)) {
             Ok(0) | Err(_) => Ok(false),
-            Ok(missing) => Ok(context.store.choose_canary(&self.request, missing).await? > 0),
+            Ok(missing) => Ok(context.store.choose_canary(&self.spec, missing).await? > 0),
         }
     }
 
-    /// Checks once how the `size` messages of the canary are doing. It may pass the canary, stop
-    /// the operation, move on to another canary, or sleep until the next check.
+    /// Polls the outcomes of the canary's `size` messages once. Then it passes the canary, stops
+    /// the operation, moves on to another canary, or sleeps until the next poll.
     async fn judge_canary(
         &mut self,
         context: &mut Context<'_>,
@@ -446,8 +472,10 @@ impl Pacer {
             .count();
         self.refailed = Some(refailed);
 
-        if let Some(stop) = self.too_many_refailed(refailed, total, 1) {
-            let failed_before_resume = self.done == 0 && !self.is_takeover;
+        // Unlike the periodic check, a canary is judged however small it is.
+        let min_sample = 1;
+        if let Some(stop) = self.check_refailure_rate(refailed, total, min_sample) {
+            let failed_before_resume = self.processed_count == 0 && !self.is_takeover;
             if failed_before_resume && let Some(first) = messages.first() {
                 self.canary_below = first.ordinal;
                 context.console.note(&format!(
@@ -467,7 +495,9 @@ impl Pacer {
             })
             .count() as u64;
         if handed_over > 0 && self.pace.canary_wait.is_none() {
-            wait.timeout = wait.timeout.max(longest_wait(handed_over) + CANARY_WAIT);
+            wait.timeout = wait
+                .timeout
+                .max(longest_wait(handed_over) + DEFAULT_CANARY_WAIT);
         }
 
         let timeout = humantime::format_duration(wait.timeout);
@@ -520,19 +550,19 @@ impl Pacer {
         self.refailed = Some(refailed);
 
         let initial = if self.is_takeover {
-            (0, 0)
+            RefailureCounts::default()
         } else {
-            (refailed, settled)
+            RefailureCounts { refailed, settled }
         };
-        let (refailed_before, settled_before) = *self.baseline.get_or_insert(initial);
-        Ok(self.too_many_refailed(
-            refailed.saturating_sub(refailed_before),
-            settled.saturating_sub(settled_before),
-            MIN_SAMPLE,
+        let baseline = *self.baseline.get_or_insert(initial);
+        Ok(self.check_refailure_rate(
+            refailed.saturating_sub(baseline.refailed),
+            settled.saturating_sub(baseline.settled),
+            MIN_SAMPLE_SIZE,
         ))
     }
 
-    fn too_many_refailed(
+    fn check_refailure_rate(
         &self,
         refailed: usize,
         total: usize,
@@ -560,12 +590,12 @@ impl Pacer {
                 .read(async |tx| bulk::waiting(tx, max_waiting + 1).await)
                 .await?;
             if waiting <= max_waiting {
-                self.paused = false;
+                self.is_paused = false;
                 return Ok(());
             }
 
-            if !self.paused {
-                self.paused = true;
+            if !self.is_paused {
+                self.is_paused = true;
                 context.console.note(&format!(
                     "paused: the service has more than {max_waiting} messages waiting"
                 ));
@@ -591,7 +621,7 @@ mod tests {
         let planned = flags.pace(ChangeAction::Replay, &Value::Null).unwrap();
         let recorded = json!({"pace": planned.parameters()});
         let planned = BulkPace {
-            new_canary: false,
+            starts_new_canary: false,
             ..planned
         };
         assert_eq!(
@@ -613,12 +643,12 @@ mod tests {
             }
         );
 
-        let without = PaceArgs {
+        let without_canary = PaceArgs {
             no_canary: true,
             ..PaceArgs::default()
         };
         assert_eq!(
-            without
+            without_canary
                 .pace(ChangeAction::Replay, &recorded)
                 .unwrap()
                 .canary,

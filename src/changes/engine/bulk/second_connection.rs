@@ -24,22 +24,22 @@ const IDLE_AFTER: Duration = Duration::from_secs(1);
 /// The state that the second connection shares with the first.
 #[derive(Default)]
 pub(super) struct SecondConnection {
-    stopped: Cell<bool>,
-    ended: Notify,
-    chunk_done: Notify,
+    is_stopped: Cell<bool>,
+    stop_signal: Notify,
+    chunk_signal: Notify,
 }
 
 impl SecondConnection {
     /// Signals that the first connection has stopped, so no new chunk may begin.
     pub fn end(&self) {
-        self.stopped.set(true);
-        self.ended.notify_one();
+        self.is_stopped.set(true);
+        self.stop_signal.notify_one();
     }
 
     /// Waits until the second connection finishes a chunk, or until `timeout` has passed.
     pub async fn wait_for_chunk(&self, timeout: Duration) {
-        // A timeout is fine, because the caller checks again either way.
-        let _ = tokio::time::timeout(timeout, self.chunk_done.notified()).await;
+        // An elapsed timeout is not an error, because the caller checks again either way.
+        let _ = tokio::time::timeout(timeout, self.chunk_signal.notified()).await;
     }
 
     /// Applies the second half of the pending items.
@@ -64,14 +64,14 @@ impl SecondConnection {
             size: chunks.size,
         };
 
-        while !self.stopped.get() {
+        while !self.is_stopped.get() {
             let started_at = Instant::now();
             let result = chunks
                 .apply_next(&mut store, window, OnLocked::Defer, &mut warnings)
                 .await;
             let Ok(Some(chunk)) = result else { break };
             window.from = chunk.next;
-            self.chunk_done.notify_one();
+            self.chunk_signal.notify_one();
 
             // Leave most of the time to the service's workers. On two cores they would otherwise
             // lose a quarter of their throughput.
@@ -82,7 +82,7 @@ impl SecondConnection {
                 .await
                 .unwrap_or(true);
             if workers_are_busy {
-                let _ = tokio::time::timeout(2 * chunk_time, self.ended.notified()).await;
+                let _ = tokio::time::timeout(2 * chunk_time, self.stop_signal.notified()).await;
             }
         }
 

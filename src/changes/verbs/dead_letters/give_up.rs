@@ -1,4 +1,4 @@
-//! The rules of `dlq give-up`.
+//! The rules of `dlq give-up`, which marks dead letters as never to be retried.
 
 use uuid::Uuid;
 
@@ -48,11 +48,13 @@ impl Verb for GiveUpVerb {
         other_incarnations::warn(tx, &mut planned).await?;
 
         for item in &mut planned {
-            let Some(found) = &item.facts else { continue };
-            let letter = &found.letter;
+            let Some(resolved) = &item.facts else {
+                continue;
+            };
+            let letter = &resolved.letter;
 
             // An operator may still give up a dead letter that the service gave up. Doing so also
-            // keeps the service's campaigns away from it.
+            // excludes it from the service's campaigns.
             if letter.recovery_status == RecoveryStatus::GIVEN_UP
                 && letter.disposition == Disposition::MARK_PERMANENTLY_FAILED
             {

@@ -1,4 +1,4 @@
-//! The rules of `dlq hold`.
+//! The rules of `dlq hold`, which excludes dead letters from automatic recovery.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -64,7 +64,7 @@ impl Verb for HoldVerb {
     }
 
     fn members(&self, selected: MemberSelection) -> MemberSelection {
-        let held = if self.options.until_deploy {
+        let already_held = if self.options.until_deploy {
             NoOp::HeldByService
         } else {
             NoOp::HeldByOperator
@@ -72,7 +72,7 @@ impl Verb for HoldVerb {
 
         selected
             .without(NoOp::closed(self.guard.override_disposition))
-            .without([held])
+            .without([already_held])
     }
 
     async fn plan(
@@ -101,10 +101,13 @@ impl Verb for HoldVerb {
         };
 
         for item in &mut planned {
-            let Some(found) = &item.facts else { continue };
-            let letter = &found.letter;
+            let Some(resolved) = &item.facts else {
+                continue;
+            };
+            let letter = &resolved.letter;
             item.objections
                 .extend(dead_letters::object_if_given_up(letter));
+            // A hold that only reserves the dead letter for an operation can be made permanent.
             if self.is_held(letter) && !reserved.contains(&letter.dead_letter_id) {
                 item.objections
                     .push(Objection::new("held", "it is already held"));

@@ -1,5 +1,5 @@
-//! Code shared by the verbs that decide about dead letters: finding and locking them, common
-//! guards, and applying a decision.
+//! Code shared by the verbs that change dead letters: finding and locking them, common guards, and
+//! applying an operator's decision.
 
 pub mod give_up;
 pub mod hold;
@@ -51,14 +51,14 @@ overrides! {
     }
 }
 
-/// Who decides, and the line for the notes of the dead letters.
+/// The actor of a decision, and the line that is appended to the notes of its dead letters.
 pub struct NoteAuthor {
     actor: String,
     text: String,
 }
 
 impl NoteAuthor {
-    /// Uses the action and its reason as the line. Fails if no reason was given.
+    /// Builds the note from the action and its reason. Fails if no reason was given.
     pub fn for_action(
         context: &Context<'_>,
         action: ChangeAction,
@@ -73,7 +73,7 @@ impl NoteAuthor {
         Self::with_text(context, text)
     }
 
-    /// Uses `text` as the line.
+    /// Uses `text` as the note.
     pub fn with_text(context: &Context<'_>, text: String) -> Result<Self> {
         Ok(Self {
             actor: context.actor()?.name,
@@ -92,28 +92,28 @@ impl NoteAuthor {
 /// Finds dead letters by their id, or by the id of a message with exactly one unrecovered dead
 /// letter.
 pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
-    let mut found = dead_letters::named(tx, ids).await?;
+    let mut matches_by_id = dead_letters::named(tx, ids).await?;
     let missing: Vec<Uuid> = ids
         .iter()
         .copied()
-        .filter(|id| !found.contains_key(id))
+        .filter(|id| !matches_by_id.contains_key(id))
         .collect();
-    let others = other_ids::find(tx, &missing).await?;
+    let other_matches = other_ids::find(tx, &missing).await?;
 
-    let mut seen = BTreeSet::new();
+    let mut seen_ids = BTreeSet::new();
     let mut planned = Vec::with_capacity(ids.len());
     for &id in ids {
-        let mut item = match found.remove(&id) {
-            Some(named) => choose(id, named, tx.capabilities().recovery()),
-            None => PlannedItem::unknown(id, not_found(id, others.get(&id))),
+        let mut item = match matches_by_id.remove(&id) {
+            Some(matches) => choose_dead_letter(id, matches, tx.capabilities().recovery()),
+            None => PlannedItem::unknown(id, describe_unknown_id(id, other_matches.get(&id))),
         };
 
-        if let Some(found) = &item.facts
-            && !seen.insert(found.letter.dead_letter_id)
+        if let Some(resolved) = &item.facts
+            && !seen_ids.insert(resolved.letter.dead_letter_id)
         {
             let message = format!(
                 "dead letter {} is specified twice",
-                found.letter.dead_letter_id
+                resolved.letter.dead_letter_id
             );
             item.objections.push(Objection::new("duplicate", message));
         }
@@ -130,28 +130,28 @@ pub async fn find_unrecovered(
 ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
     let mut planned = find(tx, ids).await?;
     for item in &mut planned {
-        if let Some(found) = &item.facts
-            && is_recovered(&found.letter)
+        if let Some(resolved) = &item.facts
+            && is_recovered(&resolved.letter)
         {
             item.objections
                 .push(Objection::new("recovered", "it has already been recovered"));
         }
     }
-    object_to_linked(tx, &mut planned).await?;
+    object_to_requeued(tx, &mut planned).await?;
     Ok(planned)
 }
 
-/// Objects to deciding about a dead letter whose message was requeued and still waits or runs. The
-/// service would run the message anyway, and would lose the link that it needs to mark the dead
+/// Objects to changing a dead letter whose message was requeued and is still waiting or running.
+/// The service would run the message anyway, and would lose the link that it needs to mark the dead
 /// letter as recovered (facts §6.31).
-async fn object_to_linked(
+async fn object_to_requeued(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<ResolvedLetter>],
 ) -> Result<()> {
     let ids: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
     let still_queued = dead_letters::requeued_before(tx, &ids).await?;
     for item in planned {
-        let Some(letter) = item.facts.as_ref().map(|found| &found.letter) else {
+        let Some(letter) = item.facts.as_ref().map(|resolved| &resolved.letter) else {
             continue;
         };
 
@@ -169,7 +169,7 @@ async fn object_to_linked(
     Ok(())
 }
 
-fn not_found(id: Uuid, other: Option<&OtherId>) -> String {
+fn describe_unknown_id(id: Uuid, other: Option<&OtherId>) -> String {
     match other {
         Some(other) => format!("no dead letter has this id: {}", other.sentence(id, "")),
         None => not_found_message(id),
@@ -182,44 +182,48 @@ fn is_recovered(letter: &DeadLetter) -> bool {
 
 /// Drops dead letters that the service holds only because a newer one arrived (facts §6.32).
 ///
-/// A message id never refers to those. `found` must be sorted newest first.
-fn drop_superseded(found: &mut Vec<ResolvedLetter>) {
+/// A message id never refers to those. `candidates` must be sorted newest first.
+fn drop_superseded(candidates: &mut Vec<ResolvedLetter>) {
     let mut seen_tables = BTreeSet::new();
-    found.retain(|found| {
-        let letter = &found.letter;
+    candidates.retain(|candidate| {
+        let letter = &candidate.letter;
         let is_newest = seen_tables.insert(letter.source_table.clone());
-        let held = letter.recovery_status == RecoveryStatus::HELD;
-        is_newest || !held || letter.disposition != Disposition::HOLD_INDEFINITELY
+        let is_held = letter.recovery_status == RecoveryStatus::HELD;
+        is_newest || !is_held || letter.disposition != Disposition::HOLD_INDEFINITELY
     });
 }
 
 /// Picks the dead letter with this id, or else the message's only unrecovered one. If all are
 /// recovered, it picks the newest.
-fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> PlannedItem<ResolvedLetter> {
-    if let Some(letter) = named.unreadable.first() {
+fn choose_dead_letter(
+    id: Uuid,
+    matches: LetterMatches,
+    recovery: RecoveryRules,
+) -> PlannedItem<ResolvedLetter> {
+    if let Some(letter) = matches.unreadable.first() {
         // Refuse even if there are others, because the unreadable one may be the one that is meant.
         return unreadable(id, letter);
     }
 
-    let mut found = named.found;
+    let mut candidates = matches.found;
     if recovery.follows_message {
-        drop_superseded(&mut found);
+        drop_superseded(&mut candidates);
     }
 
-    let open: Vec<&DeadLetter> = found
+    let unrecovered: Vec<&DeadLetter> = candidates
         .iter()
-        .map(|found| &found.letter)
+        .map(|candidate| &candidate.letter)
         .filter(|letter| !is_recovered(letter))
         .collect();
-    if open.len() > 1 {
-        return ambiguous(id, &open);
+    if unrecovered.len() > 1 {
+        return ambiguous_item(id, &unrecovered);
     }
 
-    let position = found
+    let position = candidates
         .iter()
-        .position(|found| !is_recovered(&found.letter))
+        .position(|candidate| !is_recovered(&candidate.letter))
         .unwrap_or(0);
-    let chosen = found.swap_remove(position);
+    let chosen = candidates.swap_remove(position);
     let letter = &chosen.letter;
 
     PlannedItem {
@@ -237,7 +241,7 @@ fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> PlannedIte
     }
 }
 
-fn ambiguous(id: Uuid, letters: &[&DeadLetter]) -> PlannedItem<ResolvedLetter> {
+fn ambiguous_item(id: Uuid, letters: &[&DeadLetter]) -> PlannedItem<ResolvedLetter> {
     let candidates: Vec<String> = letters
         .iter()
         .map(|letter| {
@@ -251,39 +255,40 @@ fn ambiguous(id: Uuid, letters: &[&DeadLetter]) -> PlannedItem<ResolvedLetter> {
     PlannedItem::ambiguous(id, message)
 }
 
-/// Refuses an id that matches an unreadable dead letter.
-pub fn unreadable<F>(named: Uuid, letter: &UnreadableLetter) -> PlannedItem<F> {
+/// Builds a refused item for an id that matches an unreadable dead letter.
+pub fn unreadable<F>(requested_id: Uuid, letter: &UnreadableLetter) -> PlannedItem<F> {
     let target = ItemTarget {
         source_table: table_name(&letter.source_table),
         message_id: letter.source_id,
         dead_letter_id: Some(letter.dead_letter_id),
         stream_id: None,
     };
-    PlannedItem::unreadable(named, target, &letter.why)
+    PlannedItem::unreadable(requested_id, target, &letter.why)
 }
 
-/// Locks the dead letters that [`find`] would choose. Waits for a single one, but skips busy rows
+/// Locks the dead letters that [`find`] would choose. Waits for a single one, but skips locked rows
 /// if there are several.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
-    let mut named = dead_letters::named(tx, ids).await?;
+    let mut matches_by_id = dead_letters::named(tx, ids).await?;
     let recovery = tx.capabilities().recovery();
-    let found: Vec<PlannedItem<ResolvedLetter>> = ids
+    let looked_up: Vec<PlannedItem<ResolvedLetter>> = ids
         .iter()
-        .map(|&id| match named.remove(&id) {
-            Some(matches) => choose(id, matches, recovery),
+        .map(|&id| match matches_by_id.remove(&id) {
+            Some(matches) => choose_dead_letter(id, matches, recovery),
             None => PlannedItem::unknown(id, not_found_message(id)),
         })
         .collect();
 
-    let letters: Vec<Uuid> = found.iter().filter_map(dead_letter_id).collect();
-    let locked = dead_letters::lock(tx, &letters, ids.len() == 1).await?;
+    let dead_letter_ids: Vec<Uuid> = looked_up.iter().filter_map(dead_letter_id).collect();
+    let wait_for_lock = ids.len() == 1;
+    let locked = dead_letters::lock(tx, &dead_letter_ids, wait_for_lock).await?;
 
-    let rows = found
+    let rows = looked_up
         .iter()
         .filter(|item| dead_letter_id(item).is_some_and(|id| locked.contains(&id)))
         .map(|item| item.requested_id)
         .collect();
-    Ok(Locks::new(rows, found))
+    Ok(Locks::new(rows, looked_up))
 }
 
 pub(super) fn dead_letter_id<F>(item: &PlannedItem<F>) -> Option<Uuid> {
@@ -336,10 +341,10 @@ pub async fn decide<F: AsRef<ResolvedLetter>>(
         OperatorDecision::GiveUp => RecoveryStatus::GIVEN_UP,
         OperatorDecision::Recover => RecoveryStatus::PENDING,
     };
-    Ok(outcomes(items, &changed, |_| (status, disposition)))
+    Ok(build_outcomes(items, &changed, |_| (status, disposition)))
 }
 
-/// Does what the service's sweep for `generation` does, and adds a line to the notes.
+/// Applies the same update as the service's sweep for `generation`, and adds a line to the notes.
 pub(super) async fn sweep(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &PlannedItem<ResolvedLetter>)],
@@ -351,12 +356,12 @@ pub(super) async fn sweep(
     let changed = dispositions::sweep(tx, &ids, generation, author.entry()).await?;
     verify_result(tx, items, &changed).await?;
 
-    Ok(outcomes(items, &changed, |letter| {
+    Ok(build_outcomes(items, &changed, |letter| {
         (RecoveryStatus::PENDING, letter.disposition)
     }))
 }
 
-/// Has the service release a whole cohort over `stagger` seconds, and adds a line to the notes.
+/// Makes the service release a whole cohort over `stagger_seconds`, and adds a line to the notes.
 ///
 /// `items` must be all the dead letters that the service holds for this fingerprint.
 pub(super) async fn release_cohort(
@@ -371,12 +376,12 @@ pub(super) async fn release_cohort(
     let changed = dispositions::note(tx, &ids, author.entry()).await?;
     verify_result(tx, items, &changed).await?;
 
-    Ok(outcomes(items, &changed, |letter| {
+    Ok(build_outcomes(items, &changed, |letter| {
         (RecoveryStatus::PENDING, letter.disposition)
     }))
 }
 
-/// Appends a line to the notes, and nothing else.
+/// Appends a line to the notes, without changing anything else.
 pub async fn note(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &PlannedItem<ResolvedLetter>)],
@@ -387,7 +392,7 @@ pub async fn note(
     let changed = dispositions::note(tx, &ids, author.entry()).await?;
     verify_result(tx, items, &changed).await?;
 
-    Ok(outcomes(items, &changed, |letter| {
+    Ok(build_outcomes(items, &changed, |letter| {
         (letter.recovery_status, letter.disposition)
     }))
 }
@@ -428,16 +433,17 @@ async fn verify_result<F>(
     result_check::check_dead_letters(tx, operation, expected).await
 }
 
-fn outcomes<F: AsRef<ResolvedLetter>>(
+/// Builds the outcome of each item. An item whose dead letter is not in `changed` is skipped.
+fn build_outcomes<F: AsRef<ResolvedLetter>>(
     items: &[(i32, &PlannedItem<F>)],
     changed: &BTreeMap<Uuid, LetterState>,
     new_state: impl Fn(&DeadLetter) -> (RecoveryStatus, Disposition),
 ) -> Vec<ItemOutcome> {
     let outcome = |item: &PlannedItem<F>| {
-        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
+        let Some(resolved) = item.facts.as_ref().map(AsRef::as_ref) else {
             return moved(item);
         };
-        let letter = &found.letter;
+        let letter = &resolved.letter;
         let Some(written) = changed.get(&letter.dead_letter_id) else {
             return moved(item);
         };
@@ -447,7 +453,7 @@ fn outcomes<F: AsRef<ResolvedLetter>>(
             "status": status.to_string(),
             "disposition": disposition.to_string(),
             "next_recovery_at": written.next_recovery_at,
-            "at_most_once": found.at_most_once.is_some(),
+            "at_most_once": resolved.at_most_once.is_some(),
             "left": written.state,
             "before": {
                 "status": letter.recovery_status.to_string(),

@@ -1,4 +1,4 @@
-//! The rules of `dlq note`.
+//! The rules of `dlq note`, which appends a line to the notes of dead letters.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -49,8 +49,8 @@ impl Verb for NoteVerb {
 
         for item in &mut planned {
             item.effect = "note added".to_owned();
-            if let Some(found) = &item.facts
-                && found.letter.recovered_at.is_some()
+            if let Some(resolved) = &item.facts
+                && resolved.letter.recovered_at.is_some()
             {
                 item.warnings.push(
                     "it has been recovered, so the service will eventually delete it along with \

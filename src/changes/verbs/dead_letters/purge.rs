@@ -1,4 +1,4 @@
-//! The rules of `dlq purge`.
+//! The rules of `dlq purge`, which deletes recovered and given-up dead letters.
 
 use std::collections::BTreeMap;
 
@@ -61,11 +61,13 @@ impl Verb for PurgeVerb {
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let mut planned = dead_letters::find(tx, ids).await?;
         handover::check_deletion(tx, &mut planned).await?;
-        let (events, progress) = collective_progress(tx, planned.iter()).await?;
+        let (events, progress) = fetch_collective_progress(tx, planned.iter()).await?;
 
         for item in &mut planned {
-            let Some(found) = &item.facts else { continue };
-            let letter = &found.letter;
+            let Some(resolved) = &item.facts else {
+                continue;
+            };
+            let letter = &resolved.letter;
             if events
                 .get(&letter.dead_letter_id)
                 .is_some_and(|event| progress.is_partial(*event))
@@ -103,15 +105,15 @@ impl Verb for PurgeVerb {
         dead_letters::record_before(tx, items).await?;
         let ids = dead_letter_ids(items);
         let (events, progress) =
-            collective_progress(tx, items.iter().map(|(_, item)| *item)).await?;
+            fetch_collective_progress(tx, items.iter().map(|(_, item)| *item)).await?;
         let purged = purges::purge(tx, &ids).await?;
 
         let outcome = |item: &PlannedItem<ResolvedLetter>| {
-            let Some(found) = &item.facts else {
+            let Some(resolved) = &item.facts else {
                 return moved(item);
             };
 
-            let letter = &found.letter;
+            let letter = &resolved.letter;
             if purged.contains(&letter.dead_letter_id) {
                 let mut after =
                     json!({"status": "purged", "was": letter.recovery_status.to_string()});
@@ -133,8 +135,8 @@ impl Verb for PurgeVerb {
     }
 }
 
-/// Finds the collective events of the dead letters, by dead letter, and reads their progress.
-async fn collective_progress(
+/// Returns the id of each dead letter's collective event, and the progress of those events.
+async fn fetch_collective_progress(
     tx: &mut ReadTx<'_>,
     planned: impl Iterator<Item = &PlannedItem<ResolvedLetter>>,
 ) -> Result<(BTreeMap<Uuid, Uuid>, CollectiveProgress)> {

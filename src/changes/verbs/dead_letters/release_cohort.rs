@@ -1,4 +1,5 @@
-//! The rules of `dlq release-cohort`.
+//! The rules of `dlq release-cohort`, which releases the dead letters that the service holds for
+//! one error.
 
 use std::time::Duration;
 
@@ -48,7 +49,7 @@ impl Verb for ReleaseCohortVerb {
         json!(self.options)
     }
 
-    /// One chunk, because the service releases a cohort whole or not at all.
+    /// Uses a single chunk, because the service releases a cohort completely or not at all.
     fn chunk(&self, _capabilities: &Capabilities) -> u32 {
         i32::MAX.unsigned_abs()
     }
@@ -63,11 +64,13 @@ impl Verb for ReleaseCohortVerb {
         let period = exact(Duration::from_secs(seconds));
 
         for item in &mut planned {
-            let Some(found) = &item.facts else { continue };
-            let letter = &found.letter;
-            let in_cohort =
+            let Some(resolved) = &item.facts else {
+                continue;
+            };
+            let letter = &resolved.letter;
+            let is_in_cohort =
                 letter.error_fingerprint.as_deref() == Some(self.options.fingerprint.as_str());
-            if letter.recovery_status != RecoveryStatus::HELD || !in_cohort {
+            if letter.recovery_status != RecoveryStatus::HELD || !is_in_cohort {
                 item.objections.push(Objection::new(
                     "not-held",
                     "the service no longer holds it for this error",
@@ -79,12 +82,12 @@ impl Verb for ReleaseCohortVerb {
             );
         }
 
-        let requeue = if self.options.stagger_seconds > 0 {
+        let requeue_time = if self.options.stagger_seconds > 0 {
             RequeueTime::AtRandom
         } else {
             RequeueTime::AtNextScan
         };
-        self.handover.check(tx, &mut planned, requeue).await?;
+        self.handover.check(tx, &mut planned, requeue_time).await?;
         handover::warn_of_consequences(
             tx.capabilities().recovery(),
             &mut planned,

@@ -1,4 +1,4 @@
-//! The rules of `dlq restore`.
+//! The rules of `dlq restore`, which reinserts purged dead letters from the audit log.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -15,6 +15,7 @@ use crate::store::{AuditedTx, ReadTx};
 
 #[derive(Deserialize, Serialize)]
 pub struct RestoreVerb {
+    /// The id of the purge operation.
     pub purge: Uuid,
 }
 
@@ -95,12 +96,12 @@ fn plan_item(purged: PurgedLetter, pruned: Option<PruneSummary>) -> PlannedItem<
         ));
     }
     if !purged.kept {
-        let when = pruned
+        let pruned_note = pruned
             .map(|pruned| format!(": it was {pruned}"))
             .unwrap_or_default();
         objections.push(Objection::new(
             "pruned",
-            format!("its saved row is no longer in the audit log{when}"),
+            format!("its saved row is no longer in the audit log{pruned_note}"),
         ));
     }
     if !purged.fields.is_empty() {

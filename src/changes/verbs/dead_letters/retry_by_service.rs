@@ -1,4 +1,4 @@
-//! The rules of `dlq retry-by-service`.
+//! The rules of `dlq retry-by-service`, which makes dead letters due for the service's recovery.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -47,8 +47,9 @@ impl Verb for RetryByServiceVerb {
     }
 
     fn members(&self, selected: MemberSelection) -> MemberSelection {
+        let again = false;
         selected
-            .one_per_message(false)
+            .one_per_message(again)
             .without(NoOp::closed(self.guard.override_disposition))
             .without([NoOp::Requeued])
     }
@@ -60,11 +61,13 @@ impl Verb for RetryByServiceVerb {
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let at = self.at.resolve(tx.now())?;
         let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
-        let live_instances = instances::live(tx).await?.len();
+        let live_instance_count = instances::live(tx).await?.len();
 
         for item in &mut planned {
-            let Some(found) = &item.facts else { continue };
-            let letter = &found.letter;
+            let Some(resolved) = &item.facts else {
+                continue;
+            };
+            let letter = &resolved.letter;
             item.objections
                 .extend(dead_letters::object_if_given_up(letter));
             item.objections.extend(handover::object_if_never_recovered(
@@ -84,13 +87,13 @@ impl Verb for RetryByServiceVerb {
                     "the service will recover it at its first scan after {}",
                     at.rfc3339()
                 ),
-                None if live_instances == 0 => {
+                None if live_instance_count == 0 => {
                     "due now, but it will wait until an instance of the service is running"
                         .to_owned()
                 }
                 None => format!(
                     "due now; {}",
-                    WokenInstances::Everyone(live_instances).phrase()
+                    WokenInstances::Everyone(live_instance_count).phrase()
                 ),
             };
 

@@ -1,4 +1,4 @@
-//! The rules of `dlq sweep`.
+//! The rules of `dlq sweep`, which retries dead letters as the service does for a new generation.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -49,14 +49,17 @@ impl Verb for SweepVerb {
         ids: &[Uuid],
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
-        let letters: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
-        let sweepable = dispositions::sweepable(tx, &letters, &self.options.generation).await?;
+        let dead_letter_ids: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
+        let sweepable =
+            dispositions::sweepable(tx, &dead_letter_ids, &self.options.generation).await?;
 
         for item in &mut planned {
-            let Some(found) = &item.facts else { continue };
-            let letter = &found.letter;
+            let Some(resolved) = &item.facts else {
+                continue;
+            };
+            let letter = &resolved.letter;
             if item.objections.is_empty() && !sweepable.contains(&letter.dead_letter_id) {
-                item.objections.push(self.why_not_swept(letter));
+                item.objections.push(self.unsweepable_objection(letter));
             } else if letter.disposition == Disposition::MARK_PERMANENTLY_FAILED {
                 // The sweep would make it pending, but the service would still skip it
                 // (facts §6.8).
@@ -97,8 +100,8 @@ impl Verb for SweepVerb {
 }
 
 impl SweepVerb {
-    /// Why the service's sweep would not take a dead letter.
-    fn why_not_swept(&self, letter: &DeadLetter) -> Objection {
+    /// Explains why the service's sweep would skip a dead letter.
+    fn unsweepable_objection(&self, letter: &DeadLetter) -> Objection {
         if letter.recovery_status == RecoveryStatus::GIVEN_UP {
             return Objection::new("given-up", "a sweep skips dead letters that were given up");
         }

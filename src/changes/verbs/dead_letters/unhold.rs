@@ -1,4 +1,4 @@
-//! The rules of `dlq unhold`.
+//! The rules of `dlq unhold`, which returns held dead letters to automatic recovery.
 
 use uuid::Uuid;
 
@@ -27,8 +27,8 @@ pub struct UnholdVerb {
 
 /// A dead letter with its recovery time from before the hold, if that is still in the future.
 pub struct HeldLetter {
-    found: ResolvedLetter,
-    next_at: Option<Instant>,
+    resolved: ResolvedLetter,
+    next_recovery_at: Option<Instant>,
 }
 
 impl Verb for UnholdVerb {
@@ -55,25 +55,28 @@ impl Verb for UnholdVerb {
     ) -> Result<Vec<PlannedItem<HeldLetter>>> {
         let now = tx.now();
         let recovery = tx.capabilities().recovery();
-        let found = dead_letters::find_unrecovered(tx, ids).await?;
-        let letters: Vec<Uuid> = found
+        let resolved = dead_letters::find_unrecovered(tx, ids).await?;
+        let dead_letter_ids: Vec<Uuid> = resolved
             .iter()
             .filter_map(|item| Some(item.facts.as_ref()?.letter.dead_letter_id))
             .collect();
-        let due_before_hold = dispositions::due_before_hold(tx, &letters).await?;
+        let due_before_hold = dispositions::due_before_hold(tx, &dead_letter_ids).await?;
 
-        let mut planned = Vec::with_capacity(found.len());
-        for item in found {
-            let mut item = item.map_facts(|found| {
-                let due = due_before_hold.get(&found.letter.dead_letter_id);
-                let next_at = due.copied().flatten().filter(|time| *time > now);
-                HeldLetter { found, next_at }
+        let mut planned = Vec::with_capacity(resolved.len());
+        for item in resolved {
+            let mut item = item.map_facts(|resolved| {
+                let due = due_before_hold.get(&resolved.letter.dead_letter_id);
+                let next_recovery_at = due.copied().flatten().filter(|time| *time > now);
+                HeldLetter {
+                    resolved,
+                    next_recovery_at,
+                }
             });
             if let Some(held) = &item.facts {
                 item.objections
-                    .extend(dead_letters::object_if_given_up(&held.found.letter));
+                    .extend(dead_letters::object_if_given_up(&held.resolved.letter));
                 item.objections.extend(held.object_if_not_held(recovery));
-                item.effect = held.effect();
+                item.effect = held.describe_effect();
             }
             planned.push(item);
         }
@@ -105,7 +108,7 @@ impl Verb for UnholdVerb {
             OperatorDecision::Recover,
             Disposition::NONE,
             &self.author,
-            |facts| facts.next_at,
+            |facts| facts.next_recovery_at,
         )
         .await
     }
@@ -113,7 +116,7 @@ impl Verb for UnholdVerb {
 
 impl HeldLetter {
     fn object_if_not_held(&self, recovery: RecoveryRules) -> Option<Objection> {
-        let message = match self.found.letter.next(recovery) {
+        let message = match self.resolved.letter.next(recovery) {
             NextRecovery::Service(_) => "it is not held; the service will recover it automatically",
             NextRecovery::Interrupted => {
                 "it is not held; the service started to recover it but did not finish"
@@ -123,15 +126,15 @@ impl HeldLetter {
         Some(Objection::new("not-held", message))
     }
 
-    fn effect(&self) -> String {
-        if let Some(time) = self.next_at {
+    fn describe_effect(&self) -> String {
+        if let Some(time) = self.next_recovery_at {
             let time = time.rfc3339();
             return format!(
                 "the service will recover it after {time}, as scheduled before the hold"
             );
         }
 
-        let letter = &self.found.letter;
+        let letter = &self.resolved.letter;
         let effect = match next_step(letter.failure_reason, letter.recovery_attempts) {
             PolicyStep::End { .. } => {
                 "no longer held, but it has no retries left; the service will give up on it at the \
@@ -147,6 +150,6 @@ impl HeldLetter {
 
 impl AsRef<ResolvedLetter> for HeldLetter {
     fn as_ref(&self) -> &ResolvedLetter {
-        &self.found
+        &self.resolved
     }
 }

@@ -1,5 +1,5 @@
-//! Applies the replay's guard for closed sagas to handovers, because the service's own recovery has
-//! none.
+//! Keeps messages of closed sagas from being handed to the service's recovery, which has no such
+//! check. It is the same guard that a replay uses.
 
 use uuid::Uuid;
 
@@ -13,17 +13,18 @@ use crate::store::service::dead_letters::ResolvedLetter;
 
 pub struct ClosedSagaGuard {
     definitions: FileSetting<Sourced<Vec<SagaDefinition>>>,
+    /// Whether to check the library's built-in sagas too.
     library: bool,
-    /// `--include-closed-sagas`.
-    pub included: bool,
+    /// Whether `--include-closed-sagas` was given.
+    pub include_closed: bool,
 }
 
 impl ClosedSagaGuard {
-    pub fn new(settings: &Settings, included: bool) -> Self {
+    pub fn new(settings: &Settings, include_closed: bool) -> Self {
         Self {
             definitions: settings.sagas.clone(),
             library: settings.library_sagas.value,
-            included,
+            include_closed,
         }
     }
 
@@ -36,7 +37,7 @@ impl ClosedSagaGuard {
         tx: &mut ReadTx<'_>,
         planned: &mut [PlannedItem<F>],
     ) -> Result<()> {
-        let letters: Vec<(Uuid, Option<Uuid>)> = planned
+        let streams_by_dead_letter: Vec<(Uuid, Option<Uuid>)> = planned
             .iter()
             .filter_map(|item| Some(&item.facts.as_ref()?.as_ref().letter))
             .map(|letter| {
@@ -44,27 +45,29 @@ impl ClosedSagaGuard {
                 (letter.dead_letter_id, stream)
             })
             .collect();
-        if letters.is_empty() {
+        if streams_by_dead_letter.is_empty() {
             return Ok(());
         }
 
-        let definitions = if self.included {
+        let definitions = if self.include_closed {
             self.definitions.or_default()
         } else {
             self.definitions
                 .require("which sagas have ended (their messages must not run again)")?
         };
 
-        let sought = SagaLookup {
+        let lookup = SagaLookup {
             configured: &definitions.value,
             library: self.library,
-            may_be_unknown: self.included,
+            may_be_unknown: self.include_closed,
         };
-        let sagas = closed_sagas::by_dead_letter(tx, sought, &letters).await?;
+        let sagas = closed_sagas::by_dead_letter(tx, lookup, &streams_by_dead_letter).await?;
 
         for item in planned {
-            let Some(found) = &item.facts else { continue };
-            if let Some(sagas) = sagas.get(&found.as_ref().letter.dead_letter_id) {
+            let Some(resolved) = &item.facts else {
+                continue;
+            };
+            if let Some(sagas) = sagas.get(&resolved.as_ref().letter.dead_letter_id) {
                 sagas.add_to(item);
             }
         }

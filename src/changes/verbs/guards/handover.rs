@@ -3,6 +3,8 @@
 //! `unhold`, `retry-by-service`, `sweep` and `release-cohort` hand over at once, and
 //! `hold --until-deploy` does so later. The service takes whatever is in its table, without
 //! checking who owns a message or whether it may run again.
+//!
+//! A *rival* is another dead letter from which the same message could also run.
 
 use std::collections::BTreeMap;
 
@@ -67,7 +69,7 @@ impl HandoverChecks {
     }
 
     pub fn recorded(parameters: &Value, settings: &Settings) -> Self {
-        Self::new(HandoverGuard::recorded(parameters), settings)
+        Self::new(HandoverGuard::from_recorded(parameters), settings)
     }
 
     pub fn override_flags(&self) -> Vec<&'static str> {
@@ -87,7 +89,7 @@ impl HandoverChecks {
             planned,
             RerunRoute::Recovery,
             Some(requeue),
-            open_letter,
+            unrecovered_dead_letter_id,
         )
         .await?;
         object(tx, planned, &evidence).await?;
@@ -102,26 +104,27 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
     planned: &mut [PlannedItem<F>],
     evidence: &EvidenceById,
 ) -> Result<()> {
-    let several_services = tx.capabilities().services.len() > 1;
-    let (owners, unreadable) = owners(tx, planned).await?;
-    let ids: Vec<Uuid> = letters(planned)
+    let has_several_services = tx.capabilities().services.len() > 1;
+    let (owners, unreadable) = fetch_owners(tx, planned).await?;
+    let ids: Vec<Uuid> = dead_letters_in(planned)
         .map(|letter| letter.dead_letter_id)
         .collect();
     let in_work_table = dead_letters::back_in_work(tx, &ids).await?;
     let still_queued = dead_letters::requeued_before(tx, &ids).await?;
 
     for item in planned {
-        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
+        let Some(resolved) = item.facts.as_ref().map(AsRef::as_ref) else {
             continue;
         };
 
-        let letter = &found.letter;
+        let letter = &resolved.letter;
         let owner = owners.get(&letter.dead_letter_id);
-        item.objections
-            .extend(owner.and_then(|candidate| ownership_objection(candidate, several_services)));
+        item.objections.extend(
+            owner.and_then(|candidate| ownership_objection(candidate, has_several_services)),
+        );
 
         match in_work_table.get(&letter.dead_letter_id) {
-            Some(RowInWork::Live) => item.objections.push(already_back(letter)),
+            Some(RowInWork::Live) => item.objections.push(already_requeued_objection(letter)),
             Some(RowInWork::Refused) => item.objections.push(refused_row_remains()),
             None => {}
         }
@@ -133,33 +136,35 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
             item.objections.push(already_ran(replay_table(letter)));
         }
 
-        let rival = owners.values().find_map(|other| runs_from(letter, other));
+        let rival = owners
+            .values()
+            .find_map(|other| object_to_rival(letter, other));
         item.objections
-            .extend(rival.or_else(|| newer_in_batch(letter, &ids, &owners)));
+            .extend(rival.or_else(|| object_to_newer_in_batch(letter, &ids, &owners)));
         let unreadable_rival = unreadable
             .iter()
             .find(|other| other.source_id == letter.source_id);
         item.objections.extend(unreadable_rival.map(unknown_rival));
 
-        item.objections.extend(at_most_once(found));
+        item.objections.extend(object_if_at_most_once(resolved));
     }
 
     Ok(())
 }
 
-fn open_letter<F: AsRef<ResolvedLetter>>(item: &PlannedItem<F>) -> Option<Uuid> {
+fn unrecovered_dead_letter_id<F: AsRef<ResolvedLetter>>(item: &PlannedItem<F>) -> Option<Uuid> {
     let letter = &item.facts.as_ref()?.as_ref().letter;
     is_unrecovered(letter).then_some(letter.dead_letter_id)
 }
 
-fn already_back(letter: &DeadLetter) -> Objection {
+fn already_requeued_objection(letter: &DeadLetter) -> Objection {
     let table = replay_table(letter).map_or("work table", WorkTable::name);
     let message = format!("the message is already back in the {table} and would run twice");
     Objection::new("already-back", message)
 }
 
 /// Objects if the message can also run from another dead letter, or already has.
-fn runs_from(letter: &DeadLetter, other: &DeadLetterCandidate) -> Option<Objection> {
+fn object_to_rival(letter: &DeadLetter, other: &DeadLetterCandidate) -> Option<Objection> {
     let id = other.letter.dead_letter_id;
     match conflict(letter, other)? {
         DeadLetterConflict::Unrecovered => {
@@ -181,16 +186,19 @@ fn runs_from(letter: &DeadLetter, other: &DeadLetterCandidate) -> Option<Objecti
 
 /// Objects if a newer dead letter of the message is in the same batch. While both are given up,
 /// neither is a rival of the other, but this change would revive both.
-fn newer_in_batch(
+fn object_to_newer_in_batch(
     letter: &DeadLetter,
     batch: &[Uuid],
     owners: &BTreeMap<Uuid, DeadLetterCandidate>,
 ) -> Option<Objection> {
     let is_newer = |other: &&DeadLetter| {
-        let same_work =
+        let is_same_message =
             other.source_id == letter.source_id && replay_table(other) == replay_table(letter);
-        let died_later = other.chronological_key() > letter.chronological_key();
-        same_work && is_unrecovered(other) && died_later && batch.contains(&other.dead_letter_id)
+        let failed_later = other.chronological_key() > letter.chronological_key();
+        is_same_message
+            && is_unrecovered(other)
+            && failed_later
+            && batch.contains(&other.dead_letter_id)
     };
 
     let newer = owners
@@ -216,23 +224,23 @@ pub fn unknown_rival(letter: &UnreadableLetter) -> Objection {
     Objection::new("unreadable", message)
 }
 
-/// What a handover does to the count of the service's recovery attempts.
+/// The effect of a handover on the count of the service's recovery attempts.
 #[derive(Clone, Copy, Debug)]
 pub enum RecoveryAttempts {
     Kept,
-    /// They start again at zero if only the service can requeue the message.
+    /// The count restarts at zero if only the service can requeue the message.
     ResetForInbox,
     Reset,
 }
 
-/// Warns about what the service's recovery will do and what it loses.
+/// Warns about the service's next recovery step, and the data that recovery loses.
 pub fn warn_of_consequences<F: AsRef<ResolvedLetter>>(
     rules: RecoveryRules,
     planned: &mut [PlannedItem<F>],
     attempts: RecoveryAttempts,
 ) {
     for item in planned {
-        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
+        let Some(resolved) = item.facts.as_ref().map(AsRef::as_ref) else {
             continue;
         };
 
@@ -242,7 +250,8 @@ pub fn warn_of_consequences<F: AsRef<ResolvedLetter>>(
             .iter()
             .all(|objection| objection.flag.is_some())
         {
-            item.warnings.extend(consequences(rules, found, attempts));
+            item.warnings
+                .extend(describe_consequences(rules, resolved, attempts));
         }
     }
 }
@@ -253,17 +262,19 @@ pub async fn check_deletion(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<ResolvedLetter>],
 ) -> Result<()> {
-    let several_services = tx.capabilities().services.len() > 1;
-    let (owners, _) = owners(tx, planned).await?;
+    let has_several_services = tx.capabilities().services.len() > 1;
+    let (owners, _) = fetch_owners(tx, planned).await?;
 
     for item in planned {
-        let Some(found) = &item.facts else { continue };
-        let Some(candidate) = owners.get(&found.letter.dead_letter_id) else {
+        let Some(resolved) = &item.facts else {
+            continue;
+        };
+        let Some(candidate) = owners.get(&resolved.letter.dead_letter_id) else {
             continue;
         };
 
         item.objections
-            .extend(ownership_objection(candidate, several_services));
+            .extend(ownership_objection(candidate, has_several_services));
 
         let dependent = owners.values().find(|other| {
             is_unrecovered(&other.letter)
@@ -289,13 +300,13 @@ pub async fn warn_about_ownership(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<ResolvedLetter>],
 ) -> Result<()> {
-    let several_services = tx.capabilities().services.len() > 1;
-    let (owners, _) = owners(tx, planned).await?;
+    let has_several_services = tx.capabilities().services.len() > 1;
+    let (owners, _) = fetch_owners(tx, planned).await?;
 
     for item in planned {
-        if let Some(found) = &item.facts
-            && let Some(candidate) = owners.get(&found.letter.dead_letter_id)
-            && let Some(objection) = ownership_objection(candidate, several_services)
+        if let Some(resolved) = &item.facts
+            && let Some(candidate) = owners.get(&resolved.letter.dead_letter_id)
+            && let Some(objection) = ownership_objection(candidate, has_several_services)
         {
             item.warnings.push(objection.message);
         }
@@ -303,7 +314,7 @@ pub async fn warn_about_ownership(
     Ok(())
 }
 
-fn letters<F: AsRef<ResolvedLetter>>(
+fn dead_letters_in<F: AsRef<ResolvedLetter>>(
     planned: &[PlannedItem<F>],
 ) -> impl Iterator<Item = &DeadLetter> {
     planned
@@ -314,29 +325,29 @@ fn letters<F: AsRef<ResolvedLetter>>(
 
 /// Finds the owners of all dead letters of these messages, by dead letter id. Unreadable ones are
 /// returned separately.
-async fn owners<F: AsRef<ResolvedLetter>>(
+async fn fetch_owners<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
     planned: &[PlannedItem<F>],
 ) -> Result<(BTreeMap<Uuid, DeadLetterCandidate>, Vec<UnreadableLetter>)> {
-    let ids: Vec<Uuid> = letters(planned)
+    let ids: Vec<Uuid> = dead_letters_in(planned)
         .map(|letter| letter.dead_letter_id)
         .collect();
     if ids.is_empty() {
         return Ok((BTreeMap::new(), Vec::new()));
     }
 
-    let found = replay_owners::find(tx, &ids).await?;
-    let by_id = found
+    let matches = replay_owners::find(tx, &ids).await?;
+    let by_id = matches
         .candidates
         .into_iter()
         .map(|candidate| (candidate.letter.dead_letter_id, candidate))
         .collect();
-    Ok((by_id, found.unreadable))
+    Ok((by_id, matches.unreadable))
 }
 
 /// Objects if the message must run at most once.
-fn at_most_once(found: &ResolvedLetter) -> Option<Objection> {
-    let schedule = found.at_most_once.as_ref()?;
+fn object_if_at_most_once(resolved: &ResolvedLetter) -> Option<Objection> {
+    let schedule = resolved.at_most_once.as_ref()?;
     let message = format!(
         "it belongs to schedule {schedule} and must run at most once, but the service could run it \
          again"
@@ -348,27 +359,27 @@ fn at_most_once(found: &ResolvedLetter) -> Option<Objection> {
     ))
 }
 
-/// What the service will do with a dead letter that is due, and what that loses, as sentences.
-fn consequences(
+/// Describes the service's next step for a due dead letter, and the data that this step loses.
+fn describe_consequences(
     rules: RecoveryRules,
-    found: &ResolvedLetter,
+    resolved: &ResolvedLetter,
     attempts: RecoveryAttempts,
 ) -> Vec<String> {
-    let letter = &found.letter;
+    let letter = &resolved.letter;
     let id = letter.dead_letter_id;
     let reason = letter.failure_reason;
-    let by_service = only_by_service(rules, letter);
+    let is_service_only = only_by_service(rules, letter);
     let attempts = match attempts {
         RecoveryAttempts::Reset => 0,
-        RecoveryAttempts::ResetForInbox if by_service => 0,
+        RecoveryAttempts::ResetForInbox if is_service_only => 0,
         RecoveryAttempts::ResetForInbox | RecoveryAttempts::Kept => letter.recovery_attempts,
     };
     let step = next_step(reason, attempts);
 
     let mut sentences = vec![step.sentence(reason)];
     match step {
-        PolicyStep::End { policy } if by_service && policy.max_attempts == 0 => {}
-        PolicyStep::End { .. } if by_service => {
+        PolicyStep::End { policy } if is_service_only && policy.max_attempts == 0 => {}
+        PolicyStep::End { .. } if is_service_only => {
             let retry = command!("dlq retry-by-service {id}");
             sentences.push(format!(
                 "{retry} resets its retry count if its error is retryable"
@@ -378,10 +389,10 @@ fn consequences(
             sentences.push(format!("{} replays it anyway", command!("replay {id}")));
         }
         // The risk comes first, because a summary shows only a few warnings.
-        PolicyStep::Recover { .. } => sentences.insert(0, recovery_risk(rules, letter)),
+        PolicyStep::Recover { .. } => sentences.insert(0, describe_recovery_risk(rules, letter)),
     }
 
-    if rules.follows_message && found.parked {
+    if rules.follows_message && resolved.parked {
         sentences.push(format!(
             "it will still be parked when it is requeued, and will block the messages behind it \
              until you run {}",
@@ -392,8 +403,9 @@ fn consequences(
     sentences
 }
 
-/// What the service's recovery loses (facts §3.1, §3.6), and what to do instead.
-fn recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> String {
+/// Describes the data that the service's recovery loses (facts §3.1, §3.6), and suggests a replay
+/// if that avoids the loss.
+fn describe_recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> String {
     let risk = match SourceTable::from_wh_name(&letter.source_table) {
         Some(SourceTable::Broker) if rules.follows_message => {
             "loses its position in the stream, and hides it from projections if it was imported \

@@ -10,34 +10,34 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::{self, ResolvedLetter};
 
-/// Warns if the service will bring a message back from another dead letter, whatever is decided
+/// Warns if the service will requeue a message from another dead letter, regardless of the decision
 /// about this one.
 pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter>]) -> Result<()> {
     let letters = || {
         planned
             .iter()
             .filter_map(|item| item.facts.as_ref())
-            .map(|found| &found.letter)
+            .map(|resolved| &resolved.letter)
     };
-    let messages: BTreeSet<Uuid> = letters().map(|letter| letter.source_id).collect();
-    let decided: BTreeSet<Uuid> = letters().map(|letter| letter.dead_letter_id).collect();
+    let message_ids: BTreeSet<Uuid> = letters().map(|letter| letter.source_id).collect();
+    let decided_ids: BTreeSet<Uuid> = letters().map(|letter| letter.dead_letter_id).collect();
     let recovery = tx.capabilities().recovery();
-    let by_message = dead_letters::named(tx, &Vec::from_iter(messages)).await?;
+    let by_message = dead_letters::named(tx, &Vec::from_iter(message_ids)).await?;
 
     for item in planned {
-        let Some(letter) = item.facts.as_ref().map(|found| &found.letter) else {
+        let Some(letter) = item.facts.as_ref().map(|resolved| &resolved.letter) else {
             continue;
         };
         let Some(incarnations) = by_message.get(&letter.source_id) else {
             continue;
         };
 
-        for other in incarnations.found.iter().map(|found| &found.letter) {
-            let comes_back = other.source_id == letter.source_id
-                && !decided.contains(&other.dead_letter_id)
+        for other in incarnations.found.iter().map(|resolved| &resolved.letter) {
+            let may_be_requeued = other.source_id == letter.source_id
+                && !decided_ids.contains(&other.dead_letter_id)
                 && replay_table(other) == replay_table(letter)
                 && other.next(recovery).may_be_recovered();
-            if comes_back {
+            if may_be_requeued {
                 item.warnings.push(format!(
                     "the service {} requeue the message from its other dead letter {}",
                     other.next(recovery).certainty(),

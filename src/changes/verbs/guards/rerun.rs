@@ -26,41 +26,45 @@ overrides! {
     }
 }
 
-/// Checks the items for which `letter` names a dead letter. Returns the evidence.
+/// Objects to rerunning the dead letters that `dead_letter_id_of` picks from the items, and returns
+/// the evidence on whether their messages have run.
 ///
-/// `requeue` says when the messages return. Without it, an earlier dead letter of the same stream
-/// only causes a warning.
+/// `requeue` is the time at which the messages return. If it is `None`, an earlier dead letter of
+/// the same stream only causes a warning.
 pub async fn check_dead_letters<F>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
     route: RerunRoute,
     requeue: Option<RequeueTime>,
-    letter: impl Fn(&PlannedItem<F>) -> Option<Uuid>,
+    dead_letter_id_of: impl Fn(&PlannedItem<F>) -> Option<Uuid>,
 ) -> Result<EvidenceById> {
-    let letters: Vec<Uuid> = planned.iter().filter_map(&letter).collect();
-    if letters.is_empty() {
+    let ids: Vec<Uuid> = planned.iter().filter_map(&dead_letter_id_of).collect();
+    if ids.is_empty() {
         return Ok(EvidenceById::new());
     }
 
-    let order = StreamOrder::read(tx, &letters).await?;
-    let batch: RequeueBatch = letters
+    let order = StreamOrder::read(tx, &ids).await?;
+    let batch: RequeueBatch = ids
         .iter()
-        .map(|&letter| (letter, requeue.unwrap_or(RequeueTime::Now)))
+        .map(|&id| (id, requeue.unwrap_or(RequeueTime::Now)))
         .collect();
-    let evidence = rerun::for_dead_letters(tx, letters).await?;
+    let evidence = rerun::for_dead_letters(tx, ids).await?;
 
     for item in planned {
-        let Some(letter) = letter(item) else { continue };
-        if let Some(evidence) = evidence.get(&letter) {
+        let Some(id) = dead_letter_id_of(item) else {
+            continue;
+        };
+        if let Some(evidence) = evidence.get(&id) {
             item.objections.extend(objections(evidence, route));
         }
 
-        let Some((later, why)) = order.later_ran(letter) else {
+        let Some((later, explanation)) = order.later_ran(id) else {
             continue;
         };
-        item.objections.extend(out_of_order(later, &why, route));
+        item.objections
+            .extend(out_of_order(later, &explanation, route));
 
-        let earlier = order.earlier_letters(letter, &batch);
+        let earlier = order.earlier_letters(id, &batch);
         if requeue.is_some() {
             item.objections.extend(earlier);
         } else if let Some(earlier) = earlier.and_then(|objection| objection.lapses_with)
@@ -73,12 +77,12 @@ pub async fn check_dead_letters<F>(
         }
 
         if route == RerunRoute::InPlace && requeue.is_some() {
-            item.objections.extend(order.earlier_requeued(letter));
+            item.objections.extend(order.earlier_requeued(id));
         }
 
         if later == LaterRan::Unknown && route == RerunRoute::InPlace {
             item.warnings.push(format!(
-                "can't tell whether newer messages in its stream have already run: {why}"
+                "can't tell whether newer messages in its stream have already run: {explanation}"
             ));
         }
     }
@@ -86,21 +90,21 @@ pub async fn check_dead_letters<F>(
     Ok(evidence)
 }
 
-/// Checks the items for which `row` names a work row.
+/// Objects to rerunning the work rows that `row_of` picks from the items.
 ///
-/// Callers name only parked rows. Any other row runs by itself, so refusing to reschedule it would
-/// prevent nothing.
+/// Callers pick only parked rows. Any other row runs automatically, so refusing to reschedule it
+/// would prevent nothing.
 pub async fn check_work_rows<F>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
-    row: impl Fn(&F) -> Option<(WorkTable, Uuid)>,
+    row_of: impl Fn(&F) -> Option<(WorkTable, Uuid)>,
 ) -> Result<()> {
-    let row = |item: &PlannedItem<F>| item.facts.as_ref().and_then(&row);
-    let rows: Vec<(WorkTable, Uuid)> = planned.iter().filter_map(row).collect();
+    let row_of = |item: &PlannedItem<F>| item.facts.as_ref().and_then(&row_of);
+    let rows: Vec<(WorkTable, Uuid)> = planned.iter().filter_map(row_of).collect();
     let evidence = rerun::for_work_rows(tx, &rows).await?;
 
     for item in planned {
-        if let Some((_, id)) = row(item)
+        if let Some((_, id)) = row_of(item)
             && let Some(evidence) = evidence.get(&id)
         {
             item.objections

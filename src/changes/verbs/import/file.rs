@@ -45,25 +45,28 @@ pub struct ImportFile {
     digest: String,
 }
 
-/// What is wrong with a line, or with one of its columns.
+/// An error in a line, or in one of its columns.
 #[derive(Debug)]
 pub(super) struct LineError {
     column: Option<String>,
-    why: String,
+    reason: String,
 }
 
 impl LineError {
-    pub(super) fn in_column(column: &str, why: impl Into<String>) -> Self {
+    pub(super) fn in_column(column: &str, reason: impl Into<String>) -> Self {
         Self {
             column: Some(column.to_owned()),
-            why: why.into(),
+            reason: reason.into(),
         }
     }
 }
 
 impl From<String> for LineError {
-    fn from(why: String) -> Self {
-        Self { column: None, why }
+    fn from(reason: String) -> Self {
+        Self {
+            column: None,
+            reason,
+        }
     }
 }
 
@@ -72,7 +75,7 @@ impl fmt::Display for LineError {
         if let Some(column) = &self.column {
             write!(f, ", column {column}")?;
         }
-        write!(f, ": {}", self.why)
+        write!(f, ": {}", self.reason)
     }
 }
 
@@ -80,23 +83,24 @@ impl fmt::Display for LineError {
 #[derive(Default)]
 pub(super) struct BadLines {
     count: u64,
-    listed: Vec<String>,
+    examples: Vec<String>,
 }
 
 impl BadLines {
     pub(super) fn add(&mut self, line: u64, error: LineError) {
         self.count += 1;
         if self.lists_more() {
-            self.listed
+            self.examples
                 .push(abbreviate(&format!("line {line}{error}")).into_owned());
         }
     }
 
+    /// Whether the next bad line would still be described.
     pub(super) fn lists_more(&self) -> bool {
-        self.listed.len() < MAX_LISTED_ERRORS
+        self.examples.len() < MAX_LISTED_ERRORS
     }
 
-    /// Fails if there are any.
+    /// Fails with a usage error if there are any bad lines.
     pub(super) fn refuse(self, name: &str) -> Result<()> {
         let lines = match self.count {
             0 => return Ok(()),
@@ -108,7 +112,7 @@ impl BadLines {
             display_name(name)
         ));
 
-        Err(self.listed.into_iter().fold(error, Error::hint))
+        Err(self.examples.into_iter().fold(error, Error::hint))
     }
 }
 
@@ -120,7 +124,7 @@ struct LinePosition {
     checksum: u64,
 }
 
-/// Enough to notice that a line was edited while this process runs.
+/// A non-cryptographic checksum, which is enough to detect that a line was edited since the scan.
 fn checksum(bytes: &[u8]) -> u64 {
     BuildHasherDefault::<DefaultHasher>::new().hash_one(bytes)
 }
@@ -132,18 +136,18 @@ pub fn open(name: &str, console: &mut Console) -> Result<File> {
 }
 
 fn open_seekable(name: &str, console: &mut Console) -> Result<File> {
-    let failure = |error: io::Error| unreadable(display_name(name), error);
-    let mut file = open_or_copy(name, console).map_err(failure)?;
+    let read_error = |error: io::Error| unreadable(display_name(name), error);
+    let mut file = open_or_copy(name, console).map_err(read_error)?;
 
     let mut head = Vec::new();
-    (&file).take(4).read_to_end(&mut head).map_err(failure)?;
-    file.rewind().map_err(failure)?;
+    (&file).take(4).read_to_end(&mut head).map_err(read_error)?;
+    file.rewind().map_err(read_error)?;
 
     match Encoding::detect(&head) {
         Ok(Encoding::Utf8) => Ok(file),
         _ => utf8_reader(file)
             .and_then(|mut text| temporary_copy(&mut text))
-            .map_err(failure),
+            .map_err(read_error),
     }
 }
 
@@ -181,18 +185,18 @@ fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
     let mut chunk = vec![0; BUFFER_BYTES];
     let mut line_bytes = 0;
     while line_bytes <= 2 * MESSAGE_BYTES {
-        let read = match source.read(&mut chunk) {
+        let bytes = match source.read(&mut chunk) {
             Ok(0) => return file.rewind().map(|()| file),
-            Ok(read) => &chunk[..read],
+            Ok(length) => &chunk[..length],
             Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
             Err(error) => return Err(error),
         };
-        file.write_all(read)?;
+        file.write_all(bytes)?;
 
-        line_bytes = if read.contains(&b'\n') || read.contains(&b'\r') {
+        line_bytes = if bytes.contains(&b'\n') || bytes.contains(&b'\r') {
             0
         } else {
-            line_bytes + read.len()
+            line_bytes + bytes.len()
         };
     }
 
@@ -212,7 +216,7 @@ impl Read for HashingReader<'_> {
     }
 }
 
-/// What a scan has found.
+/// The result of scanning a file.
 #[derive(Default)]
 struct LineIndex {
     /// The valid lines, in file order.
@@ -230,7 +234,7 @@ impl LineIndex {
         progress: &ProgressIndicator,
     ) -> Result<Self> {
         let mut index = Self::default();
-        let mut yielded_at = 0;
+        let mut last_yield_offset = 0;
         loop {
             let has_record = match csv_columns {
                 Some(_) => records.next_record()?,
@@ -244,7 +248,7 @@ impl LineIndex {
             let (start, length) = records.bytes();
             let id = match record_as_json(records, csv_columns) {
                 Ok(Some(json)) => validate_line(&json, table_columns)
-                    .map_err(|why| column_mismatch(name, line, &why))?,
+                    .map_err(|reason| column_mismatch_error(name, line, &reason))?,
                 Ok(None) => continue,
                 Err(error) => Err(error),
             };
@@ -259,8 +263,8 @@ impl LineIndex {
                 Err(error) => index.bad_lines.add(line, error),
             }
 
-            if start - yielded_at >= BYTES_PER_YIELD {
-                yielded_at = start;
+            if start - last_yield_offset >= BYTES_PER_YIELD {
+                last_yield_offset = start;
                 progress.set(index.positions.len() as u64);
                 tokio::task::yield_now().await;
             }
@@ -268,7 +272,7 @@ impl LineIndex {
     }
 }
 
-/// Reads the heading if the file is CSV. Returns `None` for ndjson.
+/// Reads the header if the file is CSV. Returns `None` for ndjson.
 fn read_csv_columns<R: BufRead>(
     name: &str,
     records: &mut RecordReader<R>,
@@ -335,11 +339,11 @@ impl ImportFile {
             if let [first, second] = pair
                 && first.id == second.id
             {
-                let why = format!(
+                let reason = format!(
                     "dead letter {} already appears on line {}",
                     first.id, first.line
                 );
-                bad_lines.add(second.line, why.into());
+                bad_lines.add(second.line, reason.into());
             }
         }
         bad_lines.refuse(name)?;
@@ -362,45 +366,49 @@ impl ImportFile {
         &self.digest
     }
 
-    /// Reads the line of a dead letter as JSON. Fails if it is no longer what the scan found.
-    fn line(&self, id: Uuid) -> Result<String> {
-        let changed = || {
+    /// Reads the line of a dead letter as JSON. Fails if the line has changed since the scan.
+    fn read_line(&self, id: Uuid) -> Result<String> {
+        let file_changed_error = || {
             Error::new(
                 ExitStatus::Failed,
                 "the file changed while it was being read",
             )
         };
 
-        let position = self.position(id).ok_or_else(changed)?;
+        let position = self.position(id).ok_or_else(file_changed_error)?;
         let mut bytes = vec![0; position.length];
         let mut file = self.file.borrow_mut();
         file.seek(SeekFrom::Start(position.start))
             .and_then(|_| file.read_exact(&mut bytes))
-            .map_err(|error| changed().because(error))?;
+            .map_err(|error| file_changed_error().because(error))?;
         if checksum(&bytes) != position.checksum {
-            return Err(changed());
+            return Err(file_changed_error());
         }
 
         match &self.columns {
-            Some(columns) => columns.json(&bytes).ok().flatten().ok_or_else(changed),
-            None => String::from_utf8(bytes).map_err(|error| changed().because(error)),
+            Some(columns) => columns
+                .json(&bytes)
+                .ok()
+                .flatten()
+                .ok_or_else(file_changed_error),
+            None => String::from_utf8(bytes).map_err(|error| file_changed_error().because(error)),
         }
     }
 
     pub(super) fn lines(&self, ids: &[Uuid]) -> Result<Vec<String>> {
-        ids.iter().map(|id| self.line(*id)).collect()
+        ids.iter().map(|id| self.read_line(*id)).collect()
     }
 
     /// Splits the ids into batches whose lines fit in memory together.
     pub(super) fn batches<'i>(&self, ids: &'i [Uuid]) -> Vec<&'i [Uuid]> {
         let mut batches = Vec::new();
-        let mut from = 0;
+        let mut start_index = 0;
         let mut bytes = 0;
         for (index, id) in ids.iter().enumerate() {
             bytes += self.position(*id).map_or(0, |position| position.length);
             if bytes >= BATCH_BYTES || index + 1 == ids.len() {
-                batches.push(&ids[from..=index]);
-                from = index + 1;
+                batches.push(&ids[start_index..=index]);
+                start_index = index + 1;
                 bytes = 0;
             }
         }
@@ -421,10 +429,10 @@ impl ImportFile {
 }
 
 /// Builds the error for a line whose columns do not match the table.
-fn column_mismatch(name: &str, line: u64, why: &str) -> Error {
+fn column_mismatch_error(name: &str, line: u64, reason: &str) -> Error {
     Error::schema(format!(
         "{name}, line {line}: {}; nothing was changed",
-        abbreviate(why)
+        abbreviate(reason)
     ))
     .hint("the service's Whizbang schema must be at least as new as the one the export came from")
 }
@@ -468,8 +476,8 @@ fn validate_line(
             }
         } else if column.is_time {
             let time: String = serde_json::from_str(value).unwrap_or_else(|_| value.to_owned());
-            if let Err(why) = times::check(&time) {
-                return Ok(Err(LineError::in_column(&column.name, why)));
+            if let Err(reason) = times::check(&time) {
+                return Ok(Err(LineError::in_column(&column.name, reason)));
             }
         }
     }

@@ -16,45 +16,45 @@ use crate::store::service::dead_letters::copies::DeadLetterColumn;
 /// The columns of a file, matched to those of wh_dead_letters.
 #[derive(Debug)]
 pub(super) struct CsvColumns {
-    heading: TableHeader,
+    header: TableHeader,
     /// In file order. A column that the table lacks keeps the name from the file.
     columns: Vec<DeadLetterColumn>,
 }
 
 impl CsvColumns {
-    /// Reads up to the heading, and fails if there is none. The columns are validated later, for
+    /// Reads up to the header, and fails if there is none. The columns are validated later, for
     /// each dead letter.
     pub(super) fn find<R: BufRead>(
         records: &mut RecordReader<R>,
         table_columns: &[DeadLetterColumn],
     ) -> Result<Self> {
-        let heading = TableHeader::find(records, &["dead_letter_id"]).map_err(|error| {
+        let header = TableHeader::find(records, &["dead_letter_id"]).map_err(|error| {
             error.hint("import expects the ndjson or csv output of `dlq export`")
         })?;
 
         let mut columns = Vec::new();
-        for name in heading.names() {
-            let in_table = table_columns
+        for name in header.names() {
+            let table_column = table_columns
                 .iter()
                 .find(|column| same_name(&column.name, name));
-            columns.push(in_table.cloned().unwrap_or_else(|| DeadLetterColumn {
+            columns.push(table_column.cloned().unwrap_or_else(|| DeadLetterColumn {
                 name: name.clone(),
                 ..DeadLetterColumn::default()
             }));
         }
 
-        Ok(Self { heading, columns })
+        Ok(Self { header, columns })
     }
 
     /// Converts a record to a line of ndjson. Returns `None` for an empty record.
     pub(super) fn json(&self, record: &[u8]) -> Result<Option<String>, LineError> {
-        let Some(fields) = self.heading.fields(records::text(record)?)? else {
+        let Some(fields) = self.header.fields(records::text(record)?)? else {
             return Ok(None);
         };
 
         let mut line: BTreeMap<&str, Box<RawValue>> = BTreeMap::new();
         for (column, field) in self.columns.iter().zip(fields) {
-            let value = RawValue::from_string(self.value(column, field))
+            let value = RawValue::from_string(self.field_to_json(column, field))
                 .map_err(|_| LineError::in_column(&column.name, "invalid JSON"))?;
             if line.insert(&column.name, value).is_some() {
                 return Err(LineError::in_column(
@@ -73,8 +73,8 @@ impl CsvColumns {
     ///
     /// Quotes normally distinguish an empty string from NULL. Where they do not, the column
     /// decides: only text can be empty, and a required column cannot be NULL.
-    fn value(&self, column: &DeadLetterColumn, field: Option<String>) -> String {
-        let empty_is_a_value = column.is_text && !self.heading.is_quoted();
+    fn field_to_json(&self, column: &DeadLetterColumn, field: Option<String>) -> String {
+        let empty_is_a_value = column.is_text && !self.header.is_quoted();
         match field.filter(|text| !text.is_empty() || empty_is_a_value) {
             Some(text) if column.is_json => text,
             // Data frames write integers with a trailing ".0".

@@ -1,4 +1,4 @@
-//! The rules of `dlq import`.
+//! The rules of `dlq import`, which inserts dead letters from an export file.
 
 pub mod file;
 mod from_csv;
@@ -27,6 +27,8 @@ use crate::store::service::messages::rerun::for_exported;
 use crate::store::service::writes::imports;
 use crate::store::{AuditedTx, ReadTx};
 
+/// Validates and indexes an import file against the columns of the service's table. Returns its
+/// dead letter ids in file order.
 pub async fn scan(
     context: &mut Context<'_>,
     name: &str,
@@ -52,7 +54,7 @@ pub async fn from_plan(
     let ImportOptions {
         file: name,
         as_they_were,
-        content,
+        content: planned_digest,
     } = recorded::options(parameters)?;
 
     if name == "-" && context.console.on_terminal() {
@@ -72,10 +74,10 @@ pub async fn from_plan(
     })?;
     let (lines, _) = scan(context, &name, file).await?;
 
-    if content != lines.digest() {
-        let what = file::display_name(&name);
+    if planned_digest != lines.digest() {
+        let source = file::display_name(&name);
         return Err(Error::conflict(format!(
-            "{what} differs from the file used for the plan; nothing was changed"
+            "{source} differs from the file used for the plan; nothing was changed"
         )));
     }
 
@@ -83,7 +85,7 @@ pub async fn from_plan(
         lines,
         name,
         as_they_were,
-        rerun: RerunGuard::recorded(parameters),
+        rerun: RerunGuard::from_recorded(parameters),
         author,
     })
 }
@@ -99,14 +101,15 @@ struct ImportOptions {
 pub struct ImportVerb {
     pub lines: ImportFile,
     pub name: String,
+    /// Whether to keep the recovery status of the dead letters, rather than hold them.
     pub as_they_were: bool,
     pub rerun: RerunGuard,
     pub author: NoteAuthor,
 }
 
 impl ImportVerb {
-    /// Checks the dead letters that the service would recover by itself. Those of purged streams
-    /// are never imported.
+    /// Checks the dead letters that the service would recover automatically. Those of purged
+    /// streams are never imported.
     async fn check_rerun(
         &self,
         tx: &mut ReadTx<'_>,
@@ -120,7 +123,7 @@ impl ImportVerb {
         let ids: Vec<Uuid> = planned
             .iter()
             .filter(|item| item.objections.is_empty())
-            .filter(|item| item.facts.as_ref().is_some_and(|arrival| arrival.due))
+            .filter(|item| item.facts.as_ref().is_some_and(|candidate| candidate.due))
             .map(|item| item.requested_id)
             .collect();
         if ids.is_empty() {
@@ -138,16 +141,18 @@ impl ImportVerb {
         Ok(())
     }
 
-    fn judge(
+    fn plan_item(
         &self,
         id: Uuid,
-        arrival: std::result::Result<ImportCandidate, String>,
+        candidate: std::result::Result<ImportCandidate, String>,
     ) -> PlannedItem<ImportCandidate> {
-        let arrival = match arrival {
-            Ok(arrival) => arrival,
-            Err(why) => {
-                let mut item =
-                    PlannedItem::unknown(id, format!("line {}: {why}", self.lines.line_number(id)));
+        let candidate = match candidate {
+            Ok(candidate) => candidate,
+            Err(reason) => {
+                let mut item = PlannedItem::unknown(
+                    id,
+                    format!("line {}: {reason}", self.lines.line_number(id)),
+                );
                 for objection in &mut item.objections {
                     objection.code = "malformed";
                 }
@@ -156,17 +161,17 @@ impl ImportVerb {
         };
 
         let mut objections = Vec::new();
-        if SourceTable::from_wh_name(&arrival.source_table).is_none() {
-            let unknown = format!("unknown source table '{}'", arrival.source_table);
-            objections.push(Objection::new("unknown-table", unknown));
+        if SourceTable::from_wh_name(&candidate.source_table).is_none() {
+            let message = format!("unknown source table '{}'", candidate.source_table);
+            objections.push(Objection::new("unknown-table", message));
         }
 
-        if arrival.there && arrival.same {
+        if candidate.there && candidate.same {
             objections.push(Objection::new(
                 "already-there",
                 "it already exists in the service",
             ));
-        } else if arrival.there {
+        } else if candidate.there {
             objections.push(Objection::new(
                 "differs",
                 "the service already has a different dead letter with this id, which is kept",
@@ -174,7 +179,7 @@ impl ImportVerb {
         }
 
         let mut warnings = Vec::new();
-        let effect = if !arrival.open {
+        let effect = if !candidate.open {
             "added unchanged (recovered or given up)"
         } else if self.as_they_were {
             warnings.push("the service may recover it immediately".to_owned());
@@ -186,15 +191,15 @@ impl ImportVerb {
         PlannedItem {
             requested_id: id,
             target: Some(ItemTarget {
-                source_table: table_name(&arrival.source_table),
-                message_id: arrival.source_id,
-                dead_letter_id: Some(arrival.dead_letter_id),
-                stream_id: arrival.stream_id,
+                source_table: table_name(&candidate.source_table),
+                message_id: candidate.source_id,
+                dead_letter_id: Some(candidate.dead_letter_id),
+                stream_id: candidate.stream_id,
             }),
             objections,
             warnings,
             effect: effect.to_owned(),
-            facts: Some(arrival),
+            facts: Some(candidate),
         }
     }
 }
@@ -225,11 +230,11 @@ impl Verb for ImportVerb {
     ) -> Result<Vec<PlannedItem<ImportCandidate>>> {
         let mut planned = Vec::with_capacity(ids.len());
         for batch in self.lines.batches(ids) {
-            let arrivals = copies::import_candidates(tx, &self.lines.lines(batch)?).await?;
+            let candidates = copies::import_candidates(tx, &self.lines.lines(batch)?).await?;
             let mut items: Vec<_> = batch
                 .iter()
-                .zip(arrivals)
-                .map(|(id, arrival)| self.judge(*id, arrival))
+                .zip(candidates)
+                .map(|(id, candidate)| self.plan_item(*id, candidate))
                 .collect();
             self.check_rerun(tx, &mut items).await?;
             planned.append(&mut items);
@@ -251,14 +256,14 @@ impl Verb for ImportVerb {
         let mut imported = BTreeMap::new();
         for batch in self.lines.batches(&ids) {
             let lines = self.lines.lines(batch)?;
-            let arrivals: Vec<&ImportCandidate> = items
+            let candidates: Vec<&ImportCandidate> = items
                 .iter()
                 .filter(|(_, item)| batch.contains(&item.requested_id))
                 .filter_map(|(_, item)| item.facts.as_ref())
                 .collect();
             let hold = !self.as_they_were;
             let entry = self.author.entry();
-            imported.extend(imports::import(tx, &lines, &arrivals, hold, entry).await?);
+            imported.extend(imports::import(tx, &lines, &candidates, hold, entry).await?);
         }
 
         let outcome = |item: &PlannedItem<ImportCandidate>| {

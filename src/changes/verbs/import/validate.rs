@@ -1,5 +1,5 @@
-//! Has the server parse every line of an import before the first one is inserted, so one bad value
-//! stops all of it.
+//! Makes the server parse every line of an import before the first one is inserted, so that one bad
+//! value stops the whole import.
 
 use std::collections::BTreeMap;
 
@@ -29,18 +29,18 @@ pub async fn check_values(
     for batch in ids.chunks(BATCH_LINES).flat_map(|ids| file.batches(ids)) {
         let lines = file.lines(batch)?;
         let check = async |tx: &mut ReadTx<'_>| {
-            let arrivals = import_candidates(tx, &lines).await?;
-            let mut bad = BadLines::default();
-            for ((id, line), arrival) in batch.iter().zip(&lines).zip(arrivals) {
-                let Err(why) = arrival else { continue };
-                let located = if bad.lists_more() {
-                    bad_column(tx, line).await?
+            let candidates = import_candidates(tx, &lines).await?;
+            let mut bad_lines = BadLines::default();
+            for ((id, line), candidate) in batch.iter().zip(&lines).zip(candidates) {
+                let Err(reason) = candidate else { continue };
+                let column_error = if bad_lines.lists_more() {
+                    find_bad_column(tx, line).await?
                 } else {
                     None
                 };
-                bad.add(file.line_number(*id), located.unwrap_or(why.into()));
+                bad_lines.add(file.line_number(*id), column_error.unwrap_or(reason.into()));
             }
-            Ok(bad)
+            Ok(bad_lines)
         };
         context.store.read(check).await?.refuse(name)?;
 
@@ -50,13 +50,13 @@ pub async fn check_values(
 }
 
 /// Finds the column by trying each value alone, because the server's error doesn't name it.
-async fn bad_column(tx: &mut ReadTx<'_>, line: &str) -> Result<Option<LineError>> {
+async fn find_bad_column(tx: &mut ReadTx<'_>, line: &str) -> Result<Option<LineError>> {
     let values: BTreeMap<String, Box<RawValue>> = serde_json::from_str(line).unwrap_or_default();
     for (column, value) in values {
-        let alone = format!("{{{}: {value}}}", serde_json::Value::from(column.as_str()));
-        if !fits(tx, alone).await? {
-            let why = format!("{value} is not a valid value for this column");
-            return Ok(Some(LineError::in_column(&column, why)));
+        let single_column = format!("{{{}: {value}}}", serde_json::Value::from(column.as_str()));
+        if !fits(tx, single_column).await? {
+            let reason = format!("{value} is not a valid value for this column");
+            return Ok(Some(LineError::in_column(&column, reason)));
         }
     }
     Ok(None)

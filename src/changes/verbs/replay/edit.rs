@@ -23,7 +23,7 @@ pub struct EditVerb {
     pub replay: ReplayVerb,
     pub options: ReplayOptions,
     pub edit: edits::BodyEdit,
-    /// The JSON paths that differ.
+    /// The JSON paths that differ between the old and the new body.
     pub changed: Vec<String>,
     pub actor: String,
     /// The line for the notes of the dead letter.
@@ -98,7 +98,7 @@ impl Verb for EditVerb {
     ) -> Result<Vec<ItemOutcome>> {
         let mut outcomes = Vec::with_capacity(items.len());
         for (ordinal, item) in items {
-            outcomes.push(self.send(tx, *ordinal, item).await?);
+            outcomes.push(self.requeue_edited(tx, *ordinal, item).await?);
         }
         Ok(outcomes)
     }
@@ -106,7 +106,7 @@ impl Verb for EditVerb {
 
 impl EditVerb {
     /// Inserts the edited message, gives up its dead letters, and wakes the workers.
-    async fn send(
+    async fn requeue_edited(
         &self,
         tx: &mut AuditedTx<'_>,
         ordinal: i32,
@@ -135,13 +135,13 @@ impl EditVerb {
         }
 
         let letter_state = self.give_up_original(tx, ordinal, letter).await?;
-        let others: Vec<Uuid> = choice
+        let other_ids: Vec<Uuid> = choice
             .others
             .iter()
             .map(|other| other.letter.dead_letter_id)
             .collect();
-        let replaced_by = vec![letter.dead_letter_id; others.len()];
-        let superseded = replay::supersede(tx, &others, &replaced_by).await?;
+        let replaced_by = vec![letter.dead_letter_id; other_ids.len()];
+        let superseded = replay::supersede(tx, &other_ids, &replaced_by).await?;
         let notified = wakeups::work(tx, table, &[item.facts.stream_id]).await?;
 
         let mut after = item.after(&superseded);
@@ -168,7 +168,7 @@ impl EditVerb {
         ordinal: i32,
         letter: &DeadLetter,
     ) -> Result<Value> {
-        let entry = OperatorNote {
+        let note = OperatorNote {
             actor: &self.actor,
             text: &self.note,
         };
@@ -178,7 +178,7 @@ impl EditVerb {
             OperatorDecision::GiveUp,
             &[(letter, None)],
             disposition,
-            entry,
+            note,
         )
         .await?;
         let Some(written) = given_up.get(&letter.dead_letter_id) else {

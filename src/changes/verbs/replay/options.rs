@@ -10,7 +10,7 @@ use crate::flags::at_least::at_least;
 use crate::flags::recorded::{self, overrides};
 
 /// After this many failures with the same signature in one generation, a replay needs `--again`.
-const MAX_INCARNATIONS: u32 = 2;
+const DEFAULT_MAX_INCARNATIONS: u32 = 2;
 
 overrides! {
     // Flags that override objections to a replay.
@@ -44,8 +44,8 @@ pub struct ReplayOptions {
     /// several tables.
     #[arg(skip)]
     pub table: Option<SourceTable>,
-    /// Whether the selection is a filter that does not explicitly ask for dead letters held by a
-    /// person.
+    // Skips the dead letters that an operator holds. It is set for a filter that does not select
+    // them explicitly. Stored plans have this option under the name `found_unasked`.
     #[arg(skip)]
     #[serde(default, rename = "found_unasked")]
     pub skip_held: bool,
@@ -56,7 +56,7 @@ pub struct ReplayOptions {
     #[arg(
         long,
         value_name = "N",
-        default_value_t = MAX_INCARNATIONS,
+        default_value_t = DEFAULT_MAX_INCARNATIONS,
         value_parser = at_least(1_u32)
     )]
     pub max_incarnations: u32,
@@ -80,7 +80,7 @@ impl Default for ReplayOptions {
             table: None,
             skip_held: false,
             overrides: ReplayOverrides::default(),
-            max_incarnations: MAX_INCARNATIONS,
+            max_incarnations: DEFAULT_MAX_INCARNATIONS,
             at_tail: false,
             restore_priority: false,
             reset_observations: false,
@@ -93,7 +93,7 @@ impl ReplayOptions {
     /// ignored.
     pub fn recorded(parameters: &Value) -> Result<Self> {
         Ok(Self {
-            overrides: ReplayOverrides::recorded(parameters),
+            overrides: ReplayOverrides::from_recorded(parameters),
             ..recorded::options(parameters)?
         })
     }

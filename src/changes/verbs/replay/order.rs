@@ -26,54 +26,55 @@ use crate::store::service::dead_letters::{replay_facts, replay_order};
 pub struct StreamOrder {
     queues: DeadLetterQueues,
     neighbours: BTreeMap<Uuid, WaitingNeighbours>,
-    former_places: BTreeMap<Uuid, FormerPlace>,
+    former_positions: BTreeMap<Uuid, FormerPlace>,
     later: BTreeMap<Uuid, LaterMessages>,
     later_ran: BTreeMap<Uuid, (LaterRan, String)>,
-    /// What is usual for the types of the received messages that the event store doesn't have.
-    habits: BTreeMap<String, TypicalColumns>,
+    /// The typical column values, by message type, for received messages that are not in the event
+    /// store.
+    typical_columns: BTreeMap<String, TypicalColumns>,
 }
 
 impl StreamOrder {
-    pub async fn read(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<Self> {
-        let found = replay_owners::find(tx, letters).await?;
-        let ids: BTreeSet<&Uuid> = letters.iter().collect();
-        let requested = letters_among(&found, |id| ids.contains(id));
-        let mut queries = vec![replay_facts::details_query(tx, &found, letters)];
+    pub async fn read(tx: &mut ReadTx<'_>, dead_letter_ids: &[Uuid]) -> Result<Self> {
+        let lookup = replay_owners::find(tx, dead_letter_ids).await?;
+        let ids: BTreeSet<&Uuid> = dead_letter_ids.iter().collect();
+        let requested = select_dead_letters(&lookup, |id| ids.contains(id));
+        let mut queries = vec![replay_facts::details_query(tx, &lookup, dead_letter_ids)];
         queries.extend(replay_order::stream_letters_query(tx, &requested));
         tx.prefetch(queries).await;
 
-        let (details, _) = replay_facts::details(tx, &found, letters).await?;
-        Self::read_with(tx, &found, &details).await
+        let (details, _) = replay_facts::details(tx, &lookup, dead_letter_ids).await?;
+        Self::read_with(tx, &lookup, &details).await
     }
 
     /// Like [`read`](Self::read), for the dead letters whose `details` are already known.
     pub(super) async fn read_with(
         tx: &mut ReadTx<'_>,
-        found: &ReplayCandidates,
+        lookup: &ReplayCandidates,
         details: &BTreeMap<Uuid, ReplayDetails>,
     ) -> Result<Self> {
-        let letters = letters_among(found, |id| details.contains_key(id));
+        let letters = select_dead_letters(lookup, |id| details.contains_key(id));
         let ids: Vec<Uuid> = details.keys().copied().collect();
-        let surroundings = replay_facts::surroundings(tx, found, &ids).await?;
+        let surroundings = replay_facts::surroundings(tx, lookup, &ids).await?;
 
-        let mut in_streams = replay_order::stream_letters(tx, &letters).await?;
-        drop_foreign(tx, &mut in_streams, details).await?;
-        let habits =
-            replay_facts::habits(tx, &types_to_sample(&letters, details, &in_streams)).await?;
-        for letter in in_streams
+        let mut stream_letters = replay_order::stream_letters(tx, &letters).await?;
+        drop_foreign(tx, &mut stream_letters, details).await?;
+        let sampled_types = types_to_sample(&letters, details, &stream_letters);
+        let typical_columns = replay_facts::habits(tx, &sampled_types).await?;
+        for letter in stream_letters
             .iter_mut()
             .filter(|letter| letter.is_event.is_none())
         {
-            letter.is_event = habits
+            letter.is_event = typical_columns
                 .get(&letter.message_type)
-                .and_then(|habits| habits.is_event);
+                .and_then(|columns| columns.is_event);
         }
 
-        let arrivals = unstored_inbox_events(&in_streams, details);
+        let arrivals = unstored_inbox_events(&stream_letters, details);
         let later_events = replay_order::later_events(tx, arrivals).await?;
 
         let mut later = BTreeMap::new();
-        let mut later_ran_by_letter = BTreeMap::new();
+        let mut later_ran_by_id = BTreeMap::new();
         for letter in letters {
             let id = letter.dead_letter_id;
             let messages = LaterMessages {
@@ -81,42 +82,42 @@ impl StreamOrder {
                 ..surroundings.later_messages(id, &details[&id])
             };
             if let Some(table) = replay_table(letter) {
-                later_ran_by_letter
-                    .insert(id, later_ran(table, letter.stream().is_some(), &messages));
+                later_ran_by_id.insert(id, later_ran(table, letter.stream().is_some(), &messages));
             }
             later.insert(id, messages);
         }
 
         Ok(Self {
-            queues: DeadLetterQueues::new(in_streams, tx.capabilities().orders_by_version()),
+            queues: DeadLetterQueues::new(stream_letters, tx.capabilities().orders_by_version()),
             neighbours: surroundings.neighbours,
-            former_places: details
+            former_positions: details
                 .iter()
                 .filter_map(|(&id, details)| Some((id, details.before?.place()?)))
                 .collect(),
             later,
-            later_ran: later_ran_by_letter,
-            habits,
+            later_ran: later_ran_by_id,
+            typical_columns,
         })
     }
 
-    /// Whether later messages have run since the dead letter died, and by what evidence.
-    pub fn later_ran(&self, letter: Uuid) -> Option<(LaterRan, String)> {
-        self.later_ran.get(&letter).cloned()
+    /// Whether later messages have run since the message was dead-lettered, and the evidence for
+    /// that.
+    pub fn later_ran(&self, dead_letter_id: Uuid) -> Option<(LaterRan, String)> {
+        self.later_ran.get(&dead_letter_id).cloned()
     }
 
     /// Objects if an earlier message of the stream is still a dead letter.
-    pub fn earlier_letters(&self, letter: Uuid, batch: &RequeueBatch) -> Option<Objection> {
-        self.queues.objection(letter, batch)
+    pub fn earlier_letters(&self, dead_letter_id: Uuid, batch: &RequeueBatch) -> Option<Objection> {
+        self.queues.objection(dead_letter_id, batch)
     }
 
-    /// Objects if the place that the row had before it was promoted is now ahead of an earlier
+    /// Objects if the position that the row had before it was promoted is now ahead of an earlier
     /// message.
-    pub fn earlier_requeued(&self, letter: Uuid) -> Option<Objection> {
-        let former = self.former_places.get(&letter)?;
-        let overtakes = former.overtakes(&self.neighbours(letter))
+    pub fn earlier_requeued(&self, dead_letter_id: Uuid) -> Option<Objection> {
+        let former = self.former_positions.get(&dead_letter_id)?;
+        let overtakes = former.overtakes(&self.neighbours(dead_letter_id))
             || self
-                .later(letter)
+                .later(dead_letter_id)
                 .events
                 .is_some_and(|events| events.follows_requeued);
         if !overtakes {
@@ -125,7 +126,7 @@ impl StreamOrder {
 
         let message = format!(
             "its former place is now ahead of an earlier message that was requeued; use {} instead",
-            command!("replay {letter}")
+            command!("replay {dead_letter_id}")
         );
         Some(Objection::unless(
             ALLOW_OUT_OF_ORDER,
@@ -134,28 +135,41 @@ impl StreamOrder {
         ))
     }
 
-    pub(super) fn later(&self, letter: Uuid) -> LaterMessages {
-        self.later.get(&letter).copied().unwrap_or_default()
+    pub(super) fn later(&self, dead_letter_id: Uuid) -> LaterMessages {
+        self.later.get(&dead_letter_id).copied().unwrap_or_default()
     }
 
-    pub(super) fn neighbours(&self, letter: Uuid) -> WaitingNeighbours {
-        self.neighbours.get(&letter).copied().unwrap_or_default()
+    pub(super) fn neighbours(&self, dead_letter_id: Uuid) -> WaitingNeighbours {
+        self.neighbours
+            .get(&dead_letter_id)
+            .copied()
+            .unwrap_or_default()
     }
 
     pub(super) fn habits(&self, message_type: &str) -> TypicalColumns {
-        self.habits.get(message_type).cloned().unwrap_or_default()
+        self.typical_columns
+            .get(message_type)
+            .cloned()
+            .unwrap_or_default()
     }
 
-    /// Whether the order of its stream depends on when the message returns.
-    pub(super) fn is_contested(&self, letter: Uuid) -> bool {
-        self.queues.has_neighbours(letter)
-            || self.later(letter).events.is_some_and(|later| later.waits)
+    /// Whether the order of a dead letter's stream depends on when its message is requeued.
+    pub(super) fn is_contested(&self, dead_letter_id: Uuid) -> bool {
+        self.queues.has_neighbours(dead_letter_id)
+            || self
+                .later(dead_letter_id)
+                .events
+                .is_some_and(|later| later.waits)
     }
 }
 
-/// The candidates also include the other dead letters of each message.
-fn letters_among(found: &ReplayCandidates, is_wanted: impl Fn(&Uuid) -> bool) -> Vec<&DeadLetter> {
-    found
+/// Picks the wanted dead letters from the candidates, which also include the other dead letters of
+/// each message.
+fn select_dead_letters(
+    lookup: &ReplayCandidates,
+    is_wanted: impl Fn(&Uuid) -> bool,
+) -> Vec<&DeadLetter> {
+    lookup
         .candidates
         .iter()
         .map(|candidate| candidate.letter.as_ref())
@@ -166,10 +180,10 @@ fn letters_among(found: &ReplayCandidates, is_wanted: impl Fn(&Uuid) -> bool) ->
 /// The requested dead letters of received events that the event store doesn't have, each with the
 /// time at which it first arrived, if that is known.
 fn unstored_inbox_events(
-    in_streams: &[StreamLetter],
+    stream_letters: &[StreamLetter],
     details: &BTreeMap<Uuid, ReplayDetails>,
 ) -> Vec<(Uuid, Option<Instant>)> {
-    in_streams
+    stream_letters
         .iter()
         .filter(|letter| letter.is_event == Some(true) && !letter.was_stored)
         .filter(|letter| letter.queue.table == WorkTable::Inbox)
@@ -181,12 +195,12 @@ fn unstored_inbox_events(
         .collect()
 }
 
-/// The types of the received messages for which the event store and the audit log leave questions
-/// open.
+/// The types of the received messages whose columns or kind can't be recovered from the event store
+/// or the audit log.
 fn types_to_sample(
     letters: &[&DeadLetter],
     details: &BTreeMap<Uuid, ReplayDetails>,
-    in_streams: &[StreamLetter],
+    stream_letters: &[StreamLetter],
 ) -> BTreeSet<String> {
     let needs_columns = |letter: &&&DeadLetter| {
         let details = &details[&letter.dead_letter_id];
@@ -199,16 +213,16 @@ fn types_to_sample(
         letter.queue.table == WorkTable::Inbox && letter.is_event.is_none()
     };
 
-    let own = letters
+    let requested_types = letters
         .iter()
         .filter(needs_columns)
         .map(|letter| &letter.message_type);
-    let others = in_streams
+    let other_types = stream_letters
         .iter()
         .filter(needs_kind)
         .map(|letter| &letter.message_type);
 
-    own.chain(others).cloned().collect()
+    requested_types.chain(other_types).cloned().collect()
 }
 
 /// Drops the dead letters of other services, which can be in this table and use the same stream ids
@@ -218,17 +232,17 @@ async fn drop_foreign(
     letters: &mut Vec<StreamLetter>,
     requested: &BTreeMap<Uuid, ReplayDetails>,
 ) -> Result<()> {
-    let others: Vec<Uuid> = letters
+    let other_ids: Vec<Uuid> = letters
         .iter()
         .map(|letter| letter.dead_letter_id)
         .filter(|id| !requested.contains_key(id))
         .collect();
-    if others.is_empty() || tx.capabilities().services.len() == 1 {
+    if other_ids.is_empty() || tx.capabilities().services.len() == 1 {
         return Ok(());
     }
 
-    let found = replay_owners::find(tx, &others).await?;
-    let foreign: BTreeSet<Uuid> = found
+    let lookup = replay_owners::find(tx, &other_ids).await?;
+    let foreign: BTreeSet<Uuid> = lookup
         .candidates
         .iter()
         .filter(|candidate| candidate.owner == DeadLetterOwner::Foreign)

@@ -38,8 +38,10 @@ use crate::store::service::messages::rerun;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::service_settings;
 
+/// The plan for replaying one dead letter.
 #[derive(Clone, Debug)]
 pub struct ReplayItem {
+    /// Everything that is known about the message and its dead letters.
     pub facts: ReplayFacts,
     /// Which columns are restored and which are lost.
     pub restoration: ColumnRestoration,
@@ -48,18 +50,18 @@ pub struct ReplayItem {
 /// Each id with the dead letter that it refers to, if any.
 type Choices = Vec<(Uuid, Option<DeadLetterChoice>)>;
 
-async fn resolve(
+async fn resolve_ids(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     options: &ReplayOptions,
 ) -> Result<(replay_owners::ReplayCandidates, Choices)> {
     tx.capabilities().require_work_columns()?;
-    let found = replay_owners::find(tx, ids).await?;
+    let candidates = replay_owners::find(tx, ids).await?;
     let choices = ids
         .iter()
-        .map(|&id| (id, choose(id, options.table, found.for_message(id))))
+        .map(|&id| (id, choose(id, options.table, candidates.for_message(id))))
         .collect();
-    Ok((found, choices))
+    Ok((candidates, choices))
 }
 
 /// Finds the same dead letters as [`plan`], only to lock them. The objections are incomplete.
@@ -68,16 +70,18 @@ pub(super) async fn locate(
     ids: &[Uuid],
     options: &ReplayOptions,
 ) -> Result<Vec<PlannedItem<DeadLetterChoice>>> {
-    let (found, choices) = resolve(tx, ids, options).await?;
-    let locate = |(named, choice): (Uuid, Option<DeadLetterChoice>)| {
-        if let Some(letter) = unreadable(&found.unreadable, named) {
-            return dead_letters::unreadable(named, letter);
+    let (candidates, choices) = resolve_ids(tx, ids, options).await?;
+    let locate = |(requested_id, choice): (Uuid, Option<DeadLetterChoice>)| {
+        if let Some(letter) = find_unreadable(&candidates.unreadable, requested_id) {
+            return dead_letters::unreadable(requested_id, letter);
         }
 
         let choice = choice.filter(|choice| choice.ambiguous.is_empty());
         PlannedItem {
-            requested_id: named,
-            target: choice.as_ref().map(|choice| target(&choice.chosen.letter)),
+            requested_id,
+            target: choice
+                .as_ref()
+                .map(|choice| item_target(&choice.chosen.letter)),
             objections: Vec::new(),
             warnings: Vec::new(),
             effect: String::new(),
@@ -88,10 +92,10 @@ pub(super) async fn locate(
     Ok(choices.into_iter().map(locate).collect())
 }
 
-fn unreadable(letters: &[UnreadableLetter], named: Uuid) -> Option<&UnreadableLetter> {
+fn find_unreadable(letters: &[UnreadableLetter], requested_id: Uuid) -> Option<&UnreadableLetter> {
     letters
         .iter()
-        .find(|letter| letter.dead_letter_id == named || letter.source_id == named)
+        .find(|letter| letter.dead_letter_id == requested_id || letter.source_id == requested_id)
 }
 
 /// Resolves the ids, collects the objections, and places each message.
@@ -101,54 +105,56 @@ pub async fn plan(
     options: &ReplayOptions,
     sagas: SagaLookup<'_>,
 ) -> Result<Vec<PlannedItem<ReplayItem>>> {
-    let (found, choices) = resolve(tx, ids, options).await?;
+    let (candidates, choices) = resolve_ids(tx, ids, options).await?;
     let letters: Vec<&DeadLetter> = choices
         .iter()
         .filter_map(|(_, choice)| choice.as_ref())
         .map(|choice| choice.chosen.letter.as_ref())
         .collect();
-    let chosen: BTreeSet<Uuid> = letters.iter().map(|letter| letter.dead_letter_id).collect();
-    let chosen = Vec::from_iter(chosen);
+    let chosen_ids: BTreeSet<Uuid> = letters.iter().map(|letter| letter.dead_letter_id).collect();
+    let chosen_ids = Vec::from_iter(chosen_ids);
 
     let unknown = UnknownIds::read(tx, &choices, options).await?;
-    if chosen.is_empty() && found.unreadable.is_empty() {
+    if chosen_ids.is_empty() && candidates.unreadable.is_empty() {
         return Ok(choices
             .into_iter()
             .map(|(id, _)| unknown.planned(id))
             .collect());
     }
 
-    let planner = ReplayPlanner::read(tx, options, sagas, &found, &letters, &chosen).await?;
-    let mut planned = planner.judge_all(choices, &found.unreadable, &unknown)?;
-    planner.check_earlier_letters(&mut planned);
-    planner.place(&mut planned);
+    let planner =
+        ReplayPlanner::read(tx, options, sagas, &candidates, &letters, &chosen_ids).await?;
+    let mut planned = planner.plan_items(choices, &candidates.unreadable, &unknown)?;
+    planner.object_to_overtaking(&mut planned);
+    planner.place_outbox_rows(&mut planned);
     for item in &mut planned {
-        planner.finish(item);
+        planner.finish_item(item);
     }
 
-    warn_about_campaigns(tx, &chosen, &mut planned).await?;
+    warn_about_campaigns(tx, &chosen_ids, &mut planned).await?;
     Ok(planned)
 }
 
 async fn warn_about_campaigns(
     tx: &mut ReadTx<'_>,
-    letters: &[Uuid],
+    dead_letter_ids: &[Uuid],
     planned: &mut [PlannedItem<ReplayItem>],
 ) -> Result<()> {
-    let campaigns = campaigns::by_dead_letter(tx, letters, false).await?;
+    let count_cohort = false;
+    let campaigns = campaigns::by_dead_letter(tx, dead_letter_ids, count_cohort).await?;
     for item in planned {
         if let Some(target) = &item.target
-            && let Some(letter) = target.dead_letter_id
-            && let Some((cohort, probe)) = campaigns.get(&letter)
+            && let Some(dead_letter_id) = target.dead_letter_id
+            && let Some((cohort, is_probe)) = campaigns.get(&dead_letter_id)
         {
-            item.warnings.extend(cohort.warning(*probe));
+            item.warnings.extend(cohort.warning(*is_probe));
         }
     }
     Ok(())
 }
 
-/// Refuses a message id that has dead letters from several tables.
-fn ambiguous(named: Uuid, letters: &[Rc<DeadLetter>]) -> PlannedItem<ReplayItem> {
+/// Builds a refused item for a message id that has dead letters from several tables.
+fn ambiguous_item(requested_id: Uuid, letters: &[Rc<DeadLetter>]) -> PlannedItem<ReplayItem> {
     let candidates: Vec<String> = letters
         .iter()
         .map(|letter| {
@@ -166,10 +172,10 @@ fn ambiguous(named: Uuid, letters: &[Rc<DeadLetter>]) -> PlannedItem<ReplayItem>
          {candidates}"
     );
 
-    PlannedItem::ambiguous(named, message)
+    PlannedItem::ambiguous(requested_id, message)
 }
 
-fn target(letter: &DeadLetter) -> ItemTarget {
+fn item_target(letter: &DeadLetter) -> ItemTarget {
     ItemTarget {
         source_table: table_name(&letter.source_table),
         message_id: letter.source_id,
@@ -178,7 +184,7 @@ fn target(letter: &DeadLetter) -> ItemTarget {
     }
 }
 
-/// The facts that were read from the database for all items.
+/// Plans the items of a batch from the facts that were read from the database for all of them.
 struct ReplayPlanner<'a> {
     /// Whether only the service can requeue inbox messages, and one of its instances is alive.
     service_takes_inbox: bool,
@@ -192,7 +198,8 @@ struct ReplayPlanner<'a> {
     /// Why the details of a dead letter could not be read, by its id.
     unreadable_details: BTreeMap<Uuid, String>,
     order: StreamOrder,
-    deaths: BTreeMap<Uuid, usize>,
+    /// How many times each dead letter's message has failed with the same error.
+    same_error_counts: BTreeMap<Uuid, usize>,
     evidence: rerun::EvidenceById,
     sagas: BTreeMap<Uuid, MessageSagas>,
 }
@@ -203,13 +210,13 @@ impl<'a> ReplayPlanner<'a> {
         tx: &mut ReadTx<'_>,
         options: &'a ReplayOptions,
         sagas: SagaLookup<'_>,
-        found: &replay_owners::ReplayCandidates,
+        candidates: &replay_owners::ReplayCandidates,
         letters: &[&DeadLetter],
         ids: &[Uuid],
     ) -> Result<Self> {
-        let (details, unreadable_details) = replay_facts::details(tx, found, ids).await?;
-        let order = StreamOrder::read_with(tx, found, &details).await?;
-        let deaths = replay_facts::deaths(tx, found, ids).await?;
+        let (details, unreadable_details) = replay_facts::details(tx, candidates, ids).await?;
+        let order = StreamOrder::read_with(tx, candidates, &details).await?;
+        let same_error_counts = replay_facts::deaths(tx, candidates, ids).await?;
         let evidence = rerun::for_dead_letters(tx, ids.to_vec()).await?;
         let retention = service_settings::stuck_inbox_retention(tx).await?;
         let sagas = super::sagas::by_dead_letter(tx, sagas, letters.iter().copied()).await?;
@@ -239,14 +246,14 @@ impl<'a> ReplayPlanner<'a> {
             details,
             unreadable_details,
             order,
-            deaths,
+            same_error_counts,
             evidence,
             sagas,
         })
     }
 
     /// Plans each id on its own, in the given order.
-    fn judge_all(
+    fn plan_items(
         &self,
         choices: Choices,
         unreadable_letters: &[UnreadableLetter],
@@ -254,41 +261,45 @@ impl<'a> ReplayPlanner<'a> {
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
         let mut first_by_message: BTreeMap<(Option<WorkTable>, Uuid), Uuid> = BTreeMap::new();
         let mut planned = Vec::with_capacity(choices.len());
-        for (named, choice) in choices {
-            if let Some(letter) = unreadable(unreadable_letters, named) {
-                planned.push(dead_letters::unreadable(named, letter));
+        for (requested_id, choice) in choices {
+            if let Some(letter) = find_unreadable(unreadable_letters, requested_id) {
+                planned.push(dead_letters::unreadable(requested_id, letter));
                 continue;
             }
             let Some(choice) = choice else {
-                planned.push(unknown.planned(named));
+                planned.push(unknown.planned(requested_id));
                 continue;
             };
             if !choice.ambiguous.is_empty() {
-                planned.push(ambiguous(named, &choice.ambiguous));
+                planned.push(ambiguous_item(requested_id, &choice.ambiguous));
                 continue;
             }
             let letter = &choice.chosen.letter;
-            if let Some(why) = self.unreadable_details.get(&letter.dead_letter_id) {
-                planned.push(PlannedItem::unreadable(named, target(letter), why));
+            if let Some(reason) = self.unreadable_details.get(&letter.dead_letter_id) {
+                planned.push(PlannedItem::unreadable(
+                    requested_id,
+                    item_target(letter),
+                    reason,
+                ));
                 continue;
             }
 
-            // An outdated dead letter is refused anyway, and must not take the turn of the newer
-            // one.
-            let first = if choice.newer.is_some() {
-                named
+            // An outdated dead letter is refused anyway, so it must not make the newer one count as
+            // a duplicate.
+            let first_id = if choice.newer.is_some() {
+                requested_id
             } else {
                 let message = (replay_table(letter), letter.source_id);
-                *first_by_message.entry(message).or_insert(named)
+                *first_by_message.entry(message).or_insert(requested_id)
             };
-            let duplicate_of = (first != named).then_some(first);
+            let duplicate_of = (first_id != requested_id).then_some(first_id);
             let rival = unreadable_letters
                 .iter()
                 .find(|other| other.source_id == letter.source_id)
                 .map(unknown_rival);
             let sagas = self.sagas.get(&letter.dead_letter_id);
 
-            let mut item = self.judge(named, choice, duplicate_of)?;
+            let mut item = self.plan_item(requested_id, choice, duplicate_of)?;
             item.objections.extend(rival);
             if let Some(sagas) = sagas {
                 sagas.add_to(&mut item);
@@ -298,9 +309,9 @@ impl<'a> ReplayPlanner<'a> {
         Ok(planned)
     }
 
-    fn judge(
+    fn plan_item(
         &self,
-        named: Uuid,
+        requested_id: Uuid,
         choice: DeadLetterChoice,
         duplicate_of: Option<Uuid>,
     ) -> Result<PlannedItem<ReplayItem>> {
@@ -312,7 +323,7 @@ impl<'a> ReplayPlanner<'a> {
         };
 
         let table = replay_table(letter);
-        let target = target(letter);
+        let target = item_target(letter);
         let mut facts = ReplayFacts {
             table,
             handed_over: false,
@@ -324,7 +335,7 @@ impl<'a> ReplayPlanner<'a> {
                 .unwrap_or_else(|| (LaterRan::Unknown, "its table is unknown".to_owned())),
             place: StreamPlacement::Alone(self.time_without_neighbours(table, &details)),
             position: None,
-            same_error_incarnations: self.deaths.get(&id).copied().unwrap_or_default(),
+            same_error_incarnations: self.same_error_counts.get(&id).copied().unwrap_or_default(),
             duplicate_item: duplicate_of,
             details,
             evidence: self.evidence.get(&id).cloned().unwrap_or_default(),
@@ -341,7 +352,7 @@ impl<'a> ReplayPlanner<'a> {
 
         let objections = objections(&facts, &restoration, self.rules);
         Ok(PlannedItem {
-            requested_id: named,
+            requested_id,
             target: Some(target),
             objections,
             warnings: Vec::new(),
@@ -350,26 +361,25 @@ impl<'a> ReplayPlanner<'a> {
         })
     }
 
-    /// Whether to leave an inbox message to the service. `restoration` is what we could do
-    /// ourselves.
+    /// Whether to leave an inbox message to the service. `restoration` describes the columns that
+    /// whizbang could restore if it requeued the message itself.
     fn hands_over(&self, facts: &ReplayFacts, restoration: &ColumnRestoration) -> bool {
         let letter = &facts.choice.chosen.letter;
         // If its policy allows no attempts, the service would only hold the message again.
-        let service_can = self.service_takes_inbox
+        let service_can_requeue = self.service_takes_inbox
             && facts.table == Some(WorkTable::Inbox)
             && policy(letter.failure_reason).max_attempts > 0;
 
-        // The service requeues at a time and in an order of its own, which would decide the order
-        // of the events.
-        let we_must = self.order.is_contested(letter.dead_letter_id);
-        let we_can = restoration.truly_lost().next().is_none();
-        service_can && !(we_must && we_can)
+        // The service chooses when and in which order it requeues, which could reorder the events.
+        let order_matters = self.order.is_contested(letter.dead_letter_id);
+        let can_requeue_losslessly = restoration.truly_lost().next().is_none();
+        service_can_requeue && !(order_matters && can_requeue_losslessly)
     }
 
     /// Objects to the items that would overtake a dead letter, which depends on how the other items
     /// are requeued.
-    fn check_earlier_letters(&self, planned: &mut [PlannedItem<ReplayItem>]) {
-        let member = |item: &PlannedItem<ReplayItem>| {
+    fn object_to_overtaking(&self, planned: &mut [PlannedItem<ReplayItem>]) {
+        let batch_entry = |item: &PlannedItem<ReplayItem>| {
             let requeue = if item.facts.as_ref()?.facts.handed_over {
                 RequeueTime::AtNextScan
             } else {
@@ -377,7 +387,7 @@ impl<'a> ReplayPlanner<'a> {
             };
             Some((item.dead_letter_id()?, requeue))
         };
-        let batch: RequeueBatch = planned.iter().filter_map(member).collect();
+        let batch: RequeueBatch = planned.iter().filter_map(batch_entry).collect();
 
         for item in planned.iter_mut().filter(|item| item.facts.is_some()) {
             let objection = item
@@ -409,7 +419,7 @@ impl<'a> ReplayPlanner<'a> {
     }
 
     /// Places the accepted outbox rows of each stream in id order.
-    fn place(&self, planned: &mut [PlannedItem<ReplayItem>]) {
+    fn place_outbox_rows(&self, planned: &mut [PlannedItem<ReplayItem>]) {
         let overrides = self.options.overrides.override_flags();
         let mut streams: BTreeMap<Uuid, Vec<(Uuid, usize)>> = BTreeMap::new();
         for (index, item) in planned.iter().enumerate() {
@@ -434,7 +444,7 @@ impl<'a> ReplayPlanner<'a> {
             let unplaced: Vec<UnplacedMessage> = indexes
                 .iter()
                 .filter_map(|&index| planned[index].facts.as_ref())
-                .map(|item| self.unplaced(item))
+                .map(|item| self.to_unplaced(item))
                 .collect();
             let places = place(&unplaced, self.now, self.options.at_tail);
 
@@ -448,7 +458,7 @@ impl<'a> ReplayPlanner<'a> {
     }
 
     /// Adds the objections, the warnings and the effect, which depend on where an item is placed.
-    fn finish(&self, item: &mut PlannedItem<ReplayItem>) {
+    fn finish_item(&self, item: &mut PlannedItem<ReplayItem>) {
         let Some(replay) = &item.facts else { return };
         let facts = &replay.facts;
 
@@ -478,10 +488,10 @@ impl<'a> ReplayPlanner<'a> {
             }
         }
 
-        item.effect = replay.effect();
+        item.effect = replay.describe_effect();
     }
 
-    fn unplaced(&self, item: &ReplayItem) -> UnplacedMessage {
+    fn to_unplaced(&self, item: &ReplayItem) -> UnplacedMessage {
         let letter = &item.facts.choice.chosen.letter;
         let details = &item.facts.details;
 
@@ -508,7 +518,7 @@ impl<'a> ReplayPlanner<'a> {
 }
 
 impl ReplayItem {
-    fn effect(&self) -> String {
+    fn describe_effect(&self) -> String {
         let facts = &self.facts;
         let mut effect = match facts.table {
             _ if facts.handed_over => "will be requeued automatically by the service".to_owned(),
@@ -528,14 +538,14 @@ impl ReplayItem {
             None => return String::new(),
         };
 
-        let given_up = facts.choice.others.len();
-        if given_up > 0 && is_unrecovered(&facts.choice.chosen.letter) {
-            let what = if given_up == 1 {
+        let superseded_count = facts.choice.others.len();
+        if superseded_count > 0 && is_unrecovered(&facts.choice.chosen.letter) {
+            let subject = if superseded_count == 1 {
                 "dead letter for this message is"
             } else {
                 "dead letters for this message are"
             };
-            effect.push_str(&format!("; {given_up} other {what} given up"));
+            effect.push_str(&format!("; {superseded_count} other {subject} given up"));
         }
 
         let lost: Vec<&str> = self.restoration.truly_lost().collect();

@@ -16,13 +16,13 @@ use crate::store::{ReadTx, Store};
 /// The timeout of each statement. It is short, because read-only commands must answer at once.
 const STATEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What a replay without further flags would do with a dead letter.
+/// The predicted result of replaying a dead letter without override flags.
 #[derive(Clone, Debug)]
 pub struct ReplayOutlook {
     pub replayable: bool,
     /// The effect, or the reason for the refusal, without a full stop.
     pub why: String,
-    /// Whether it could be replayed together with the earlier dead letters of its stream.
+    /// Whether the dead letter could be replayed together with the earlier ones of its stream.
     pub replayable_in_bulk: bool,
     /// The flags that a replay needs, or `None` if no flag helps.
     pub flags: Option<Vec<&'static str>>,
@@ -43,7 +43,7 @@ impl ReplayOutlook {
             };
         }
 
-        let why: Vec<&str> = decisive
+        let reasons: Vec<&str> = decisive
             .iter()
             .map(|objection| objection.message.as_str())
             .collect();
@@ -55,13 +55,13 @@ impl ReplayOutlook {
 
         Self {
             replayable: false,
-            why: why.join("; "),
+            why: reasons.join("; "),
             replayable_in_bulk,
             flags: flags.map(Vec::from_iter),
         }
     }
 
-    /// As a sentence without a full stop.
+    /// Describes the outlook as a sentence without a full stop.
     pub fn sentence(&self) -> String {
         if self.replayable {
             format!("it can be replayed, and {}", self.why)
@@ -70,7 +70,7 @@ impl ReplayOutlook {
         }
     }
 
-    /// The end of a sentence that names the override flags, if any would help.
+    /// Formats the end of a sentence that names the override flags. It is empty if none would help.
     pub fn remedy(&self) -> String {
         match self.flags.as_deref() {
             None | Some([]) => String::new(),
@@ -87,23 +87,23 @@ impl ReplayOutlook {
 pub async fn outlooks(
     store: &mut Store,
     settings: &Settings,
-    letters: &[(String, Uuid)],
+    dead_letter_ids: &[(String, Uuid)],
 ) -> Result<BTreeMap<Uuid, ReplayOutlook>> {
-    let mut services: BTreeMap<&str, Vec<Uuid>> = BTreeMap::new();
-    for (service, letter) in letters {
-        services.entry(service).or_default().push(*letter);
+    let mut ids_by_service: BTreeMap<&str, Vec<Uuid>> = BTreeMap::new();
+    for (service, id) in dead_letter_ids {
+        ids_by_service.entry(service).or_default().push(*id);
     }
 
     let mut outlooks = BTreeMap::new();
-    for (service, letters) in services {
-        let judge = async |tx: &mut ReadTx<'_>| {
+    for (service, dead_letter_ids) in ids_by_service {
+        let plan_replay = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(STATEMENT_TIMEOUT).await?;
             ReplayVerb::new(ReplayOptions::default(), settings)?
-                .plan(tx, &letters)
+                .plan(tx, &dead_letter_ids)
                 .await
         };
 
-        match store.read_service(service, judge).await {
+        match store.read_service(service, plan_replay).await {
             Ok(planned) => {
                 outlooks.extend(
                     planned

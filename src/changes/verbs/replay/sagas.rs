@@ -33,16 +33,16 @@ pub(super) fn definitions_to_check<'s>(
 
 /// Finds the sagas of the messages, by dead letter.
 ///
-/// Projections are exempt, because they only follow what happened and must catch up. An unreadable
+/// Projections are exempt, because they only reflect past events and must catch up. An unreadable
 /// saga is an error, unless closed sagas are included; then it is reported as unknown.
 pub(super) async fn by_dead_letter(
     tx: &mut ReadTx<'_>,
-    sought: SagaLookup<'_>,
+    lookup: SagaLookup<'_>,
     letters: impl Iterator<Item = &DeadLetter>,
 ) -> Result<BTreeMap<Uuid, MessageSagas>> {
     let streams: BTreeMap<Uuid, Option<Uuid>> = letters
         .filter(|letter| replay_table(letter) != Some(WorkTable::Perspective))
         .map(|letter| (letter.dead_letter_id, letter.stream()))
         .collect();
-    closed_sagas::by_dead_letter(tx, sought, &Vec::from_iter(streams)).await
+    closed_sagas::by_dead_letter(tx, lookup, &Vec::from_iter(streams)).await
 }

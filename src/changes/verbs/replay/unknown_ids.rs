@@ -16,7 +16,7 @@ use crate::store::service::messages::other_ids;
 
 pub(super) struct UnknownIds {
     table: Option<SourceTable>,
-    /// What each id refers to instead.
+    /// The objects that the ids refer to instead, such as work rows.
     others: BTreeMap<Uuid, OtherId>,
 }
 
@@ -38,24 +38,27 @@ impl UnknownIds {
         })
     }
 
-    pub(super) fn planned(&self, named: Uuid) -> PlannedItem<ReplayItem> {
+    pub(super) fn planned(&self, requested_id: Uuid) -> PlannedItem<ReplayItem> {
         // An id known only from the audit log may still have a dead letter that `--table` excluded.
-        let may_be_elsewhere =
+        let may_be_in_other_table =
             |other: &&OtherId| self.table.is_some() && matches!(other, OtherId::Recorded { .. });
         let other = self
             .others
-            .get(&named)
-            .filter(|other| !may_be_elsewhere(other));
+            .get(&requested_id)
+            .filter(|other| !may_be_in_other_table(other));
         let message = match (other, self.table) {
             (Some(other), _) => {
-                format!("no dead letter has this id: {}", other.sentence(named, ""))
+                format!(
+                    "no dead letter has this id: {}",
+                    other.sentence(requested_id, "")
+                )
             }
             (None, Some(table)) => {
                 format!("no dead letter from the {table} has this id or message id")
             }
-            (None, None) => not_found_message(named),
+            (None, None) => not_found_message(requested_id),
         };
 
-        PlannedItem::unknown(named, message)
+        PlannedItem::unknown(requested_id, message)
     }
 }

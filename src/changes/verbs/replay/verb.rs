@@ -42,7 +42,7 @@ pub struct ReplayVerb {
     sagas: Vec<SagaDefinition>,
     library_sagas: bool,
     /// The service's number of partitions, cached on first use.
-    partitions: Cell<Option<i32>>,
+    partition_count: Cell<Option<i32>>,
 }
 
 /// Rebuilds the verb from a recorded plan.
@@ -52,13 +52,13 @@ pub struct ReplayVerb {
 pub fn from_plan(parameters: &Value, settings: &Settings) -> Result<impl Verb + use<>> {
     let options = ReplayOptions::recorded(parameters)?;
     let sagas = sagas::definitions_to_check(settings, &options)?;
-    let planned = parameters["sagas"]
+    let planned_names = parameters["sagas"]
         .as_array()
         .into_iter()
         .flatten()
         .filter_map(Value::as_str);
 
-    for name in planned {
+    for name in planned_names {
         if !sagas.iter().any(|saga| saga.name == name) {
             let message = format!(
                 "the plan checked {name} sagas, but the current configuration doesn't define them"
@@ -85,7 +85,7 @@ impl ReplayVerb {
             options,
             sagas,
             library_sagas: settings.library_sagas.value,
-            partitions: Cell::new(None),
+            partition_count: Cell::new(None),
         })
     }
 }
@@ -178,16 +178,16 @@ impl Verb for ReplayVerb {
         let mut errors = replay_facts::error_texts(tx, ids).await?;
 
         let mut subjects = BTreeMap::new();
-        for (named, item) in items {
+        for (requested_id, item) in items {
             let letter = &item.facts.choice.chosen.letter;
             let error = errors.remove(&letter.dead_letter_id);
-            subjects.insert(named, ItemSubject::from_dead_letter(letter, error));
+            subjects.insert(requested_id, ItemSubject::from_dead_letter(letter, error));
         }
         Ok(subjects)
     }
 
-    /// Without the outbox's index by stream, every chunk scans the outbox, so larger chunks are
-    /// faster.
+    /// Uses larger chunks if the outbox has no index by stream. Every chunk then scans the outbox,
+    /// so fewer chunks are faster.
     ///
     /// Even larger chunks would need too many stream locks ([`replay::lock_streams`]), and two
     /// connections would wait for each other.
@@ -222,11 +222,12 @@ impl Verb for ReplayVerb {
             return replay::lock(tx, ids).await.map(Locks::without_lookup);
         }
 
-        let found = locate(tx, ids, &self.options).await?;
-        let choices = || found.iter().filter_map(|item| item.facts.as_ref());
-        let letters: BTreeSet<Uuid> = choices().flat_map(affected_dead_letters).collect();
-        let letters = Vec::from_iter(letters);
-        let locked = dead_letters::lock(tx, &letters, ids.len() == 1).await?;
+        let located = locate(tx, ids, &self.options).await?;
+        let choices = || located.iter().filter_map(|item| item.facts.as_ref());
+        let dead_letter_ids: BTreeSet<Uuid> = choices().flat_map(affected_dead_letters).collect();
+        let dead_letter_ids = Vec::from_iter(dead_letter_ids);
+        let wait_for_lock = ids.len() == 1;
+        let locked = dead_letters::lock(tx, &dead_letter_ids, wait_for_lock).await?;
 
         let streams: Vec<Uuid> = choices()
             .filter(|choice| replay_table(&choice.chosen.letter) == Some(WorkTable::Outbox))
@@ -234,7 +235,7 @@ impl Verb for ReplayVerb {
             .collect();
         replay::lock_streams(tx, &streams).await?;
 
-        Ok(Locks::new(locked, found))
+        Ok(Locks::new(locked, located))
     }
 
     async fn apply(
@@ -249,16 +250,16 @@ impl Verb for ReplayVerb {
 
         let mut effects = ReplayEffects::default();
         for table in WorkTable::ALL {
-            let (for_service, for_us): (Vec<&ReplayItem>, Vec<&ReplayItem>) =
+            let (to_hand_over, to_requeue): (Vec<&ReplayItem>, Vec<&ReplayItem>) =
                 items_in_stream_order(items, table)
                     .into_iter()
                     .partition(|item| item.facts.handed_over);
-            self.hand_to_service(tx, table, &for_service, &mut effects)
+            self.hand_to_service(tx, table, &to_hand_over, &mut effects)
                 .await?;
-            self.requeue(tx, table, &for_us, &mut effects).await?;
+            self.requeue(tx, table, &to_requeue, &mut effects).await?;
         }
 
-        let (mut outcomes, requeued) = effects.outcomes(items);
+        let (mut outcomes, requeued) = effects.build_outcomes(items);
         if recording == ReplayRecording::LeftToService {
             record_recovering(tx, &requeued, &effects, &mut outcomes).await?;
         } else {
@@ -302,11 +303,11 @@ struct RequeuedItem<'a> {
     outcome_index: usize,
 }
 
-/// What a replay has done so far, besides changing the rows and their dead letters.
+/// The side effects of a replay so far, besides the changes to its rows and their dead letters.
 #[derive(Default)]
 struct ReplayEffects {
-    /// Who was woken for each message that was requeued or handed to the service.
-    notified: BTreeMap<(WorkTable, Uuid), WokenInstances>,
+    /// The instances that were woken for each message that was requeued or handed to the service.
+    woken: BTreeMap<(WorkTable, Uuid), WokenInstances>,
     /// The earlier state of the dead letters that were given up.
     superseded: BTreeMap<Uuid, Value>,
     /// The earlier observation counts, by message.
@@ -316,7 +317,7 @@ struct ReplayEffects {
 impl ReplayEffects {
     /// Returns an outcome for each item, still without its `after` value, and the items that were
     /// requeued.
-    fn outcomes<'a>(
+    fn build_outcomes<'a>(
         &self,
         items: &[(i32, &'a PlannedItem<ReplayItem>)],
     ) -> (Vec<ItemOutcome>, Vec<RequeuedItem<'a>>) {
@@ -325,14 +326,14 @@ impl ReplayEffects {
         for &(ordinal, planned) in items {
             if let Some(item) = &planned.facts
                 && let Some(table) = item.facts.table
-                && let Some(notified) = self.notified.get(&(table, message_id(item)))
+                && let Some(woken) = self.woken.get(&(table, message_id(item)))
             {
                 requeued.push(RequeuedItem {
                     ordinal,
                     item,
                     outcome_index: outcomes.len(),
                 });
-                let message = format!("{}; {}", planned.effect, notified.phrase());
+                let message = format!("{}; {}", planned.effect, woken.phrase());
                 outcomes.push(done(planned, message, Value::Null));
             } else {
                 outcomes.push(moved(planned));
@@ -342,7 +343,7 @@ impl ReplayEffects {
     }
 
     /// Builds an item's `after` value for the audit log.
-    fn after(&self, item: &ReplayItem) -> Value {
+    fn audit_after(&self, item: &ReplayItem) -> Value {
         let mut after = item.after(&self.superseded);
         if let Some(observed) = self.observed.get(&message_id(item)) {
             after["observations"] = observed.recorded();
@@ -367,7 +368,7 @@ fn items_in_stream_order<'a>(
 }
 
 impl ReplayVerb {
-    /// Leaves it to the service's recovery to requeue the messages, and wakes it.
+    /// Hands the messages to the service's recovery, and wakes the service.
     async fn hand_to_service(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -387,9 +388,10 @@ impl ReplayVerb {
         self.update_related_rows_and_wake(tx, table, items, effects)
             .await?;
 
-        let everyone = WokenInstances::Everyone(wakeups::everyone(tx, wakeups::DEAD_LETTER).await?);
+        let instance_count = wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;
+        let woken = WokenInstances::Everyone(instance_count);
         for item in items {
-            effects.notified.insert((table, message_id(item)), everyone);
+            effects.woken.insert((table, message_id(item)), woken);
         }
         Ok(())
     }
@@ -424,11 +426,11 @@ impl ReplayVerb {
             return Ok(());
         }
 
-        let owners = self
+        let woken = self
             .update_related_rows_and_wake(tx, table, &inserted, effects)
             .await?;
         for id in inserted_ids {
-            effects.notified.insert((table, id), owners);
+            effects.woken.insert((table, id), woken);
         }
         Ok(())
     }
@@ -440,12 +442,12 @@ impl ReplayVerb {
         table: WorkTable,
         replays: &[MessageToRequeue],
     ) -> Result<()> {
-        let partitions = match self.partitions.get() {
+        let partition_count = match self.partition_count.get() {
             Some(cached) => cached,
             None => recovery::partitions(tx).await?,
         };
-        self.partitions.set(Some(partitions));
-        recovery::recover(tx, table, replays, partitions).await
+        self.partition_count.set(Some(partition_count));
+        recovery::recover(tx, table, replays, partition_count).await
     }
 
     /// Updates observation counts as the service's recovery would, supersedes other dead letters so
@@ -459,9 +461,9 @@ impl ReplayVerb {
     ) -> Result<WokenInstances> {
         // If the service's own function requeues the messages, it also updates their observation
         // counts.
-        let service_counts = tx.capabilities().recovery().follows_message;
+        let service_updates_counts = tx.capabilities().recovery().follows_message;
         let reset = self.options.reset_observations;
-        if table == WorkTable::Inbox && (!service_counts || reset) {
+        if table == WorkTable::Inbox && (!service_updates_counts || reset) {
             let messages: Vec<Uuid> = items.iter().map(|item| message_id(item)).collect();
             let observed = replay::observe(tx, &messages, reset).await?;
             effects.observed.extend(observed);
@@ -490,11 +492,11 @@ async fn record_recovering(
     effects: &ReplayEffects,
     outcomes: &mut [ItemOutcome],
 ) -> Result<()> {
-    let letters: Vec<Uuid> = requeued
+    let dead_letter_ids: Vec<Uuid> = requeued
         .iter()
         .map(|entry| dead_letter_id(entry.item))
         .collect();
-    let mut left = recovery::current_images(tx, &letters).await?;
+    let mut images = recovery::current_images(tx, &dead_letter_ids).await?;
 
     for entry in requeued {
         let handed_over = entry.item.facts.handed_over;
@@ -506,9 +508,9 @@ async fn record_recovering(
 
         let outcome = &mut outcomes[entry.outcome_index];
         outcome.code = handed_over.then(|| HANDED_OVER.to_owned());
-        outcome.after = effects.after(entry.item);
+        outcome.after = effects.audit_after(entry.item);
         outcome.after["status"] = json!(status.to_string());
-        outcome.after["left"] = json!(left.remove(&dead_letter_id(entry.item)));
+        outcome.after["left"] = json!(images.remove(&dead_letter_id(entry.item)));
     }
     Ok(())
 }
@@ -521,13 +523,13 @@ async fn settle_dead_letters(
     effects: &ReplayEffects,
     outcomes: &mut [ItemOutcome],
 ) -> Result<()> {
-    let records_here = recording == ReplayRecording::InOneStatement;
+    let records_outcomes = recording == ReplayRecording::InOneStatement;
     for batch in requeued.chunks(RECORD_BATCH_SIZE) {
         for entry in batch {
-            outcomes[entry.outcome_index].after = effects.after(entry.item);
+            outcomes[entry.outcome_index].after = effects.audit_after(entry.item);
         }
 
-        if records_here {
+        if records_outcomes {
             let records: Vec<(i32, Uuid, &ItemOutcome)> = batch
                 .iter()
                 .map(|entry| {
@@ -538,14 +540,14 @@ async fn settle_dead_letters(
             operations::record_done(tx, &records).await?;
         }
 
-        let letters: Vec<Uuid> = batch
+        let dead_letter_ids: Vec<Uuid> = batch
             .iter()
             .map(|entry| dead_letter_id(entry.item))
             .collect();
-        replay::settle(tx, &letters).await?;
+        replay::settle(tx, &dead_letter_ids).await?;
 
         // A bulk run never shows these values, and they are already recorded.
-        if records_here && tx.chunk().is_some() {
+        if records_outcomes && tx.chunk().is_some() {
             for entry in batch {
                 outcomes[entry.outcome_index].after = Value::Null;
             }

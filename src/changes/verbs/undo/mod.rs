@@ -58,7 +58,7 @@ pub fn check(id: Uuid, operation: &OperationProgress) -> Result<(UndoMethod, Cha
     })?;
 
     let method = UndoMethod::for_action(action)
-        .ok_or_else(|| cannot_undo(action, id, &operation.parameters))?;
+        .ok_or_else(|| cannot_undo_error(action, id, &operation.parameters))?;
     Ok((method, action))
 }
 
@@ -76,7 +76,7 @@ pub fn from_plan(parameters: &Value) -> Result<UndoVerb> {
         undoes,
         max_attempts,
     } = recorded::options(parameters)?;
-    let options = undoes
+    let defaults = undoes
         .parse()
         .ok()
         .and_then(|action| UndoSettings::new(operation, action))
@@ -86,14 +86,15 @@ pub fn from_plan(parameters: &Value) -> Result<UndoVerb> {
 
     Ok(UndoVerb::new(UndoSettings {
         reset_attempts: was_given(parameters, attempt_limit::RESET),
-        max_attempts: max_attempts.unwrap_or(options.max_attempts),
-        rerun: RerunGuard::recorded(parameters),
-        ..options
+        max_attempts: max_attempts.unwrap_or(defaults.max_attempts),
+        rerun: RerunGuard::from_recorded(parameters),
+        ..defaults
     }))
 }
 
 impl UndoSettings {
-    /// The default options for undoing an operation. `None` if its action cannot be undone.
+    /// Returns the default settings for undoing an operation, or `None` if its action cannot be
+    /// undone.
     pub fn new(operation: Uuid, action: ChangeAction) -> Option<Self> {
         Some(Self {
             operation,
@@ -108,16 +109,16 @@ impl UndoSettings {
 }
 
 /// Explains why an action has no undo, and what to do instead.
-fn cannot_undo(action: ChangeAction, id: Uuid, parameters: &Value) -> Error {
+fn cannot_undo_error(action: ChangeAction, id: Uuid, parameters: &Value) -> Error {
     let message = format!(
         "'{}' can't be undone: {}",
         action.name(),
-        why_no_undo(action)
+        explain_missing_undo(action)
     );
-    Error::new(ExitStatus::Conflict, message).hint(alternative_to_undo(action, id, parameters))
+    Error::new(ExitStatus::Conflict, message).hint(suggest_alternative(action, id, parameters))
 }
 
-fn why_no_undo(action: ChangeAction) -> &'static str {
+fn explain_missing_undo(action: ChangeAction) -> &'static str {
     match action {
         ChangeAction::Purge => "there is a separate command for restoring dead letters",
         ChangeAction::Erase => "no copy was kept",
@@ -142,7 +143,7 @@ fn why_no_undo(action: ChangeAction) -> &'static str {
     }
 }
 
-fn alternative_to_undo(action: ChangeAction, id: Uuid, parameters: &Value) -> String {
+fn suggest_alternative(action: ChangeAction, id: Uuid, parameters: &Value) -> String {
     let show = command!("audit show {id}");
     let list = command!("audit list");
     match action {
@@ -250,6 +251,7 @@ impl UndoMethod {
     }
 }
 
+/// The operation to undo, and the options that control how.
 #[derive(Clone, Copy, Debug)]
 pub struct UndoSettings {
     pub operation: Uuid,

@@ -35,54 +35,54 @@ pub struct UndoItem {
     pub row_exists: bool,
     /// Whether the dead letter still exists.
     pub letter_exists: bool,
-    /// Whether the service will recover the dead letter by itself after the undo.
+    /// Whether the service will recover the dead letter automatically after the undo.
     pub due: bool,
     /// The `created_at` or `received_at` for a row that is requeued.
     pub placed_at: Option<Instant>,
 }
 
-/// Reads the recorded items, and compares their rows with what the operation left.
+/// Reads the recorded items, and compares their rows with the state that the operation left.
 pub async fn find(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
-    options: UndoSettings,
+    settings: UndoSettings,
 ) -> Result<Vec<PlannedItem<UndoItem>>> {
-    let by_message = options.method.by_message();
-    let recorded = undo::done(tx, options.operation, ids, by_message).await?;
-    let chosen = match_to_ids(recorded, ids, options.method);
+    let by_message = settings.method.by_message();
+    let recorded = undo::done(tx, settings.operation, ids, by_message).await?;
+    let chosen = match_to_ids(recorded, ids, settings.method);
 
-    let mut queries = RowDrift::queries(tx, chosen.iter().flatten(), options);
-    queries.push(retained::pruned_query(tx, options.operation));
-    let streams = withdrawn_from(chosen.iter().flatten(), options.action);
+    let mut queries = RowDrift::queries(tx, chosen.iter().flatten(), settings);
+    queries.push(retained::pruned_query(tx, settings.operation));
+    let streams = streams_losing_a_message(chosen.iter().flatten(), settings.action);
     if !streams.is_empty() {
-        queries.push(undo::requeued_since_query(options.operation, &streams));
+        queries.push(undo::requeued_since_query(settings.operation, &streams));
     }
     tx.prefetch(queries).await;
 
-    let requeued_since = undo::requeued_since(tx, options.operation, &streams).await?;
-    let drift = RowDrift::read(tx, chosen.iter().flatten(), options).await?;
-    let pruned = retained::pruned(tx, options.operation).await?;
+    let requeued_since = undo::requeued_since(tx, settings.operation, &streams).await?;
+    let drift = RowDrift::read(tx, chosen.iter().flatten(), settings).await?;
+    let pruned = retained::pruned(tx, settings.operation).await?;
 
     let planned = ids.iter().zip(chosen).map(|(&id, done)| {
         let unknown = || PlannedItem::unknown(id, "the operation did not change it");
         let Some(done) = done else { return unknown() };
         let has_image = done.has_image;
-        if !has_image && options.method != UndoMethod::Remove && pruned.is_none() {
+        if !has_image && settings.method != UndoMethod::Remove && pruned.is_none() {
             return unknown();
         }
         let Some(table) = done.work_table else {
             return unknown();
         };
 
-        let later = done
+        let later_operation = done
             .stream_id
             .and_then(|stream| requeued_since.get(&stream));
-        let mut item = drift.judge(id, done, table, options);
-        if let Some(later) = later {
+        let mut item = drift.plan_item(id, done, table, settings);
+        if let Some(later_operation) = later_operation {
             item.warnings.push(format!(
                 "other messages of its stream were requeued since, and may now run without it; to \
                  withdraw them too, run {}",
-                command!("undo {later}")
+                command!("undo {later_operation}")
             ));
         }
         if !has_image && let Some(pruned) = pruned {
@@ -128,7 +128,7 @@ fn match_to_ids(
 }
 
 /// The streams from which undoing `action` withdraws a message that was going to run.
-fn withdrawn_from<'a>(
+fn streams_losing_a_message<'a>(
     items: impl Iterator<Item = &'a DoneItem>,
     action: ChangeAction,
 ) -> BTreeSet<Uuid> {
@@ -142,16 +142,20 @@ fn withdrawn_from<'a>(
     }
 }
 
+/// Plans the undo of each id: the checks of [`find`], and those for messages that would run again.
 pub async fn plan(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
-    options: UndoSettings,
+    settings: UndoSettings,
 ) -> Result<Vec<PlannedItem<UndoItem>>> {
-    let done = undo::done_query(options.operation, ids, options.method.by_message());
-    tx.prefetch(vec![done, service_settings::inbox_retention_query(tx)])
-        .await;
+    let done_query = undo::done_query(settings.operation, ids, settings.method.by_message());
+    tx.prefetch(vec![
+        done_query,
+        service_settings::inbox_retention_query(tx),
+    ])
+    .await;
 
-    let mut planned = find(tx, ids, options).await?;
+    let mut planned = find(tx, ids, settings).await?;
     let retention = service_settings::stuck_inbox_retention(tx).await?;
     for item in &mut planned {
         let is_pruned = item
@@ -159,24 +163,23 @@ pub async fn plan(
             .iter()
             .any(|objection| objection.code == "pruned");
         if !is_pruned {
-            plan_restored_row(tx, item, options, retention);
+            plan_restored_row(tx, item, settings, retention);
         }
     }
 
-    check_rerun(tx, &mut planned, options).await?;
-    if options.method.takes_out() {
-        warn_of_lasting_effects(tx, &mut planned, options.operation).await?;
+    check_rerun(tx, &mut planned, settings).await?;
+    if settings.method.takes_out() {
+        warn_about_lasting_effects(tx, &mut planned, settings.operation).await?;
     }
 
     Ok(planned)
 }
 
-/// Places the work row that the undo restores, if there is one, and warns about what will happen to
-/// it.
+/// Positions the work row that the undo restores, if there is one, and adds the warnings about it.
 fn plan_restored_row(
     tx: &ReadTx<'_>,
     item: &mut PlannedItem<UndoItem>,
-    options: UndoSettings,
+    settings: UndoSettings,
     retention: Duration,
 ) {
     let Some(facts) = &mut item.facts else { return };
@@ -185,12 +188,12 @@ fn plan_restored_row(
     };
     let now = tx.now();
 
-    if row.is_parked() && !options.reset_attempts {
+    if row.is_parked() && !settings.reset_attempts {
         item.warnings
             .extend(attempt_limit::fate_while_parked(&row, tx.capabilities()));
     }
 
-    if options.method == UndoMethod::PutBack {
+    if settings.method == UndoMethod::PutBack {
         // Renew the time of an old row, as a replay does, or the service would delete it at once
         // (facts §6.11).
         if facts.table == WorkTable::Inbox && row.created_at < now.saturating_sub(retention / 2) {
@@ -199,38 +202,37 @@ fn plan_restored_row(
         facts.placed_at = Some(row.created_at);
     }
 
-    warn_of_fate(item, row, options, retention, now);
+    warn_about_restored_row(item, row, settings, retention, now);
 }
 
-/// Checks the messages that the undo would make runnable, and refuses to touch anything of a purged
-/// stream.
+/// Checks the messages that the undo would make runnable, and objects to items of purged streams.
 async fn check_rerun(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<UndoItem>],
-    options: UndoSettings,
+    settings: UndoSettings,
 ) -> Result<()> {
-    // A note changes nothing about whether its message runs, and neither does a change to a dead
-    // letter that was due.
-    let revives = matches!(
-        options.action,
+    // Only these undos can make a message runnable. A note does not affect that, and the other
+    // changes to a dead letter already made it due.
+    let may_revive = matches!(
+        settings.action,
         ChangeAction::Promote | ChangeAction::Hold | ChangeAction::GiveUp | ChangeAction::Edit
     );
-    let route = if options.method == UndoMethod::PutBack {
+    let route = if settings.method == UndoMethod::PutBack {
         RerunRoute::InPlace
     } else {
         RerunRoute::Recovery
     };
-    let letter_that_runs = |item: &PlannedItem<UndoItem>| {
+    let runnable_dead_letter_id = |item: &PlannedItem<UndoItem>| {
         let facts = item.facts.as_ref()?;
-        let runs = revives && (route == RerunRoute::InPlace || facts.due);
+        let runs = may_revive && (route == RerunRoute::InPlace || facts.due);
         if runs && facts.letter_exists && item.objections.is_empty() {
             facts.done.dead_letter_id
         } else {
             None
         }
     };
-    let letters: Vec<Option<Uuid>> = planned.iter().map(letter_that_runs).collect();
-    let ids: Vec<Uuid> = letters.iter().copied().flatten().collect();
+    let runnable_ids: Vec<Option<Uuid>> = planned.iter().map(runnable_dead_letter_id).collect();
+    let ids: Vec<Uuid> = runnable_ids.iter().copied().flatten().collect();
 
     if !ids.is_empty() {
         let mut queries = dead_letters::history_queries(tx, &ids);
@@ -241,20 +243,21 @@ async fn check_rerun(
 
     // Other undos only hand a dead letter back to the service, in the state in which the service
     // had it.
-    let requeue = (route == RerunRoute::InPlace && options.checks_earlier_letters)
+    let requeue = (route == RerunRoute::InPlace && settings.checks_earlier_letters)
         .then_some(RequeueTime::Now);
-    let evidence = rerun::check_dead_letters(tx, planned, route, requeue, letter_that_runs).await?;
-    object_to_second_run(tx, planned, &letters, &evidence, options.action).await?;
+    let evidence =
+        rerun::check_dead_letters(tx, planned, route, requeue, runnable_dead_letter_id).await?;
+    object_to_second_run(tx, planned, &runnable_ids, &evidence, settings.action).await?;
 
     let unparked = |item: &UndoItem| {
         let was_parked = item.done.scheduled_after == Some(Instant::Infinity);
         let will_run = item.done.row.as_ref().is_some_and(|row| !row.is_parked());
-        (options.method == UndoMethod::Row && was_parked && will_run)
+        (settings.method == UndoMethod::Row && was_parked && will_run)
             .then_some((item.table, item.done.row_id))
     };
     rerun::check_work_rows(tx, planned, unparked).await?;
 
-    if options.method.takes_out() {
+    if settings.method.takes_out() {
         rerun::refuse_purged(tx, planned).await?;
     }
 
@@ -262,7 +265,7 @@ async fn check_rerun(
 }
 
 /// Warns about side effects of the service's recovery that an undo cannot reverse.
-async fn warn_of_lasting_effects(
+async fn warn_about_lasting_effects(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<UndoItem>],
     operation: Uuid,
@@ -298,7 +301,7 @@ async fn warn_of_lasting_effects(
     Ok(())
 }
 
-/// How the rows differ from what the operation left.
+/// The differences between the current rows and the state that the operation left.
 struct RowDrift {
     rows: ByOrdinal<RowDifference>,
     letters: ByOrdinal<RowDifference>,
@@ -309,14 +312,14 @@ impl RowDrift {
     fn queries<'d>(
         tx: &ReadTx<'_>,
         items: impl Iterator<Item = &'d DoneItem> + Clone,
-        options: UndoSettings,
+        settings: UndoSettings,
     ) -> Vec<Statement> {
         // `None` stands for the dead letters.
         let mut tables = Vec::new();
-        if options.method.has_row() {
+        if settings.method.has_row() {
             tables.extend(WorkTable::ALL.map(Some));
         }
-        if options.method != UndoMethod::Row {
+        if settings.method != UndoMethod::Row {
             tables.push(None);
         }
 
@@ -331,7 +334,7 @@ impl RowDrift {
                 queries.push(result_check::compare_query(
                     tx,
                     table,
-                    options.operation,
+                    settings.operation,
                     &ordinals,
                 ));
             }
@@ -342,55 +345,55 @@ impl RowDrift {
     async fn read(
         tx: &mut ReadTx<'_>,
         items: impl Iterator<Item = &DoneItem> + Clone,
-        options: UndoSettings,
+        settings: UndoSettings,
     ) -> Result<Self> {
         let mut drift = Self {
             rows: BTreeMap::new(),
             letters: BTreeMap::new(),
         };
 
-        if options.method.has_row() {
+        if settings.method.has_row() {
             for table in WorkTable::ALL {
                 let ordinals: Vec<i32> = items
                     .clone()
                     .filter(|done| done.work_table == Some(table))
                     .map(|done| done.ordinal)
                     .collect();
-                let rows = result_check::rows(tx, table, options.operation, &ordinals).await?;
+                let rows = result_check::rows(tx, table, settings.operation, &ordinals).await?;
                 drift.rows.extend(rows);
             }
         }
 
-        if options.method != UndoMethod::Row {
+        if settings.method != UndoMethod::Row {
             tx.capabilities().require_dead_letters()?;
             let ordinals: Vec<i32> = items.map(|done| done.ordinal).collect();
-            drift.letters = result_check::dead_letters(tx, options.operation, &ordinals).await?;
+            drift.letters = result_check::dead_letters(tx, settings.operation, &ordinals).await?;
         }
 
         Ok(drift)
     }
 
-    fn judge(
+    fn plan_item(
         &self,
-        named: Uuid,
+        requested_id: Uuid,
         done: DoneItem,
         table: WorkTable,
-        options: UndoSettings,
+        settings: UndoSettings,
     ) -> PlannedItem<UndoItem> {
         let row = self.rows.get(&done.ordinal);
         let letter = self.letters.get(&done.ordinal);
-        let letter_here = letter.is_some_and(|letter| letter.here);
+        let letter_exists = letter.is_some_and(|letter| letter.here);
         let objection = if done.undone {
             Some(Objection::new(
                 "already-undone",
                 "it has already been undone",
             ))
         } else {
-            object_if_changed_since(&done, table, row, letter, options)
+            object_if_changed_since(&done, table, row, letter, settings)
         };
 
         PlannedItem {
-            requested_id: named,
+            requested_id,
             target: Some(ItemTarget {
                 source_table: done.source_table.clone(),
                 message_id: done.message_id,
@@ -403,13 +406,13 @@ impl RowDrift {
                 .iter()
                 .filter_map(side_effects::not_undone)
                 .collect(),
-            effect: effect(&done, table, letter_here, options),
+            effect: describe_effect(&done, table, letter_exists, settings),
             facts: Some(UndoItem {
                 due: letter.is_some_and(|letter| letter.due),
                 done,
                 table,
                 row_exists: row.is_some_and(|row| row.here),
-                letter_exists: letter_here,
+                letter_exists,
                 placed_at: None,
             }),
         }
@@ -422,9 +425,9 @@ fn object_if_changed_since(
     table: WorkTable,
     row: Option<&RowDifference>,
     letter: Option<&RowDifference>,
-    options: UndoSettings,
+    settings: UndoSettings,
 ) -> Option<Objection> {
-    if !matches!(options.method, UndoMethod::Row | UndoMethod::TakeOut) && !done.has_left {
+    if !matches!(settings.method, UndoMethod::Row | UndoMethod::TakeOut) && !done.has_left {
         return Some(Objection::new(
             "not-recorded",
             "it was changed by an older version of whizbang, which did not record the dead \
@@ -432,27 +435,31 @@ fn object_if_changed_since(
         ));
     }
 
-    let why = if done.handed_over {
+    let message = if done.handed_over {
         if letter.is_some_and(|letter| letter.here && letter.columns.is_empty()) {
             return None;
         }
         "the service has picked it up since then".to_owned()
     } else {
-        row.and_then(|row| row_change(row, table, options.method))
-            .or_else(|| letter_change(letter?, options.method))?
+        row.and_then(|row| describe_row_change(row, table, settings.method))
+            .or_else(|| describe_dead_letter_change(letter?, settings.method))?
     };
-    Some(Objection::new("moved-on", why))
+    Some(Objection::new("moved-on", message))
 }
 
 /// Describes a change of the work row that prevents the undo.
-fn row_change(row: &RowDifference, table: WorkTable, method: UndoMethod) -> Option<String> {
+fn describe_row_change(
+    row: &RowDifference,
+    table: WorkTable,
+    method: UndoMethod,
+) -> Option<String> {
     let table = table.name();
     match method {
         UndoMethod::Row | UndoMethod::TakeOut | UndoMethod::Unsend if !row.here => {
             Some(format!("its row is no longer in the {table}"))
         }
         UndoMethod::Row | UndoMethod::TakeOut | UndoMethod::Unsend => {
-            changed_columns("its row", row)
+            describe_changed_columns("its row", row)
         }
         UndoMethod::PutBack if row.here => Some(format!("its message is back in the {table}")),
         UndoMethod::PutBack | UndoMethod::Letter | UndoMethod::Remove => None,
@@ -460,10 +467,10 @@ fn row_change(row: &RowDifference, table: WorkTable, method: UndoMethod) -> Opti
 }
 
 /// Describes a change of the dead letter that prevents the undo.
-fn letter_change(letter: &RowDifference, method: UndoMethod) -> Option<String> {
+fn describe_dead_letter_change(letter: &RowDifference, method: UndoMethod) -> Option<String> {
     match method {
         UndoMethod::Row => None,
-        _ if letter.here => changed_columns("its dead letter", letter),
+        _ if letter.here => describe_changed_columns("its dead letter", letter),
         // If the service has deleted the dead letter since, it is recreated.
         UndoMethod::TakeOut | UndoMethod::Unsend => None,
         UndoMethod::PutBack | UndoMethod::Letter | UndoMethod::Remove => {
@@ -472,7 +479,7 @@ fn letter_change(letter: &RowDifference, method: UndoMethod) -> Option<String> {
     }
 }
 
-fn changed_columns(subject: &str, difference: &RowDifference) -> Option<String> {
+fn describe_changed_columns(subject: &str, difference: &RowDifference) -> Option<String> {
     if difference.columns.is_empty() {
         return None;
     }
@@ -482,10 +489,15 @@ fn changed_columns(subject: &str, difference: &RowDifference) -> Option<String> 
     ))
 }
 
-fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: UndoSettings) -> String {
-    let action = options.action.name();
+fn describe_effect(
+    done: &DoneItem,
+    table: WorkTable,
+    letter_exists: bool,
+    settings: UndoSettings,
+) -> String {
+    let action = settings.action.name();
     let table = table.name();
-    match options.method {
+    match settings.method {
         UndoMethod::Row => {
             let schedule = match done.row.as_ref().and_then(|row| row.scheduled_for) {
                 None => "not scheduled".to_owned(),
@@ -498,10 +510,10 @@ fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: UndoSet
         UndoMethod::TakeOut if done.handed_over => {
             "withdrawn from the service; dead letter restored".to_owned()
         }
-        UndoMethod::TakeOut if letter_here => {
+        UndoMethod::TakeOut if letter_exists => {
             format!("removed from the {table}; dead letter restored")
         }
-        UndoMethod::Unsend if letter_here => {
+        UndoMethod::Unsend if letter_exists => {
             let message = done.row_id;
             format!("message {message} removed from the {table}; dead letter restored")
         }
@@ -515,52 +527,61 @@ fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: UndoSet
     }
 }
 
-/// Warns about what will happen to a restored row.
+/// Warns if a restored row may run twice, be dead-lettered again or be deleted.
 ///
 /// These are not objections, because the same would have happened without the change.
-fn warn_of_fate(
+fn warn_about_restored_row(
     item: &mut PlannedItem<UndoItem>,
     row: WorkRow,
-    options: UndoSettings,
+    settings: UndoSettings,
     retention: Duration,
     now: Instant,
 ) {
-    let current = item
+    let current_schedule = item
         .facts
         .as_ref()
         .and_then(|item| item.done.scheduled_after);
-    let due = row.scheduled_for;
+    let restored_schedule = row.scheduled_for;
 
     // Warn about the next claim only if the undo brings it forward. It does not if the row will
     // wait at least as long as it does now, or gets its lease back.
-    let sooner = match options.action {
-        ChangeAction::Promote => due != Some(Instant::Infinity) && row.coalesce_group.is_none(),
+    let runs_sooner = match settings.action {
+        ChangeAction::Promote => {
+            restored_schedule != Some(Instant::Infinity) && row.coalesce_group.is_none()
+        }
         ChangeAction::Release => false,
-        _ => current.is_some_and(|current| due.is_none_or(|due| due < current)),
+        _ => current_schedule.is_some_and(|current_schedule| {
+            restored_schedule.is_none_or(|restored_schedule| restored_schedule < current_schedule)
+        }),
     };
-    let leased = row.instance_id.is_some() && options.method == UndoMethod::Row;
+    let is_leased = row.instance_id.is_some() && settings.method == UndoMethod::Row;
 
-    if sooner {
+    if runs_sooner {
         item.warnings
             .extend(work_rows::object_if_at_most_once(&row).map(|objection| objection.message));
-        if !options.reset_attempts && row.is_at_cap(options.max_attempts) {
+        if !settings.reset_attempts && row.is_at_cap(settings.max_attempts) {
             item.warnings
-                .push(attempt_limit::fate(&row, options.max_attempts));
+                .push(attempt_limit::fate(&row, settings.max_attempts));
         }
     }
 
-    if !leased {
-        item.warnings
-            .extend(retention::deletion_warning(&row, due, retention, now, None));
+    if !is_leased {
+        item.warnings.extend(retention::deletion_warning(
+            &row,
+            restored_schedule,
+            retention,
+            now,
+            None,
+        ));
     }
 }
 
 /// Objects if the undo would make a message run twice, because it can run from another dead letter
-/// or has come back since. `letters` has the dead letter of each item that would run.
+/// or was requeued since. `runnable_ids` has the dead letter of each item that would run.
 async fn object_to_second_run(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<UndoItem>],
-    letters: &[Option<Uuid>],
+    runnable_ids: &[Option<Uuid>],
     evidence: &EvidenceById,
     action: ChangeAction,
 ) -> Result<()> {
@@ -574,26 +595,26 @@ async fn object_to_second_run(
         ],
     };
 
-    let ids: Vec<Uuid> = letters.iter().copied().flatten().collect();
+    let ids: Vec<Uuid> = runnable_ids.iter().copied().flatten().collect();
     if ids.is_empty() {
         return Ok(());
     }
 
-    let mut found = verbs::dead_letters::find_unrecovered(tx, &ids).await?;
+    let mut checked = verbs::dead_letters::find_unrecovered(tx, &ids).await?;
     tx.prefetch(dead_letters::history_queries(tx, &ids)).await;
-    handover::object(tx, &mut found, evidence).await?;
+    handover::object(tx, &mut checked, evidence).await?;
 
-    let mut objections: BTreeMap<Uuid, Vec<Objection>> = found
+    let mut objections: BTreeMap<Uuid, Vec<Objection>> = checked
         .into_iter()
         .map(|item| (item.requested_id, item.objections))
         .collect();
 
-    for (item, letter) in planned.iter_mut().zip(letters) {
-        let found = letter
-            .and_then(|letter| objections.remove(&letter))
+    for (item, dead_letter_id) in planned.iter_mut().zip(runnable_ids) {
+        let item_objections = dead_letter_id
+            .and_then(|dead_letter_id| objections.remove(&dead_letter_id))
             .unwrap_or_default();
         item.objections.extend(
-            found
+            item_objections
                 .into_iter()
                 .filter(|objection| relevant_codes.contains(&objection.code)),
         );

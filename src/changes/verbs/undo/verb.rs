@@ -19,20 +19,20 @@ use crate::store::service::{dead_letters, work_rows};
 use crate::store::{AuditedTx, ReadTx};
 
 pub struct UndoVerb {
-    options: UndoSettings,
+    settings: UndoSettings,
 }
 
 #[derive(Default)]
 struct UndoResults {
     /// Ordinals of the items that were undone.
-    done: BTreeSet<i32>,
-    /// Which workers were notified, for each table.
-    notified: BTreeMap<WorkTable, WokenInstances>,
+    undone_ordinals: BTreeSet<i32>,
+    /// The instances that were woken, for each table.
+    woken: BTreeMap<WorkTable, WokenInstances>,
 }
 
 impl UndoVerb {
-    pub fn new(options: UndoSettings) -> Self {
-        Self { options }
+    pub fn new(settings: UndoSettings) -> Self {
+        Self { settings }
     }
 
     /// Undoes the items of one table.
@@ -43,20 +43,20 @@ impl UndoVerb {
         items: &[(i32, &UndoItem)],
         results: &mut UndoResults,
     ) -> Result<()> {
-        self.record_before(tx, table, items).await?;
+        self.save_before_images(tx, table, items).await?;
         let undone = self.restore(tx, table, items).await?;
-        results.done.extend(undone);
+        results.undone_ordinals.extend(undone);
 
-        let claimable: Vec<Option<Uuid>> = items
+        let claimable_streams: Vec<Option<Uuid>> = items
             .iter()
-            .filter(|(_, item)| results.done.contains(&item.done.ordinal))
+            .filter(|(_, item)| results.undone_ordinals.contains(&item.done.ordinal))
             .filter_map(|(_, item)| item.done.row.as_ref())
             .filter(|row| is_due(row.scheduled_for, tx.now()))
             .map(|row| row.stream_id)
             .collect();
-        if !claimable.is_empty() {
-            let notified = wakeups::work(tx, table, &claimable).await?;
-            results.notified.insert(table, notified);
+        if !claimable_streams.is_empty() {
+            let woken = wakeups::work(tx, table, &claimable_streams).await?;
+            results.woken.insert(table, woken);
         }
         Ok(())
     }
@@ -74,7 +74,7 @@ impl UndoVerb {
             reset_attempts,
             method,
             ..
-        } = self.options;
+        } = self.settings;
         let items = || items.iter().map(|(_, item)| item);
         let ordinals: Vec<i32> = items().map(|item| item.done.ordinal).collect();
 
@@ -87,7 +87,7 @@ impl UndoVerb {
                     undo::restore_rows(tx, table, operation, &rows, reset_attempts).await?;
                 Ok(rows
                     .into_iter()
-                    .filter(|(_, message)| restored.contains(message))
+                    .filter(|(_, message_id)| restored.contains(message_id))
                     .map(|(ordinal, _)| ordinal)
                     .collect())
             }
@@ -101,35 +101,44 @@ impl UndoVerb {
                     undo::requeue_promoted(tx, table, operation, &promoted, reset_attempts).await?;
                 Ok(promoted
                     .into_iter()
-                    .filter(|(_, message, _)| inserted.contains(message))
+                    .filter(|(_, message_id, _)| inserted.contains(message_id))
                     .map(|(ordinal, ..)| ordinal)
                     .collect())
             }
             UndoMethod::TakeOut | UndoMethod::Unsend => {
-                let edited = method == UndoMethod::Unsend;
-                let deleted_letters: Vec<i32> = items()
+                let was_edited = method == UndoMethod::Unsend;
+                let ordinals_to_recreate: Vec<i32> = items()
                     .filter(|item| !item.letter_exists)
                     .map(|item| item.done.ordinal)
                     .collect();
-                undo::revert_replay(tx, table, operation, &ordinals, &deleted_letters, edited).await
+                undo::revert_replay(
+                    tx,
+                    table,
+                    operation,
+                    &ordinals,
+                    &ordinals_to_recreate,
+                    was_edited,
+                )
+                .await
             }
             UndoMethod::Letter => undo::restore_decisions(tx, operation, &ordinals).await,
             UndoMethod::Remove => undo::remove_imported(tx, operation, &ordinals).await,
         }
     }
 
-    /// Records the before-image of the work row, or else of the dead letter.
-    async fn record_before(
+    /// Saves the before-image of each item's work row, or of its dead letter if it has no row.
+    async fn save_before_images(
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
         items: &[(i32, &UndoItem)],
     ) -> Result<()> {
-        let by_rows = self.options.method == UndoMethod::Row || self.options.method.takes_out();
+        let saves_work_rows =
+            self.settings.method == UndoMethod::Row || self.settings.method.takes_out();
         // A message that was handed to the service has no work row yet.
-        let (rows, letters): (Vec<_>, Vec<_>) = items
+        let (rows, dead_letter_items): (Vec<_>, Vec<_>) = items
             .iter()
-            .partition(|(_, item)| by_rows && !item.done.handed_over);
+            .partition(|(_, item)| saves_work_rows && !item.done.handed_over);
 
         if !rows.is_empty() {
             let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
@@ -137,11 +146,11 @@ impl UndoVerb {
             images::save_work_rows(tx, table, &ordinals, &ids).await?;
         }
 
-        if letters.is_empty() {
+        if dead_letter_items.is_empty() {
             return Ok(());
         }
 
-        let letters: Vec<(i32, Uuid, String)> = letters
+        let letters: Vec<(i32, Uuid, String)> = dead_letter_items
             .iter()
             .filter_map(|(ordinal, item)| {
                 Some((
@@ -155,18 +164,18 @@ impl UndoVerb {
         images::save_dead_letters(tx, &letters).await
     }
 
-    fn outcome(&self, item: &PlannedItem<UndoItem>, results: &UndoResults) -> ItemOutcome {
+    fn build_outcome(&self, item: &PlannedItem<UndoItem>, results: &UndoResults) -> ItemOutcome {
         let Some(facts) = &item.facts else {
             return moved(item);
         };
-        if !results.done.contains(&facts.done.ordinal) {
+        if !results.undone_ordinals.contains(&facts.done.ordinal) {
             return moved(item);
         }
 
         let row = facts.done.row.as_ref();
-        let mut after = json!({"undoes": self.options.action.name(), "table": facts.table.name()});
+        let mut after = json!({"undoes": self.settings.action.name(), "table": facts.table.name()});
         if let Some(row) = row {
-            let attempts = if self.options.reset_attempts {
+            let attempts = if self.settings.reset_attempts {
                 0
             } else {
                 row.attempts
@@ -176,35 +185,35 @@ impl UndoVerb {
             after["placed_at"] = json!(facts.placed_at);
         }
 
-        if self.options.method.takes_out() {
-            let letter = if facts.letter_exists {
+        if self.settings.method.takes_out() {
+            let dead_letter_state = if facts.letter_exists {
                 "restored"
             } else {
                 "made anew"
             };
-            after["dead_letter"] = json!(letter);
+            after["dead_letter"] = json!(dead_letter_state);
         }
 
-        let notified = if row.is_some() {
-            results.notified.get(&facts.table)
+        let woken = if row.is_some() {
+            results.woken.get(&facts.table)
         } else {
             None
         };
-        done(item, with_notified(&item.effect, notified), after)
+        done(item, with_notified(&item.effect, woken), after)
     }
 
     /// Locks the rows that the audit log names, without checking that they still exist.
     ///
     /// Returns `None` if a message is in two tables, because only [`find`] can then tell whether a
-    /// row that we failed to lock is busy or gone.
+    /// row that could not be locked is in use or gone.
     async fn lock_recorded(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Option<Locks>> {
         let UndoSettings {
             operation, method, ..
-        } = self.options;
+        } = self.settings;
         let recorded = operator::undo::done(tx, operation, ids, method.by_message()).await?;
 
         let mut rows = Vec::new();
-        let mut letters = Vec::new();
+        let mut dead_letter_ids = Vec::new();
         for done in &recorded {
             if method.has_row()
                 && method != UndoMethod::PutBack
@@ -213,17 +222,17 @@ impl UndoVerb {
                 rows.push((table, done.row_id));
             }
             if method != UndoMethod::Row {
-                letters.extend(done.dead_letter_id);
+                dead_letter_ids.extend(done.dead_letter_id);
             }
         }
 
-        let distinct: BTreeSet<Uuid> = rows.iter().map(|(_, id)| *id).collect();
-        if distinct.len() != rows.len() {
+        let distinct_ids: BTreeSet<Uuid> = rows.iter().map(|(_, id)| *id).collect();
+        if distinct_ids.len() != rows.len() {
             return Ok(None);
         }
 
-        let wait = false;
-        let locked = lock(tx, &rows, &letters, wait).await?;
+        let wait_for_lock = false;
+        let locked = lock(tx, &rows, &dead_letter_ids, wait_for_lock).await?;
         Ok(Some(Locks::without_lookup(locked)))
     }
 }
@@ -237,10 +246,10 @@ impl Verb for UndoVerb {
 
     fn overrides(&self) -> Vec<&'static str> {
         let mut overrides = Vec::new();
-        if self.options.reset_attempts {
+        if self.settings.reset_attempts {
             overrides.push(attempt_limit::RESET);
         }
-        overrides.extend(self.options.rerun.override_flags());
+        overrides.extend(self.settings.rerun.override_flags());
         overrides
     }
 
@@ -250,7 +259,7 @@ impl Verb for UndoVerb {
             action,
             max_attempts,
             ..
-        } = self.options;
+        } = self.settings;
 
         json!(super::RecordedUndoOptions {
             operation,
@@ -260,7 +269,7 @@ impl Verb for UndoVerb {
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<UndoItem>>> {
-        plan(tx, ids, self.options).await
+        plan(tx, ids, self.settings).await
     }
 
     fn rows(&self, item: &PlannedItem<UndoItem>) -> Vec<Uuid> {
@@ -291,20 +300,20 @@ impl Verb for UndoVerb {
         }
 
         // Rows that no longer exist need no lock.
-        let found = find(tx, ids, self.options).await?;
-        let items = || found.iter().filter_map(|item| item.facts.as_ref());
+        let located = find(tx, ids, self.settings).await?;
+        let items = || located.iter().filter_map(|item| item.facts.as_ref());
         let rows: Vec<_> = items()
             .filter(|item| item.row_exists)
             .map(|item| (item.table, item.done.row_id))
             .collect();
-        let letters: Vec<_> = items()
+        let dead_letter_ids: Vec<_> = items()
             .filter(|item| item.letter_exists)
             .filter_map(|item| item.done.dead_letter_id)
             .collect();
 
-        let wait = ids.len() == 1;
-        let locked = lock(tx, &rows, &letters, wait).await?;
-        Ok(Locks::new(locked, found))
+        let wait_for_lock = ids.len() == 1;
+        let locked = lock(tx, &rows, &dead_letter_ids, wait_for_lock).await?;
+        Ok(Locks::new(locked, located))
     }
 
     async fn apply(
@@ -329,8 +338,10 @@ impl Verb for UndoVerb {
             .iter()
             .filter_map(|(_, item)| item.facts.as_ref())
             .any(|facts| facts.due);
-        if matches!(self.options.method, UndoMethod::Letter | UndoMethod::Unsend)
-            && self.options.action != ChangeAction::Note
+        if matches!(
+            self.settings.method,
+            UndoMethod::Letter | UndoMethod::Unsend
+        ) && self.settings.action != ChangeAction::Note
             && any_is_due
         {
             wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;
@@ -338,34 +349,34 @@ impl Verb for UndoVerb {
 
         Ok(items
             .iter()
-            .map(|(_, item)| self.outcome(item, &results))
+            .map(|(_, item)| self.build_outcome(item, &results))
             .collect())
     }
 }
 
-/// Locks work rows and dead letters. Returns the ids that were locked in every table asked for.
+/// Locks work rows and dead letters. Returns the ids that were locked in all their tables.
 async fn lock(
     tx: &mut AuditedTx<'_>,
     rows: &[(WorkTable, Uuid)],
-    letters: &[Uuid],
-    wait: bool,
+    dead_letter_ids: &[Uuid],
+    wait_for_lock: bool,
 ) -> Result<BTreeSet<Uuid>> {
     let mut locked = BTreeSet::new();
-    let mut busy = BTreeSet::new();
+    let mut unavailable = BTreeSet::new();
     for table in WorkTable::ALL {
         let ids: Vec<Uuid> = rows
             .iter()
             .filter(|(row_table, _)| *row_table == table)
             .map(|(_, id)| *id)
             .collect();
-        let locked_in_table = work_rows::lock(tx, table, &ids, wait).await?;
-        busy.extend(ids.into_iter().filter(|id| !locked_in_table.contains(id)));
+        let locked_in_table = work_rows::lock(tx, table, &ids, wait_for_lock).await?;
+        unavailable.extend(ids.into_iter().filter(|id| !locked_in_table.contains(id)));
         locked.extend(locked_in_table);
     }
 
-    if !letters.is_empty() {
-        locked.extend(dead_letters::lock(tx, letters, wait).await?);
+    if !dead_letter_ids.is_empty() {
+        locked.extend(dead_letters::lock(tx, dead_letter_ids, wait_for_lock).await?);
     }
 
-    Ok(locked.difference(&busy).copied().collect())
+    Ok(locked.difference(&unavailable).copied().collect())
 }

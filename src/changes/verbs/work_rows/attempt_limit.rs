@@ -44,7 +44,7 @@ impl AttemptLimitArgs {
         }
     }
 
-    /// Objects to running a row at the cap, or only warns with `--keep-attempts`.
+    /// Objects to running a row at the attempt limit, or only warns with `--keep-attempts`.
     pub fn check(self, item: &mut PlannedItem<WorkRow>) {
         let Some(row) = item.facts.as_ref() else {
             return;
@@ -53,19 +53,19 @@ impl AttemptLimitArgs {
             return;
         }
 
-        let fate = fate(row, self.max_attempts);
+        let warning = fate(row, self.max_attempts);
         if self.keep_attempts {
-            item.warnings.push(fate);
+            item.warnings.push(warning);
         } else {
-            let message = format!("{fate}; use --keep-attempts to allow this");
+            let message = format!("{warning}; use --keep-attempts to allow this");
             item.objections
                 .push(Objection::unless(RESET, "at-cap", message));
         }
     }
 }
 
-/// Describes what the next claim does to a row at the cap.
-pub fn fate(row: &WorkRow, cap: i32) -> String {
+/// Warns that the next claim dead-letters a row at the attempt limit.
+pub fn fate(row: &WorkRow, max_attempts: i32) -> String {
     let unit = if row.failures.is_some() {
         "failures"
     } else {
@@ -73,16 +73,17 @@ pub fn fate(row: &WorkRow, cap: i32) -> String {
     };
 
     format!(
-        "it has used {} of {cap} {unit}, so the service will dead-letter it without running it",
+        "it has used {} of {max_attempts} {unit}, so the service will dead-letter it without \
+         running it",
         row.tries()
     )
 }
 
-/// Describes what maintenance does to an inbox row past the cap, even if it is parked
+/// Warns if maintenance dead-letters an inbox row past the attempt limit, even while it is parked
 /// (facts §6.35).
-pub fn fate_while_parked(row: &WorkRow, schema: &Capabilities) -> Option<String> {
+pub fn fate_while_parked(row: &WorkRow, capabilities: &Capabilities) -> Option<String> {
     let is_exhausted = row.table == WorkTable::Inbox && row.attempts > DEFAULT_MAX_ATTEMPTS;
-    if !is_exhausted || !schema.function("wh_drop_exhausted_inbox_rows") {
+    if !is_exhausted || !capabilities.function("wh_drop_exhausted_inbox_rows") {
         return None;
     }
     Some(format!(

@@ -1,4 +1,4 @@
-//! How changing a row affects its stream: which followers it freezes or frees (facts §4).
+//! Works out which followers are blocked or unblocked by a change to a row (facts §4).
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,11 +18,12 @@ use crate::store::service::work_rows::followers as store;
 /// The queue of each affected stream, read once before any lock is taken.
 #[derive(Debug, Default)]
 pub struct StreamQueues {
-    /// A table has no entry if its queues are too long to read.
+    /// The queues by table, or `None` before they are loaded. A table has no entry if its queues
+    /// are too long to read.
     queues: RefCell<Option<BTreeMap<WorkTable, Vec<QueuedRow>>>>,
     /// Rows whose own schedule lets them be claimed after the change.
     due: RefCell<BTreeSet<Uuid>>,
-    /// Whether a row that waits to be grouped blocks what is behind it.
+    /// Whether a row that waits to be grouped blocks its followers.
     grouped_rows_block: Cell<bool>,
 }
 
@@ -62,8 +63,8 @@ impl StreamQueues {
         followers::count_behind(queue, row.message_id, removed)
     }
 
-    /// The first few messages that wait behind this one. A promote records them, because rows leave
-    /// no trace of their order after they run.
+    /// Returns the ids of the first few followers of a row. A promote records them, because rows
+    /// leave no trace of their order after they run.
     pub fn next_waiting(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Vec<Uuid> {
         const MAX_RECORDED: usize = 5;
 
@@ -75,14 +76,15 @@ impl StreamQueues {
             return Vec::new();
         };
 
-        let mut next = followers::next_waiting(queue, row.message_id, removed);
-        next.truncate(MAX_RECORDED);
-        next
+        let mut follower_ids = followers::next_waiting(queue, row.message_id, removed);
+        follower_ids.truncate(MAX_RECORDED);
+        follower_ids
     }
 
-    /// The warning before a row is scheduled for later: what it freezes, or that it freezes
-    /// nothing.
+    /// Builds the warning for scheduling a row for later: either the followers that it blocks, or
+    /// that later messages can overtake it.
     pub fn blocking_warning(&self, row: &WorkRow) -> Option<String> {
+        // A row without a stream has no followers.
         row.stream_id?;
         if row.coalesce_group.is_some() {
             return None;
@@ -103,7 +105,7 @@ impl StreamQueues {
             Some(RowsBehind { rows: 0, .. }) => None,
             Some(RowsBehind { rows, .. }) => Some(format!(
                 "blocks {stream}: {} behind it until it runs",
-                waiting(rows)
+                format_waiting_count(rows)
             )),
             None => Some(format!(
                 "blocks {stream}: any rows behind it wait until it runs (rows were not counted)"
@@ -111,7 +113,7 @@ impl StreamQueues {
         }
     }
 
-    /// Describes what happens to the followers once this row and those in `removed` are gone.
+    /// Describes the effect on the followers of removing this row and those in `removed`.
     pub fn describe_unblocked(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> String {
         if !self.can_block(row) {
             return "nothing is waiting behind it".to_owned();
@@ -129,39 +131,39 @@ impl StreamQueues {
         } else if !behind.blocks {
             "it isn't blocking the rows behind it".to_owned()
         } else if freed == rows {
-            format!("unblocks the {} behind it", row_count(freed))
+            format!("unblocks the {} behind it", format_row_count(freed))
         } else if freed == 0 {
             format!(
                 "the {} behind it {}",
-                row_count(rows),
-                not_freed(rows, rest)
+                format_row_count(rows),
+                describe_remaining(rows, rest)
             )
         } else {
-            let left = rows - freed;
-            let others = if left == 1 {
+            let remaining_count = rows - freed;
+            let others = if remaining_count == 1 {
                 "the other one"
             } else {
                 "the others"
             };
             format!(
                 "unblocks {freed} of the {} behind it; {others} {}",
-                row_count(rows),
-                not_freed(left, rest)
+                format_row_count(rows),
+                describe_remaining(remaining_count, rest)
             )
         }
     }
 
-    /// Whether rows behind this one may run once it is out of the way, as [`describe_unblocked`](Self::describe_unblocked)
-    /// says it.
+    /// Whether removing this row may unblock any follower. This agrees with
+    /// [`describe_unblocked`](Self::describe_unblocked).
     pub fn unblocks_any(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> bool {
-        let freed = |behind: RowsBehind| behind.blocks && behind.freed > 0;
-        self.can_block(row) && self.rows_behind(row, removed).is_none_or(freed)
+        let frees_any = |behind: RowsBehind| behind.blocks && behind.freed > 0;
+        self.can_block(row) && self.rows_behind(row, removed).is_none_or(frees_any)
     }
 
-    /// Notes whether the row is due after the change. A row that is due blocks no other.
-    pub fn set_due(&self, row: &WorkRow, due: bool) {
+    /// Records whether the row is due after the change. A row that is due blocks no other.
+    pub fn set_due(&self, row: &WorkRow, is_due: bool) {
         let mut due_rows = self.due.borrow_mut();
-        if due {
+        if is_due {
             due_rows.insert(row.message_id);
         } else {
             due_rows.remove(&row.message_id);
@@ -182,7 +184,8 @@ impl StreamQueues {
 
         for item in planned {
             if let Some(row) = &item.facts {
-                item.warnings.extend(self.still_blocked(row, &claimable));
+                item.warnings
+                    .extend(self.still_blocked_warning(row, &claimable));
             }
         }
     }
@@ -197,7 +200,7 @@ impl StreamQueues {
 
     /// Describes the earlier rows that still block this one, ignoring those that the same change
     /// makes `claimable`.
-    fn still_blocked(&self, row: &WorkRow, claimable: &BTreeSet<Uuid>) -> Option<String> {
+    fn still_blocked_warning(&self, row: &WorkRow, claimable: &BTreeSet<Uuid>) -> Option<String> {
         // A row that waits to be grouped is never blocked by another.
         if !self.can_block(row) || row.coalesce_group.is_some() {
             return None;
@@ -210,7 +213,7 @@ impl StreamQueues {
             Some(RowsBehind { blockers: 0, .. }) => None,
             Some(RowsBehind { blockers, .. }) => Some(format!(
                 "still blocked by {} ahead of it in its stream",
-                row_count(blockers)
+                format_row_count(blockers)
             )),
         }
     }
@@ -224,14 +227,18 @@ pub fn ready<'a>(
     rows(planned.iter().filter(move |item| item.is_ready(overrides)))
 }
 
-/// Describes what the `left` remaining rows wait for. If nothing blocks them, they are leased.
-fn not_freed(left: u64, rest: Option<RemainingRows>) -> String {
+/// Describes why the remaining followers still wait. If nothing blocks them, they are leased.
+fn describe_remaining(remaining_count: u64, rest: Option<RemainingRows>) -> String {
     let Some(RemainingRows { rows, first, until }) = rest else {
-        let state = if left == 1 { "is leased" } else { "are leased" };
+        let state = if remaining_count == 1 {
+            "is leased"
+        } else {
+            "are leased"
+        };
         return state.to_owned();
     };
 
-    let wait = if left == 1 {
+    let wait = if remaining_count == 1 {
         "still waits for"
     } else {
         "still wait for"
@@ -241,16 +248,16 @@ fn not_freed(left: u64, rest: Option<RemainingRows>) -> String {
         Some(time) => format!(" until {}", time.rfc3339()),
         None => String::new(),
     };
-    let several = if rows == 1 {
+    let count_prefix = if rows == 1 {
         String::new()
     } else {
         format!("{rows} rows, starting with ")
     };
 
-    format!("{wait} {several}{first}{until}")
+    format!("{wait} {count_prefix}{first}{until}")
 }
 
-fn row_count(rows: u64) -> String {
+fn format_row_count(rows: u64) -> String {
     if rows == 1 {
         "1 row".to_owned()
     } else {
@@ -258,7 +265,7 @@ fn row_count(rows: u64) -> String {
     }
 }
 
-fn waiting(rows: u64) -> String {
+fn format_waiting_count(rows: u64) -> String {
     if rows == 1 {
         "1 row waits".to_owned()
     } else {

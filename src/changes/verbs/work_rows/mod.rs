@@ -1,5 +1,5 @@
-//! What the verbs on work rows share: finding and locking the rows, the guards that all of them
-//! have, and changing schedules.
+//! Code shared by the verbs that change work rows: finding and locking the rows, common guards, and
+//! changing schedules.
 
 pub mod attempt_limit;
 pub mod followers;
@@ -74,7 +74,7 @@ struct GuardOptions {
 }
 
 impl WorkRowGuardArgs {
-    /// Restricts later lookups to this table. `None` changes nothing.
+    /// Restricts later lookups to this table. `None` keeps the current restriction.
     pub fn restrict_to(&self, table: Option<WorkTable>) {
         if table.is_some() {
             self.table.set(table);
@@ -90,7 +90,7 @@ impl WorkRowGuardArgs {
         let GuardOptions { table } = recorded::options(parameters)?;
         Ok(Self {
             table: Cell::new(table),
-            flags: WorkRowOverrides::recorded(parameters),
+            flags: WorkRowOverrides::from_recorded(parameters),
         })
     }
 
@@ -105,6 +105,7 @@ impl WorkRowGuardArgs {
     }
 }
 
+/// Describes each planned row for display, by its requested id.
 pub fn subjects(planned: &[PlannedItem<WorkRow>]) -> BTreeMap<Uuid, ItemSubject> {
     planned
         .iter()
@@ -120,37 +121,47 @@ pub fn subjects(planned: &[PlannedItem<WorkRow>]) -> BTreeMap<Uuid, ItemSubject>
 /// The rows of each id. An id can be in two tables.
 type RowsById = BTreeMap<Uuid, Vec<(WorkTable, DecodedRow<WorkRow>)>>;
 
-async fn by_id(tx: &mut ReadTx<'_>, ids: &[Uuid], guards: &WorkRowGuardArgs) -> Result<RowsById> {
-    let mut found = RowsById::new();
+async fn fetch_rows(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+    guards: &WorkRowGuardArgs,
+) -> Result<RowsById> {
+    let mut rows_by_id = RowsById::new();
     for (key, row) in work_rows::by_id(tx, ids).await? {
         if guards.table().is_none_or(|table| table == key.table) {
-            found
+            rows_by_id
                 .entry(key.message_id)
                 .or_default()
                 .push((key.table, row));
         }
     }
-    Ok(found)
+    Ok(rows_by_id)
 }
 
-/// Finds the same rows as [`find`] in one statement, only to lock them. The objections are
-/// incomplete.
+/// Finds the same rows as [`find`] in one statement, for locking. The objections are incomplete.
 pub async fn locate(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     guards: &WorkRowGuardArgs,
 ) -> Result<Vec<PlannedItem<WorkRow>>> {
-    let mut found = by_id(tx, ids, guards).await?;
-    let live = BTreeSet::new();
+    let mut rows_by_id = fetch_rows(tx, ids, guards).await?;
+    let live_instances = BTreeSet::new();
     let now = tx.now();
     Ok(ids
         .iter()
-        .map(|&id| plan_row(id, found.remove(&id).unwrap_or_default(), &live, now))
+        .map(|&id| {
+            plan_row(
+                id,
+                rows_by_id.remove(&id).unwrap_or_default(),
+                &live_instances,
+                now,
+            )
+        })
         .collect())
 }
 
-/// Finds the rows that ids name, with the objections that every verb on work rows has: processed,
-/// or leased by a live instance. A row in two tables needs `--table`.
+/// Finds the work rows with these ids, and adds the objections that all verbs share: the row is
+/// processed, or leased by a live instance. An id that is in two tables needs `--table`.
 pub async fn find(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -159,40 +170,40 @@ pub async fn find(
 ) -> Result<Vec<PlannedItem<WorkRow>>> {
     tx.prefetch(vec![work_rows::by_id_query(ids), instances::list_query(tx)])
         .await;
-    let mut found = by_id(tx, ids, guards).await?;
+    let mut rows_by_id = fetch_rows(tx, ids, guards).await?;
 
     let missing: Vec<Uuid> = ids
         .iter()
         .copied()
-        .filter(|id| !found.contains_key(id))
+        .filter(|id| !rows_by_id.contains_key(id))
         .collect();
-    let dead = if missing.is_empty() || !tx.capabilities().dead_letters() {
+    let dead_letter_matches = if missing.is_empty() || !tx.capabilities().dead_letters() {
         BTreeMap::new()
     } else {
         dead_letters::named(tx, &missing).await?
     };
     let unmatched: Vec<Uuid> = missing
         .into_iter()
-        .filter(|id| !dead.contains_key(id))
+        .filter(|id| !dead_letter_matches.contains_key(id))
         .collect();
-    let others = other_ids::find(tx, &unmatched).await?;
-    let live = instances::live(tx).await?;
+    let other_matches = other_ids::find(tx, &unmatched).await?;
+    let live_instances = instances::live(tx).await?;
 
     let mut planned = Vec::with_capacity(ids.len());
     for &id in ids {
-        if let Some(rows) = found.remove(&id) {
-            planned.push(plan_row(id, rows, &live, tx.now()));
+        if let Some(rows) = rows_by_id.remove(&id) {
+            planned.push(plan_row(id, rows, &live_instances, tx.now()));
             continue;
         }
 
-        let dead = dead.get(&id);
-        let message = match others.get(&id) {
-            None => not_found(id, guards.table(), dead, action),
+        let dead_letters = dead_letter_matches.get(&id);
+        let message = match other_matches.get(&id) {
+            None => describe_unknown_id(id, guards.table(), dead_letters, action),
             // The row is in a different table than `--table` names.
             Some(OtherId::Message { tables }) => {
                 let tables: Vec<&str> = tables.iter().map(|table| table.name()).collect();
-                let not_here = not_found(id, guards.table(), dead, action);
-                format!("{not_here}: it is in the {}", tables.join(" and the "))
+                let reason = describe_unknown_id(id, guards.table(), dead_letters, action);
+                format!("{reason}: it is in the {}", tables.join(" and the "))
             }
             Some(other) => format!("no work row has this id: {}", other.sentence(id, "")),
         };
@@ -201,21 +212,22 @@ pub async fn find(
     Ok(planned)
 }
 
-/// Explains why an id names no work row. For a dead letter, suggests the right command.
-fn not_found(
+/// Explains why an id matches no work row. For a dead letter, it suggests the right command.
+fn describe_unknown_id(
     id: Uuid,
     table: Option<WorkTable>,
-    dead: Option<&LetterMatches>,
+    matches: Option<&LetterMatches>,
     action: ChangeAction,
 ) -> String {
     let letters = || {
-        dead.into_iter()
-            .flat_map(|dead| &dead.found)
-            .map(|found| &found.letter)
+        matches
+            .into_iter()
+            .flat_map(|matches| &matches.found)
+            .map(|resolved| &resolved.letter)
     };
-    let open = letters().find(|letter| letter.recovered_at.is_none());
-    let Some(latest) = open.or_else(|| letters().next()) else {
-        if let Some(letter) = dead.and_then(|dead| dead.unreadable.first()) {
+    let unrecovered = letters().find(|letter| letter.recovered_at.is_none());
+    let Some(latest) = unrecovered.or_else(|| letters().next()) else {
+        if let Some(letter) = matches.and_then(|matches| matches.unreadable.first()) {
             return format!("the message is dead letter {}", letter.sentence());
         }
         return match table {
@@ -224,37 +236,40 @@ fn not_found(
         };
     };
 
-    let dead_letter = latest.dead_letter_id;
-    let what = if dead_letter == id {
+    let dead_letter_id = latest.dead_letter_id;
+    let subject = if dead_letter_id == id {
         "this is a dead letter".to_owned()
     } else {
-        format!("the message is dead letter {dead_letter}")
+        format!("the message is dead letter {dead_letter_id}")
     };
     if latest.recovered_at.is_some() {
-        return format!("{what}, which has already been recovered and has no work row left");
+        return format!("{subject}, which has already been recovered and has no work row left");
     }
 
-    let replay = command!("replay {dead_letter}");
+    let replay = command!("replay {dead_letter_id}");
     match action {
         ChangeAction::Promote => {
-            format!("{what} already; see {}", command!("dlq show {dead_letter}"))
+            format!(
+                "{subject} already; see {}",
+                command!("dlq show {dead_letter_id}")
+            )
         }
         ChangeAction::Park => {
-            let hold = command!("dlq hold {dead_letter}");
-            format!("{what}; use {hold} to hold it")
+            let hold = command!("dlq hold {dead_letter_id}");
+            format!("{subject}; use {hold} to hold it")
         }
         ChangeAction::Unpark => {
-            let unhold = command!("dlq unhold {dead_letter}");
-            format!("{what}; use {unhold} or {replay} to let it run")
+            let unhold = command!("dlq unhold {dead_letter_id}");
+            format!("{subject}; use {unhold} or {replay} to let it run")
         }
-        _ => format!("{what}; use {replay} to replay it"),
+        _ => format!("{subject}; use {replay} to replay it"),
     }
 }
 
 fn plan_row(
     id: Uuid,
     mut rows: Vec<(WorkTable, DecodedRow<WorkRow>)>,
-    live: &BTreeSet<Uuid>,
+    live_instances: &BTreeSet<Uuid>,
     now: Instant,
 ) -> PlannedItem<WorkRow> {
     let tables: Vec<_> = rows.iter().map(|(table, _)| table.name()).collect();
@@ -301,7 +316,7 @@ fn plan_row(
     let may_be_running = row.is_leased(now) && !row.awaits_stream_head();
     if may_be_running
         && let Some(holder) = row.instance_id
-        && live.contains(&holder)
+        && live_instances.contains(&holder)
     {
         let message = format!("live instance {holder} is working on it");
         objections.push(Objection::unless("--steal", "leased", message));
@@ -320,7 +335,7 @@ fn plan_row(
     }
 }
 
-/// Warns about parked rows that are about to run, saying who parked them, when and why.
+/// Warns about parked rows that are about to run, with the actor, time and reason of each park.
 pub async fn warn_about_parked(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<WorkRow>],
@@ -336,9 +351,11 @@ pub async fn warn_about_parked(
         if let Some(row) = &item.facts
             && let Some(park) = parks.iter().find(|park| park.holds(row))
         {
-            let when = park.started_at.ago(now);
-            item.warnings
-                .push(format!("{} parked it {when}: {}", park.actor, park.reason));
+            let parked_ago = park.started_at.ago(now);
+            item.warnings.push(format!(
+                "{} parked it {parked_ago}: {}",
+                park.actor, park.reason
+            ));
         }
     }
 
@@ -364,13 +381,13 @@ pub fn object_if_at_most_once(row: &WorkRow) -> Option<Objection> {
 ///
 /// Claims never take such a row, and its schedule belongs to the coalesce worker (facts §1.1).
 pub fn object_if_coalescing(row: &WorkRow) -> Option<Objection> {
-    let waiting = coalescing_note(row)?;
+    let note = coalescing_note(row)?;
     let message =
-        format!("{waiting}; it is never claimed, and the grouping worker controls its schedule");
+        format!("{note}; it is never claimed, and the grouping worker controls its schedule");
     Some(Objection::new("coalescing", message))
 }
 
-/// A sentence that says that the row waits to be coalesced, if it does.
+/// Describes the group in which the row waits to be coalesced, if any.
 pub fn coalescing_note(row: &WorkRow) -> Option<String> {
     let group = row.coalesce_group.as_ref()?;
     Some(format!(
@@ -404,24 +421,25 @@ pub fn suggest_command(verb: &str, id: Uuid, table: Option<WorkTable>) -> String
 /// Fills `queues` first, so that long queues are not read while the locks are held.
 pub async fn lock(
     tx: &mut AuditedTx<'_>,
-    found: Vec<PlannedItem<WorkRow>>,
+    located: Vec<PlannedItem<WorkRow>>,
     queues: &StreamQueues,
 ) -> Result<Locks> {
-    queues.load(tx, &found).await?;
+    queues.load(tx, &located).await?;
 
-    let wait = found.len() == 1;
+    let wait_for_lock = located.len() == 1;
     let mut locked = BTreeSet::new();
     for table in WorkTable::ALL {
-        let ids: Vec<Uuid> = rows(found.iter())
+        let ids: Vec<Uuid> = rows(located.iter())
             .filter(|row| row.table == table)
             .map(|row| row.message_id)
             .collect();
-        locked.extend(work_rows::lock(tx, table, &ids, wait).await?);
+        locked.extend(work_rows::lock(tx, table, &ids, wait_for_lock).await?);
     }
 
-    Ok(Locks::new(locked, found))
+    Ok(Locks::new(locked, located))
 }
 
+/// The rows of the items whose id matched one.
 pub fn rows<'a>(
     planned: impl Iterator<Item = &'a PlannedItem<WorkRow>>,
 ) -> impl Iterator<Item = &'a WorkRow> {
@@ -445,15 +463,15 @@ pub fn is_due(schedule: Option<Instant>, now: Instant) -> bool {
     schedule.is_none_or(|time| time <= now)
 }
 
-/// Appends to the effect who was woken.
-pub fn with_notified(effect: &str, notified: Option<&WokenInstances>) -> String {
-    match notified {
-        Some(notified) => format!("{effect}; {}", notified.phrase()),
+/// Appends the woken instances to the description of an effect.
+pub fn with_notified(effect: &str, woken: Option<&WokenInstances>) -> String {
+    match woken {
+        Some(woken) => format!("{effect}; {}", woken.phrase()),
         None => effect.to_owned(),
     }
 }
 
-/// What may keep a row from being claimed although it is due and nothing blocks it (facts §4).
+/// Warns if a row may not be claimed although it is due and nothing blocks it (facts §4).
 pub fn claim_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<String> {
     match row.table {
         WorkTable::Inbox if row.stream_id.is_none() && capabilities.split_inbox() => Some(

@@ -1,4 +1,4 @@
-//! The rules of `park`.
+//! The rules of `park`, which pauses work rows in their queue.
 
 use std::collections::BTreeMap;
 
@@ -155,10 +155,11 @@ impl Verb for ParkVerb {
             item.objections.extend(work_rows::object_if_coalescing(row));
             item.warnings.extend(self.queues.blocking_warning(row));
 
-            if let Some(fate) = attempt_limit::fate_while_parked(row, tx.capabilities()) {
+            if let Some(warning) = attempt_limit::fate_while_parked(row, tx.capabilities()) {
                 let promote =
                     work_rows::suggest_command("promote", row.message_id, self.guards.table());
-                let message = format!("{fate}; use {promote} to hold it as a dead letter instead");
+                let message =
+                    format!("{warning}; use {promote} to hold it as a dead letter instead");
                 item.objections
                     .push(Objection::unless(attempt_limit::RESET, "past-cap", message));
             } else if until != Instant::Infinity
@@ -186,8 +187,8 @@ impl Verb for ParkVerb {
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
         // Reject a time in the past before waiting for a lock.
         self.until.resolve(tx.now())?;
-        let found = work_rows::locate(tx, ids, &self.guards).await?;
-        work_rows::lock(tx, found, &self.queues).await
+        let located = work_rows::locate(tx, ids, &self.guards).await?;
+        work_rows::lock(tx, located, &self.queues).await
     }
 
     async fn apply(

@@ -1,4 +1,4 @@
-//! The rules of `promote`: which reason, generation and fate each new dead letter gets.
+//! The rules of `promote`, which moves work rows to the dead letters.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -69,7 +69,7 @@ impl Default for PromoteOptions {
 }
 
 pub struct PromoteVerb {
-    /// For the notes of the dead letters.
+    /// The author of the notes on the new dead letters.
     author: NoteAuthor,
     options: PromoteOptions,
     /// Taken from the options, or looked up on first use.
@@ -100,7 +100,7 @@ impl PromoteVerb {
 
     /// Chooses the failure reason as the service would, because its recovery policy depends on the
     /// reason.
-    fn reason(&self, row: &WorkRow) -> FailureReason {
+    fn failure_reason(&self, row: &WorkRow) -> FailureReason {
         if let Some(reason) = self.options.failure_reason {
             reason
         } else if row.tries() >= self.options.max_attempts {
@@ -110,12 +110,12 @@ impl PromoteVerb {
         }
     }
 
-    async fn find_generation(&self, tx: &mut ReadTx<'_>) -> Result<()> {
+    async fn resolve_generation(&self, tx: &mut ReadTx<'_>) -> Result<()> {
         if self.generation.get().is_none() {
-            let Some(found) = promotion::generation(tx).await? else {
-                return Err(no_generation(tx).await?);
+            let Some(generation) = promotion::generation(tx).await? else {
+                return Err(unknown_generation_error(tx).await?);
             };
-            self.generation.get_or_init(|| found);
+            self.generation.get_or_init(|| generation);
         }
         Ok(())
     }
@@ -126,7 +126,7 @@ impl PromoteVerb {
 
     /// Describes the effect on a row and its followers, given that the rows in `removed` are
     /// promoted too.
-    fn effect(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> String {
+    fn describe_effect(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> String {
         let fate = match self.options.fate {
             PromotedFate::Hold => "held",
             PromotedFate::GiveUp => "given up",
@@ -135,7 +135,7 @@ impl PromoteVerb {
 
         format!(
             "{fate} as {}, generation {}; {}",
-            self.reason(row),
+            self.failure_reason(row),
             self.generation(),
             self.queues.describe_unblocked(row, removed)
         )
@@ -170,7 +170,7 @@ impl PromoteVerb {
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
             if row.stream_id.is_some() {
-                item.warnings.push(UNORDERED.to_owned());
+                item.warnings.push(UNORDERED_WARNING.to_owned());
             }
         }
 
@@ -194,19 +194,19 @@ impl PromoteVerb {
         moved: &mut MoveResults,
     ) -> Result<()> {
         let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
-        let change = RowsToMove {
+        let to_move = RowsToMove {
             ids: rows.iter().map(|(_, row)| row.message_id).collect(),
             dead_letter_ids: rows.iter().map(|_| Uuid::now_v7()).collect(),
             failure_reasons: rows
                 .iter()
-                .map(|(_, row)| self.reason(row).as_i32())
+                .map(|(_, row)| self.failure_reason(row).as_i32())
                 .collect(),
         };
-        images::save_work_rows(tx, table, &ordinals, &change.ids).await?;
+        images::save_work_rows(tx, table, &ordinals, &to_move.ids).await?;
 
-        for other in linked::snapshot(tx, &change.ids).await? {
-            if let Some(message) = message_of(&other) {
-                moved.others.push((message, other));
+        for other in linked::snapshot(tx, &to_move.ids).await? {
+            if let Some(message) = message_id_of(&other) {
+                moved.other_images.push((message, other));
             }
         }
         let events = rows
@@ -214,13 +214,13 @@ impl PromoteVerb {
             .filter_map(|(_, row)| progress::collective_event(row));
         moved.progress.read(tx, events).await?;
 
-        let refused = promotion::move_rows(tx, table, &change, self.generation()).await?;
+        let refused = promotion::move_rows(tx, table, &to_move, self.generation()).await?;
         let mut freed_streams: Vec<Option<Uuid>> = Vec::new();
-        for ((_, row), letter) in rows.iter().zip(change.dead_letter_ids) {
+        for ((_, row), letter) in rows.iter().zip(to_move.dead_letter_ids) {
             if refused.contains_key(&row.message_id) {
                 continue;
             }
-            moved.letters.insert(row.message_id, letter);
+            moved.dead_letter_ids.insert(row.message_id, letter);
             if row.can_have_followers() {
                 freed_streams.push(row.stream_id);
             }
@@ -228,8 +228,8 @@ impl PromoteVerb {
         moved.refused.extend(refused);
 
         if !freed_streams.is_empty() {
-            let notified = wakeups::work(tx, table, &freed_streams).await?;
-            moved.notified.insert(table, notified);
+            let woken = wakeups::work(tx, table, &freed_streams).await?;
+            moved.woken.insert(table, woken);
         }
         Ok(())
     }
@@ -239,7 +239,7 @@ impl PromoteVerb {
 ///
 /// Only dead letters show how a service names its builds. Most services use Whizbang's default,
 /// which is good enough for a hint but not safe to assume.
-async fn no_generation(tx: &mut ReadTx<'_>) -> Result<Error> {
+async fn unknown_generation_error(tx: &mut ReadTx<'_>) -> Result<Error> {
     let hint = match promotion::library_version(tx).await? {
         Some(version) => {
             format!(
@@ -260,13 +260,13 @@ async fn no_generation(tx: &mut ReadTx<'_>) -> Result<Error> {
     .hint(hint))
 }
 
-const UNORDERED: &str =
+const UNORDERED_WARNING: &str =
     "the service may requeue it out of order with the other messages of its stream";
-const OVERTAKEN: &str =
+const OVERTAKEN_WARNING: &str =
     "it will run out of order if it is replayed after the messages behind it have run";
 
 /// Warns about the earlier dead letters from which the service may requeue the message.
-fn earlier_letter_warnings(
+fn earlier_dead_letter_warnings(
     row: &WorkRow,
     earlier: &LetterMatches,
     recovery: RecoveryRules,
@@ -281,15 +281,15 @@ fn earlier_letter_warnings(
 
     for letter in earlier.found.iter().map(|found| &found.letter) {
         let source = SourceTable::from_wh_name(&letter.source_table);
-        let comes_back = letter.source_id == row.message_id
+        let may_be_requeued = letter.source_id == row.message_id
             && source.is_some_and(|source| source.replay_table() == row.table)
             && letter.next(recovery).may_be_recovered();
-        if comes_back {
+        if may_be_requeued {
             let id = letter.dead_letter_id;
-            let will = letter.next(recovery).certainty();
+            let certainty = letter.next(recovery).certainty();
             warnings.push(format!(
-                "the service {will} requeue it from its earlier dead letter {id}, unless you also \
-                 hold that one with {}",
+                "the service {certainty} requeue it from its earlier dead letter {id}, unless \
+                 you also hold that one with {}",
                 command!("dlq hold {id}")
             ));
         }
@@ -301,31 +301,28 @@ fn earlier_letter_warnings(
 ///
 /// A back-off does not count, because it is short and meant to end.
 fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
-    let planned =
+    let is_planned =
         backoff::explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now)
             == ScheduledWait::Planned;
-    let what = match row.scheduled_for {
+    let delay = match row.scheduled_for {
         _ if row.coalesce_group.is_some() => work_rows::coalescing_note(row)?,
         Some(Instant::Infinity) => "it is parked".to_owned(),
-        Some(time) if planned => format!("it is scheduled for {}", time.rfc3339()),
+        Some(time) if is_planned => format!("it is scheduled for {}", time.rfc3339()),
         _ => return None,
     };
 
     Some(match row.at_most_once {
         Some(_) => {
-            format!("{what}; it must run at most once, so a replay needs `--break-at-most-once`")
+            format!("{delay}; it must run at most once, so a replay needs `--break-at-most-once`")
         }
-        None => format!("{what}; after a replay it could run immediately"),
+        None => format!("{delay}; after a replay it could run immediately"),
     })
 }
 
-/// Objects to the rows that have a follower which stays in the queue, because it would run without
-/// them.
-fn keep_ahead_of_skipped_followers(
-    planned: &mut [PlannedItem<WorkRow>],
-    overrides: &[&'static str],
-) {
-    let mut staying = BTreeMap::new();
+/// Objects to promoting a row if one of its followers stays in the queue, because the follower
+/// would run without it. The items are ordered from the last message of a stream to the first.
+fn object_to_skipped_followers(planned: &mut [PlannedItem<WorkRow>], overrides: &[&'static str]) {
+    let mut staying_follower_by_lane = BTreeMap::new();
     for item in planned {
         let Some(row) = item.facts.as_ref().filter(|row| row.processed_at.is_none()) else {
             continue;
@@ -334,10 +331,12 @@ fn keep_ahead_of_skipped_followers(
             continue;
         };
 
-        let queue = (row.table, stream, row.perspective_name.clone());
+        let lane = (row.table, stream, row.perspective_name.clone());
         if !item.is_ready(overrides) {
-            staying.entry(queue).or_insert(row.message_id);
-        } else if let Some(follower) = staying.get(&queue) {
+            staying_follower_by_lane
+                .entry(lane)
+                .or_insert(row.message_id);
+        } else if let Some(follower) = staying_follower_by_lane.get(&lane) {
             let message =
                 format!("its follower {follower} can't be promoted, and would run without it");
             item.objections
@@ -346,9 +345,8 @@ fn keep_ahead_of_skipped_followers(
     }
 }
 
-/// Explains why a row could never be replayed: a projection needs a stream and an event. `gone`
-/// lists the missing events.
-fn why_unreplayable(row: &WorkRow, gone: &BTreeSet<Uuid>) -> Option<&'static str> {
+/// Explains why a projection row could never be replayed: it needs a stream and an event.
+fn unreplayable_reason(row: &WorkRow, missing_events: &BTreeSet<Uuid>) -> Option<&'static str> {
     if row.table != WorkTable::Perspective {
         return None;
     }
@@ -358,7 +356,9 @@ fn why_unreplayable(row: &WorkRow, gone: &BTreeSet<Uuid>) -> Option<&'static str
     }
     match row.event_id {
         None => Some("it has no event id"),
-        Some(event) if gone.contains(&event) => Some("its event is not in the event store"),
+        Some(event) if missing_events.contains(&event) => {
+            Some("its event is not in the event store")
+        }
         Some(_) => None,
     }
 }
@@ -366,21 +366,21 @@ fn why_unreplayable(row: &WorkRow, gone: &BTreeSet<Uuid>) -> Option<&'static str
 /// The results of the move, across all tables.
 #[derive(Default)]
 struct MoveResults {
-    /// Dead letters by message.
-    letters: BTreeMap<Uuid, Uuid>,
+    /// The id of each message's new dead letter.
+    dead_letter_ids: BTreeMap<Uuid, Uuid>,
     /// The reason for each message that was not moved.
     refused: BTreeMap<Uuid, String>,
     /// The workers that were woken.
-    notified: BTreeMap<WorkTable, WokenInstances>,
+    woken: BTreeMap<WorkTable, WokenInstances>,
     /// Message ids and before-images of other dead letters, which the service settles when their
     /// message is moved.
-    others: Vec<(Uuid, Value)>,
+    other_images: Vec<(Uuid, Value)>,
     /// The progress of collective events before the move marked it as abandoned.
     progress: CollectiveProgress,
 }
 
 /// Reads the message id from the image of a dead letter.
-fn message_of(letter: &Value) -> Option<Uuid> {
+fn message_id_of(letter: &Value) -> Option<Uuid> {
     letter["source_id"].as_str()?.parse().ok()
 }
 
@@ -419,28 +419,29 @@ impl Verb for PromoteVerb {
             .collect();
         let mut earlier = BTreeMap::new();
         if !ids.is_empty() {
-            self.find_generation(tx).await?;
+            self.resolve_generation(tx).await?;
             earlier = dead_letters::named(tx, &ids).await?;
         }
 
         let events: Vec<Uuid> = work_rows::rows(planned.iter())
             .filter_map(|row| row.event_id)
             .collect();
-        let gone = promotion::events_gone(tx, &events).await?;
+        let missing_events = promotion::events_gone(tx, &events).await?;
 
         let recovery = tx.capabilities().recovery();
         for item in &mut planned {
             let Some(row) = &item.facts else { continue };
-            let unreplayable = why_unreplayable(row, &gone);
+            let unreplayable = unreplayable_reason(row, &missing_events);
             if let Some(earlier) = earlier.remove(&row.message_id) {
                 item.warnings
-                    .extend(earlier_letter_warnings(row, &earlier, recovery));
+                    .extend(earlier_dead_letter_warnings(row, &earlier, recovery));
             }
 
             self.check_row(item, recovery, tx.now());
-            if let Some(why) = unreplayable {
-                item.warnings
-                    .push(format!("it can't be replayed after it is promoted: {why}"));
+            if let Some(reason) = unreplayable {
+                item.warnings.push(format!(
+                    "it can't be replayed after it is promoted: {reason}"
+                ));
             }
         }
 
@@ -449,7 +450,7 @@ impl Verb for PromoteVerb {
 
     fn judge_batch(&self, planned: &mut [PlannedItem<WorkRow>], overrides: &[&'static str]) {
         if self.options.with_followers {
-            keep_ahead_of_skipped_followers(planned, overrides);
+            object_to_skipped_followers(planned, overrides);
         }
 
         let removed = followers::ready(planned, overrides)
@@ -458,12 +459,12 @@ impl Verb for PromoteVerb {
 
         for item in planned {
             let Some(row) = &item.facts else { continue };
-            item.effect = self.effect(row, &removed);
+            item.effect = self.describe_effect(row, &removed);
             if self.options.fate != PromotedFate::GiveUp
                 && row.table != WorkTable::Perspective
                 && self.queues.unblocks_any(row, &removed)
             {
-                item.warnings.push(OVERTAKEN.to_owned());
+                item.warnings.push(OVERTAKEN_WARNING.to_owned());
             }
         }
     }
@@ -478,12 +479,12 @@ impl Verb for PromoteVerb {
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
         tx.capabilities().require_dead_letters()?;
-        let found = work_rows::locate(tx, ids, &self.guards).await?;
-        // Ask for a missing generation before waiting for a lock.
-        if found.iter().any(|item| item.facts.is_some()) {
-            self.find_generation(tx).await?;
+        let located = work_rows::locate(tx, ids, &self.guards).await?;
+        // Fail on an unknown generation before waiting for a lock.
+        if located.iter().any(|item| item.facts.is_some()) {
+            self.resolve_generation(tx).await?;
         }
-        work_rows::lock(tx, found, &self.queues).await
+        work_rows::lock(tx, located, &self.queues).await
     }
 
     async fn apply(
@@ -499,17 +500,17 @@ impl Verb for PromoteVerb {
             }
         }
 
-        let letters: Vec<Uuid> = moved.letters.values().copied().collect();
-        promotion::correct_texts(tx, &letters).await?;
-        let states = self.settle(tx, &letters).await?;
-        promotion::check(tx, &letters).await?;
+        let dead_letter_ids: Vec<Uuid> = moved.dead_letter_ids.values().copied().collect();
+        promotion::correct_texts(tx, &dead_letter_ids).await?;
+        let states = self.apply_fate(tx, &dead_letter_ids).await?;
+        promotion::check(tx, &dead_letter_ids).await?;
 
         // A dry run is rolled back, so its dead letter ids would refer to nothing.
         let show_id = !tx.is_dry_run();
-        let removed = moved.letters.keys().copied().collect();
+        let removed = moved.dead_letter_ids.keys().copied().collect();
         Ok(items
             .iter()
-            .map(|(_, item)| self.outcome(item, &moved, &removed, &states, show_id))
+            .map(|(_, item)| self.build_outcome(item, &moved, &removed, &states, show_id))
             .collect())
     }
 }
@@ -518,19 +519,19 @@ impl PromoteVerb {
     /// Applies the fate to the new dead letters, and returns their final state.
     ///
     /// A new dead letter is otherwise due for the service's own recovery at once (facts §6.21).
-    async fn settle(
+    async fn apply_fate(
         &self,
         tx: &mut AuditedTx<'_>,
         ids: &[Uuid],
     ) -> Result<BTreeMap<Uuid, LetterState>> {
-        let named = dead_letters::named(tx, ids).await?;
-        let letters: Vec<_> = named
+        let matches_by_id = dead_letters::named(tx, ids).await?;
+        let letters: Vec<_> = matches_by_id
             .values()
-            .flat_map(|named| &named.found)
-            .map(|found| (&found.letter, None))
+            .flat_map(|matches| &matches.found)
+            .map(|resolved| (&resolved.letter, None))
             .collect();
 
-        let entry = self.author.entry();
+        let note = self.author.entry();
         let decision = match self.options.fate {
             PromotedFate::Hold => Some((OperatorDecision::Hold, Disposition::HOLD_INDEFINITELY)),
             PromotedFate::GiveUp => Some((
@@ -541,9 +542,9 @@ impl PromoteVerb {
         };
         let settled = match decision {
             Some((decision, disposition)) => {
-                dispositions::decide(tx, decision, &letters, disposition, entry).await?
+                dispositions::decide(tx, decision, &letters, disposition, note).await?
             }
-            None => dispositions::note(tx, ids, entry).await?,
+            None => dispositions::note(tx, ids, note).await?,
         };
 
         if settled.len() != ids.len() {
@@ -561,7 +562,7 @@ impl PromoteVerb {
     }
 
     /// Builds the outcome of a row. It includes the dead letter's id only if `show_id` is set.
-    fn outcome(
+    fn build_outcome(
         &self,
         item: &PlannedItem<WorkRow>,
         moved: &MoveResults,
@@ -572,45 +573,45 @@ impl PromoteVerb {
         let Some(row) = item.facts.as_ref() else {
             return changes::moved(item);
         };
-        let Some(&letter) = moved.letters.get(&row.message_id) else {
-            let why = moved
+        let Some(&dead_letter_id) = moved.dead_letter_ids.get(&row.message_id) else {
+            let reason = moved
                 .refused
                 .get(&row.message_id)
                 .map_or("", String::as_str);
             return ItemOutcome {
                 result: ItemResult::Failed,
                 code: Some("not-moved".to_owned()),
-                ..done(item, why, Value::Null)
+                ..done(item, reason, Value::Null)
             };
         };
-        let state = states.get(&letter).map(|written| &written.state);
-        let letter = show_id.then_some(letter);
-        let reason = self.reason(row);
+        let state = states.get(&dead_letter_id).map(|written| &written.state);
+        let shown_id = show_id.then_some(dead_letter_id);
+        let reason = self.failure_reason(row);
 
-        let mut message = self.effect(row, removed);
+        let mut message = self.describe_effect(row, removed);
         if self.options.fate == PromotedFate::Service {
-            message = format!("{message}; {}", next_recovery(reason, state));
+            message = format!("{message}; {}", describe_next_recovery(reason, state));
         }
-        if let Some(letter) = letter {
-            message = format!("dead letter {letter}, {message}");
+        if let Some(shown_id) = shown_id {
+            message = format!("dead letter {shown_id}, {message}");
         }
-        let message = work_rows::with_notified(&message, moved.notified.get(&row.table));
+        let message = work_rows::with_notified(&message, moved.woken.get(&row.table));
 
         let mut after = json!({
-            "dead_letter_id": letter,
+            "dead_letter_id": shown_id,
             "failure_reason": reason,
             "generation": self.generation(),
             "at_most_once": row.at_most_once.is_some(),
             "left": state,
         });
-        let others: Vec<&Value> = moved
-            .others
+        let other_images: Vec<&Value> = moved
+            .other_images
             .iter()
             .filter(|(message_id, _)| *message_id == row.message_id)
             .map(|(_, other)| other)
             .collect();
-        if !others.is_empty() {
-            after["others"] = json!(others);
+        if !other_images.is_empty() {
+            after["others"] = json!(other_images);
         }
         let followers = self.queues.next_waiting(row, removed);
         if !followers.is_empty() {
@@ -622,21 +623,21 @@ impl PromoteVerb {
 
         let mut outcome = done(item, message, after);
         if let Some(target) = &mut outcome.target {
-            target.dead_letter_id = letter;
+            target.dead_letter_id = shown_id;
         }
         outcome
     }
 }
 
-/// Says what the service will do with a new dead letter in this state, and when.
-fn next_recovery(reason: FailureReason, state: Option<&Value>) -> String {
-    let recoveries = state
+/// Describes the service's next recovery step for a new dead letter in this state, and its timing.
+fn describe_next_recovery(reason: FailureReason, state: Option<&Value>) -> String {
+    let recovery_attempts = state
         .and_then(|state| state["recovery_attempts"].as_i64())
         .unwrap_or_default();
-    let step = next_step(reason, i32::try_from(recoveries).unwrap_or(i32::MAX));
-    let when = match step {
+    let step = next_step(reason, i32::try_from(recovery_attempts).unwrap_or(i32::MAX));
+    let timing = match step {
         PolicyStep::Recover { .. } => "; it is due immediately",
         PolicyStep::End { .. } => ", at its next scan, within 10 minutes",
     };
-    format!("{}{when}", step.sentence(reason))
+    format!("{}{timing}", step.sentence(reason))
 }

@@ -1,4 +1,4 @@
-//! The rules of `release`.
+//! The rules of `release`, which clears the leases of work rows.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -126,23 +126,23 @@ impl Verb for ReleaseLeaseVerb {
                 continue;
             };
 
-            let alive = item
+            let is_holder_alive = item
                 .objections
                 .iter()
                 .any(|objection| objection.code == "leased");
-            let why = match row.lease_expiry {
-                _ if alive => "instance is running".to_owned(),
+            let lease_state = match row.lease_expiry {
+                _ if is_holder_alive => "instance is running".to_owned(),
                 Some(expiry) if expiry < now => format!("expired {}", expiry.relative_to(now)),
                 _ => "instance is gone".to_owned(),
             };
-            item.effect = format!("lease of instance {holder} cleared ({why})");
+            item.effect = format!("lease of instance {holder} cleared ({lease_state})");
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
             item.warnings.extend(work_rows::coalescing_note(row));
 
-            let later = row.scheduled_for.filter(|time| *time > now);
-            self.queues.set_due(row, later.is_none());
-            if let Some(time) = later {
+            let future_schedule = row.scheduled_for.filter(|time| *time > now);
+            self.queues.set_due(row, future_schedule.is_none());
+            if let Some(time) = future_schedule {
                 item.warnings.push(match time {
                     Instant::Infinity => "it stays parked".to_owned(),
                     time => format!("it is still scheduled for {}", time.rfc3339()),
@@ -178,8 +178,8 @@ impl Verb for ReleaseLeaseVerb {
     }
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        let found = work_rows::locate(tx, ids, &self.guards).await?;
-        work_rows::lock(tx, found, &self.queues).await
+        let located = work_rows::locate(tx, ids, &self.guards).await?;
+        work_rows::lock(tx, located, &self.queues).await
     }
 
     async fn apply(
@@ -187,8 +187,8 @@ impl Verb for ReleaseLeaseVerb {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &PlannedItem<WorkRow>)],
     ) -> Result<Vec<ItemOutcome>> {
-        let mut changed = BTreeSet::new();
-        let mut notified = BTreeMap::new();
+        let mut changed_ids = BTreeSet::new();
+        let mut woken = BTreeMap::new();
         let now = tx.now();
         for table in WorkTable::ALL {
             let mut rows = work_rows::rows_in_table(items, table);
@@ -197,14 +197,14 @@ impl Verb for ReleaseLeaseVerb {
                 continue;
             }
 
-            changed.extend(self.release(tx, table, &rows, now).await?);
+            changed_ids.extend(self.release(tx, table, &rows, now).await?);
             let streams: Vec<Option<Uuid>> = rows.iter().map(|(_, row)| row.stream_id).collect();
-            notified.insert(table, wakeups::work(tx, table, &streams).await?);
+            woken.insert(table, wakeups::work(tx, table, &streams).await?);
         }
 
         let outcome = |item: &PlannedItem<WorkRow>| match item.facts.as_ref() {
-            Some(row) if changed.contains(&row.message_id) => {
-                let message = work_rows::with_notified(&item.effect, notified.get(&row.table));
+            Some(row) if changed_ids.contains(&row.message_id) => {
+                let message = work_rows::with_notified(&item.effect, woken.get(&row.table));
                 done(item, message, self.assigned_values(row, now))
             }
             _ => moved(item),

@@ -19,8 +19,7 @@ use crate::store::operator::images;
 use crate::store::service::writes::result_check::{self, AssignedValues};
 use crate::store::service::writes::{schedules, wakeups};
 
-/// Reschedules the rows, clears their leases, applies `renewals` and records them as they were
-/// before.
+/// Saves the rows, then reschedules them, clears their leases and applies `renewals`.
 ///
 /// Wakes the instances that can claim a row immediately.
 pub async fn reschedule(
@@ -37,34 +36,34 @@ pub async fn reschedule(
         now: tx.now(),
     };
 
-    let mut changed = BTreeSet::new();
-    let mut notified = BTreeMap::new();
+    let mut changed_ids = BTreeSet::new();
+    let mut woken = BTreeMap::new();
     for table in WorkTable::ALL {
         let rows = rows_in_table(items, table);
         if rows.is_empty() {
             continue;
         }
-        changed.extend(change.apply(tx, table, &rows).await?);
+        changed_ids.extend(change.apply(tx, table, &rows).await?);
 
-        let claimable: Vec<Option<Uuid>> = rows
+        let claimable_streams: Vec<Option<Uuid>> = rows
             .iter()
-            .filter(|(_, row)| changed.contains(&row.message_id) && change.makes_due(row))
+            .filter(|(_, row)| changed_ids.contains(&row.message_id) && change.makes_due(row))
             .map(|(_, row)| row.stream_id)
             .collect();
-        if !claimable.is_empty() {
-            notified.insert(table, wakeups::work(tx, table, &claimable).await?);
+        if !claimable_streams.is_empty() {
+            woken.insert(table, wakeups::work(tx, table, &claimable_streams).await?);
         }
     }
 
     let outcome = |item: &PlannedItem<WorkRow>| match &item.facts {
-        Some(row) if changed.contains(&row.message_id) => {
-            let notified = if change.makes_due(row) {
-                notified.get(&row.table)
+        Some(row) if changed_ids.contains(&row.message_id) => {
+            let woken = if change.makes_due(row) {
+                woken.get(&row.table)
             } else {
                 None
             };
-            let message = with_notified(&item.effect, notified);
-            done(item, message, change.after(row))
+            let message = with_notified(&item.effect, woken);
+            done(item, message, change.audit_after(row))
         }
         _ => moved(item),
     };
@@ -105,7 +104,7 @@ impl ScheduleChange<'_> {
     }
 
     /// Builds a row's `after` value for the audit log.
-    fn after(&self, row: &WorkRow) -> Value {
+    fn audit_after(&self, row: &WorkRow) -> Value {
         let mut after = self.assigned_values(row);
         after["scheduled_for_before"] = json!(row.scheduled_for);
         after["at_cap_before"] = json!(row.is_at_cap(DEFAULT_MAX_ATTEMPTS));
@@ -144,24 +143,24 @@ impl ScheduleChange<'_> {
         rows: &[(i32, &WorkRow)],
     ) -> Result<BTreeSet<Uuid>> {
         let rows = || rows.iter().map(|(_, row)| *row);
-        let (stateless, complete): (Vec<&WorkRow>, Vec<&WorkRow>) =
+        let (without_state, with_state): (Vec<&WorkRow>, Vec<&WorkRow>) =
             rows().partition(|row| row.state_missing);
 
-        let updates = complete
+        let updates = with_state
             .into_iter()
             .map(|row| (row.message_id, self.assigned_values(row)));
-        let mut changed = schedules::reschedule(tx, table, updates).await?;
+        let mut changed_ids = schedules::reschedule(tx, table, updates).await?;
 
-        if !stateless.is_empty() {
-            let ids: Vec<Uuid> = stateless.iter().map(|row| row.message_id).collect();
-            let times: Vec<Option<Instant>> = stateless
+        if !without_state.is_empty() {
+            let ids: Vec<Uuid> = without_state.iter().map(|row| row.message_id).collect();
+            let times: Vec<Option<Instant>> = without_state
                 .iter()
                 .map(|row| self.scheduled_for(row))
                 .collect();
-            changed.extend(schedules::insert_missing_states(tx, &ids, &times).await?);
+            changed_ids.extend(schedules::insert_missing_states(tx, &ids, &times).await?);
         }
 
-        self.renewals.apply(tx, rows(), &changed).await?;
-        Ok(changed)
+        self.renewals.apply(tx, rows(), &changed_ids).await?;
+        Ok(changed_ids)
     }
 }

@@ -1,5 +1,5 @@
-//! The service deletes an unleased inbox row some days after receiving it, even if it never ran
-//! (facts §6.11).
+//! Guards against the inbox retention: the service deletes an unleased inbox row some days after
+//! receiving it, even if it never ran (facts §6.11).
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -20,7 +20,7 @@ use crate::store::{AuditedTx, ReadTx};
 
 pub const ACCEPT_DELETION: &str = "--accept-deletion";
 /// How long before its deletion a row has to be due, so that an instance can still claim it.
-const MARGIN: Duration = Duration::from_secs(86_400);
+const CLAIM_MARGIN: Duration = Duration::from_secs(86_400);
 
 overrides! {
     // For verbs that end a lease, because the service deletes only unleased rows.
@@ -53,13 +53,13 @@ pub struct InboxRenewals {
 }
 
 impl InboxRenewals {
-    /// Like [`check`], but renews the row instead if the service would then keep it until `due`.
+    /// Like [`check`], but renews the row instead if the service would then keep it until `due_at`.
     ///
     /// A row that has more than half of its retention left by then is not renewed.
     pub fn check(
         &self,
         item: &mut PlannedItem<WorkRow>,
-        due: Option<Instant>,
+        due_at: Option<Instant>,
         retention: Duration,
         now: Instant,
         table: Option<WorkTable>,
@@ -69,12 +69,12 @@ impl InboxRenewals {
             return;
         }
 
-        let runs_at = due.map_or(now, |due| due.max(now));
+        let runs_at = due_at.map_or(now, |due_at| due_at.max(now));
         let is_recent = row.created_at > runs_at.saturating_sub(retention / 2);
-        let renewal_helps = runs_at <= now.saturating_add(retention).saturating_sub(MARGIN);
+        let renewal_helps = runs_at <= now.saturating_add(retention).saturating_sub(CLAIM_MARGIN);
         if is_recent || !renewal_helps {
             self.ids.borrow_mut().remove(&row.message_id);
-            check(item, due, retention, now, table);
+            check(item, due_at, retention, now, table);
             return;
         }
 
@@ -87,7 +87,7 @@ impl InboxRenewals {
         row.table == WorkTable::Inbox && self.ids.borrow().contains(&row.message_id)
     }
 
-    /// Sets the new `received_at` on the rows that were `changed`.
+    /// Sets the new `received_at` on the renewed rows whose ids are in `changed`.
     pub async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -107,19 +107,19 @@ impl InboxRenewals {
     }
 }
 
-/// Objects if the service would delete an inbox row before `due` or shortly after.
+/// Objects if the service would delete an inbox row before `due_at` or shortly after.
 ///
 /// Only warns if the row is due now (`None`, or a past time). `table` is the value of `--table`.
 pub fn check(
     item: &mut PlannedItem<WorkRow>,
-    due: Option<Instant>,
+    due_at: Option<Instant>,
     retention: Duration,
     now: Instant,
     table: Option<WorkTable>,
 ) {
     let Some(row) = &item.facts else { return };
-    match deletion_warning(row, due, retention, now, table) {
-        Some(message) if due.is_some_and(|due| due > now) => {
+    match deletion_warning(row, due_at, retention, now, table) {
+        Some(message) if due_at.is_some_and(|due_at| due_at > now) => {
             item.objections
                 .push(Objection::unless(ACCEPT_DELETION, "deletion", message));
         }
@@ -130,28 +130,28 @@ pub fn check(
 /// Describes the deletion, if it would come before the row is due or shortly after.
 pub fn deletion_warning(
     row: &WorkRow,
-    due: Option<Instant>,
+    due_at: Option<Instant>,
     retention: Duration,
     now: Instant,
     table: Option<WorkTable>,
 ) -> Option<String> {
-    let deleted = row.created_at.saturating_add(retention);
-    let due = due.map_or(now, |due| due.max(now));
-    if row.table != WorkTable::Inbox || due <= deleted.saturating_sub(MARGIN) {
+    let deleted_at = row.created_at.saturating_add(retention);
+    let due_at = due_at.map_or(now, |due_at| due_at.max(now));
+    if row.table != WorkTable::Inbox || due_at <= deleted_at.saturating_sub(CLAIM_MARGIN) {
         return None;
     }
 
-    let deleted_at = deleted.rfc3339();
-    Some(if due > now {
+    let deleted_at_text = deleted_at.rfc3339();
+    Some(if due_at > now {
         let promote = suggest_command("promote", row.message_id, table);
         format!(
-            "the service will delete this inbox row after {deleted_at}, even if it is unprocessed; \
-             use {promote} to keep it permanently"
+            "the service will delete this inbox row after {deleted_at_text}, even if it is \
+             unprocessed; use {promote} to keep it permanently"
         )
-    } else if deleted > now {
+    } else if deleted_at > now {
         format!(
-            "the service will delete this inbox row after {deleted_at} unless an instance claims \
-             it first"
+            "the service will delete this inbox row after {deleted_at_text} unless an instance \
+             claims it first"
         )
     } else {
         "it is past the service's retention period, so the next maintenance run will delete it \

@@ -1,4 +1,4 @@
-//! The rules of `retry`.
+//! The rules of `retry`, which makes work rows due now or at a given time.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,7 @@ pub struct RetryVerb {
     at: FutureTime,
     retention: RetentionFlag,
     renewals: InboxRenewals,
-    cap: AttemptLimitArgs,
+    attempt_limit: AttemptLimitArgs,
     guards: work_rows::WorkRowGuardArgs,
     rerun: RerunGuard,
     queues: StreamQueues,
@@ -44,14 +44,14 @@ pub struct RetryVerb {
 impl RetryVerb {
     pub fn new(
         at: FutureTime,
-        cap: AttemptLimitArgs,
+        attempt_limit: AttemptLimitArgs,
         retention: RetentionFlag,
         guards: work_rows::WorkRowGuardArgs,
         rerun: RerunGuard,
     ) -> Self {
         Self {
             at,
-            cap,
+            attempt_limit,
             retention,
             guards,
             rerun,
@@ -77,13 +77,13 @@ impl Verb for RetryVerb {
         let mut overrides = self.guards.override_flags();
         overrides.extend(self.rerun.override_flags());
         overrides.extend(self.retention.override_flags());
-        overrides.extend(self.cap.override_flags());
+        overrides.extend(self.attempt_limit.override_flags());
         overrides
     }
 
     fn parameters(&self) -> Value {
         recorded::merge([
-            json!(self.cap),
+            json!(self.attempt_limit),
             json!(RetryOptions {
                 at: self.at.recorded()
             }),
@@ -124,7 +124,7 @@ impl Verb for RetryVerb {
                 .extend(work_rows::claim_warning(row, tx.capabilities()));
             self.renewals
                 .check(item, at, retention, now, self.guards.table());
-            self.cap.check(item);
+            self.attempt_limit.check(item);
         }
 
         rerun::check_work_rows(tx, &mut planned, |row| {
@@ -152,8 +152,8 @@ impl Verb for RetryVerb {
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
         // Reject a time in the past before waiting for a lock.
         self.at.resolve(tx.now())?;
-        let found = work_rows::locate(tx, ids, &self.guards).await?;
-        work_rows::lock(tx, found, &self.queues).await
+        let located = work_rows::locate(tx, ids, &self.guards).await?;
+        work_rows::lock(tx, located, &self.queues).await
     }
 
     async fn apply(
@@ -164,6 +164,13 @@ impl Verb for RetryVerb {
         // Without `--at` the schedule is cleared, so the row is due even for a worker whose clock
         // is behind.
         let schedule = |_: &WorkRow| self.at.at();
-        work_rows::reschedule(tx, items, self.cap.reset_attempts, &self.renewals, schedule).await
+        work_rows::reschedule(
+            tx,
+            items,
+            self.attempt_limit.reset_attempts,
+            &self.renewals,
+            schedule,
+        )
+        .await
     }
 }

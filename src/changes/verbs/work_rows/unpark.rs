@@ -1,4 +1,4 @@
-//! The rules of `unpark`.
+//! The rules of `unpark`, which returns parked work rows to their earlier schedule.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ use crate::store::{AuditedTx, ReadTx};
 
 pub struct UnparkVerb {
     queues: StreamQueues,
-    cap: AttemptLimitArgs,
+    attempt_limit: AttemptLimitArgs,
     retention: RetentionFlag,
     renewals: InboxRenewals,
     guards: work_rows::WorkRowGuardArgs,
@@ -38,7 +38,7 @@ struct RestoredSchedule {
 }
 
 /// Finds the schedules that parked rows return to. Rows that are not parked are left out.
-async fn schedules_before(
+async fn fetch_restored_schedules(
     tx: &mut ReadTx<'_>,
     rows: impl Iterator<Item = &WorkRow>,
 ) -> Result<BTreeMap<Uuid, RestoredSchedule>> {
@@ -56,7 +56,8 @@ async fn schedules_before(
     Ok(schedules)
 }
 
-/// `park` is the recorded park that holds the row, if whizbang parked it.
+/// Returns the schedule that a row returns to, or `None` if it is not parked. `park` is the record
+/// of the park, if whizbang parked the row.
 fn restored_schedule(
     row: &WorkRow,
     park: Option<&RecordedPark>,
@@ -85,13 +86,13 @@ fn restored_schedule(
 
 impl UnparkVerb {
     pub fn new(
-        cap: AttemptLimitArgs,
+        attempt_limit: AttemptLimitArgs,
         retention: RetentionFlag,
         guards: work_rows::WorkRowGuardArgs,
         rerun: RerunGuard,
     ) -> Self {
         Self {
-            cap,
+            attempt_limit,
             retention,
             guards,
             rerun,
@@ -116,13 +117,13 @@ impl Verb for UnparkVerb {
     fn overrides(&self) -> Vec<&'static str> {
         let mut overrides = self.guards.override_flags();
         overrides.extend(self.rerun.override_flags());
-        overrides.extend(self.cap.override_flags());
+        overrides.extend(self.attempt_limit.override_flags());
         overrides.extend(self.retention.override_flags());
         overrides
     }
 
     fn parameters(&self) -> Value {
-        recorded::merge([json!(self.cap), self.guards.parameters()])
+        recorded::merge([json!(self.attempt_limit), self.guards.parameters()])
     }
 
     fn members(&self, selected: MemberSelection) -> MemberSelection {
@@ -132,7 +133,7 @@ impl Verb for UnparkVerb {
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<WorkRow>>> {
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
         self.queues.load(tx, &planned).await?;
-        let schedules = schedules_before(tx, work_rows::rows(planned.iter())).await?;
+        let schedules = fetch_restored_schedules(tx, work_rows::rows(planned.iter())).await?;
         let retention = retention::inbox_retention(tx, &planned).await?;
         let now = tx.now();
 
@@ -172,7 +173,7 @@ impl Verb for UnparkVerb {
             let due = restored.and_then(|restored| restored.scheduled_for);
             self.renewals
                 .check(item, due, retention, now, self.guards.table());
-            self.cap.check(item);
+            self.attempt_limit.check(item);
         }
 
         rerun::check_work_rows(tx, &mut planned, |row| {
@@ -196,8 +197,8 @@ impl Verb for UnparkVerb {
     }
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        let found = work_rows::locate(tx, ids, &self.guards).await?;
-        work_rows::lock(tx, found, &self.queues).await
+        let located = work_rows::locate(tx, ids, &self.guards).await?;
+        work_rows::lock(tx, located, &self.queues).await
     }
 
     async fn apply(
@@ -206,8 +207,15 @@ impl Verb for UnparkVerb {
         items: &[(i32, &PlannedItem<WorkRow>)],
     ) -> Result<Vec<ItemOutcome>> {
         let rows = items.iter().filter_map(|(_, item)| item.facts.as_ref());
-        let schedules = schedules_before(tx, rows).await?;
+        let schedules = fetch_restored_schedules(tx, rows).await?;
         let schedule = |row: &WorkRow| schedules.get(&row.message_id)?.scheduled_for;
-        work_rows::reschedule(tx, items, self.cap.reset_attempts, &self.renewals, schedule).await
+        work_rows::reschedule(
+            tx,
+            items,
+            self.attempt_limit.reset_attempts,
+            &self.renewals,
+            schedule,
+        )
+        .await
     }
 }
