@@ -87,6 +87,7 @@ pub struct MessageFilterArgs {
 /// Adds the condition of `--tenant` to those of `--where`.
 pub fn with_tenant(mut conditions: Vec<WhereClause>, tenant: Option<String>) -> Vec<WhereClause> {
     if let Some(value) = tenant {
+        // The envelope stores the tenant as `scope.t`.
         let path = vec!["scope".into(), "t".into()];
         conditions.push(WhereClause { path, value });
     }
@@ -96,75 +97,75 @@ pub fn with_tenant(mut conditions: Vec<WhereClause>, tenant: Option<String>) -> 
 /// The given conditions, keyed by flag name, for the audit log.
 type Conditions = Map<String, Value>;
 
-fn add_values<T: ToString>(given: &mut Conditions, flag: &str, values: &[T]) {
+fn add_values<T: ToString>(conditions: &mut Conditions, flag: &str, values: &[T]) {
     if !values.is_empty() {
-        given.insert(
+        conditions.insert(
             flag.to_owned(),
             values.iter().map(ToString::to_string).collect(),
         );
     }
 }
 
-fn add_value<T: Into<Value>>(given: &mut Conditions, flag: &str, value: Option<T>) {
+fn add_value<T: Into<Value>>(conditions: &mut Conditions, flag: &str, value: Option<T>) {
     if let Some(value) = value {
-        given.insert(flag.to_owned(), value.into());
+        conditions.insert(flag.to_owned(), value.into());
     }
 }
 
 impl MessageFilterArgs {
     fn conditions_by_flag(&self) -> Conditions {
-        let mut given = Conditions::new();
-        add_values(&mut given, "failure-reason", &self.failure_reasons);
-        add_values(&mut given, "type", &self.message_types);
-        add_values(&mut given, "destination", &self.destinations);
-        add_values(&mut given, "perspective", &self.perspectives);
-        add_values(&mut given, "stream", &self.stream_ids);
-        add_value(&mut given, "tenant", self.tenant.clone());
-        add_values(&mut given, "signature", &self.signatures);
-        add_values(&mut given, "verdict", &self.verdicts);
-        add_values(&mut given, "error-contains", &self.error_contains);
-        add_values(&mut given, "error-matches", &self.error_matches);
+        let mut conditions = Conditions::new();
+        add_values(&mut conditions, "failure-reason", &self.failure_reasons);
+        add_values(&mut conditions, "type", &self.message_types);
+        add_values(&mut conditions, "destination", &self.destinations);
+        add_values(&mut conditions, "perspective", &self.perspectives);
+        add_values(&mut conditions, "stream", &self.stream_ids);
+        add_value(&mut conditions, "tenant", self.tenant.clone());
+        add_values(&mut conditions, "signature", &self.signatures);
+        add_values(&mut conditions, "verdict", &self.verdicts);
+        add_values(&mut conditions, "error-contains", &self.error_contains);
+        add_values(&mut conditions, "error-matches", &self.error_matches);
         let attempts = self
             .attempts
             .map(|attempts| json!([attempts.least, attempts.most]));
-        add_value(&mut given, "attempts", attempts);
+        add_value(&mut conditions, "attempts", attempts);
         let never_attempted = self.never_attempted.then_some(true);
-        add_value(&mut given, "never-attempted", never_attempted);
-        add_value(&mut given, "older-than", self.older_than.clone());
-        add_value(&mut given, "newer-than", self.newer_than.clone());
-        add_values(&mut given, "where", &self.conditions);
-        given
+        add_value(&mut conditions, "never-attempted", never_attempted);
+        add_value(&mut conditions, "older-than", self.older_than.clone());
+        add_value(&mut conditions, "newer-than", self.newer_than.clone());
+        add_values(&mut conditions, "where", &self.conditions);
+        conditions
     }
 
     /// The flags that match everything. One catch-all value is enough, because values combine with
     /// OR.
-    fn catch_alls(&self) -> Vec<&'static str> {
-        let any_name = |globs: &[Glob]| globs.iter().any(Glob::matches_all);
-        let any_text = self.error_contains.iter().any(String::is_empty);
-        let any_pattern = self
+    fn catch_all_flags(&self) -> Vec<&'static str> {
+        let matches_any_name = |globs: &[Glob]| globs.iter().any(Glob::matches_all);
+        let matches_any_text = self.error_contains.iter().any(String::is_empty);
+        let matches_any_pattern = self
             .error_matches
             .iter()
             .any(|pattern| pattern.trim_matches(['^', '$', '.', '*']).is_empty());
-        let any_attempts = self
+        let matches_any_attempts = self
             .attempts
             .is_some_and(|range| range.least.unwrap_or(0) <= 0 && range.most.is_none());
-        let catch_alls = [
-            ("type", any_name(&self.message_types)),
-            ("destination", any_name(&self.destinations)),
-            ("perspective", any_name(&self.perspectives)),
-            ("error-contains", any_text),
-            ("error-matches", any_pattern),
-            ("attempts", any_attempts),
+        let catch_all_flags = [
+            ("type", matches_any_name(&self.message_types)),
+            ("destination", matches_any_name(&self.destinations)),
+            ("perspective", matches_any_name(&self.perspectives)),
+            ("error-contains", matches_any_text),
+            ("error-matches", matches_any_pattern),
+            ("attempts", matches_any_attempts),
         ];
 
-        catch_alls
+        catch_all_flags
             .into_iter()
             .filter_map(|(flag, matches_all)| matches_all.then_some(flag))
             .collect()
     }
 
-    /// A flag whose text is empty, so that it matches every error.
-    fn empty_flag(&self) -> Option<&'static str> {
+    /// Returns the name of an error flag whose text is empty, so that it matches every error.
+    fn empty_text_flag(&self) -> Option<&'static str> {
         if self.error_contains.iter().any(String::is_empty) {
             Some("--error-contains")
         } else if self.error_matches.iter().any(String::is_empty) {
@@ -177,7 +178,7 @@ impl MessageFilterArgs {
     /// Refuses an empty text in the filter of a change. It usually comes from an unset variable in
     /// a script.
     pub fn refuse_empty_text(&self) -> Result<()> {
-        let Some(flag) = self.empty_flag() else {
+        let Some(flag) = self.empty_text_flag() else {
             return Ok(());
         };
         Err(
@@ -186,9 +187,10 @@ impl MessageFilterArgs {
         )
     }
 
-    /// A list only warns about an empty text, because it changes nothing by itself.
+    /// Warns about an empty text in the filter of a list. It is not an error, because a list
+    /// changes nothing.
     pub fn warn_of_empty_text(&self, console: &mut Console) {
-        if let Some(flag) = self.empty_flag() {
+        if let Some(flag) = self.empty_text_flag() {
             console.warn(&format!("`{flag}` is empty, so it matches every error"));
         }
     }
@@ -310,18 +312,18 @@ impl DeadLetterFilterArgs {
 
     /// All conditions except the table.
     pub fn conditions_by_flag(&self) -> Conditions {
-        let mut given = self.messages.conditions_by_flag();
-        add_values(&mut given, "status", &self.statuses);
-        add_values(&mut given, "generation", &self.generations);
-        given
+        let mut conditions = self.messages.conditions_by_flag();
+        add_values(&mut conditions, "status", &self.statuses);
+        add_values(&mut conditions, "generation", &self.generations);
+        conditions
     }
 
     /// Whether any condition other than the table can exclude rows.
     pub fn narrows(&self) -> bool {
-        let catch_alls = self.messages.catch_alls();
+        let catch_all_flags = self.messages.catch_all_flags();
         self.conditions_by_flag()
             .keys()
-            .any(|flag| !catch_alls.contains(&flag.as_str()))
+            .any(|flag| !catch_all_flags.contains(&flag.as_str()))
     }
 
     pub fn filter(self, settings: &Settings) -> Result<DeadLetterFilter> {
@@ -363,26 +365,30 @@ impl WorkFilterArgs {
 
     /// All conditions except the table.
     pub fn conditions_by_flag(&self) -> Conditions {
-        let mut given = self.messages.conditions_by_flag();
-        add_values(&mut given, "handler", &self.handlers);
-        add_value(&mut given, "min-attempts", self.min_attempts);
-        add_value(&mut given, "failed-only", self.failed_only.then_some(true));
-        given
+        let mut conditions = self.messages.conditions_by_flag();
+        add_values(&mut conditions, "handler", &self.handlers);
+        add_value(&mut conditions, "min-attempts", self.min_attempts);
+        add_value(
+            &mut conditions,
+            "failed-only",
+            self.failed_only.then_some(true),
+        );
+        conditions
     }
 
     /// Whether any condition other than the table can exclude rows.
     pub fn narrows(&self) -> bool {
-        let mut catch_alls = self.messages.catch_alls();
+        let mut catch_all_flags = self.messages.catch_all_flags();
         if self.handlers.iter().any(Glob::matches_all) {
-            catch_alls.push("handler");
+            catch_all_flags.push("handler");
         }
         if self.min_attempts == Some(0) {
-            catch_alls.push("min-attempts");
+            catch_all_flags.push("min-attempts");
         }
 
         self.conditions_by_flag()
             .keys()
-            .any(|flag| !catch_alls.contains(&flag.as_str()))
+            .any(|flag| !catch_all_flags.contains(&flag.as_str()))
     }
 
     pub fn filter(self, settings: &Settings) -> Result<WorkFilter> {

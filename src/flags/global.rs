@@ -65,10 +65,10 @@ pub struct OutputArgs {
 
 /// The name of the command that was given, such as `dlq list`, and its own arguments.
 pub fn innermost_command(mut matches: &ArgMatches) -> (String, &ArgMatches) {
-    let mut words = Vec::new();
+    let mut names = Vec::new();
     while let Some((name, subcommand)) = matches.subcommand() {
-        words.push(name);
+        names.push(name);
         matches = subcommand;
     }
-    (words.join(" "), matches)
+    (names.join(" "), matches)
 }

@@ -1,4 +1,4 @@
-//! Ids on the command line, on standard input for `-`, and in files for `@FILE`.
+//! Reads ids from the command line, from standard input for `-`, and from files for `@FILE`.
 
 use std::fs::File;
 use std::io::Read;
@@ -15,8 +15,9 @@ use crate::input::records::unreadable;
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::Console;
 
-const SHORT_IDS: &str = "a short id must match a queued message, a dead letter or an operation; \
-                         files, pipes and changes without a confirmation prompt require full ids";
+const SHORT_ID_HINT: &str = "a short id must match a queued message, a dead letter or an \
+                             operation; files, pipes and changes without a confirmation prompt \
+                             require full ids";
 
 /// How many malformed lines are reported individually.
 const MAX_REPORTED_LINES: usize = 5;
@@ -42,6 +43,7 @@ pub fn lookup_status(status: ExitStatus, any_known: bool, any_unknown: bool) -> 
     }
 }
 
+/// The ids that the user passed to a command.
 #[derive(Clone, Debug, Default)]
 pub struct NamedIds {
     /// The ids without duplicates, in the order in which they first appear.
@@ -55,23 +57,23 @@ impl IdArgs {
     /// except that an empty file or pipe is fine.
     pub fn read(&self, console: &mut Console) -> Result<NamedIds> {
         let mut list = IdList::default();
-        let mut read_a_stream = false;
+        let mut has_read_stream = false;
         for id in &self.ids {
             if let Some((name, text)) = open_id_source(id, console)? {
                 list.read(name, text)?;
-                read_a_stream = true;
+                has_read_stream = true;
             } else {
                 list.add_text(None, id);
             }
         }
 
         let malformed = std::mem::take(&mut list.malformed);
-        let (ids, duplicates) = list.distinct();
+        let (ids, duplicate_count) = list.distinct();
         if ids.is_empty() {
             return match malformed.first() {
-                Some(first) => Err(no_valid_id(first)),
+                Some(first) => Err(no_valid_id_error(first)),
                 // An empty result from the previous command in a pipe is not an error.
-                None if read_a_stream => {
+                None if has_read_stream => {
                     console.note("no ids were read; nothing to do");
                     Ok(NamedIds::default())
                 }
@@ -79,10 +81,10 @@ impl IdArgs {
             };
         }
 
-        warn_of_lines(&malformed, console);
-        if duplicates > 0 {
+        warn_about_malformed_lines(&malformed, console);
+        if duplicate_count > 0 {
             console.note(&format!(
-                "{duplicates} specified more than once; duplicates are ignored"
+                "{duplicate_count} specified more than once; duplicates are ignored"
             ));
         }
 
@@ -94,7 +96,7 @@ impl IdArgs {
 }
 
 /// The error for input without any valid id. It names the first malformed one.
-fn no_valid_id(first: &MalformedEntry) -> Error {
+fn no_valid_id_error(first: &MalformedEntry) -> Error {
     let word = &first.word;
     let location = match first.line {
         Some(line) if word.is_empty() => {
@@ -106,7 +108,7 @@ fn no_valid_id(first: &MalformedEntry) -> Error {
 
     let error = Error::usage(format!("'{word}'{location} is not a valid id"));
     if ShortId::parse(word).is_some() {
-        error.hint(SHORT_IDS)
+        error.hint(SHORT_ID_HINT)
     } else {
         error.hint(format!(
             "search for it with {}",
@@ -116,6 +118,7 @@ fn no_valid_id(first: &MalformedEntry) -> Error {
 }
 
 /// Opens standard input for `-` or a file for `@FILE`, along with a name for error messages.
+/// Returns `None` for any other argument.
 pub fn open_id_source<'c>(
     argument: &'c str,
     console: &'c mut Console,
@@ -135,7 +138,7 @@ pub fn open_id_source<'c>(
     Ok(Some((path, Box::new(file))))
 }
 
-fn warn_of_lines(malformed: &[MalformedEntry], console: &mut Console) {
+fn warn_about_malformed_lines(malformed: &[MalformedEntry], console: &mut Console) {
     let mut lines = malformed
         .iter()
         .filter_map(|input| Some((input.line?, &input.word)));
@@ -148,9 +151,9 @@ fn warn_of_lines(malformed: &[MalformedEntry], console: &mut Console) {
         }
     }
 
-    let more = lines.count();
-    if more > 0 {
-        console.warn(&format!("other invalid ids in the list: {more}"));
+    let omitted_count = lines.count();
+    if omitted_count > 0 {
+        console.warn(&format!("other invalid ids in the list: {omitted_count}"));
     }
 }
 

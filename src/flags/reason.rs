@@ -1,4 +1,4 @@
-//! Why a change is made: `--reason`, `--ticket`, and the flags that every change takes.
+//! The flags that every change takes, including its `--reason` and `--ticket`.
 
 use clap::Args;
 
@@ -48,7 +48,7 @@ impl ChangeArgs {
         fallback_reason: Option<String>,
         fallback_ticket: Option<String>,
     ) -> Result<ActionReason> {
-        let given = self
+        let input = self
             .reason
             .as_deref()
             .or(fallback_reason.as_deref())
@@ -56,7 +56,7 @@ impl ChangeArgs {
 
         // A dry run needs no reason.
         let default = if self.dry_run { "dry run" } else { "" };
-        let reason = given.unwrap_or(default);
+        let reason = input.unwrap_or(default);
         if reason.is_empty() {
             return Err(Error::usage("a change needs a reason")
                 .hint("use `--reason TEXT` or set WHIZBANG_REASON"));

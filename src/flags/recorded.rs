@@ -1,4 +1,4 @@
-//! Flags that are stored with a planned operation. Each is declared once, next to its help text.
+//! Stores flags in the parameters of a planned operation, and restores them from there.
 
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -21,15 +21,15 @@ macro_rules! overrides {
         impl $group {
             /// Restores the flags of a planned operation. Flags missing from an older record are
             /// off.
-            pub fn recorded(parameters: &serde_json::Value) -> Self {
-                let given = |flag| $crate::flags::recorded::was_given(parameters, flag);
-                Self { $($field: given(concat!("--", $flag)),)+ }
+            pub fn from_recorded(parameters: &serde_json::Value) -> Self {
+                let was_set = |flag| $crate::flags::recorded::was_given(parameters, flag);
+                Self { $($field: was_set(concat!("--", $flag)),)+ }
             }
 
             /// The flags that are set.
             pub fn override_flags(self) -> Vec<&'static str> {
                 let flags = [$((self.$field, concat!("--", $flag)),)+];
-                flags.into_iter().filter_map(|(given, flag)| given.then_some(flag)).collect()
+                flags.into_iter().filter_map(|(is_set, flag)| is_set.then_some(flag)).collect()
             }
         }
     };
@@ -40,7 +40,7 @@ pub(crate) use overrides;
 pub fn was_given(parameters: &Value, flag: &str) -> bool {
     parameters["overrides"]
         .as_array()
-        .is_some_and(|flags| flags.iter().any(|given| given == flag))
+        .is_some_and(|flags| flags.iter().any(|recorded_flag| recorded_flag == flag))
 }
 
 /// Joins the fields of several groups of options into the parameters of a plan.

@@ -21,6 +21,7 @@ pub struct FutureTime {
 }
 
 impl FutureTime {
+    /// The value of a flag that was not given.
     pub fn none() -> Self {
         Self {
             flag: "",
@@ -32,7 +33,7 @@ impl FutureTime {
 
     /// Validates the value of `flag`. `past_hint` is the hint to show if the time has passed.
     pub fn new(flag: &'static str, text: Option<String>, past_hint: &'static str) -> Result<Self> {
-        let moment = Self {
+        let time = Self {
             flag,
             text,
             past_hint,
@@ -40,8 +41,8 @@ impl FutureTime {
         };
 
         // Any clock will do for a syntax check.
-        moment.parse(Instant::from_unix_micros(0))?;
-        Ok(moment)
+        time.parse(Instant::from_unix_micros(0))?;
+        Ok(time)
     }
 
     /// Resolves the time on the first call and reuses it afterwards. Fails if it is not in the
@@ -70,6 +71,7 @@ impl FutureTime {
 
     /// The value to record: the resolved time, or the original text if it is not resolved yet.
     pub fn recorded(&self) -> Option<String> {
+        // Going through JSON gives the format in which times are stored.
         json!(self.at())
             .as_str()
             .map(str::to_owned)

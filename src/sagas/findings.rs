@@ -14,10 +14,9 @@ use crate::session::context::Context;
 use crate::store::operator::findings::{InvariantCheck, unresolved};
 use crate::store::operator::repairs;
 
-/// Records violations of one of the saga's own invariants, and returns those that nobody has
-/// settled.
+/// Records violations of one of the saga's built-in invariants, and returns the unresolved ones.
 ///
-/// If this role may not record findings, it returns all of them.
+/// If this role may not record findings, it returns all violations.
 pub async fn record(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
@@ -41,10 +40,10 @@ pub async fn record(
 
     let violations = match merge_by_key(violations.clone()) {
         Ok(merged) => merged,
-        Err(why) => {
+        Err(reason) => {
             context
                 .console
-                .warn(&format!("findings were not recorded: {why}"));
+                .warn(&format!("findings were not recorded: {reason}"));
             return Ok(violations);
         }
     };
@@ -82,11 +81,11 @@ pub async fn record_failed_compensations(
     definition: &SagaDefinition,
     service: &str,
 ) -> Result<()> {
-    let recorded = context
+    let recorded_repairs = context
         .store
         .read(async |tx| repairs::for_sagas(tx, &definition.name, None).await)
         .await?;
-    let violations = recorded
+    let violations = recorded_repairs
         .into_iter()
         .filter(|repair| repair.state == RepairState::CompensationFailed)
         .map(|repair| Violation {
@@ -101,12 +100,12 @@ pub async fn record_failed_compensations(
         })
         .collect();
 
-    let name = "compensation-failed";
+    let invariant_name = "compensation-failed";
     record(
         context,
         definition,
         service,
-        name,
+        invariant_name,
         RepairPolicy::Human,
         violations,
     )

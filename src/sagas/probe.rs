@@ -14,6 +14,7 @@ use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::service::sagas;
 
+/// A participant's answer to one probe.
 #[derive(Clone, Debug)]
 pub struct ProbeReply {
     pub answer: ProbeAnswer,
@@ -22,21 +23,22 @@ pub struct ProbeReply {
     pub took: Duration,
 }
 
-/// Runs probes at a limited rate per second, and counts the answers.
+/// Runs probes at a limited rate, and counts the answers.
 #[derive(Clone, Copy, Debug)]
 pub struct Prober {
-    pause: Duration,
-    last: Option<Instant>,
+    interval: Duration,
+    last_started_at: Option<Instant>,
     pub probes_run: u64,
     /// How many of the answers were unknown.
     pub unknown: u64,
 }
 
 impl Prober {
+    /// Creates a prober that runs at most `rate` probes per second.
     pub fn with_rate(rate: u32) -> Self {
         Self {
-            pause: Duration::from_secs(1) / rate.max(1),
-            last: None,
+            interval: Duration::from_secs(1) / rate.max(1),
+            last_started_at: None,
             probes_run: 0,
             unknown: 0,
         }
@@ -49,11 +51,11 @@ impl Prober {
         probe: &SagaProbe,
         saga_id: &str,
     ) -> Result<ProbeReply> {
-        if let Some(last) = self.last {
-            tokio::time::sleep(self.pause.saturating_sub(last.elapsed())).await;
+        if let Some(last_started_at) = self.last_started_at {
+            tokio::time::sleep(self.interval.saturating_sub(last_started_at.elapsed())).await;
         }
 
-        self.last = Some(Instant::now());
+        self.last_started_at = Some(Instant::now());
         let reply = run_probe(context, probe, saga_id).await?;
         self.probes_run += 1;
         if reply.answer.why().is_some() {
@@ -69,15 +71,15 @@ impl Prober {
         definition: &SagaDefinition,
         saga_id: &str,
     ) -> Result<Vec<ParticipantAnswer>> {
-        let mut replies = Vec::with_capacity(definition.probes.len());
+        let mut answers = Vec::with_capacity(definition.probes.len());
         for probe in &definition.probes {
             let answer = self.probe(context, probe, saga_id).await?.answer;
-            replies.push(ParticipantAnswer {
+            answers.push(ParticipantAnswer {
                 probe: probe.name.clone(),
                 answer,
             });
         }
-        Ok(replies)
+        Ok(answers)
     }
 }
 
@@ -121,6 +123,6 @@ async fn run_command(
     let result = process::run(command, timeout, &context.env).await;
     match (result.why(), result.output) {
         (None, Ok(output)) => ProbeAnswer::from_json(&output),
-        (why, _) => (ProbeAnswer::Unknown(why.unwrap_or_default()), None),
+        (failure, _) => (ProbeAnswer::Unknown(failure.unwrap_or_default()), None),
     }
 }

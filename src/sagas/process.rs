@@ -1,5 +1,5 @@
-//! Runs a configured command without a shell and with a timeout. Any processes that it starts end
-//! with it.
+//! Runs a configured command without a shell and with a timeout. Any processes that it starts are
+//! killed when it ends.
 //!
 //! The caller interprets the outcome.
 
@@ -23,48 +23,49 @@ pub enum Termination {
     Succeeded,
     /// It exited with a code other than 0.
     Failed,
-    /// It was killed, so nobody knows how far it got.
+    /// It was killed, so its progress is unknown.
     Killed,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommandResult {
     pub termination: Termination,
-    /// Standard output if the command succeeded and the output is readable, otherwise a phrase that
-    /// says what went wrong.
+    /// Standard output if the command succeeded and the output is readable, otherwise a description
+    /// of the failure.
     pub output: Result<String, String>,
     /// The beginning of standard error.
     pub stderr: String,
 }
 
-/// Runs a command with our environment and an empty standard input. Dropping the future kills it.
+/// Runs a command with the given environment and an empty standard input. Dropping the future kills
+/// it.
 pub async fn run(command: &[String], timeout: Duration, env: &Env) -> CommandResult {
     match tokio::time::timeout(timeout, run_to_end(command, env)).await {
         Ok(result) => result,
         Err(_) => {
-            let why = format!("it timed out after {}", humantime::format_duration(timeout));
-            CommandResult::failure(Termination::Killed, why)
+            let reason = format!("it timed out after {}", humantime::format_duration(timeout));
+            CommandResult::failure(Termination::Killed, reason)
         }
     }
 }
 
 impl CommandResult {
-    fn failure(termination: Termination, why: impl Into<String>) -> Self {
+    fn failure(termination: Termination, reason: impl Into<String>) -> Self {
         Self {
             termination,
-            output: Err(why.into()),
+            output: Err(reason.into()),
             stderr: String::new(),
         }
     }
 
     /// Describes the failure, including the first line of standard error.
     pub fn why(&self) -> Option<String> {
-        let why = self.output.as_ref().err()?;
+        let reason = self.output.as_ref().err()?;
         let stderr = escape_terminal(first_line(&self.stderr));
         Some(if stderr.is_empty() {
-            why.clone()
+            reason.clone()
         } else {
-            format!("{why}: {stderr}")
+            format!("{reason}: {stderr}")
         })
     }
 }
@@ -81,7 +82,7 @@ async fn run_to_end(command: &[String], env: &Env) -> CommandResult {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
 
-    // A separate process group lets us kill its children too.
+    // A separate process group makes it possible to kill its children too.
     process.process_group(0).kill_on_drop(true);
     let mut child = match process.spawn() {
         Ok(child) => child,
@@ -99,8 +100,8 @@ async fn run_to_end(command: &[String], env: &Env) -> CommandResult {
 
     // Read until both pipes close, because a background child may still write the answer.
     let (stdout, stderr, status) = tokio::join!(
-        read_beginning(stdout, MAX_STDOUT_BYTES),
-        read_beginning(stderr, MAX_STDERR_BYTES),
+        capture_output(stdout, MAX_STDOUT_BYTES),
+        capture_output(stderr, MAX_STDERR_BYTES),
         child.wait()
     );
     drop(group);
@@ -135,21 +136,21 @@ struct CapturedOutput {
     is_truncated: bool,
 }
 
-/// Reads the first bytes and discards the rest, so that a full pipe never blocks whizbang.
-async fn read_beginning(pipe: Option<impl AsyncRead + Unpin>, max_bytes: u64) -> CapturedOutput {
-    let mut beginning = CapturedOutput::default();
+/// Reads up to `max_bytes` and discards the rest, so that a full pipe never blocks the command.
+async fn capture_output(pipe: Option<impl AsyncRead + Unpin>, max_bytes: u64) -> CapturedOutput {
+    let mut captured = CapturedOutput::default();
     if let Some(mut pipe) = pipe {
         // After a read error, partial output is better than none.
         let _ = (&mut pipe)
             .take(max_bytes)
-            .read_to_end(&mut beginning.bytes)
+            .read_to_end(&mut captured.bytes)
             .await;
 
-        beginning.is_truncated = tokio::io::copy(&mut pipe, &mut tokio::io::sink())
+        captured.is_truncated = tokio::io::copy(&mut pipe, &mut tokio::io::sink())
             .await
-            .is_ok_and(|rest| rest > 0);
+            .is_ok_and(|discarded_bytes| discarded_bytes > 0);
     }
-    beginning
+    captured
 }
 
 /// Kills a command's process group when dropped.
@@ -186,39 +187,44 @@ mod tests {
         runtime.block_on(run(&command, timeout, &env))
     }
 
-    const LONG: Duration = Duration::from_secs(30);
+    const LONG_TIMEOUT: Duration = Duration::from_secs(30);
 
     #[test]
     fn only_a_successful_command_has_output() {
         assert_eq!(
-            run_script("cat; printf %s \"$WHO\"", LONG)
+            run_script("cat; printf %s \"$WHO\"", LONG_TIMEOUT)
                 .output
                 .as_deref(),
             Ok("ann")
         );
 
-        let failed = run_script("echo no >&2; echo '{}'; exit 3", LONG);
+        let failed = run_script("echo no >&2; echo '{}'; exit 3", LONG_TIMEOUT);
         assert_eq!(failed.output.unwrap_err(), "it failed (exit status: 3)");
         assert_eq!(failed.stderr, "no");
 
-        let killed = run_script("kill -9 $$", LONG);
+        let killed = run_script("kill -9 $$", LONG_TIMEOUT);
         assert_eq!(killed.termination, Termination::Killed);
         assert!(killed.output.unwrap_err().contains("signal: 9"));
 
         // The command succeeded, even though its output is too long to use.
-        let talkative = run_script("head -c 70000 /dev/zero", LONG);
-        assert_eq!(talkative.termination, Termination::Succeeded);
-        assert!(talkative.output.unwrap_err().contains("more than"));
+        let verbose = run_script("head -c 70000 /dev/zero", LONG_TIMEOUT);
+        assert_eq!(verbose.termination, Termination::Succeeded);
+        assert!(verbose.output.unwrap_err().contains("more than"));
     }
 
     #[test]
     fn a_hung_command_is_killed_with_its_children() {
         let started_at = Instant::now();
-        let folder = tempfile::tempdir().unwrap();
-        let mark = folder.path().join("went-on");
-        let script = format!("(sleep 2; touch '{}') & sleep 60", mark.display());
-        let late = run_script(&script, Duration::from_millis(300));
-        assert!(late.output.unwrap_err().contains("timed out after 300ms"));
+        let dir = tempfile::tempdir().unwrap();
+        let marker_file = dir.path().join("went-on");
+        let script = format!("(sleep 2; touch '{}') & sleep 60", marker_file.display());
+        let timed_out = run_script(&script, Duration::from_millis(300));
+        assert!(
+            timed_out
+                .output
+                .unwrap_err()
+                .contains("timed out after 300ms")
+        );
         assert!(
             run_script("sleep 60 & echo x", Duration::from_millis(300))
                 .output
@@ -227,7 +233,7 @@ mod tests {
         assert!(started_at.elapsed() < Duration::from_secs(10));
 
         std::thread::sleep(Duration::from_millis(2_500));
-        assert!(!mark.exists(), "a child of the command kept running");
+        assert!(!marker_file.exists(), "a child of the command kept running");
     }
 
     #[test]
@@ -237,7 +243,7 @@ mod tests {
             .build()
             .unwrap();
         let command = ["/nonexistent/probe".to_owned()];
-        let result = runtime.block_on(run(&command, LONG, &Env::empty()));
+        let result = runtime.block_on(run(&command, LONG_TIMEOUT, &Env::empty()));
         assert_eq!(result.termination, Termination::NotStarted);
         assert!(
             result

@@ -1,4 +1,4 @@
-//! What runbooks and the triage screen need to run whizbang as a child process.
+//! Helpers for running whizbang as a child process, as runbooks and the triage screen do.
 
 use std::ffi::OsString;
 use std::time::{Duration, Instant};
@@ -15,13 +15,13 @@ use crate::settings::PARENT_SERVER;
 pub const GRACE_PERIOD: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The whole environment for a child with the same connection and actor. An empty value in `more`
-/// unsets a variable.
+/// Builds the whole environment for a child with the same connection and actor. An empty value in
+/// `extra_vars` unsets a variable.
 ///
 /// The settings go into variables, so that no password appears in the arguments of a process.
 pub fn environment<'v>(
     context: &Context<'_>,
-    more: impl IntoIterator<Item = (&'v str, Option<String>)>,
+    extra_vars: impl IntoIterator<Item = (&'v str, Option<String>)>,
 ) -> Vec<(OsString, OsString)> {
     let flags = &context.globals.connection;
 
@@ -62,7 +62,7 @@ pub fn environment<'v>(
     ];
 
     let mut env = context.env.clone();
-    for (name, value) in inherited.into_iter().chain(more) {
+    for (name, value) in inherited.into_iter().chain(extra_vars) {
         if let Some(value) = value {
             env = env.with(name, value);
         }
@@ -83,6 +83,7 @@ impl Drop for ChildGuard {
         let Some(id) = self.0.id().and_then(|id| i32::try_from(id).ok()) else {
             return;
         };
+        // `Ok(None)` means that the child is still running.
         if !matches!(self.0.try_wait(), Ok(None)) {
             return;
         }

@@ -17,6 +17,7 @@ use crate::output::terminal::{Console, Transcript};
 use crate::settings::{Env, PARENT_OPERATION, Settings};
 use crate::store::Store;
 
+/// The state that every database command runs with.
 pub struct Context<'a> {
     pub console: &'a mut Console,
     pub settings: Settings,
@@ -27,7 +28,7 @@ pub struct Context<'a> {
     pub argv: Vec<String>,
     /// Whether `WHIZBANG_NOW` fixes the clock, which is otherwise taken from the server.
     pub clock_is_fixed: bool,
-    /// The answer to the prompt for a reason, which a command asks only once.
+    /// The reason that was entered at the prompt, cached so that a command asks only once.
     pub typed_reason: OnceCell<String>,
     pub route: ChangeRoute,
 }
@@ -50,12 +51,12 @@ pub struct RunnerRequest {
     pub confirmed: Option<ConfirmedPreview>,
     /// Whether this continues an earlier attempt that was interrupted.
     pub is_takeover: bool,
-    /// What the engine printed. The rest of a command also runs on the requester's side.
+    /// The engine's output. The rest of a command's output is produced on the requester's side.
     pub transcript: Transcript,
 }
 
 impl Context<'_> {
-    /// Makes a context that prints to another console. It takes this one's connection with it.
+    /// Makes a context that prints to another console, and moves this context's connection into it.
     pub fn with_console<'c>(&mut self, console: &'c mut Console) -> Context<'c> {
         let unconnected = self.store.another();
         Context {
@@ -71,20 +72,23 @@ impl Context<'_> {
         }
     }
 
+    /// Whether this role can only request changes from a runner.
     pub fn is_requester(&self) -> bool {
         matches!(self.route, ChangeRoute::ToRunner(_))
     }
 
-    /// On a runner, what the requester saw at the prompt.
+    /// Returns the preview that the requester confirmed, if this is a runner and there was a
+    /// prompt.
     pub fn confirmed(&self) -> Option<&ConfirmedPreview> {
         match &self.route {
-            ChangeRoute::OnRunner(requested) => requested.confirmed.as_ref(),
+            ChangeRoute::OnRunner(request) => request.confirmed.as_ref(),
             ChangeRoute::Direct | ChangeRoute::ToRunner(_) => None,
         }
     }
 
+    /// Whether this is a runner that continues an interrupted attempt.
     pub fn is_takeover(&self) -> bool {
-        matches!(&self.route, ChangeRoute::OnRunner(requested) if requested.is_takeover)
+        matches!(&self.route, ChangeRoute::OnRunner(request) if request.is_takeover)
     }
 
     /// Makes relative times use the server's clock, which also produced the timestamps in the rows.
@@ -102,7 +106,7 @@ impl Context<'_> {
         flags.fleet.as_ref().and(flags.profile.as_deref())
     }
 
-    /// Goes before the service in a cursor, so that one cursor orders the rows of a whole fleet.
+    /// The prefix for the service name in a cursor, so that one cursor orders the rows of a fleet.
     pub fn cursor_prefix(&self) -> String {
         self.fleet_member()
             .map(|profile| format!("{profile}:"))
@@ -114,8 +118,8 @@ impl Context<'_> {
         self.console.layout().now
     }
 
-    /// Prints a report whose rows are all in memory, and gives the exit code of a command that only
-    /// reads.
+    /// Prints a report whose rows are all in memory, and returns the exit status of a read-only
+    /// command.
     pub fn emit<R>(
         &mut self,
         kind: &ReportKind<R>,
@@ -128,14 +132,16 @@ impl Context<'_> {
         Ok(self.status_of_list(rows.len() as u64))
     }
 
-    /// Suggests a command to run next. Machine formats omit this.
-    pub fn next_step(&mut self, what: &str, command: &SuggestedCommand) {
+    /// Suggests a command to run next. Machine-readable formats omit this.
+    pub fn next_step(&mut self, label: &str, command: &SuggestedCommand) {
         if self.console.layout().is_for_people() {
-            self.console.suggest(&format!("{what}: {}", command.line()));
+            self.console
+                .suggest(&format!("{label}: {}", command.line()));
         }
     }
 
-    /// 0, or 4 when nothing matched and `--fail-if-empty` was given.
+    /// Returns the exit status for a list of `count` rows: 0, or 4 if it is empty and
+    /// `--fail-if-empty` was given.
     pub fn status_of_list(&self, count: u64) -> ExitStatus {
         if count == 0 && self.globals.output.fail_if_empty {
             ExitStatus::Empty
@@ -146,8 +152,8 @@ impl Context<'_> {
 
     /// All invariants of the current profile.
     ///
-    /// Fails with configuration (78) if the file was skipped, because its invariants are then
-    /// unknown.
+    /// Fails with a configuration error (78) if the configuration file was skipped, because its
+    /// invariants are then unknown.
     pub fn invariants(&self) -> Result<Vec<Invariant>> {
         let configured = self
             .settings
@@ -176,7 +182,7 @@ impl Context<'_> {
             None => format!("{os_user}@{host}"),
         };
 
-        let within = match self.env.var(PARENT_OPERATION).map(str::parse) {
+        let parent_operation = match self.env.var(PARENT_OPERATION).map(str::parse) {
             None => None,
             Some(Ok(id)) => Some(id),
             Some(Err(_)) => {
@@ -190,7 +196,7 @@ impl Context<'_> {
             name,
             os_user,
             host,
-            parent_operation: within,
+            parent_operation,
             environment: self.settings.environment_name(),
         })
     }

@@ -1,4 +1,5 @@
-//! What a command runs in: its context, its timeouts and signals, and the databases of a fleet.
+//! The runtime environment of a command: its context, timeouts and signals, and the databases of a
+//! fleet.
 
 pub mod child_process;
 pub mod context;

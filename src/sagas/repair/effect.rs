@@ -1,5 +1,5 @@
-//! The effect of a repair: either a statement that commits together with its record, or a command
-//! that receives the repair's key.
+//! Runs the effect of a repair: either a SQL statement that commits together with its record, or a
+//! command that receives the repair's key.
 
 use crate::domain::saga::call::{REPAIR_KEY, SagaCall, SagaCallee, VERSION, arguments};
 use crate::domain::saga::repair::RepairEffect;
@@ -15,10 +15,10 @@ pub async fn apply(
     context: &mut Context<'_>,
     attempt: RepairAttempt<'_>,
     call: &SagaCall,
-    request: &OperationSpec,
+    spec: &OperationSpec,
 ) -> Result<Result<RepairEffect, RepairRefusal>> {
     let is_sql = matches!(call.callee, SagaCallee::Sql(_));
-    match context.store.make_repair(request, attempt, call).await {
+    match context.store.make_repair(spec, attempt, call).await {
         Ok(Ok(())) => {}
         Ok(Err(refusal)) => return Ok(Err(refusal)),
         Err(error) => {
@@ -46,12 +46,12 @@ pub async fn apply(
     };
 
     let result = process::run(&command, call.timeout, &context.env).await;
-    let why = result.why().unwrap_or_default();
+    let failure = result.why().unwrap_or_default();
 
     Ok(match result.termination {
-        Termination::NotStarted => Err(RepairRefusal::new("not-possible", why)),
+        Termination::NotStarted => Err(RepairRefusal::new("not-possible", failure)),
         Termination::Succeeded => Ok(RepairEffect::Made),
-        Termination::Failed => Ok(RepairEffect::Failed(why)),
-        Termination::Killed => Ok(RepairEffect::Unknown(why)),
+        Termination::Failed => Ok(RepairEffect::Failed(failure)),
+        Termination::Killed => Ok(RepairEffect::Unknown(failure)),
     })
 }

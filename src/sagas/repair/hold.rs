@@ -2,8 +2,8 @@
 //! undone.
 //!
 //! Rows are promoted to held dead letters, so that they do not block what the compensation sends.
-//! If the service has no dead letters, they are parked. Projections only follow events, and are
-//! left alone.
+//! If the service has no dead-letter table, they are parked instead. Projections only reflect
+//! events, and are left alone.
 
 use uuid::Uuid;
 
@@ -34,36 +34,36 @@ use crate::store::{DecodedRow, OperationSpec, ReadTx};
 /// The pending messages of a saga.
 #[derive(Clone, Debug, Default)]
 pub struct PendingSagaMessages {
-    rows: Vec<Uuid>,
-    letters: Vec<Uuid>,
-    /// The service's build, to put on the dead letters. `None` if the service has no dead letters.
+    row_ids: Vec<Uuid>,
+    dead_letter_ids: Vec<Uuid>,
+    /// The generation for the new dead letters. `None` if the service has no dead-letter table.
     generation: Option<String>,
 }
 
 impl PendingSagaMessages {
     pub fn count(&self) -> usize {
-        self.rows.len() + self.letters.len()
+        self.row_ids.len() + self.dead_letter_ids.len()
     }
 }
 
-/// Finds a saga's pending messages, or says why they cannot be held.
+/// Finds a saga's pending messages, or returns a refusal if they cannot be held.
 pub async fn find_pending(
     tx: &mut ReadTx<'_>,
     definition: &SagaDefinition,
     saga: &Saga,
 ) -> Result<Result<PendingSagaMessages, RepairRefusal>> {
-    let refused = |code, why: String| Ok(Err(RepairRefusal::new(code, why)));
+    let refused = |code, reason: String| Ok(Err(RepairRefusal::new(code, reason)));
     let Some(queries) = &definition.messages else {
-        let why = format!(
+        let reason = format!(
             "the saga's messages must be held first, but saga.{} doesn't define them",
             definition.name
         );
-        return refused("messages-unknown", why);
+        return refused("messages-unknown", reason);
     };
 
-    let found = messages::for_saga(tx, queries, saga, messages::SagaItemScope::All).await?;
-    if !found.is_complete {
-        let left_out = found.left_out.first().cloned().unwrap_or_default();
+    let search = messages::for_saga(tx, queries, saga, messages::SagaItemScope::All).await?;
+    if !search.is_complete {
+        let left_out = search.left_out.first().cloned().unwrap_or_default();
         return refused(
             "messages-unknown",
             format!("can't hold all of its messages; the search skipped {left_out}"),
@@ -73,19 +73,19 @@ pub async fn find_pending(
     let now = tx.now();
     let recovery = tx.capabilities().recovery();
     let mut pending = PendingSagaMessages::default();
-    for entry in found.entries {
+    for entry in search.entries {
         match entry.content {
             Some(DecodedRow::Read(EntryContent::Row(facts))) if advances_saga(&facts.row) => {
                 if facts.row.is_leased(now) {
-                    let why = format!("message {} is being processed", entry.message_id);
-                    return refused("leased", why);
+                    let reason = format!("message {} is being processed", entry.message_id);
+                    return refused("leased", reason);
                 }
-                pending.rows.push(entry.message_id);
+                pending.row_ids.push(entry.message_id);
             }
             Some(DecodedRow::Read(EntryContent::DeadLetter(letter)))
-                if comes_back(&letter, recovery) =>
+                if may_be_requeued(&letter, recovery) =>
             {
-                pending.letters.push(letter.dead_letter_id);
+                pending.dead_letter_ids.push(letter.dead_letter_id);
             }
             Some(DecodedRow::Unreadable(unreadable)) => {
                 return refused("messages-unknown", unreadable.to_string());
@@ -102,7 +102,7 @@ pub async fn find_pending(
     Ok(Ok(pending))
 }
 
-/// Whether the row will advance the saga by itself, now or later.
+/// Whether the row will advance the saga automatically, now or later.
 fn advances_saga(row: &WorkRow) -> bool {
     row.table != WorkTable::Perspective
         && row.processed_at.is_none()
@@ -110,8 +110,8 @@ fn advances_saga(row: &WorkRow) -> bool {
         && !row.state_missing
 }
 
-/// Whether the service may requeue a dead letter by itself.
-fn comes_back(letter: &DeadLetter, recovery: RecoveryRules) -> bool {
+/// Whether the service may requeue a dead letter automatically.
+fn may_be_requeued(letter: &DeadLetter, recovery: RecoveryRules) -> bool {
     let source = SourceTable::from_wh_name(&letter.source_table);
     source != Some(SourceTable::Perspective) && letter.next(recovery).may_be_recovered()
 }
@@ -129,7 +129,7 @@ struct HoldOperation {
     ids: Vec<Uuid>,
 }
 
-/// The messages that an earlier attempt still holds.
+/// Loads the messages that an earlier attempt, recorded as `operation`, still holds.
 pub async fn held_by(context: &mut Context<'_>, operation: Uuid) -> Result<HeldSagaMessages> {
     let recorded = context
         .store
@@ -157,7 +157,8 @@ impl HeldSagaMessages {
         self.holds.iter().map(|hold| hold.operation).collect()
     }
 
-    /// Says how many messages each operation holds, and where to see them.
+    /// Builds a warning for each operation, with its number of held messages and a command to see
+    /// them.
     pub fn warnings(&self) -> Vec<String> {
         let warning = |hold: &HoldOperation| {
             let count = hold.ids.len();
@@ -168,21 +169,21 @@ impl HeldSagaMessages {
         self.holds.iter().map(warning).collect()
     }
 
-    /// Runs a verb that holds the messages with these ids, as part of the operation `whole`.
+    /// Runs a verb that holds the messages with these ids, as part of the operation `parent`.
     async fn add<V: Verb>(
         &mut self,
         context: &mut Context<'_>,
         verb: &V,
         ids: &[Uuid],
-        whole: &OperationSpec,
+        parent: &OperationSpec,
     ) -> Result<()> {
         if ids.is_empty() {
             return Ok(());
         }
 
-        let settled = as_part(context, verb, ids.to_vec(), whole).await?;
+        let result = as_part(context, verb, ids.to_vec(), parent).await?;
         let hold = HoldOperation {
-            operation: settled.operation_id,
+            operation: result.operation_id,
             action: verb.action(),
             ids: ids.to_vec(),
         };
@@ -190,8 +191,8 @@ impl HeldSagaMessages {
         Ok(())
     }
 
-    /// Releases all messages. If that fails, it warns and names the command to do so.
-    pub async fn release(self, context: &mut Context<'_>, whole: &OperationSpec) {
+    /// Releases all messages. If that fails, it warns and suggests the command to release them.
+    pub async fn release(self, context: &mut Context<'_>, parent: &OperationSpec) {
         for HoldOperation {
             operation,
             action,
@@ -199,14 +200,14 @@ impl HeldSagaMessages {
         } in self.holds
         {
             let released = match undo::UndoSettings::new(operation, action) {
-                Some(options) => {
+                Some(settings) => {
                     // Undoing the hold must restore these messages even if their streams have
                     // earlier dead letters.
                     let release = UndoVerb::new(undo::UndoSettings {
                         checks_earlier_letters: false,
-                        ..options
+                        ..settings
                     });
-                    as_part(context, &release, ids, whole).await.map(drop)
+                    as_part(context, &release, ids, parent).await.map(drop)
                 }
                 None => Err(Error::bug(format!("'{}' cannot be undone", action.name()))),
             };
@@ -227,22 +228,22 @@ pub async fn hold(
     context: &mut Context<'_>,
     pending: &PendingSagaMessages,
     held: &mut HeldSagaMessages,
-    whole: &OperationSpec,
+    parent: &OperationSpec,
 ) -> Result<Option<RepairRefusal>> {
-    let note = format!("{}: {}", whole.action.name(), whole.reason);
+    let note = format!("{}: {}", parent.action.name(), parent.reason);
     let rows_author = NoteAuthor::with_text(context, note.clone())?;
-    let letters_author = NoteAuthor::with_text(context, note)?;
+    let dead_letters_author = NoteAuthor::with_text(context, note)?;
 
     let result = async {
-        hold_rows(context, pending, held, rows_author, whole).await?;
-        hold_dead_letters(context, pending, held, letters_author, whole).await
+        hold_rows(context, pending, held, rows_author, parent).await?;
+        hold_dead_letters(context, pending, held, dead_letters_author, parent).await
     };
     match result.await {
         Ok(()) => Ok(None),
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
         Err(error) => {
-            let why = format!("its messages could not be held: {}", error.with_causes());
-            Ok(Some(RepairRefusal::new("not-held", why)))
+            let reason = format!("its messages could not be held: {}", error.with_causes());
+            Ok(Some(RepairRefusal::new("not-held", reason)))
         }
     }
 }
@@ -252,7 +253,7 @@ async fn hold_rows(
     pending: &PendingSagaMessages,
     held: &mut HeldSagaMessages,
     author: NoteAuthor,
-    whole: &OperationSpec,
+    parent: &OperationSpec,
 ) -> Result<()> {
     if pending.generation.is_some() {
         let options = PromoteOptions {
@@ -260,7 +261,7 @@ async fn hold_rows(
             ..PromoteOptions::default()
         };
         let promote = PromoteVerb::new(author, options, WorkRowGuardArgs::default());
-        held.add(context, &promote, &pending.rows, whole).await
+        held.add(context, &promote, &pending.row_ids, parent).await
     } else {
         // Accept that the service may delete a parked row, because the audit log keeps a copy.
         let retention = RetentionFlag {
@@ -272,7 +273,7 @@ async fn hold_rows(
             ResetFlag::default(),
             WorkRowGuardArgs::default(),
         );
-        held.add(context, &park, &pending.rows, whole).await
+        held.add(context, &park, &pending.row_ids, parent).await
     }
 }
 
@@ -281,7 +282,7 @@ async fn hold_dead_letters(
     pending: &PendingSagaMessages,
     held: &mut HeldSagaMessages,
     author: NoteAuthor,
-    whole: &OperationSpec,
+    parent: &OperationSpec,
 ) -> Result<()> {
     let hold = HoldVerb {
         options: HoldOptions {
@@ -291,5 +292,6 @@ async fn hold_dead_letters(
         handover: HandoverChecks::new(HandoverGuard::default(), &context.settings),
         author,
     };
-    held.add(context, &hold, &pending.letters, whole).await
+    held.add(context, &hold, &pending.dead_letter_ids, parent)
+        .await
 }

@@ -1,9 +1,9 @@
 //! Repairs one saga: probe, record the start, run the effect, probe again, record the result.
 //! Before the effect, a compensation also holds the saga's messages and repeats the probes.
 //!
-//! Only one session at a time repairs a saga, and it resumes whatever an earlier attempt left. A
-//! command's effect is never repeated unless a person asks for it, and only the participants can
-//! confirm that it is done.
+//! Only one session at a time repairs a saga, and it resumes any earlier attempt. A command's
+//! effect is never repeated unless an operator asks for it, and only the participants can confirm
+//! that it is done.
 
 mod effect;
 pub mod hold;
@@ -23,7 +23,7 @@ use crate::domain::change::ItemOutcome;
 use crate::domain::saga::SagaStatus;
 use crate::domain::saga::repair::{
     NextRepairStep, ParticipantAnswer, RecordedRepair, RepairEffect, RepairKey, RepairProposal,
-    RepairResult as Judged, RepairState, SagaRepair, is_late, judge,
+    RepairResult, RepairState, SagaRepair, is_late, judge,
 };
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ActionReason;
@@ -38,8 +38,8 @@ use crate::store::{OperationSpec, UnfinishedWork};
 /// The invariant of a saga that is past its deadline.
 pub const PAST_DEADLINE: &str = "past-deadline";
 
-const LOCKED: &str = "another session is repairing it";
-const INTERRUPTED: &str = "it was interrupted before it took effect";
+const LOCKED_REASON: &str = "another session is repairing it";
+const INTERRUPTED_REASON: &str = "it was interrupted before it took effect";
 
 pub struct RepairReport {
     pub operation_id: Uuid,
@@ -48,14 +48,16 @@ pub struct RepairReport {
     pub outcome: ItemOutcome,
 }
 
-/// What is known at the end of an attempt.
+/// The state at the end of an attempt.
 #[derive(Default)]
 struct AttemptResult {
-    judged: Option<Judged>,
+    judged: Option<RepairResult>,
     refusal: Option<RepairRefusal>,
     /// The operation of the latest attempt, if any.
     tried: Option<Uuid>,
+    /// The participants' answers before the effect.
     before: Vec<ParticipantAnswer>,
+    /// The participants' answers after the effect.
     after: Vec<ParticipantAnswer>,
     /// The saga's version afterwards. A command may be slow, and others may write to the saga in
     /// the meantime.
@@ -78,7 +80,7 @@ impl AttemptResult {
         }
     }
 
-    /// `None` if the repair was not started.
+    /// Returns the state of the repair, or `None` if it was not started.
     fn state(&self) -> Option<RepairState> {
         if let Some(judged) = &self.judged {
             Some(judged.state)
@@ -95,30 +97,36 @@ impl AttemptResult {
 pub async fn run(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
-    why: &ActionReason,
+    action_reason: &ActionReason,
     prober: &mut Prober,
 ) -> Result<RepairReport> {
-    let key = key(context, task).await?;
-    let request = request(context, task, &key, why)?;
-    let lock = lock(context, &key).await?;
-    context.store.begin_operation(&request).await?;
+    let key = fetch_repair_key(context, task).await?;
+    let spec = request(context, task, &key, action_reason)?;
+    let lock = lock_saga(context, &key).await?;
+    context.store.begin_operation(&spec).await?;
 
-    let this = AttemptContext {
+    let attempt_context = AttemptContext {
         key: &key,
-        request: &request,
+        spec: &spec,
         planned: None,
         revision: None,
     };
     let attempted = match &lock {
-        LockAttempt::Held(_) => match attempt(context, task, this, prober).await {
-            Ok(attempted) => attempted,
-            Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
-            Err(error) => AttemptResult::refused(RepairRefusal::new("failed", error.with_causes())),
-        },
-        LockAttempt::Taken(_) => AttemptResult::refused(RepairRefusal::new("locked", LOCKED)),
+        LockAttempt::Held(_) => {
+            match attempt_repair(context, task, attempt_context, prober).await {
+                Ok(attempted) => attempted,
+                Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
+                Err(error) => {
+                    AttemptResult::refused(RepairRefusal::new("failed", error.with_causes()))
+                }
+            }
+        }
+        LockAttempt::Taken(_) => {
+            AttemptResult::refused(RepairRefusal::new("locked", LOCKED_REASON))
+        }
     };
 
-    record_result(context, task, this, &attempted).await
+    record_result(context, task, attempt_context, &attempted).await
 }
 
 /// Carries out a repair that an approver has approved for this `revision` of the saga.
@@ -128,23 +136,25 @@ pub async fn run(
 pub async fn run_planned(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
-    request: &OperationSpec,
+    spec: &OperationSpec,
     revision: Option<&str>,
     prober: &mut Prober,
 ) -> Result<RepairReport> {
-    let key = key(context, task).await?;
-    let lock = lock(context, &key).await?;
+    let key = fetch_repair_key(context, task).await?;
+    let lock = lock_saga(context, &key).await?;
 
-    let attribution = changes::engine::bulk::attribution(request);
-    let this = AttemptContext {
+    let attribution = changes::engine::bulk::attribution(spec);
+    let attempt_context = AttemptContext {
         key: &key,
-        request,
+        spec,
         planned: Some(&attribution),
         revision,
     };
     let attempted = match &lock {
-        LockAttempt::Held(_) => attempt(context, task, this, prober).await?,
-        LockAttempt::Taken(_) => AttemptResult::refused(RepairRefusal::new("locked", LOCKED)),
+        LockAttempt::Held(_) => attempt_repair(context, task, attempt_context, prober).await?,
+        LockAttempt::Taken(_) => {
+            AttemptResult::refused(RepairRefusal::new("locked", LOCKED_REASON))
+        }
     };
 
     if let Some(refusal) = &attempted.refusal
@@ -155,10 +165,10 @@ pub async fn run_planned(
             refusal.why
         )));
     }
-    record_result(context, task, this, &attempted).await
+    record_result(context, task, attempt_context, &attempted).await
 }
 
-async fn key(context: &mut Context<'_>, task: &RepairTask<'_>) -> Result<RepairKey> {
+async fn fetch_repair_key(context: &mut Context<'_>, task: &RepairTask<'_>) -> Result<RepairKey> {
     let service = context
         .store
         .read(async |tx| {
@@ -169,9 +179,9 @@ async fn key(context: &mut Context<'_>, task: &RepairTask<'_>) -> Result<RepairK
     Ok(task.key(service))
 }
 
-/// Locks the saga for the whole repair. This keeps other sessions out, and tells whoever gets the
-/// lock next that this attempt has ended.
-async fn lock(context: &mut Context<'_>, key: &RepairKey) -> Result<LockAttempt> {
+/// Locks the saga for the whole repair. This keeps other sessions out, and proves to the next
+/// holder of the lock that this attempt has ended.
+async fn lock_saga(context: &mut Context<'_>, key: &RepairKey) -> Result<LockAttempt> {
     let name = format!("repair {} {} {}", key.service, key.saga, key.saga_id);
     context.store.try_lock(&[name]).await
 }
@@ -179,30 +189,23 @@ async fn lock(context: &mut Context<'_>, key: &RepairKey) -> Result<LockAttempt>
 async fn record_result(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
-    this: AttemptContext<'_>,
+    attempt_context: AttemptContext<'_>,
     attempted: &AttemptResult,
 ) -> Result<RepairReport> {
-    let AttemptContext { key, request, .. } = this;
+    let AttemptContext { key, spec, .. } = attempt_context;
     let outcome = outcome(task, key, attempted);
     let result = attempted.judged.as_ref().zip(attempted.tried);
-    let attribution = changes::engine::bulk::attribution(request);
-    let was_planned = this.planned.is_some();
+    let attribution = changes::engine::bulk::attribution(spec);
+    let was_planned = attempt_context.planned.is_some();
 
     context
         .store
-        .end_repair(
-            request,
-            key.id(),
-            result,
-            &outcome,
-            &attribution,
-            was_planned,
-        )
+        .end_repair(spec, key.id(), result, &outcome, &attribution, was_planned)
         .await?;
     context.store.progress().set_unfinished(None);
 
     Ok(RepairReport {
-        operation_id: request.operation_id,
+        operation_id: spec.operation_id,
         state: attempted.state(),
         outcome,
     })
@@ -211,31 +214,31 @@ async fn record_result(
 #[derive(Clone, Copy)]
 struct AttemptContext<'t> {
     key: &'t RepairKey,
-    request: &'t OperationSpec,
-    /// Who applies the repair, if it was planned.
+    spec: &'t OperationSpec,
+    /// The actor who applies the repair, if it was planned.
     planned: Option<&'t bulk::Attribution>,
     /// The only revision of the saga that the repair may start from.
     revision: Option<&'t str>,
 }
 
-async fn attempt(
+async fn attempt_repair(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
-    this: AttemptContext<'_>,
+    attempt_context: AttemptContext<'_>,
     prober: &mut Prober,
 ) -> Result<AttemptResult> {
     context
         .store
         .progress()
         .set_unfinished(Some(UnfinishedWork::Repair));
-    let AttemptContext { key, request, .. } = this;
+    let AttemptContext { key, spec, .. } = attempt_context;
 
     let ids = [key.saga_id.clone()];
     let (mut recorded, needs_approval) = context
         .store
         .read(async |tx| {
-            let environment = request.actor.environment.as_deref();
-            let needs_approval = approvals::needed(tx, request.action, environment).await?;
+            let environment = spec.actor.environment.as_deref();
+            let needs_approval = approvals::needed(tx, spec.action, environment).await?;
             let recorded = repairs::for_sagas(tx, &key.saga, Some(&ids)).await?;
             Ok((recorded, needs_approval))
         })
@@ -243,48 +246,51 @@ async fn attempt(
 
     // Check this first. Otherwise the `whizbang_operator` schema would refuse to record an effect
     // that has already happened.
-    if needs_approval && this.planned.is_none() {
-        let why = format!("the policy requires approval for {}", request.action.name());
+    if needs_approval && attempt_context.planned.is_none() {
+        let reason = format!("the policy requires approval for {}", spec.action.name());
         return Ok(AttemptResult::refused(RepairRefusal::new(
             "awaiting-approval",
-            why,
+            reason,
         )));
     }
 
-    let taken_over = take_over_interrupted(context, task, this, &mut recorded).await?;
+    let taken_over = take_over_interrupted(context, task, attempt_context, &mut recorded).await?;
     let was_interrupted = taken_over.is_some();
     let mut held = taken_over.unwrap_or_default();
 
     let mut attempted = match task.check_earlier_repairs(&recorded, key.id()) {
         Err(refusal) => AttemptResult::refused(refusal),
         Ok(Some(earlier)) if earlier.next() != NextRepairStep::Make && !task.again() => {
-            return confirm(context, task, earlier, prober).await;
+            return verify_earlier_attempt(context, task, earlier, prober).await;
         }
-        Ok(earlier) => carry_out(context, task, this, earlier, &mut held, prober).await?,
+        Ok(earlier) => {
+            carry_out(context, task, attempt_context, earlier, &mut held, prober).await?
+        }
     };
 
     match &mut attempted.refusal {
         Some(refusal) if attempted.tried.is_some() || was_interrupted => {
             if attempted.tried.is_none() {
-                refusal.why = format!("{INTERRUPTED}, and can't run now: {}", refusal.why);
+                refusal.why = format!("{INTERRUPTED_REASON}, and can't run now: {}", refusal.why);
             }
             let earlier = recorded.iter().find(|repair| repair.key == key.id());
             let state = earlier.map_or(RepairState::Refused, RecordedRepair::state_after_idle_try);
-            abandon(context, request, key.id(), state, &refusal.why, held).await?;
+            abandon(context, spec, key.id(), state, &refusal.why, held).await?;
         }
         _ => attempted.held = held,
     }
     Ok(attempted)
 }
 
-/// Deals with an interrupted repair of the saga. We hold the lock, so its session is gone.
+/// Takes over an interrupted repair of the saga. This session holds the lock, so the earlier one
+/// has ended.
 ///
-/// If it is the same repair, returns the messages that it held. Any other is abandoned and removed
-/// from `recorded`.
+/// If it is the same repair, returns the messages that it held. Any other repair is abandoned and
+/// removed from `recorded`.
 async fn take_over_interrupted(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
-    this: AttemptContext<'_>,
+    attempt_context: AttemptContext<'_>,
     recorded: &mut Vec<RecordedRepair>,
 ) -> Result<Option<HeldSagaMessages>> {
     let Some(index) = recorded
@@ -295,41 +301,41 @@ async fn take_over_interrupted(
     };
 
     let held = take_over_held(context, task, &recorded[index]).await?;
-    if recorded[index].key == this.key.id() {
+    if recorded[index].key == attempt_context.key.id() {
         return Ok(Some(held));
     }
 
     let other = recorded.remove(index).key;
     abandon(
         context,
-        this.request,
+        attempt_context.spec,
         other,
         RepairState::Refused,
-        INTERRUPTED,
+        INTERRUPTED_REASON,
         held,
     )
     .await?;
     Ok(None)
 }
 
-/// The held messages to take over from a repair that was interrupted before its effect.
+/// Loads the held messages to take over from a repair that was interrupted before its effect.
 ///
-/// If the saga is no longer running they stay held, because they would do work that nobody expects
-/// any more.
+/// If the saga is no longer running, none are taken over. They stay held, because their work is no
+/// longer expected.
 async fn take_over_held(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
     interrupted: &RecordedRepair,
 ) -> Result<HeldSagaMessages> {
     let held = hold::held_by(context, interrupted.operation_id).await?;
-    let standing = task.definition.status(task.saga);
-    if standing == SagaStatus::Running {
+    let saga_status = task.definition.status(task.saga);
+    if saga_status == SagaStatus::Running {
         return Ok(held);
     }
 
     for operation in held.operations() {
         context.console.note(&format!(
-            "messages for {} are still held because it is {standing}; run {} to release them",
+            "messages for {} are still held because it is {saga_status}; run {} to release them",
             interrupted.saga_id,
             command!("undo {operation}")
         ));
@@ -341,24 +347,24 @@ async fn take_over_held(
 /// `state`.
 async fn abandon(
     context: &mut Context<'_>,
-    request: &OperationSpec,
+    spec: &OperationSpec,
     key: Uuid,
     state: RepairState,
-    why: &str,
+    reason: &str,
     held: HeldSagaMessages,
 ) -> Result<()> {
-    held.release(context, request).await;
-    context.store.abandon_repair(request, key, state, why).await
+    held.release(context, spec).await;
+    context.store.abandon_repair(spec, key, state, reason).await
 }
 
 /// Checks whether an earlier attempt succeeded, without repeating it.
-async fn confirm(
+async fn verify_earlier_attempt(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
     earlier: &RecordedRepair,
     prober: &mut Prober,
 ) -> Result<AttemptResult> {
-    let why = || {
+    let reason = || {
         earlier
             .why
             .clone()
@@ -367,8 +373,8 @@ async fn confirm(
 
     let effect = match earlier.state {
         RepairState::Made => RepairEffect::Made,
-        RepairState::CompensationFailed | RepairState::Failed => RepairEffect::Failed(why()),
-        _ => RepairEffect::Unknown(why()),
+        RepairState::CompensationFailed | RepairState::Failed => RepairEffect::Failed(reason()),
+        _ => RepairEffect::Unknown(reason()),
     };
     let attempted = judge_effect(context, task, &effect, earlier.started_at, prober).await?;
 
@@ -383,18 +389,18 @@ async fn confirm(
 async fn carry_out(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
-    this: AttemptContext<'_>,
+    attempt_context: AttemptContext<'_>,
     earlier: Option<&RecordedRepair>,
     held: &mut HeldSagaMessages,
     prober: &mut Prober,
 ) -> Result<AttemptResult> {
-    let AttemptContext { key, request, .. } = this;
-    if this
+    let AttemptContext { key, spec, .. } = attempt_context;
+    if attempt_context
         .revision
         .is_some_and(|approved| approved != task.saga.revision())
     {
-        let why = "the saga has changed since the repair was planned";
-        return Ok(AttemptResult::refused(RepairRefusal::new("moved", why)));
+        let reason = "the saga has changed since the repair was planned";
+        return Ok(AttemptResult::refused(RepairRefusal::new("moved", reason)));
     }
     let call = match task.call() {
         Ok(call) => call,
@@ -412,29 +418,29 @@ async fn carry_out(
         saga: task.saga,
         definition: task.definition,
         before: earlier,
-        planned: this.planned,
+        planned: attempt_context.planned,
     };
     if task.proposal(&attempted.before) == Some(RepairProposal::NotUndone) {
-        return record_not_undone(context, task, repair, request, attempted.before).await;
+        return record_not_undone(context, task, repair, spec, attempted.before).await;
     }
     if let Some(refusal) = task.objection(&attempted.before) {
         return Ok(attempted.with_refusal(refusal));
     }
-    let pending = match messages_to_hold(context, task).await? {
+    let pending = match find_messages_to_hold(context, task).await? {
         Ok(pending) => pending,
         Err(refusal) => return Ok(attempted.with_refusal(refusal)),
     };
 
     // Record the start before holding anything, so that the next attempt finds what a crash leaves
     // behind.
-    if let Some(refusal) = record_start(context, request, repair).await? {
+    if let Some(refusal) = record_start(context, spec, repair).await? {
         return Ok(attempted.with_refusal(refusal));
     }
-    attempted.tried = Some(request.operation_id);
+    attempted.tried = Some(spec.operation_id);
     let started_at = context.store.server_now().unwrap_or_else(|| context.now());
 
     if task.repair == SagaRepair::Compensate {
-        if let Some(refusal) = hold::hold(context, &pending, held, request).await? {
+        if let Some(refusal) = hold::hold(context, &pending, held, spec).await? {
             return Ok(attempted.with_refusal(refusal));
         }
 
@@ -447,7 +453,7 @@ async fn carry_out(
         }
     }
 
-    let effect = match effect::apply(context, repair, call, request).await? {
+    let effect = match effect::apply(context, repair, call, spec).await? {
         Ok(effect) => effect,
         Err(refusal) => return Ok(attempted.with_refusal(refusal)),
     };
@@ -460,7 +466,7 @@ async fn carry_out(
 }
 
 /// Finds the messages that must be held first. Only a compensation has any.
-async fn messages_to_hold(
+async fn find_messages_to_hold(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
 ) -> Result<Result<PendingSagaMessages, RepairRefusal>> {
@@ -477,10 +483,10 @@ async fn messages_to_hold(
 /// missing; other errors become a refusal.
 async fn record_start(
     context: &mut Context<'_>,
-    request: &OperationSpec,
+    spec: &OperationSpec,
     repair: RepairAttempt<'_>,
 ) -> Result<Option<RepairRefusal>> {
-    match context.store.start_repair(request, repair).await {
+    match context.store.start_repair(spec, repair).await {
         Ok(refusal) => Ok(refusal),
         Err(error) => match error.status() {
             ExitStatus::Unavailable | ExitStatus::Declined => Err(error),
@@ -492,16 +498,16 @@ async fn record_start(
     }
 }
 
-/// Records that the service's own compensation did not finish. We run no second one, because it
-/// could undo things twice.
+/// Records that the service's own compensation did not finish. No second compensation is run,
+/// because it could undo steps twice.
 async fn record_not_undone(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
     repair: RepairAttempt<'_>,
-    request: &OperationSpec,
+    spec: &OperationSpec,
     before: Vec<ParticipantAnswer>,
 ) -> Result<AttemptResult> {
-    if let Some(refusal) = context.store.start_repair(request, repair).await? {
+    if let Some(refusal) = context.store.start_repair(spec, repair).await? {
         return Ok(AttemptResult {
             refusal: Some(refusal),
             before,
@@ -509,15 +515,15 @@ async fn record_not_undone(
         });
     }
 
-    let why = "the service's own compensation did not finish in time".to_owned();
-    let effect = RepairEffect::Failed(why);
-    let standing = task.definition.status(task.saga);
-    let late = true;
-    let judged = judge(task.repair, &effect, Some(standing), &before, late);
+    let reason = "the service's own compensation did not finish in time".to_owned();
+    let effect = RepairEffect::Failed(reason);
+    let saga_status = task.definition.status(task.saga);
+    let is_overdue = true;
+    let judged = judge(task.repair, &effect, Some(saga_status), &before, is_overdue);
 
     Ok(AttemptResult {
         judged: Some(judged),
-        tried: Some(request.operation_id),
+        tried: Some(spec.operation_id),
         before,
         ..AttemptResult::default()
     })
@@ -531,33 +537,33 @@ async fn judge_effect(
     started_at: Instant,
     prober: &mut Prober,
 ) -> Result<AttemptResult> {
-    let replies = prober
+    let answers = prober
         .probe_all(context, task.definition, &task.saga.saga_id)
         .await?;
 
     let ids = [task.saga.saga_id.clone()];
-    let found = context
+    let lookup = context
         .store
         .read(async |tx| sagas::find(tx, task.definition, &ids).await)
         .await;
     let now = context.store.server_now().unwrap_or_else(|| context.now());
-    let found = match found {
+    let lookup = match lookup {
         Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
-        found => found.ok(),
+        lookup => lookup.ok(),
     };
 
-    let (standing, version) = match found.as_deref() {
+    let (saga_status, version) = match lookup.as_deref() {
         Some([saga, ..]) => (Some(task.definition.status(saga)), saga.version.clone()),
         // A saga that no longer exists has ended.
         Some([]) => (Some(SagaStatus::Ended), None),
         None => (None, None),
     };
 
-    let late = is_late(started_at, task.definition.settle, now);
-    let judged = judge(task.repair, effect, standing, &replies, late);
+    let is_overdue = is_late(started_at, task.definition.settle, now);
+    let judged = judge(task.repair, effect, saga_status, &answers, is_overdue);
     Ok(AttemptResult {
         judged: Some(judged),
-        after: replies,
+        after: answers,
         version,
         ..AttemptResult::default()
     })

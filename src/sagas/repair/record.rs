@@ -1,4 +1,4 @@
-//! How a repair attempt is recorded and reported.
+//! Builds the audit record and the report of a repair attempt.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use super::task::{RepairInitiator, RepairTask};
 use crate::changes::new_request;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::saga::repair::{
-    ParticipantAnswer, RepairKey, RepairResult as Judged, RepairState, SagaRepair,
+    ParticipantAnswer, RepairKey, RepairResult, RepairState, SagaRepair,
 };
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ActionReason;
@@ -30,8 +30,8 @@ pub struct RepairOptions {
     by: Option<String>,
     policy: Option<String>,
     pub version: Option<String>,
-    /// The revision of the saga that an approval covers. Only plans have one, except those of
-    /// 0.1.0.
+    /// The revision of the saga that an approval covers. Only plans have one, and plans from
+    /// version 0.1.0 lack it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revision: Option<String>,
     #[serde(default)]
@@ -66,15 +66,15 @@ impl RepairTask<'_> {
     }
 }
 
-/// Builds the operation of an attempt.
+/// Builds the specification of an attempt's operation.
 pub(super) fn request(
     context: &Context<'_>,
     task: &RepairTask<'_>,
     key: &RepairKey,
-    why: &ActionReason,
+    action_reason: &ActionReason,
 ) -> Result<OperationSpec> {
-    // Policies tell a job's repairs from a person's by the action. `audit list` finds them under
-    // both names.
+    // Policies use the action to distinguish a job's repairs from an operator's. `audit list` finds
+    // them under both names.
     let action = if matches!(task.initiator, RepairInitiator::Job { .. }) {
         ChangeAction::Reconcile
     } else {
@@ -86,7 +86,7 @@ pub(super) fn request(
         selection: options.selection(),
         parameters: json!(options),
         named: vec![key.saga_id.clone()],
-        ..new_request(context, action, why)?
+        ..new_request(context, action, action_reason)?
     })
 }
 
@@ -120,7 +120,7 @@ pub(super) fn outcome(
     };
     let message = match (&attempted.refusal, &attempted.judged) {
         (Some(refusal), _) => refusal.why.clone(),
-        (None, Some(judged)) => sentence(task, judged),
+        (None, Some(judged)) => describe_result(task, judged),
         (None, None) => String::new(),
     };
 
@@ -146,16 +146,16 @@ pub(super) fn outcome(
     }
 }
 
-fn sentence(task: &RepairTask<'_>, judged: &Judged) -> String {
-    let list = |names: &[String]| {
+fn describe_result(task: &RepairTask<'_>, judged: &RepairResult) -> String {
+    let format_list = |names: &[String]| {
         if names.is_empty() {
             "nothing".to_owned()
         } else {
             names.join(", ")
         }
     };
-    let undone = list(&judged.undone);
-    let remains = list(&judged.remains);
+    let undone = format_list(&judged.undone);
+    let remains = format_list(&judged.remains);
     let why = judged.why.as_deref().unwrap_or_default();
     let saga_id = quote(&task.saga.saga_id);
 
@@ -174,15 +174,17 @@ fn sentence(task: &RepairTask<'_>, judged: &Judged) -> String {
     }
 }
 
-/// The exit code: 1 if a repair failed, 3 if one is unconfirmed or only some were made, 6 if all
-/// were skipped.
+/// Returns the exit status for some repairs: 1 if one failed, 3 if one is unconfirmed or only some
+/// were made, and 6 if all were skipped.
 pub fn status(results: &[ItemResult]) -> ExitStatus {
-    let any = |wanted| results.contains(&wanted);
-    if any(ItemResult::Failed) {
+    let has_result = |wanted| results.contains(&wanted);
+    if has_result(ItemResult::Failed) {
         ExitStatus::Failed
-    } else if any(ItemResult::Pending) || (any(ItemResult::Skipped) && any(ItemResult::Done)) {
+    } else if has_result(ItemResult::Pending)
+        || (has_result(ItemResult::Skipped) && has_result(ItemResult::Done))
+    {
         ExitStatus::Partial
-    } else if any(ItemResult::Skipped) {
+    } else if has_result(ItemResult::Skipped) {
         ExitStatus::Conflict
     } else {
         ExitStatus::Ok

@@ -1,4 +1,5 @@
-//! A repair to make, and the reasons to refuse it: earlier repairs and the participants' answers.
+//! Describes a repair, and checks earlier repairs and the participants' answers for reasons to
+//! refuse it.
 
 use uuid::Uuid;
 
@@ -11,7 +12,7 @@ use crate::domain::saga::repair::{
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::store::operator::repairs::RepairRefusal;
 
-const AGAIN: &str = "--again";
+const AGAIN_FLAG: &str = "--again";
 
 /// A repair of one saga.
 pub struct RepairTask<'t> {
@@ -24,7 +25,7 @@ pub struct RepairTask<'t> {
     pub initiator: RepairInitiator,
 }
 
-/// Who decides that a saga is repaired.
+/// The job or operator that decides to repair a saga.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RepairInitiator {
     /// A job that follows a policy.
@@ -71,88 +72,90 @@ impl RepairTask<'_> {
         self.initiator == RepairInitiator::Person { again: true }
     }
 
-    /// What the policy proposes given these answers. `None` if a person decides.
-    pub(super) fn proposal(&self, replies: &[ParticipantAnswer]) -> Option<RepairProposal> {
+    /// Returns the policy's proposal for these answers, or `None` if an operator decides.
+    pub(super) fn proposal(&self, answers: &[ParticipantAnswer]) -> Option<RepairProposal> {
         let RepairInitiator::Job { policy, overdue } = self.initiator else {
             return None;
         };
 
         Some(
             self.definition
-                .propose(policy, self.definition.status(self.saga), overdue, replies),
+                .propose(policy, self.definition.status(self.saga), overdue, answers),
         )
     }
 
     /// Checks the participants' answers for a reason to refuse the repair.
-    pub fn objection(&self, replies: &[ParticipantAnswer]) -> Option<RepairRefusal> {
-        let standing = self.definition.status(self.saga);
-        if let Some(proposal) = self.proposal(replies) {
+    pub fn objection(&self, answers: &[ParticipantAnswer]) -> Option<RepairRefusal> {
+        let saga_status = self.definition.status(self.saga);
+        if let Some(proposal) = self.proposal(answers) {
             return match proposal {
                 RepairProposal::Make(repair) if repair == self.repair => None,
                 RepairProposal::Make(_) | RepairProposal::NotUndone => Some(RepairRefusal::new(
                     "moved",
                     "the participants' answers have changed",
                 )),
-                RepairProposal::Wait(why) | RepairProposal::Human(why) => {
-                    Some(RepairRefusal::new("not-proved", why))
+                RepairProposal::Wait(reason) | RepairProposal::Human(reason) => {
+                    Some(RepairRefusal::new("not-proved", reason))
                 }
             };
         }
 
-        if replies.is_empty() {
-            let why = format!(
+        if answers.is_empty() {
+            let reason = format!(
                 "saga.{} has no probe to confirm the result",
                 self.definition.name
             );
-            return Some(RepairRefusal::new("not-configured", why));
+            return Some(RepairRefusal::new("not-configured", reason));
         }
 
-        if let Some((reply, why)) = replies
+        if let Some((reply, reason)) = answers
             .iter()
             .find_map(|reply| Some((reply, reply.answer.why()?)))
         {
             return Some(RepairRefusal::new(
                 "not-proved",
-                format!("{} is inconclusive: {why}", reply.probe),
+                format!("{} is inconclusive: {reason}", reply.probe),
             ));
         }
 
         match self.repair {
-            SagaRepair::Compensate if standing == SagaStatus::Compensating && !self.again() => {
-                let why = format!("the service is compensating it ({AGAIN} overrides)");
-                Some(RepairRefusal::new("compensating", why))
+            SagaRepair::Compensate if saga_status == SagaStatus::Compensating && !self.again() => {
+                let reason = format!("the service is compensating it ({AGAIN_FLAG} overrides)");
+                Some(RepairRefusal::new("compensating", reason))
             }
             SagaRepair::Compensate
-                if standing.terminal() == Some(true)
-                    && replies
+                if saga_status.terminal() == Some(true)
+                    && answers
                         .iter()
                         .all(|reply| reply.answer == ProbeAnswer::NotDurable) =>
             {
                 Some(RepairRefusal::new("nothing-left", NOTHING_LEFT))
             }
             SagaRepair::Compensate => None,
-            SagaRepair::Complete if standing.terminal() == Some(true) => Some(RepairRefusal::new(
-                "at-its-end",
-                format!("it has already ended ({standing})"),
-            )),
-            SagaRepair::Complete => unproved(replies).map(|answer| {
-                let why = format!(
+            SagaRepair::Complete if saga_status.terminal() == Some(true) => {
+                Some(RepairRefusal::new(
+                    "at-its-end",
+                    format!("it has already ended ({saga_status})"),
+                ))
+            }
+            SagaRepair::Complete => unproved(answers).map(|answer| {
+                let reason = format!(
                     "can't confirm that every effect happened exactly once: one is {answer}"
                 );
-                RepairRefusal::new("not-proved", why)
+                RepairRefusal::new("not-proved", reason)
             }),
         }
     }
 
-    /// Checks earlier repairs for a reason to refuse this one. Returns its own record if it was
-    /// started before.
+    /// Checks earlier repairs for a reason to refuse this one. Returns the record of this repair if
+    /// it was started before.
     pub fn check_earlier_repairs<'k>(
         &self,
         recorded: &'k [RecordedRepair],
         key: Uuid,
     ) -> Result<Option<&'k RecordedRepair>, RepairRefusal> {
-        let refused = |code, why: String| Err(RepairRefusal::new(code, why));
-        let (own, others): (Vec<&RecordedRepair>, Vec<&RecordedRepair>) =
+        let refused = |code, reason: String| Err(RepairRefusal::new(code, reason));
+        let (own_records, others): (Vec<&RecordedRepair>, Vec<&RecordedRepair>) =
             recorded.iter().partition(|repair| repair.key == key);
 
         // An interrupted repair is no obstacle, because the holder of the lock abandons it.
@@ -169,42 +172,42 @@ impl RepairTask<'_> {
             );
         }
 
-        let same = others
+        let same_repair = others
             .iter()
             .find(|other| other.repair == self.repair && other.state == RepairState::Done);
         if !self.again()
-            && let Some(other) = same
+            && let Some(other) = same_repair
         {
             let actor = &other.actor;
             let invariant = &other.invariant;
-            let why = format!(
+            let reason = format!(
                 "{actor} already ran this repair for {invariant}; an operator can repeat it with \
-                 {AGAIN}"
+                 {AGAIN_FLAG}"
             );
-            return refused("repaired", why);
+            return refused("repaired", reason);
         }
 
-        let Some(own) = own.first().copied() else {
+        let Some(own_record) = own_records.first().copied() else {
             return Ok(None);
         };
 
-        match own.next() {
+        match own_record.next() {
             NextRepairStep::Nothing => refused(
                 "repaired",
                 format!(
                     "{} already ran this repair; an operator can repeat it for a different \
-                     --invariant with {AGAIN}",
-                    own.actor
+                     --invariant with {AGAIN_FLAG}",
+                    own_record.actor
                 ),
             ),
             NextRepairStep::Human if matches!(self.initiator, RepairInitiator::Job { .. }) => {
-                let why = own.why.as_deref().unwrap_or("it failed");
+                let reason = own_record.why.as_deref().unwrap_or("it failed");
                 refused(
-                    own.state.name(),
-                    format!("{why}; it must be finished manually"),
+                    own_record.state.name(),
+                    format!("{reason}; it must be finished manually"),
                 )
             }
-            _ => Ok(Some(own)),
+            _ => Ok(Some(own_record)),
         }
     }
 }

@@ -1,5 +1,5 @@
-//! A change applies to only one service. For a fleet, it is tried as a dry run and printed as one
-//! command for each service.
+//! Handles a change for a fleet. A change applies to only one service, so this does a dry run in
+//! each service and prints the command that would make the change there.
 
 use super::{Fleet, FleetAnswer, heading};
 use crate::base::text::escape_terminal;
@@ -13,12 +13,13 @@ use crate::output::format::{
 use crate::output::terminal::{RemarkKind, Transcript, output_failure};
 use crate::session::context::Context;
 
-/// What a change would do in one service.
+/// The predicted result of a change in one service.
 pub struct FleetProposal {
     profile: String,
-    items: Option<u64>,
-    /// `None` if every item would be skipped.
+    item_count: Option<u64>,
+    /// The command that makes the change, or `None` if every item would be skipped.
     command: Option<String>,
+    /// The output of the dry run.
     dry_run: Vec<String>,
 }
 
@@ -54,12 +55,17 @@ impl Fleet<'_> {
         self.console.layout().select_columns(&KIND)?;
         self.share_standard_input()?;
 
-        let for_people = self.layout.is_for_people() && self.layout.columns.is_none();
-        let width = if for_people { self.layout.width } else { None };
+        let is_human_readable = self.layout.is_for_people() && self.layout.columns.is_none();
+        let width = if is_human_readable {
+            self.layout.width
+        } else {
+            None
+        };
         self.layout = Layout {
             format: Format::Table,
             columns: None,
             colour: false,
+            // Leave room for the indentation of each dry run's output.
             width: width.map(|width| width.saturating_sub(2)),
             ..self.layout.clone()
         };
@@ -78,19 +84,21 @@ impl Fleet<'_> {
             .iter()
             .filter_map(|answer| answer.value.previewed)
             .any(|previewed| previewed.unknown > 0);
-        let (proposals, untouched) = self.collect_proposals(answers)?;
+        let (proposals, unmatched_profiles) = self.collect_proposals(answers)?;
 
-        if for_people {
+        if is_human_readable {
             self.console.print(&format_proposals(&proposals))?;
         } else {
             self.emit(&KIND, &proposals, Summary::new())?;
         }
-        if !untouched.is_empty() {
-            self.console
-                .note(&format!("nothing to change in {}", untouched.join(", ")));
+        if !unmatched_profiles.is_empty() {
+            self.console.note(&format!(
+                "nothing to change in {}",
+                unmatched_profiles.join(", ")
+            ));
         }
 
-        let (status, why) = if proposals.iter().any(|proposal| proposal.command.is_some()) {
+        let (status, reason) = if proposals.iter().any(|proposal| proposal.command.is_some()) {
             (
                 ExitStatus::Declined,
                 "a change applies to one service at a time, so run each command separately",
@@ -108,13 +116,13 @@ impl Fleet<'_> {
         } else {
             return Ok(self.status_of_list(0));
         };
-        self.console.warn(&format!("nothing was changed: {why}"));
+        self.console.warn(&format!("nothing was changed: {reason}"));
         Ok(status)
     }
 
     /// Reads standard input once for all databases, if the command line refers to it.
     fn share_standard_input(&mut self) -> Result<()> {
-        let is_stdin = |word: &String| word == "-" || word.ends_with("=-");
+        let is_stdin = |argument: &String| argument == "-" || argument.ends_with("=-");
         if self.launch.argv.iter().any(is_stdin) {
             self.input = read_bytes(self.console.stdin(), SHARED_INPUT_BYTES)
                 .map_err(|error| Error::usage("could not read standard input").because(error))?;
@@ -131,7 +139,7 @@ impl Fleet<'_> {
         answers: Vec<FleetAnswer<DryRunResult>>,
     ) -> Result<(Vec<FleetProposal>, Vec<String>)> {
         let mut proposals = Vec::new();
-        let mut untouched = Vec::new();
+        let mut unmatched_profiles = Vec::new();
         let responders = self
             .members
             .iter_mut()
@@ -140,19 +148,19 @@ impl Fleet<'_> {
             let DryRunResult { previewed, command } = answer.value;
             let transcript = std::mem::take(&mut member.transcript);
             if previewed.is_some_and(|previewed| previewed.ready + previewed.skipped == 0) {
-                untouched.push(answer.profile);
+                unmatched_profiles.push(answer.profile);
                 continue;
             }
 
-            let items = previewed.map(|previewed| previewed.ready);
+            let item_count = previewed.map(|previewed| previewed.ready);
             proposals.push(FleetProposal {
                 profile: answer.profile,
-                items,
-                command: (items != Some(0)).then_some(command),
-                dry_run: transcript_lines(transcript, &self.layout)?,
+                item_count,
+                command: (item_count != Some(0)).then_some(command),
+                dry_run: format_transcript(transcript, &self.layout)?,
             });
         }
-        Ok((proposals, untouched))
+        Ok((proposals, unmatched_profiles))
     }
 }
 
@@ -173,8 +181,8 @@ fn preview_from_error(context: &mut Context<'_>, error: Error) -> Result<Preview
     Ok(PreviewCounts::SKIPPED)
 }
 
-/// The whole output of a dry run, formatted for people.
-fn transcript_lines(transcript: Transcript, layout: &Layout) -> Result<Vec<String>> {
+/// Formats the whole output of a dry run as human-readable lines.
+fn format_transcript(transcript: Transcript, layout: &Layout) -> Result<Vec<String>> {
     let mut lines = Vec::new();
     for line in transcript.text.lines() {
         lines.extend(wrap_keeping_indent(line, layout));
@@ -201,12 +209,12 @@ fn transcript_lines(transcript: Transcript, layout: &Layout) -> Result<Vec<Strin
 }
 
 fn wrap_keeping_indent(line: &str, layout: &Layout) -> Vec<String> {
-    let (indent, words) = line.split_at(line.len() - line.trim_start().len());
+    let (indent, text) = line.split_at(line.len() - line.trim_start().len());
     let width = layout
         .width
         .unwrap_or(usize::MAX)
         .saturating_sub(indent.len());
-    wrap(words, width)
+    wrap(text, width)
         .iter()
         .map(|part| format!("{indent}{part}"))
         .collect()
@@ -243,7 +251,7 @@ pub static KIND: ReportKind<FleetProposal> = ReportKind {
             "maximum number of items that would be changed; null if unknown",
         )
         .align_right()
-        .with_cell(|row| row.items.map(u64::cast_signed).into()),
+        .with_cell(|row| row.item_count.map(u64::cast_signed).into()),
         Column::new(
             "command",
             "the command that makes the change in this service; null if every item would be \

@@ -20,15 +20,17 @@ use crate::session::context::{Context, with_left_out};
 use crate::session::launch::Launch;
 use crate::settings::fleet_profiles;
 
-/// The field that every report of a fleet has in its summary.
+/// The name and description of the field that every fleet report has in its summary.
 pub const SUMMARY: (&str, &str) = (
     "fleet",
     "one object per profile: profile, answered, exit_code, error and its own summary",
 );
 
-/// As much stack as the main thread usually has, because the same commands run here.
+/// The stack size of a member's thread. It matches the usual main thread, because the same commands
+/// run on it.
 pub const STACK_SIZE: usize = 8 << 20;
 
+/// The databases of a named group of profiles.
 pub struct Fleet<'a> {
     pub console: &'a mut Console,
     launch: Launch,
@@ -47,12 +49,13 @@ struct FleetMember {
     transcript: Transcript,
 }
 
+/// The value that a command returned for one profile.
 pub struct FleetAnswer<T> {
     pub profile: String,
     pub value: T,
 }
 
-/// What a command that succeeded on one database returned.
+/// The result of a command that succeeded on one database.
 struct MemberResponse<T> {
     value: T,
     /// The time on the server's clock.
@@ -117,7 +120,7 @@ impl<'a> Fleet<'a> {
         };
 
         let mut answers = Vec::new();
-        let mut latest: Option<Instant> = None;
+        let mut latest_now: Option<Instant> = None;
         thread::scope(|scope| {
             let mut threads = Vec::new();
             for member in &members {
@@ -132,6 +135,7 @@ impl<'a> Fleet<'a> {
                     let error = Error::bug("its thread ended without a result");
                     (Err(error), Transcript::default())
                 });
+                // Keep the remarks of earlier runs, ahead of the new ones.
                 transcript
                     .remarks
                     .splice(..0, member.transcript.remarks.drain(..));
@@ -140,7 +144,7 @@ impl<'a> Fleet<'a> {
                     Ok(response) => {
                         member.summary = Some(response.summary);
                         member.transcript = transcript;
-                        latest = latest.max(Some(response.now));
+                        latest_now = latest_now.max(Some(response.now));
                         answers.push(FleetAnswer {
                             profile: member.profile.clone(),
                             value: response.value,
@@ -155,7 +159,7 @@ impl<'a> Fleet<'a> {
         });
 
         // Use the latest of the servers' clocks, so that no past time appears to be in the future.
-        self.console.layout_mut().now = latest.unwrap_or(self.layout.now);
+        self.console.layout_mut().now = latest_now.unwrap_or(self.layout.now);
         answers
     }
 
@@ -175,7 +179,7 @@ impl<'a> Fleet<'a> {
             .filter_map(|member| Some((member.profile.as_str(), member.failure.as_ref()?)))
     }
 
-    /// Refuses a command that works on one database only.
+    /// The error for a command that supports only one database.
     pub fn needs_profile(&self, command: &str) -> Error {
         let profiles: Vec<&str> = self
             .members
@@ -189,11 +193,12 @@ impl<'a> Fleet<'a> {
         ))
     }
 
+    /// Whether every database has answered.
     pub fn is_complete(&self) -> bool {
         self.failures().next().is_none()
     }
 
-    fn nobody_answered(&self) -> bool {
+    fn all_failed(&self) -> bool {
         self.failures().count() == self.members.len()
     }
 
@@ -213,7 +218,7 @@ impl<'a> Fleet<'a> {
 
     pub fn emit_recorded(&mut self, mut report: RecordedReport, summary: Summary) -> Result<()> {
         // If no database answered, "Nothing found" would be misleading.
-        if self.nobody_answered() && self.console.layout().is_for_people() {
+        if self.all_failed() && self.console.layout().is_for_people() {
             return Ok(());
         }
 
@@ -237,15 +242,15 @@ impl<'a> Fleet<'a> {
             }
         }
 
-        for (profiles, (remark, text)) in grouped(remarks.into_iter()) {
+        for (profiles, (remark, text)) in group_profiles_by_value(remarks.into_iter()) {
             let each = if profiles.len() > 1 { "each of " } else { "" };
             self.console
                 .remark(remark, &format!("{each}{}: {text}", profiles.join(", ")));
         }
     }
 
-    /// Names the databases that did not answer, at the very end so that the user sees it. Returns
-    /// the exit code of the run.
+    /// Prints the remaining remarks and the failed databases, and returns the exit status of the
+    /// run. The failures come last, so that the user sees them.
     pub fn conclude(mut self, status: ExitStatus) -> ExitStatus {
         self.pass_on_remarks();
         let errors = self.distinct_errors();
@@ -262,14 +267,14 @@ impl<'a> Fleet<'a> {
         {
             return ExitStatus::Interrupted;
         }
-        if self.nobody_answered() {
+        if self.all_failed() {
             return first.status();
         }
 
-        let missing: Vec<&str> = self.failures().map(|(profile, _)| profile).collect();
+        let failed_profiles: Vec<&str> = self.failures().map(|(profile, _)| profile).collect();
         let warning = format!(
             "results are incomplete: {} did not respond",
-            missing.join(", ")
+            failed_profiles.join(", ")
         );
         self.console.warn(&warning);
         ExitStatus::Partial
@@ -283,7 +288,7 @@ impl<'a> Fleet<'a> {
         });
 
         let mut errors = Vec::new();
-        for (profiles, (status, text, hints)) in grouped(failures) {
+        for (profiles, (status, text, hints)) in group_profiles_by_value(failures) {
             let error = Error::new(status, format!("{}: {text}", profiles.join(", ")));
             errors.push(hints.iter().fold(error, Error::hint));
         }
@@ -340,7 +345,9 @@ impl FleetMember {
 }
 
 /// Each distinct value with the profiles that have it, in the order of first appearance.
-fn grouped<'p, T: PartialEq>(values: impl Iterator<Item = (&'p str, T)>) -> Vec<(Vec<&'p str>, T)> {
+fn group_profiles_by_value<'p, T: PartialEq>(
+    values: impl Iterator<Item = (&'p str, T)>,
+) -> Vec<(Vec<&'p str>, T)> {
     let mut groups: Vec<(Vec<&str>, T)> = Vec::new();
     for (profile, value) in values {
         match groups.iter_mut().find(|(_, existing)| *existing == value) {

@@ -1,4 +1,4 @@
-//! Runs a command that only reads on every database, and prints their reports as one.
+//! Runs a read-only command on every database of a fleet, and prints their reports as one.
 
 use super::{Fleet, heading};
 use crate::error::{ExitStatus, Result};
@@ -7,7 +7,8 @@ use crate::output::terminal::{RemarkKind, Transcript};
 use crate::session::context::Context;
 
 impl Fleet<'_> {
-    /// `default_outline` is the kind of report to print if no database returns one.
+    /// Runs `command` on every database, and prints the merged report. `default_outline` is the
+    /// kind of report to print if no database returns one.
     pub fn run_read_only(
         &mut self,
         default_outline: ReportOutline,
@@ -16,7 +17,7 @@ impl Fleet<'_> {
         let answers = self.run_on_all(command);
         let status = combined_status(answers.iter().map(|answer| answer.value));
 
-        let mut parts = Vec::new();
+        let mut reports = Vec::new();
         let mut texts = Vec::new();
         let responders = self
             .members
@@ -25,7 +26,7 @@ impl Fleet<'_> {
         for (member, answer) in responders.zip(answers) {
             member.status = answer.value;
 
-            // If one service knows the id, drop the complaints of the services that do not.
+            // If one service knows the id, drop the "not found" output of the others.
             if member.status == ExitStatus::Conflict && status != ExitStatus::Conflict {
                 member.transcript = Transcript::default();
             }
@@ -35,14 +36,14 @@ impl Fleet<'_> {
 
             if let Some(report) = member.transcript.report.take() {
                 member.summary = Some(report.summary.clone());
-                parts.push((answer.profile, report));
+                reports.push((answer.profile, report));
             }
         }
 
-        let outline = parts
+        let outline = reports
             .first()
             .map_or(default_outline, |(_, report)| report.outline.clone());
-        let report = RecordedReport::merge(outline, parts);
+        let report = RecordedReport::merge(outline, reports);
 
         // Suggestions are about the first row, so only those of its database apply.
         let suggestions: Vec<_> = self
@@ -70,10 +71,11 @@ impl Fleet<'_> {
     }
 }
 
-/// Combines the exit codes. Trouble in any database counts, but "nothing found" counts only if it
-/// is true of all.
+/// Combines the exit statuses. A failure in any database counts, but "nothing found" counts only if
+/// all databases report it.
 fn combined_status(statuses: impl Iterator<Item = ExitStatus>) -> ExitStatus {
-    let rank = |status: &ExitStatus| match status {
+    // The lowest number wins.
+    let priority = |status: &ExitStatus| match status {
         ExitStatus::Conflict => 4,
         ExitStatus::Empty => 3,
         ExitStatus::Ok => 2,
@@ -81,5 +83,5 @@ fn combined_status(statuses: impl Iterator<Item = ExitStatus>) -> ExitStatus {
         _ => 0,
     };
 
-    statuses.min_by_key(rank).unwrap_or(ExitStatus::Ok)
+    statuses.min_by_key(priority).unwrap_or(ExitStatus::Ok)
 }

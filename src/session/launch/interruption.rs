@@ -1,4 +1,4 @@
-//! Stops a command on a signal or at its timeout, and says what became of its change.
+//! Stops a command on a signal or at its timeout, and reports the state of its change.
 
 use std::task::Poll;
 use std::time::Duration;
@@ -40,7 +40,7 @@ pub(super) async fn interruptible<T>(
         // Poll the command first, so that Ctrl-C keeps its default action while ids are being typed
         // on standard input.
         biased;
-        done = &mut command => return Ok(done),
+        result = &mut command => return Ok(result),
         () = signals::stop_requested() => Error::new(ExitStatus::Interrupted, "interrupted"),
         () = deadline => Error::new(ExitStatus::Timeout, "the command timed out")
             .hint("raise `--timeout` or narrow the query"),
@@ -48,7 +48,8 @@ pub(super) async fn interruptible<T>(
 
     let operation = progress.operation();
     if progress.phase() == TxPhase::Committing {
-        // This is polled each time the command makes progress.
+        // This needs no waker. Only the command changes the progress, and the `select!` below polls
+        // this future again each time it has polled the command.
         let between_chunks =
             std::future::poll_fn(|_| match (progress.unfinished(), progress.phase()) {
                 (Some(_), TxPhase::Idle | TxPhase::Open) => Poll::Ready(()),
@@ -57,23 +58,23 @@ pub(super) async fn interruptible<T>(
 
         tokio::select! {
             biased;
-            done = &mut command => return Ok(done),
+            result = &mut command => return Ok(result),
             () = between_chunks => (),
             () = tokio::time::sleep(COMMIT_GRACE) => (),
         }
     }
 
     Err(Interruption {
-        error: explain_state(error, progress, operation),
+        error: add_state_hints(error, progress, operation),
         backends: progress.backends(),
     })
 }
 
 /// Adds hints about the state in which the change was left. `operation` is the one whose
 /// transaction was open when the command was interrupted.
-fn explain_state(error: Error, progress: &ConnectionProgress, operation: Option<Uuid>) -> Error {
+fn add_state_hints(error: Error, progress: &ConnectionProgress, operation: Option<Uuid>) -> Error {
     match (progress.unfinished(), operation) {
-        (Some(UnfinishedWork::Items(operation)), _) => resumable(error, operation),
+        (Some(UnfinishedWork::Items(operation)), _) => add_resume_hints(error, operation),
         (Some(UnfinishedWork::Request(id)), _) => {
             let show = command!("operation show {id}");
             let cancel = command!("operation cancel {id}");
@@ -95,9 +96,9 @@ fn explain_state(error: Error, progress: &ConnectionProgress, operation: Option<
     }
 }
 
-/// Explains how to resume. Chunks are atomic, so a bulk operation continues after the last
-/// committed one.
-fn resumable(error: Error, operation: Uuid) -> Error {
+/// Adds hints on how to resume or cancel. Chunks are atomic, so a bulk operation continues after
+/// the last committed one.
+fn add_resume_hints(error: Error, operation: Uuid) -> Error {
     error
         .hint(format!(
             "committed work is kept; resume with {}",

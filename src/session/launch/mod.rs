@@ -1,5 +1,5 @@
-//! Runs work on one database: resolves the settings, makes the [`Context`], keeps the timeouts and
-//! disconnects.
+//! Runs a command on one database: resolves the settings, builds the [`Context`], enforces the
+//! timeouts and disconnects.
 
 mod interruption;
 mod signals;
@@ -18,18 +18,28 @@ use crate::session::context::{ChangeRoute, Context};
 use crate::settings::{Env, Settings, resolve};
 use crate::store::{Store, StoreTimeouts, cancel};
 
-/// How whizbang was started.
+/// The longest time to wait for a member of a fleet to disconnect.
+const FLEET_DISCONNECT_LIMIT: Duration = Duration::from_secs(1);
+
+struct TimeLimits {
+    /// The limit for the command itself, if any.
+    work: Option<Duration>,
+    disconnect: Duration,
+}
+
+/// The arguments, environment and time with which whizbang was started.
 #[derive(Clone)]
 pub struct Launch {
     pub globals: GlobalArgs,
     pub env: Env,
     pub argv: Vec<String>,
     pub clock: StartClock,
-    /// `check -t`: a limit that counts from startup and includes disconnecting.
+    /// The limit of `check -t`, which counts from startup and includes disconnecting.
     pub hard_limit: Option<Duration>,
 }
 
 impl Launch {
+    /// Runs `work` with a new [`Context`] on a new runtime, and blocks until it ends.
     pub fn run<T>(
         self,
         console: &mut Console,
@@ -51,7 +61,7 @@ impl Launch {
 
         let mut store = Store::new(
             settings.target.clone(),
-            limits(&settings),
+            store_timeouts(&settings),
             settings.schemas.value.clone(),
         );
         if settings.partial_view.value {
@@ -59,7 +69,7 @@ impl Launch {
             console.warn("results are partial: row-level security may hide rows from this role");
         }
 
-        let (work_limit, disconnect_limit) = self.time_limits(&settings);
+        let time_limits = self.time_limits(&settings);
         let argv = redact_argv(&self.argv, &settings.redactor());
         let context = Context {
             console,
@@ -73,42 +83,36 @@ impl Launch {
             route: ChangeRoute::Direct,
         };
 
-        let result = runtime.block_on(run_and_disconnect(
-            context,
-            work,
-            work_limit,
-            disconnect_limit,
-        ));
+        let result = runtime.block_on(run_and_disconnect(context, work, time_limits));
 
         // A pending DNS lookup must not delay the exit.
         runtime.shutdown_background();
         result
     }
 
-    /// The limit for the work, if any, and the limit for disconnecting.
-    fn time_limits(&self, settings: &Settings) -> (Option<Duration>, Duration) {
+    fn time_limits(&self, settings: &Settings) -> TimeLimits {
         let mut work = settings.timeout.as_ref().map(|timeout| timeout.value);
         let mut disconnect = settings.connect_timeout.value;
         if self.globals.connection.fleet.is_some() {
             // A server that hangs must not hold back the answers of the others.
             work.get_or_insert(disconnect.saturating_add(settings.statement_timeout.value));
-            disconnect = disconnect.min(Duration::from_secs(1));
+            disconnect = disconnect.min(FLEET_DISCONNECT_LIMIT);
         }
 
         if let Some(limit) = self.hard_limit {
+            // Reserve a tenth of the limit for disconnecting.
             disconnect = limit / 10;
-            let left = (limit - disconnect).saturating_sub(self.clock.started_at.elapsed());
-            work = Some(work.map_or(left, |work| work.min(left)));
+            let remaining = (limit - disconnect).saturating_sub(self.clock.started_at.elapsed());
+            work = Some(work.map_or(remaining, |work| work.min(remaining)));
         }
-        (work, disconnect)
+        TimeLimits { work, disconnect }
     }
 }
 
 async fn run_and_disconnect<T>(
     mut context: Context<'_>,
     work: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>,
-    work_limit: Option<Duration>,
-    disconnect_limit: Duration,
+    time_limits: TimeLimits,
 ) -> Result<T> {
     let connect_limit = context.store.limits().connect;
     let progress = context.store.progress();
@@ -119,7 +123,7 @@ async fn run_and_disconnect<T>(
             Err(error) => Err(context.store.blame_invalid_text(error).await),
         }
     };
-    let result = interruptible(Box::pin(work), work_limit, &progress).await;
+    let result = interruptible(Box::pin(work), time_limits.work, &progress).await;
 
     let disconnect = async {
         match &result {
@@ -131,12 +135,12 @@ async fn run_and_disconnect<T>(
     };
     // The outcome is known, so do not wait long. An unresponsive server will notice the disconnect
     // itself.
-    let _ = tokio::time::timeout(disconnect_limit, disconnect).await;
+    let _ = tokio::time::timeout(time_limits.disconnect, disconnect).await;
 
     result.unwrap_or_else(|interruption| Err(interruption.error))
 }
 
-fn limits(settings: &Settings) -> StoreTimeouts {
+fn store_timeouts(settings: &Settings) -> StoreTimeouts {
     StoreTimeouts {
         connect: settings.connect_timeout.value,
         statement: settings.statement_timeout.value,
@@ -161,7 +165,7 @@ impl StartClock {
             .unwrap_or_default();
         let now =
             Instant::from_unix_micros(i64::try_from(since_epoch.as_micros()).unwrap_or(i64::MAX));
-        let began = std::time::Instant::now();
+        let started_at = std::time::Instant::now();
 
         let fixed = env
             .var("WHIZBANG_NOW")
@@ -170,7 +174,7 @@ impl StartClock {
             .map_err(|problem| Error::config(format!("WHIZBANG_NOW: {problem}")))?;
         Ok(Self {
             now: fixed.unwrap_or(now),
-            started_at: began,
+            started_at,
             is_fixed: fixed.is_some(),
         })
     }

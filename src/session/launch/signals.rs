@@ -5,6 +5,9 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use crate::input::blocking::{child_has_terminal, stop_reading_on};
 
+/// The bit of SIGHUP, which is signal 1, in a signal mask.
+const SIGHUP_BIT: u64 = 1;
+
 /// Waits for Ctrl-C, SIGTERM, or the SIGHUP of a closed terminal or ssh session.
 ///
 /// If SIGHUP was ignored at startup it stays ignored, so that `nohup` works.
@@ -13,18 +16,18 @@ pub async fn stop_requested() {
         if ignores_hangup().await {
             std::future::pending::<()>().await;
         } else {
-            received(SignalKind::hangup()).await;
+            wait_for_signal(SignalKind::hangup()).await;
         }
     };
 
     tokio::select! {
-        () = received(SignalKind::interrupt()) => (),
-        () = received(SignalKind::terminate()) => (),
+        () = wait_for_signal(SignalKind::interrupt()) => (),
+        () = wait_for_signal(SignalKind::terminate()) => (),
         () = hung_up => (),
     }
 }
 
-async fn received(kind: SignalKind) {
+async fn wait_for_signal(kind: SignalKind) {
     match signal(kind) {
         Ok(mut signal) => {
             stop_reading_on(kind.as_raw_value());
@@ -36,20 +39,20 @@ async fn received(kind: SignalKind) {
                 }
             }
         }
-        // Without a handler the signal ends the process by itself.
+        // Without a handler, the signal's default action ends the process.
         Err(_) => std::future::pending().await,
     }
 }
 
 async fn ignores_hangup() -> bool {
-    match ignored_signals() {
-        Some(ignored) => ignored & 1 == 1,
+    match read_ignored_signals() {
+        Some(ignored) => ignored & SIGHUP_BIT != 0,
         None => child_survives_hangup().await,
     }
 }
 
-/// The bit mask of ignored signals. Only Linux exposes it.
-fn ignored_signals() -> Option<u64> {
+/// Reads the bit mask of ignored signals. Only Linux exposes it.
+fn read_ignored_signals() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let ignored = status
         .lines()
@@ -73,9 +76,9 @@ mod tests {
 
     #[tokio::test]
     async fn child_survives_sighup_exactly_if_it_is_ignored() {
-        let Some(ignored) = ignored_signals() else {
+        let Some(ignored) = read_ignored_signals() else {
             return;
         };
-        assert_eq!(child_survives_hangup().await, ignored & 1 == 1);
+        assert_eq!(child_survives_hangup().await, ignored & SIGHUP_BIT != 0);
     }
 }
