@@ -183,7 +183,7 @@ impl Error {
     }
 
     /// Formats the message followed by its chain of causes.
-    pub fn with_causes(&self) -> String {
+    pub fn message_with_causes(&self) -> String {
         let mut text = self.message.clone();
         let mut cause = self.source();
         while let Some(inner) = cause {
@@ -256,7 +256,10 @@ mod tests {
         let result: std::io::Result<()> = Err(missing());
         let plain = Error::from(result.context("cannot read the list").unwrap_err());
         assert_eq!(plain.status(), ExitStatus::Failed);
-        assert_eq!(plain.with_causes(), "cannot read the list: no such file");
+        assert_eq!(
+            plain.message_with_causes(),
+            "cannot read the list: no such file"
+        );
 
         let inner = Error::conflict("the list is locked")
             .because(missing())
@@ -264,7 +267,7 @@ mod tests {
         let outer = Error::from(anyhow::Error::from(inner).context("cannot add a line"));
         assert_eq!(outer.status(), ExitStatus::Conflict);
         assert_eq!(
-            outer.with_causes(),
+            outer.message_with_causes(),
             "cannot add a line: the list is locked: no such file"
         );
         assert_eq!(outer.hints(), ["wait for the other person"]);

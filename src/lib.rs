@@ -41,7 +41,7 @@ pub use settings::Env;
 pub mod testing {
     pub use crate::cli::args::Cli;
     pub use crate::cli::help::{examples, with_pages};
-    pub use crate::cli::report_kinds::kinds;
+    pub use crate::cli::report_kinds::all_report_kinds;
     pub use crate::demo::{packages, server, worker};
     pub use crate::domain::change::{Actor, ChangeAction, ItemOutcome, ItemResult};
     pub use crate::domain::recovery_policy::{PolicyStep, next_step};
@@ -57,12 +57,12 @@ pub mod testing {
 
     /// The scripts for shells.
     pub mod completions {
-        pub use crate::commands::completions::{FILES, script};
+        pub use crate::commands::completions::{SCRIPT_FILES, render_script};
     }
 
     /// The manual pages.
     pub mod man {
-        pub use crate::commands::man::pages;
+        pub use crate::commands::man::render_pages;
     }
 
     /// The names of all metrics.

@@ -47,10 +47,10 @@ impl Bench {
         }
 
         let spec = ServerSpec {
-            folder: folders[0].path().to_path_buf(),
+            dir: folders[0].path().to_path_buf(),
             listen: ListenMode::SocketAndTcp(0),
             settings,
-            durable,
+            is_durable: durable,
         };
         let server = LocalServer::start(&spec).unwrap().stop_when_dropped();
 
@@ -79,7 +79,7 @@ impl Bench {
 
     /// psql on a database, with nothing but the answer.
     pub fn psql(&self, url: &str) -> Command {
-        let mut command = self.command(self.server.psql());
+        let mut command = self.command(self.server.psql_path());
         command
             .args(["-X", "-q", "-d", url])
             .env("PGOPTIONS", Self::pgoptions());

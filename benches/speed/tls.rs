@@ -45,7 +45,7 @@ fn hand_to_server_account(folder: &Path, files: &[&Path]) -> io::Result<()> {
     fs::set_permissions(folder, fs::Permissions::from_mode(0o755))?;
     for file in files {
         fs::set_permissions(file, fs::Permissions::from_mode(0o600))?;
-        account.own(file)?;
+        account.take_ownership(file)?;
     }
     Ok(())
 }

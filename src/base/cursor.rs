@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 /// A list's sort key, convertible to and from text parts.
 pub trait CursorKey: Ord + Clone {
-    fn parts(&self) -> Vec<String>;
+    fn to_parts(&self) -> Vec<String>;
     /// Rebuilds the key from its parts. Returns `None` if the parts belong to another list.
     fn from_parts(parts: &[&str]) -> Option<Self>;
 }
@@ -21,7 +21,7 @@ pub struct ForeignCursor;
 impl PageCursor {
     /// Creates a cursor that continues after the row of `service` that has this key.
     pub fn encode<K: CursorKey>(key: &K, service: &str) -> Self {
-        let parts: Vec<String> = key.parts().iter().map(|part| escape(part)).collect();
+        let parts: Vec<String> = key.to_parts().iter().map(|part| escape(part)).collect();
         Self(format!("{}~{}", parts.join("~"), escape(service)))
     }
 
@@ -93,7 +93,7 @@ mod tests {
     struct Name(String);
 
     impl CursorKey for Name {
-        fn parts(&self) -> Vec<String> {
+        fn to_parts(&self) -> Vec<String> {
             vec![self.0.clone(), "-5".to_owned()]
         }
 

@@ -12,17 +12,17 @@ const UNITS: [(&str, u64); 5] = [
 ];
 
 /// Formats with at most two adjacent units and drops the rest: `1h 5m`, `14h 5m`, `400ms`.
-pub fn exact(duration: Duration) -> String {
+pub fn format_exact(duration: Duration) -> String {
     render(duration, u64::MAX)
 }
 
-/// Like [`exact`], but omits the second unit if the first is 10 or more: `1h 5m`, `14h`.
-pub fn coarse(duration: Duration) -> String {
+/// Like [`format_exact`], but omits the second unit if the first is 10 or more: `1h 5m`, `14h`.
+pub fn format_coarse(duration: Duration) -> String {
     render(duration, 10)
 }
 
 /// Formats without rounding and without spaces, for use as a flag's value: `1h5m30s`.
-pub fn argument(duration: Duration) -> String {
+pub fn format_as_argument(duration: Duration) -> String {
     humantime::format_duration(duration)
         .to_string()
         .replace(' ', "")
@@ -61,7 +61,7 @@ mod tests {
 
     #[test]
     fn two_units_at_most() {
-        let text = |seconds| exact(Duration::from_secs(seconds));
+        let text = |seconds| format_exact(Duration::from_secs(seconds));
         assert_eq!(text(0), "0s");
         assert_eq!(text(59), "59s");
         assert_eq!(text(90), "1m 30s");
@@ -69,14 +69,14 @@ mod tests {
         assert_eq!(text(50_700), "14h 5m");
         assert_eq!(text(86_400 + 60), "1d");
         assert_eq!(text(31_557_600 * 2 + 86_400), "2y 1d");
-        assert_eq!(exact(Duration::from_millis(400)), "400ms");
-        assert_eq!(coarse(Duration::from_secs(50_700)), "14h");
+        assert_eq!(format_exact(Duration::from_millis(400)), "400ms");
+        assert_eq!(format_coarse(Duration::from_secs(50_700)), "14h");
     }
 
     proptest! {
         #[test]
         fn any_duration_renders(seconds: u64, nanos in 0_u32..1_000_000_000) {
-            prop_assert!(exact(Duration::new(seconds, nanos)).len() < 20);
+            prop_assert!(format_exact(Duration::new(seconds, nanos)).len() < 20);
         }
     }
 }

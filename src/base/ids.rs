@@ -74,7 +74,7 @@ impl ShortId {
 
     /// Returns two `LIKE` patterns for a hyphenated UUID: one that begins with these digits, and
     /// one that ends with them.
-    pub fn patterns(&self) -> [String; 2] {
+    pub fn like_patterns(&self) -> [String; 2] {
         let digits = &self.digits;
         [format!("{digits:_<32}"), format!("{digits:_>32}")].map(|mut pattern| {
             // Insert the dashes from the right, so that the remaining indexes stay valid.
@@ -154,7 +154,7 @@ mod tests {
         }
 
         assert_eq!(
-            ShortId::parse("0123456789").unwrap().patterns(),
+            ShortId::parse("0123456789").unwrap().like_patterns(),
             [
                 "01234567-89__-____-____-____________",
                 "________-____-____-____-__0123456789"

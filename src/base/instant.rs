@@ -13,7 +13,7 @@ use chrono::{
 };
 use serde::{Serialize, Serializer};
 
-use super::duration::{coarse, exact};
+use super::duration::{format_coarse, format_exact};
 
 /// Microseconds from 1970-01-01 to 2000-01-01, PostgreSQL's epoch.
 const PG_EPOCH_UNIX_MICROS: i64 = 946_684_800_000_000;
@@ -120,8 +120,8 @@ impl Instant {
         match (self, now) {
             (Self::Infinity, _) => "never".to_owned(),
             (Self::At(_), Self::At(_)) => match (now.since(self), self.since(now)) {
-                (Some(ago), _) if ago.as_secs() > 0 => format!("{} ago", coarse(ago)),
-                (_, Some(ahead)) if ahead.as_secs() > 0 => format!("in {}", coarse(ahead)),
+                (Some(ago), _) if ago.as_secs() > 0 => format!("{} ago", format_coarse(ago)),
+                (_, Some(ahead)) if ahead.as_secs() > 0 => format!("in {}", format_coarse(ahead)),
                 _ => "now".to_owned(),
             },
             _ => self.rfc3339(),
@@ -141,8 +141,8 @@ impl Instant {
     /// Like [`Instant::relative_to`], but never drops the second unit: `in 14h 5m`.
     pub fn relative_exactly(self, now: Self) -> String {
         match (now.since(self), self.since(now)) {
-            (Some(ago), _) if ago.as_secs() > 0 => format!("{} ago", exact(ago)),
-            (_, Some(ahead)) if ahead.as_secs() > 0 => format!("in {}", exact(ahead)),
+            (Some(ago), _) if ago.as_secs() > 0 => format!("{} ago", format_exact(ago)),
+            (_, Some(ahead)) if ahead.as_secs() > 0 => format!("in {}", format_exact(ahead)),
             _ => self.relative_to(now),
         }
     }

@@ -9,7 +9,7 @@ use serde_json::{Map, Number, Value};
 #[derive(Clone, Copy, Debug)]
 pub struct DiffSide<'v> {
     pub value: &'v Value,
-    pub shown: &'v Value,
+    pub redacted: &'v Value,
 }
 
 /// How numbers are compared.
@@ -44,7 +44,7 @@ impl DifferenceKind {
 pub struct JsonDifference {
     /// Object keys and array indexes. An added element has its index in the right document.
     pub path: Vec<String>,
-    pub change: DifferenceKind,
+    pub kind: DifferenceKind,
     /// The redacted value on the left.
     pub left: Option<Value>,
     /// The redacted value on the right.
@@ -91,21 +91,12 @@ impl Differ {
 
     fn compare_objects(&mut self, left: ObjectSide<'_>, right: ObjectSide<'_>) {
         for (key, value) in left.value {
-            let redacted = left.shown.get(key).unwrap_or(&Value::Null);
-            let left_member = DiffSide {
-                value,
-                shown: redacted,
-            };
+            let redacted = left.redacted.get(key).unwrap_or(&Value::Null);
+            let left_member = DiffSide { value, redacted };
 
             self.path.push(key.clone());
-            if let (Some(value), Some(redacted)) = (right.value.get(key), right.shown.get(key)) {
-                self.compare(
-                    left_member,
-                    DiffSide {
-                        value,
-                        shown: redacted,
-                    },
-                );
+            if let (Some(value), Some(redacted)) = (right.value.get(key), right.redacted.get(key)) {
+                self.compare(left_member, DiffSide { value, redacted });
             } else {
                 self.add_difference(DifferenceKind::Removed, Some(left_member), None);
             }
@@ -117,15 +108,12 @@ impl Differ {
                 continue;
             }
 
-            let redacted = right.shown.get(key).unwrap_or(&Value::Null);
+            let redacted = right.redacted.get(key).unwrap_or(&Value::Null);
             self.path.push(key.clone());
             self.add_difference(
                 DifferenceKind::Added,
                 None,
-                Some(DiffSide {
-                    value,
-                    shown: redacted,
-                }),
+                Some(DiffSide { value, redacted }),
             );
             self.path.pop();
         }
@@ -171,9 +159,9 @@ impl Differ {
     ) {
         self.differences.push(JsonDifference {
             path: self.path.clone(),
-            change: kind,
-            left: left.map(|side| side.shown.clone()),
-            right: right.map(|side| side.shown.clone()),
+            kind,
+            left: left.map(|side| side.redacted.clone()),
+            right: right.map(|side| side.redacted.clone()),
         });
     }
 }
@@ -182,21 +170,21 @@ impl Differ {
 #[derive(Clone, Copy)]
 struct ObjectSide<'v> {
     value: &'v Map<String, Value>,
-    shown: &'v Map<String, Value>,
+    redacted: &'v Map<String, Value>,
 }
 
 /// An array and its redacted copy, which has the same length.
 #[derive(Clone, Copy)]
 struct ArraySide<'v> {
     value: &'v [Value],
-    shown: &'v [Value],
+    redacted: &'v [Value],
 }
 
 impl<'v> ArraySide<'v> {
     fn element(&self, index: usize) -> DiffSide<'v> {
         DiffSide {
             value: &self.value[index],
-            shown: &self.shown[index],
+            redacted: &self.redacted[index],
         }
     }
 }
@@ -206,17 +194,14 @@ impl<'v> ArraySide<'v> {
 fn as_object(side: DiffSide<'_>) -> Option<ObjectSide<'_>> {
     Some(ObjectSide {
         value: side.value.as_object()?,
-        shown: side.shown.as_object()?,
+        redacted: side.redacted.as_object()?,
     })
 }
 
 fn as_array(side: DiffSide<'_>) -> Option<ArraySide<'_>> {
     let value = side.value.as_array()?;
-    let redacted = side.shown.as_array()?;
-    (value.len() == redacted.len()).then_some(ArraySide {
-        value,
-        shown: redacted,
-    })
+    let redacted = side.redacted.as_array()?;
+    (value.len() == redacted.len()).then_some(ArraySide { value, redacted })
 }
 
 /// Compares like PostgreSQL's `jsonb`, which ignores key order and how numbers are written.
@@ -298,7 +283,7 @@ mod tests {
         let right: Value = serde_json::from_str(right).unwrap();
         let side = |value| DiffSide {
             value,
-            shown: value,
+            redacted: value,
         };
 
         differences(side(&left), side(&right), NumberComparison::ByValue)
@@ -306,7 +291,7 @@ mod tests {
             .map(|difference| {
                 (
                     difference.path.join("."),
-                    difference.change.name(),
+                    difference.kind.name(),
                     difference.left,
                     difference.right,
                 )
@@ -346,7 +331,7 @@ mod tests {
             let right: Value = serde_json::from_str(right).unwrap();
             let side = |value| DiffSide {
                 value,
-                shown: value,
+                redacted: value,
             };
             differences(side(&left), side(&right), NumberComparison::AsWritten).len()
         };
@@ -413,11 +398,11 @@ mod tests {
         let reported = differences(
             DiffSide {
                 value: &left,
-                shown: &redacted,
+                redacted: &redacted,
             },
             DiffSide {
                 value: &right,
-                shown: &redacted,
+                redacted: &redacted,
             },
             NumberComparison::ByValue,
         );
@@ -441,13 +426,13 @@ mod tests {
             let a = json!({"items": left});
             let b = json!({"items": right});
             let reported = differences(
-                DiffSide { value: &a, shown: &a },
-                DiffSide { value: &b, shown: &b },
+                DiffSide { value: &a, redacted: &a },
+                DiffSide { value: &b, redacted: &b },
                 NumberComparison::ByValue,
             );
             prop_assert_eq!(reported.is_empty(), left == right);
 
-            let count = |kind| reported.iter().filter(|item| item.change == kind).count();
+            let count = |kind| reported.iter().filter(|item| item.kind == kind).count();
             prop_assert_eq!(
                 left.len() + count(DifferenceKind::Added),
                 right.len() + count(DifferenceKind::Removed)

@@ -25,7 +25,7 @@ pub enum InvalidWhere {
     #[error("the path has an empty key; use `\"\"` if that is intended")]
     EmptyKey,
     #[error("a quoted key has no closing quote")]
-    OpenQuote,
+    UnclosedQuote,
     #[error("unexpected `{0}`; quote keys that contain special characters, such as `\"a.b\".c=1`")]
     Unexpected(char),
     #[error("an index must be a whole number, such as `items[0]`")]
@@ -64,7 +64,7 @@ impl WhereClause {
     }
 
     /// A hint for an empty result, because a wrong path prefix looks the same as no match.
-    pub fn note_when_nothing_found(conditions: &[Self]) -> Option<&'static str> {
+    pub fn empty_result_hint(conditions: &[Self]) -> Option<&'static str> {
         if conditions.is_empty() {
             return None;
         }
@@ -128,9 +128,9 @@ fn parse_quoted_key(text: &str) -> Result<(String, &str), InvalidWhere> {
     let mut key = String::new();
     let mut chars = text.chars();
     loop {
-        match chars.next().ok_or(InvalidWhere::OpenQuote)? {
+        match chars.next().ok_or(InvalidWhere::UnclosedQuote)? {
             '"' => return Ok((key, chars.as_str())),
-            '\\' => key.push(chars.next().ok_or(InvalidWhere::OpenQuote)?),
+            '\\' => key.push(chars.next().ok_or(InvalidWhere::UnclosedQuote)?),
             c => key.push(c),
         }
     }
@@ -156,12 +156,12 @@ fn parse_plain_key(text: &str) -> Result<(String, &str), InvalidWhere> {
 impl fmt::Display for WhereClause {
     /// Formats the condition so that it can be parsed again.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}={}", path_text(&self.path), self.value)
+        write!(f, "{}={}", format_path(&self.path), self.value)
     }
 }
 
 /// Formats a path in the syntax of `--where`, quoting keys where necessary.
-pub fn path_text(path: &[String]) -> String {
+pub fn format_path(path: &[String]) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '$');
     let keys: Vec<String> = path
         .iter()
@@ -216,7 +216,7 @@ mod tests {
             ("=x", InvalidWhere::EmptyKey),
             (".a=x", InvalidWhere::EmptyKey),
             ("a..b=x", InvalidWhere::EmptyKey),
-            ("\"a=x", InvalidWhere::OpenQuote),
+            ("\"a=x", InvalidWhere::UnclosedQuote),
             ("\"a\"b=x", InvalidWhere::Unexpected('b')),
             ("a[0]b=x", InvalidWhere::Unexpected('b')),
             ("a]=x", InvalidWhere::Unexpected(']')),

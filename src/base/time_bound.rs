@@ -4,14 +4,14 @@
 use std::cell::OnceCell;
 
 use super::instant::Instant;
-use super::time_input::{LocalDay, TypedTime, parse_duration};
+use super::time_input::{LocalDay, TimeInput, parse_duration};
 
 /// One end of a time range, such as the value of `--since`.
 #[derive(Clone, Debug)]
 pub struct TimeBound {
     /// The original text, for messages.
     text: String,
-    input: TypedTime,
+    input: TimeInput,
     resolved: OnceCell<Instant>,
 }
 
@@ -19,8 +19,8 @@ impl TimeBound {
     /// Parses a time, or a duration before now. The error suggests a correction.
     pub fn parse(text: &str) -> Result<Self, String> {
         let input = match parse_duration(text) {
-            Ok(age) => TypedTime::Ago(age),
-            Err(_) => text.parse::<TypedTime>()?.with_default_day(LocalDay::Last),
+            Ok(age) => TimeInput::Ago(age),
+            Err(_) => text.parse::<TimeInput>()?.with_default_day(LocalDay::Last),
         };
 
         // Any value for "now" is enough to check that this is a valid time.
@@ -33,8 +33,8 @@ impl TimeBound {
     }
 
     /// Fails if the bound is a local time such as `today 02:30` that a clock change skips.
-    pub fn unless_skipped(self, now: Instant) -> Result<Self, String> {
-        self.input.refuse_skipped(now)?;
+    pub fn reject_dst_gap(self, now: Instant) -> Result<Self, String> {
+        self.input.reject_dst_gap(now)?;
         Ok(self)
     }
 
@@ -43,7 +43,7 @@ impl TimeBound {
         Self {
             text: time.to_string(),
             // Only a placeholder, because `resolved` is set.
-            input: TypedTime::Ago(std::time::Duration::ZERO),
+            input: TimeInput::Ago(std::time::Duration::ZERO),
             resolved: time.into(),
         }
     }
@@ -59,7 +59,7 @@ impl TimeBound {
     /// Describes how a local time was interpreted. Returns `None` if the bound is not resolved yet
     /// or means the same in every time zone.
     pub fn local_time_note(&self) -> Option<String> {
-        if !matches!(self.input, TypedTime::Local(..)) {
+        if !matches!(self.input, TimeInput::Local(..)) {
             return None;
         }
 

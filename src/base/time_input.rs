@@ -43,7 +43,7 @@ pub fn parse_future_time(text: &str, now: Instant) -> Result<Instant, String> {
         .resolve(now)
 }
 
-fn parse_finite(text: &str) -> Result<TypedTime, String> {
+fn parse_finite(text: &str) -> Result<TimeInput, String> {
     if is_infinite(text) {
         return Err("the time can't be infinite; use a finite time such as `+2h`".to_owned());
     }
@@ -52,7 +52,7 @@ fn parse_finite(text: &str) -> Result<TypedTime, String> {
 
 /// A parsed time that may still depend on the current time or the local time zone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TypedTime {
+pub enum TimeInput {
     At(Instant),
     Ahead(Duration),
     Ago(Duration),
@@ -75,7 +75,7 @@ pub enum LocalDay {
     Unspecified,
 }
 
-impl TypedTime {
+impl TimeInput {
     /// Resolves the time relative to `now`.
     ///
     /// Fails if it is outside the years 0000 to 9999, ambiguous, or skipped by a clock change.
@@ -94,7 +94,7 @@ impl TypedTime {
     }
 
     /// Fails if this is a local time that a clock change skips.
-    pub fn refuse_skipped(self, now: Instant) -> Result<(), String> {
+    pub fn reject_dst_gap(self, now: Instant) -> Result<(), String> {
         let Self::Local(day, time) = self else {
             return Ok(());
         };
@@ -183,7 +183,7 @@ fn to_local_datetime(day: LocalDay, time: NaiveTime, now: Instant) -> Option<Nai
     Some(date.and_time(time))
 }
 
-impl FromStr for TypedTime {
+impl FromStr for TimeInput {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -215,9 +215,9 @@ impl FromStr for TypedTime {
 
 /// Parses `22:00`, `yesterday`, `2026-12-22` or `2026-12-22 22:00`. A bare day means its start.
 /// Fails if ambiguous.
-fn parse_local(lowercase: &str) -> Result<Option<TypedTime>, String> {
+fn parse_local(lowercase: &str) -> Result<Option<TimeInput>, String> {
     if let Some(time) = parse_time_of_day(lowercase) {
-        return Ok(Some(TypedTime::Local(LocalDay::Unspecified, time)));
+        return Ok(Some(TimeInput::Local(LocalDay::Unspecified, time)));
     }
 
     let day_names = [
@@ -240,7 +240,7 @@ fn parse_local(lowercase: &str) -> Result<Option<TypedTime>, String> {
             .strip_prefix([' ', 't'])
             .and_then(parse_time_of_day)
     };
-    Ok(time.map(|time| TypedTime::Local(day, time)))
+    Ok(time.map(|time| TimeInput::Local(day, time)))
 }
 
 fn parse_time_of_day(text: &str) -> Option<NaiveTime> {
@@ -427,7 +427,7 @@ mod tests {
         let [before, after] =
             [local_now - minute, local_now + minute].map(|time| time.format("%H:%M").to_string());
         let last_occurrence = |text: &str| {
-            let input: TypedTime = text.parse().unwrap();
+            let input: TimeInput = text.parse().unwrap();
             input.with_default_day(LocalDay::Last).resolve(NOW).unwrap()
         };
         let next_occurrence = |text: &str| parse_future_time(text, NOW).unwrap();

@@ -94,7 +94,7 @@ impl TimeWindow {
     }
 
     /// Sums `(period number, count)` pairs by period. See [`Self::period_of`] for the numbering.
-    pub fn series(&self, counts: impl IntoIterator<Item = (usize, i64)>) -> PeriodCounts {
+    pub fn sum_by_period(&self, counts: impl IntoIterator<Item = (usize, i64)>) -> PeriodCounts {
         let mut totals = PeriodCounts {
             before: 0,
             periods: vec![0; self.edges.len() - 1],
@@ -125,8 +125,8 @@ mod tests {
         let window = TimeWindow::new(at(30), at(180)).unwrap();
         assert_eq!(window.edges, [30, 60, 120, 180].map(at));
 
-        let series =
-            window.series([29, 30, 60, 119, 180].map(|time| (window.period_of(at(time)), 1)));
+        let series = window
+            .sum_by_period([29, 30, 60, 119, 180].map(|time| (window.period_of(at(time)), 1)));
         assert_eq!(
             series,
             PeriodCounts {

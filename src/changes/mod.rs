@@ -15,14 +15,14 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-pub use self::consent::requirements::{check_expected, warn_of_unused};
+pub use self::consent::requirements::{check_expected, warn_about_unused_flags};
 pub use self::engine::locks::{Locks, OnLocked};
 pub use self::engine::one_step::{OneStepChange, PromptPolicy};
 pub use self::engine::outcome::{HANDED_OVER, done, moved};
 pub use self::engine::run;
 pub use self::engine::selected::SelectedItems;
 use self::engine::{any_verb, bulk, items};
-pub use self::report::closing::follow_up;
+pub use self::report::closing::print_follow_up;
 pub use self::report::subject::ItemSubject;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
@@ -50,7 +50,7 @@ pub trait Verb {
     ///
     /// `table` is the work table of the batch, if known. It matters because an id can be in two
     /// tables.
-    fn begin(&self, _table: Option<WorkTable>) {}
+    fn begin_batch(&self, _table: Option<WorkTable>) {}
 
     /// The override flags that the operator gave.
     fn overrides(&self) -> Vec<&'static str>;
@@ -61,7 +61,7 @@ pub trait Verb {
     }
 
     /// Adjusts the selection of a filter, for example to leave out the rows that need no change.
-    fn members(&self, selected: MemberSelection) -> MemberSelection {
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         selected
     }
 
@@ -78,17 +78,17 @@ pub trait Verb {
     fn judge_batch(&self, _planned: &mut [PlannedItem<Self::Facts>], _overrides: &[&'static str]) {}
 
     /// The default number of items in one transaction.
-    fn chunk(&self, _capabilities: &Capabilities) -> u32 {
+    fn default_chunk_size(&self, _capabilities: &Capabilities) -> u32 {
         bulk::DEFAULT_CHUNK_SIZE
     }
 
     /// Whether two connections may share this verb to work on one operation concurrently.
-    fn is_shared(&self) -> bool {
+    fn supports_concurrency(&self) -> bool {
         false
     }
 
     /// Describes the items so that a person can recognize them. Called only when they are shown.
-    async fn subjects(
+    async fn fetch_subjects(
         &self,
         _tx: &mut ReadTx<'_>,
         _planned: &[PlannedItem<Self::Facts>],
@@ -97,7 +97,7 @@ pub trait Verb {
     }
 
     /// The ids of the rows that changing an item touches, as [`lock`](Self::lock) returns them.
-    fn rows(&self, item: &PlannedItem<Self::Facts>) -> Vec<Uuid> {
+    fn rows_to_lock(&self, item: &PlannedItem<Self::Facts>) -> Vec<Uuid> {
         vec![item.requested_id]
     }
 
@@ -106,7 +106,7 @@ pub trait Verb {
     ///
     /// It normally waits for the rows of a single id, and skips locked rows if there are several
     /// ids. Unless `on_locked` is [`OnLocked::Wait`], it may skip locked rows in both cases. An
-    /// item is changed only if all its [`rows`](Self::rows) are locked.
+    /// item is changed only if all its [`rows_to_lock`](Self::rows_to_lock) are locked.
     async fn lock(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -129,7 +129,7 @@ pub trait Verb {
 ///
 /// It is all or nothing: an item that cannot be changed causes a conflict (6) that names the item
 /// and the reason.
-pub async fn as_part(
+pub async fn apply_as_part(
     context: &mut Context<'_>,
     verb: &dyn any_verb::AnyVerb,
     ids: Vec<Uuid>,
@@ -142,17 +142,20 @@ pub async fn as_part(
         selection: json!({"ids": ids.len()}),
         parameters: verb.parameters(),
         argv: context.argv.clone(),
-        named: ids.iter().map(Uuid::to_string).collect(),
+        requested_ids: ids.iter().map(Uuid::to_string).collect(),
         ..parent.clone()
     };
     spec.actor.parent_operation = Some(parent.operation_id);
 
     let work = async |tx: &mut AuditedTx<'_>| items::change_all(tx, verb, &ids).await;
-    context.store.mutate(&spec, CommitMode::Apply, work).await
+    context
+        .store
+        .run_operation(&spec, CommitMode::Apply, work)
+        .await
 }
 
 /// Builds the specification of a new operation, which selects nothing yet.
-pub fn new_request(
+pub fn new_operation_spec(
     context: &Context<'_>,
     action: ChangeAction,
     action_reason: &ActionReason,
@@ -169,14 +172,14 @@ pub fn new_request(
         selection: json!({}),
         parameters: json!({}),
         argv: context.argv.clone(),
-        named: Vec::new(),
+        requested_ids: Vec::new(),
     })
 }
 
 /// Takes the reason from the flags, the environment or a prompt. A missing reason is a usage error.
 ///
 /// Also passes `--allow-unknown-schema` on to the store.
-pub fn reason(context: &Context<'_>, flags: &ChangeArgs) -> Result<ActionReason> {
+pub fn resolve_reason(context: &Context<'_>, flags: &ChangeArgs) -> Result<ActionReason> {
     if flags.allow_unknown_schema {
         context.store.allow_unknown_schema();
     }
@@ -185,11 +188,11 @@ pub fn reason(context: &Context<'_>, flags: &ChangeArgs) -> Result<ActionReason>
     let setting_value =
         |text: &Option<Sourced<String>>| text.as_ref().map(|text| text.value.clone());
     let mut reason =
-        setting_value(&settings.reason).or_else(|| context.typed_reason.get().cloned());
+        setting_value(&settings.reason).or_else(|| context.prompted_reason.get().cloned());
     let has_reason = reason.is_some() || flags.reason.is_some();
     if !has_reason && !flags.dry_run && context.console.is_interactive() {
         let input = terminal::prompt_line("Reason", None)?;
-        reason = Some(context.typed_reason.get_or_init(|| input).clone());
+        reason = Some(context.prompted_reason.get_or_init(|| input).clone());
     }
 
     flags.action_reason(reason, setting_value(&settings.ticket))

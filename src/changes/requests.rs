@@ -7,8 +7,8 @@ use clap::ValueEnum;
 use uuid::Uuid;
 
 use super::consent::approver;
-use super::engine::outcome::status;
-use super::{follow_up, report};
+use super::engine::outcome::exit_status;
+use super::{print_follow_up, report};
 use crate::base::ids::parse_uuid;
 use crate::domain::change::ChangeAction;
 use crate::domain::change::ItemTally;
@@ -19,7 +19,7 @@ use crate::domain::request::{
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
 use crate::session::context::{ChangeRoute, Context};
-use crate::store::operator::bulk::{OperationProgress, totals};
+use crate::store::operator::bulk::{OperationProgress, fetch_totals};
 use crate::store::operator::requests;
 use crate::store::{OperationSpec, ReadTx, UnfinishedWork};
 
@@ -63,7 +63,7 @@ pub(super) async fn with_transcript(
 }
 
 /// The error for a request while no runner is alive.
-pub fn no_runner() -> Error {
+pub fn no_runner_error() -> Error {
     Error::new(
         ExitStatus::Unavailable,
         "no runner is alive, and this role can only request changes; nothing was changed",
@@ -85,7 +85,7 @@ pub(super) async fn submit(
     complete_options(&mut parts, spec, &additions);
     let input = complete_positionals(&mut parts, spec, &additions);
     let submission = RunnerSubmission {
-        words: parts.words(),
+        words: parts.to_args(),
         input,
         actor: Some(spec.actor.name.clone()),
         confirmed: additions.confirmed,
@@ -100,7 +100,7 @@ pub(super) async fn submit(
         .store
         .submit_request(&service, submission)
         .await?
-        .ok_or_else(no_runner)?;
+        .ok_or_else(no_runner_error)?;
 
     let operation = additions.continues.unwrap_or(id);
     context
@@ -127,7 +127,7 @@ fn complete_options(parts: &mut CommandParts, spec: &OperationSpec, additions: &
     let granted_flags: Vec<String> = additions
         .overrides
         .iter()
-        .filter(|flag| !parts.has(flag))
+        .filter(|flag| !parts.has_flag(flag))
         .map(|&flag| flag.to_owned())
         .collect();
     parts.options.extend(granted_flags);
@@ -159,7 +159,7 @@ fn complete_positionals(
     if reads_id_list {
         // A command that takes a single id has already read it.
         parts.positionals = if additions.ids.is_empty() {
-            spec.named.clone()
+            spec.requested_ids.clone()
         } else {
             vec!["-".to_owned()]
         };
@@ -191,8 +191,8 @@ fn reply_presentation(context: &Context<'_>) -> ReplyPresentation {
         columns: layout.columns.clone(),
         width: layout.width.and_then(|width| width.try_into().ok()),
         wide: layout.wide,
-        exact: layout.exact,
-        absolute: layout.absolute,
+        exact: layout.exact_csv,
+        absolute: layout.absolute_times,
         fail_if_empty: context.globals.output.fail_if_empty,
         connection: context.globals.connection.for_suggestions(),
     }
@@ -207,7 +207,7 @@ async fn wait_for_reply(
 ) -> Result<RunnerReply> {
     let progress = context
         .console
-        .progress(&format!("{action} on the runner"), None);
+        .start_progress(&format!("{action} on the runner"), None);
     let mut pending = PendingRequest::new(id, operation);
     let submitted_at = Instant::now();
     let mut wait_announced = false;
@@ -232,7 +232,7 @@ async fn wait_for_reply(
                 progress_begun = true;
                 progress.begin(tally.matched());
             }
-            progress.set(tally.matched() - tally.pending);
+            progress.set_position(tally.matched() - tally.pending);
         }
 
         if let Some(reply) = snapshot.status.outcome {
@@ -275,9 +275,9 @@ impl PendingRequest {
 
     async fn poll(&self, context: &mut Context<'_>) -> Result<RequestSnapshot> {
         let read = async |tx: &mut ReadTx<'_>| {
-            let status = requests::status(tx, self.id).await?;
-            let runners = requests::runners(tx).await?;
-            let tally = totals(tx, self.operation).await?;
+            let status = requests::fetch_status(tx, self.id).await?;
+            let runners = requests::fetch_runner_summary(tx).await?;
+            let tally = fetch_totals(tx, self.operation).await?;
             Ok(status.map(|status| RequestSnapshot {
                 status,
                 runner_is_alive: runners.alive > 0,
@@ -332,7 +332,7 @@ impl PendingRequest {
         }
 
         if context.store.cancel_request(self.id).await? {
-            return Err(no_runner());
+            return Err(no_runner_error());
         }
         if snapshot.status.is_abandoned {
             return Err(self.cancelled_error());
@@ -411,23 +411,25 @@ pub async fn report_earlier_attempt(
         let tally = operation.tally();
         report::report_recorded(context, id, &operation.action, tally).await?;
         if let Some(action) = operation.action() {
-            follow_up(context.console, action, id, tally);
+            print_follow_up(context.console, action, id, tally);
         }
 
         match operation.state.as_str() {
             "planned" | "awaiting-approval" if is_plan_only => Ok(ExitStatus::Ok.into()),
             "awaiting-approval" if operation.awaits => {
-                Err(approver::missing(id, &operation.action))
+                Err(approver::awaiting_approval_error(id, &operation.action))
             }
             "awaiting-approval" => Err(Error::new(
                 ExitStatus::Declined,
                 "the plan is approved, but not applied yet",
             )
             .hint(format!("run {}", command!("operation apply {id}")))),
-            "running" if operation.plan_digest.is_none() => Err(interrupted_repair(id, operation)),
+            "running" if operation.plan_digest.is_none() => {
+                Err(interrupted_repair_error(id, operation))
+            }
             _ => Ok(Conclusion {
                 operation_id: (tally.done > 0).then_some(id),
-                ..status(tally).into()
+                ..exit_status(tally).into()
             }),
         }
     })
@@ -435,7 +437,7 @@ pub async fn report_earlier_attempt(
 }
 
 /// The error for a repair whose runner stopped. A person has to decide whether it continues.
-pub fn interrupted_repair(id: Uuid, operation: &OperationProgress) -> Error {
+pub fn interrupted_repair_error(id: Uuid, operation: &OperationProgress) -> Error {
     let saga_id = quote(operation.selection["saga_id"].as_str().unwrap_or("ID"));
     // The original command line may have had `--again`, which would repeat the repair.
     let check = match operation.action() {

@@ -31,13 +31,13 @@ pub trait ItemFilter: Args {
     fn conditions_by_flag(&self) -> Map<String, Value>;
 
     /// Whether any condition other than the table can exclude rows.
-    fn narrows(&self) -> bool;
+    fn is_selective(&self) -> bool;
 
     /// The value of `--table` for the audit log.
     fn recorded_tables(&self) -> Value;
 
     /// The whole filter for the audit log, with `--where` conditions redacted.
-    fn recorded(&self, settings: &Settings) -> Map<String, Value> {
+    fn to_recorded(&self, settings: &Settings) -> Map<String, Value> {
         let mut recorded = self.conditions_by_flag();
         if let Some(Value::Array(conditions)) = recorded.get_mut("where") {
             let texts: Vec<String> = conditions
@@ -60,7 +60,7 @@ pub trait ItemFilter: Args {
     }
 
     /// Converts the flags to a selection. The settings decide how errors are classified.
-    fn members(self, settings: &Settings) -> Result<MemberSelection>;
+    fn into_selection(self, settings: &Settings) -> Result<MemberSelection>;
 }
 
 impl ItemFilter for DeadLetterFilterArgs {
@@ -78,16 +78,16 @@ impl ItemFilter for DeadLetterFilterArgs {
         self.conditions_by_flag()
     }
 
-    fn narrows(&self) -> bool {
-        self.narrows()
+    fn is_selective(&self) -> bool {
+        self.is_selective()
     }
 
     fn recorded_tables(&self) -> Value {
         json!(self.tables)
     }
 
-    fn members(self, settings: &Settings) -> Result<MemberSelection> {
-        Ok(MemberSelection::dead_letters(self.filter(settings)?))
+    fn into_selection(self, settings: &Settings) -> Result<MemberSelection> {
+        Ok(MemberSelection::dead_letters(self.into_filter(settings)?))
     }
 }
 
@@ -106,21 +106,21 @@ impl ItemFilter for WorkFilterArgs {
         self.conditions_by_flag()
     }
 
-    fn narrows(&self) -> bool {
-        self.narrows()
+    fn is_selective(&self) -> bool {
+        self.is_selective()
     }
 
     fn recorded_tables(&self) -> Value {
         json!(self.tables)
     }
 
-    fn members(self, settings: &Settings) -> Result<MemberSelection> {
-        Ok(MemberSelection::work_rows(self.filter(settings)?))
+    fn into_selection(self, settings: &Settings) -> Result<MemberSelection> {
+        Ok(MemberSelection::work_rows(self.into_filter(settings)?))
     }
 }
 
 /// Detects an unquoted reason whose words ended up among the ids. The error shows how to quote it.
-pub fn check_quotes(context: &Context<'_>, ids: &[String]) -> Result<()> {
+pub fn check_unquoted_reason(context: &Context<'_>, ids: &[String]) -> Result<()> {
     match unquoted_reason::detect(&context.argv, |argument| {
         ids.iter().any(|id| id == argument)
     }) {
@@ -172,12 +172,12 @@ impl<F: ItemFilter> SelectionArgs<F> {
             all,
             bulk,
         } = self;
-        check_quotes(context, &ids)?;
+        check_unquoted_reason(context, &ids)?;
 
         let has_filter = !filter.conditions_by_flag().is_empty();
         // `--table` alone is not a filter, because it is also valid with ids, and a script may have
         // passed an empty list of them. Nor is `--type '*'`, which may come from an empty variable.
-        if ids.is_empty() && !filter.narrows() && !all {
+        if ids.is_empty() && !filter.is_selective() && !all {
             let message = if has_filter {
                 "the filter matches everything"
             } else {
@@ -194,8 +194,8 @@ impl<F: ItemFilter> SelectionArgs<F> {
                 filter.messages().refuse_empty_text()?;
             }
 
-            let selection = json!({"filter": filter.recorded(&context.settings), "all": all});
-            let members = verb.members(filter.members(&context.settings)?);
+            let selection = json!({"filter": filter.to_recorded(&context.settings), "all": all});
+            let members = verb.adjust_selection(filter.into_selection(&context.settings)?);
             let matches = SelectedItems::new(members, selection);
             return changes::run(context, verb, &matches, change_args, &bulk).await;
         }
@@ -217,7 +217,7 @@ impl<F: ItemFilter> SelectionArgs<F> {
         changes::run(
             context,
             verb,
-            &SelectedItems::named(named_ids),
+            &SelectedItems::from_ids(named_ids),
             change_args,
             &bulk,
         )
@@ -249,7 +249,7 @@ impl SelectionArgs<WorkFilterArgs> {
             all,
             bulk,
         } = self;
-        check_quotes(context, &ids)?;
+        check_unquoted_reason(context, &ids)?;
 
         if ids.is_empty() || all || !filter.conditions_by_flag().is_empty() {
             return Err(Error::usage(

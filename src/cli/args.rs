@@ -7,7 +7,7 @@ use crate::commands;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
-use crate::invocation::suggest::program;
+use crate::invocation::suggest::program_name;
 use crate::output::terminal::Console;
 use crate::reporting::partial_reads;
 use crate::session::context::Context;
@@ -16,8 +16,8 @@ use crate::settings::Env;
 /// Find and fix dead letters and stuck messages in Whizbang services
 #[derive(Debug, Parser)]
 #[command(
-    name = program(),
-    bin_name = program(),
+    name = program_name(),
+    bin_name = program_name(),
     version,
     propagate_version = true,
     max_term_width = 100,
@@ -166,7 +166,7 @@ impl TopLevelCommand {
         let allows_partial_reads = self.allows_partial_reads();
         if allows_partial_reads {
             let is_human_readable =
-                context.console.layout().is_for_people() && !matches!(self, Self::Metrics(_));
+                context.console.layout().is_human_readable() && !matches!(self, Self::Metrics(_));
             partial_reads::choose_depth(context, is_human_readable)?;
         }
 

@@ -2,7 +2,7 @@
 
 use clap::CommandFactory;
 
-use super::report_kinds::kinds;
+use super::report_kinds::all_report_kinds;
 use super::run_line;
 use crate::cli::args::{Cli, TopLevelCommand};
 use crate::commands::{dlq, message};
@@ -58,7 +58,7 @@ pub(super) fn run(
         }
         _ if is_change(path) => preview_change(&mut fleet, &argv),
         _ => {
-            let outline = merged_report(path).ok_or_else(|| fleet.needs_profile(path))?;
+            let outline = merged_report(path).ok_or_else(|| fleet.unsupported_error(path))?;
             fleet.run_read_only(outline, async |context| {
                 Ok(run_line(&argv, context).await?.status)
             })
@@ -71,14 +71,16 @@ pub(super) fn run(
 /// Adds hints to `refusal` that repeat the command line for each service of the fleet.
 fn suggest_for_each_service(fleet: &mut Fleet<'_>, refusal: Error, argv: &[String]) -> Error {
     let command = suggest::SuggestedCommand::new(args_for_one_service(argv, &[]).join(" "));
-    fleet.offer_each(refusal, &command)
+    fleet.add_profile_hints(refusal, &command)
 }
 
 /// Returns the kind of report to merge, if the command can run unchanged on each database.
 fn merged_report(path: &str) -> Option<ReportOutline> {
     let path = if path.is_empty() { "overview" } else { path };
     let report = catalog::find(path)?.fleet_report?;
-    kinds().into_iter().find(|kind| kind.name == report)
+    all_report_kinds()
+        .into_iter()
+        .find(|kind| kind.name == report)
 }
 
 /// Previews a change on each service, and prints the commands that would apply it.
@@ -169,7 +171,10 @@ mod tests {
         let declared = catalog::TOPICS.iter().flat_map(|(_, commands)| *commands);
         for report in declared.filter_map(|command| command.fleet_report) {
             assert_eq!(
-                kinds().iter().filter(|kind| kind.name == report).count(),
+                all_report_kinds()
+                    .iter()
+                    .filter(|kind| kind.name == report)
+                    .count(),
                 1,
                 "{report}"
             );

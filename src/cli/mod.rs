@@ -25,7 +25,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::{GlobalArgs, innermost_command};
 use crate::invocation::catalog::{self, CommandEffect};
 use crate::invocation::suggest::{
-    command, program, set_interactive, set_program_name, with_program_name,
+    command, program_name, set_interactive, set_program_name, with_program_name,
 };
 use crate::invocation::unquoted_reason;
 use crate::notify;
@@ -43,7 +43,7 @@ pub fn run(argv: Vec<OsString>, env: Env, mut streams: StandardStreams) -> ExitS
     set_program_name(argv.first());
 
     if let Some(shell) = env.var(COMPLETION_VARIABLE).map(str::to_owned) {
-        let candidates = completions::answer(&shell, Cli::full_command(), &argv, env);
+        let candidates = completions::render_completions(&shell, Cli::full_command(), &argv, env);
         // Ignore errors, because the shell may have gone away.
         let _ = streams
             .stdout
@@ -169,7 +169,7 @@ fn execute(
     init_logging(globals.output.verbose);
 
     let hard_limit = match &command {
-        TopLevelCommand::Check(check) => check.limit(),
+        TopLevelCommand::Check(check) => check.timeout(),
         _ => None,
     };
     let launch = Launch {
@@ -209,7 +209,7 @@ fn to_lossy_strings(argv: &[OsString]) -> Vec<String> {
 /// Returns the notification settings, if the command was given `--notify`.
 fn notify_options(command: &TopLevelCommand) -> Option<notify::NotifyOptions> {
     let (webhook, source, job) = match command {
-        TopLevelCommand::Check(check) => (&check.notify, "check", Some(check.job())),
+        TopLevelCommand::Check(check) => (&check.notify, "check", Some(check.job_key())),
         TopLevelCommand::Runbook(runbook) => (
             &runbook.notify,
             "runbook",
@@ -236,7 +236,7 @@ fn run_on_database(
     let is_doctor = matches!(command, TopLevelCommand::Doctor(_));
     let is_overview = matches!(command, TopLevelCommand::Overview(_));
     let is_change = match &command {
-        TopLevelCommand::Check(check) => check.acknowledges(),
+        TopLevelCommand::Check(check) => check.is_acknowledgement(),
         _ => catalog::is_change(&command_path(argv)),
     };
 
@@ -260,7 +260,7 @@ fn run_on_database(
         Err(error) if is_overview => Err(with_first_run_hints(error, &context.settings.target)),
         // `doctor` includes this warning in its report.
         Ok(conclusion) if !is_doctor => {
-            context.warn_of_schema();
+            context.warn_about_schema();
             Ok(conclusion)
         }
         result => result,
@@ -298,7 +298,7 @@ fn with_first_run_hints(error: Error, target: &ConnectTarget) -> Error {
         .hint(format!(
             "or use `{} --database-url postgres://USER@HOST/DATABASE`, or set \
              WHIZBANG_DATABASE_URL",
-            program()
+            program_name()
         ))
         .hint(format!(
             "to try whizbang without a database, run {}",
@@ -373,13 +373,13 @@ fn report_usage_error(
         format: Format::Table,
         columns: None,
         wide: false,
-        exact: false,
+        exact_csv: false,
         width: None,
         height: None,
-        absolute: false,
+        absolute_times: false,
         colour: false,
-        local: false,
-        several_services: false,
+        local_times: false,
+        has_several_services: false,
         now: Instant::Infinity,
     };
     let mut console = Console::new(streams, layout, quiet, colour_notes);
@@ -440,7 +440,7 @@ fn build_layout(
         format: output.format,
         columns: output.columns.clone(),
         wide: output.wide,
-        exact: output.exact,
+        exact_csv: output.exact,
         width: if output.wide {
             None
         } else {
@@ -448,10 +448,11 @@ fn build_layout(
         },
         height: streams.stdout_rows,
         // Choosing a time zone implies absolute times.
-        absolute: output.wide || output.utc || output.local,
+        absolute_times: output.wide || output.utc || output.local,
         colour: should_use_colour(output.no_color, env, streams.stdout_is_terminal),
-        local: output.local,
-        several_services: globals.connection.all_schemas || globals.connection.schemas.len() > 1,
+        local_times: output.local,
+        has_several_services: globals.connection.all_schemas
+            || globals.connection.schemas.len() > 1,
         now,
     }
 }

@@ -3,7 +3,7 @@
 use crate::output::format::ReportOutline;
 
 /// Every kind of report that whizbang prints.
-pub fn kinds() -> Vec<ReportOutline> {
+pub fn all_report_kinds() -> Vec<ReportOutline> {
     vec![
         crate::commands::audit::export::KIND.outline(),
         crate::commands::audit::list::KIND.outline(),
@@ -13,7 +13,7 @@ pub fn kinds() -> Vec<ReportOutline> {
         crate::changes::report::PLAN.outline(),
         crate::changes::report::RESULTS.outline(),
         crate::commands::operation::outcomes::KIND.outline(),
-        crate::changes::report::KIND.outline(),
+        crate::changes::report::CHANGE.outline(),
         crate::changes::report::PREVIEW.outline(),
         crate::commands::check::KIND.outline(),
         crate::commands::classify::KIND.outline(),

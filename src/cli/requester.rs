@@ -7,8 +7,8 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches};
 
 use crate::base::instant::Instant;
-use crate::base::time_input::{LocalDay, TypedTime};
-use crate::changes::requests::no_runner;
+use crate::base::time_input::{LocalDay, TimeInput};
+use crate::changes::requests::no_runner_error;
 use crate::cli::args::Cli;
 use crate::cli::help;
 use crate::domain::request::CommandParts;
@@ -39,17 +39,18 @@ pub(super) async fn choose_route(context: &mut Context<'_>, argv: &[OsString]) -
 
     let runners = context
         .store
-        .read(async |tx| requests::runners(tx).await)
+        .read(async |tx| requests::fetch_runner_summary(tx).await)
         .await?;
     context.adopt_server_clock();
 
     let parts = parse_parts(argv, context.now())?;
-    let is_dry_run = parts.has("--dry-run") || (parts.path == "reconcile" && !parts.has("--apply"));
+    let is_dry_run =
+        parts.has_flag("--dry-run") || (parts.path == "reconcile" && !parts.has_flag("--apply"));
     match to_request(parts.clone()) {
         Err(_) if is_dry_run || APPROVAL_COMMANDS.contains(&parts.path.as_str()) => return Ok(()),
         Err(error) => return Err(error),
         Ok(_) if runners.alive == 0 && !is_dry_run && parts.path != "operation cancel" => {
-            return Err(no_runner());
+            return Err(no_runner_error());
         }
         Ok(request) => context.route = ChangeRoute::ToRunner(request),
     }
@@ -85,10 +86,12 @@ pub(super) fn to_request(mut parts: CommandParts) -> Result<CommandParts> {
 fn find_unrequestable(parts: &CommandParts) -> Option<&str> {
     let can_be_requested = catalog::find(&parts.path)
         .is_some_and(|command| command.can_be_requested)
-        && (parts.path != "check" || parts.has("--ack"));
+        && (parts.path != "check" || parts.has_flag("--ack"));
 
     if can_be_requested {
-        DIRECT_ACCESS_FLAGS.into_iter().find(|flag| parts.has(flag))
+        DIRECT_ACCESS_FLAGS
+            .into_iter()
+            .find(|flag| parts.has_flag(flag))
     } else if parts.path == "reconcile" {
         Some("reconcile --apply")
     } else {
@@ -168,7 +171,7 @@ fn argument_values(argument: &Arg, matches: &ArgMatches, now: Instant) -> Vec<St
         .map(|value| {
             let value = value.to_string_lossy().into_owned();
             match (default_day, value.parse()) {
-                (Some(default_day), Ok(time @ TypedTime::Local(..))) => time
+                (Some(default_day), Ok(time @ TimeInput::Local(..))) => time
                     .with_default_day(default_day)
                     .resolve(now)
                     .map_or(value, |time| time.rfc3339()),

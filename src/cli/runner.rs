@@ -14,7 +14,7 @@ use uuid::Uuid;
 use super::requester::{parse_parts, to_request};
 use super::run_line;
 use crate::base::ids::parse_uuid;
-use crate::changes::requests::{interrupted_repair, report_earlier_attempt};
+use crate::changes::requests::{interrupted_repair_error, report_earlier_attempt};
 use crate::commands::runner::RunnerArgs;
 use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
@@ -22,7 +22,7 @@ use crate::domain::redact::command_line::redact_argv;
 use crate::domain::request::{CommandParts, RunnerReply, RunnerSubmission};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::catalog::{self, CommandEffect};
-use crate::invocation::suggest::{command, program};
+use crate::invocation::suggest::{command, program_name};
 use crate::output::format::{Format, Layout};
 use crate::output::terminal::{Console, RemarkKind, Transcript};
 use crate::session::context::{ChangeRoute, Context, RunnerRequest};
@@ -130,7 +130,7 @@ async fn serve(
                 if !is_failing {
                     context
                         .console
-                        .warn(&format!("{}; retrying", error.with_causes()));
+                        .warn(&format!("{}; retrying", error.message_with_causes()));
                     is_failing = true;
                 }
 
@@ -201,10 +201,12 @@ async fn register(
 
 fn with_setup_hint(error: Error) -> Error {
     match error.status() {
-        ExitStatus::Forbidden => Error::new(error.status(), error.with_causes()).hint(format!(
-            "use a role with the grants from {}",
-            command!("migrate grants --role NAME --runner")
-        )),
+        ExitStatus::Forbidden => {
+            Error::new(error.status(), error.message_with_causes()).hint(format!(
+                "use a role with the grants from {}",
+                command!("migrate grants --role NAME --runner")
+            ))
+        }
         ExitStatus::Schema => error.hint(format!("run {} first", command!("migrate run"))),
         _ => error,
     }
@@ -261,8 +263,8 @@ fn handle_request(
         columns: presentation.columns.clone(),
         width: presentation.width.map(usize::from),
         wide: presentation.wide,
-        exact: presentation.exact,
-        absolute: presentation.absolute,
+        exact_csv: presentation.exact,
+        absolute_times: presentation.absolute,
         colour: false,
         ..layout
     };
@@ -293,7 +295,8 @@ fn handle_request(
         Ok(summary)
     });
 
-    let summary = result.unwrap_or_else(|error| format!("not finished: {}", error.with_causes()));
+    let summary =
+        result.unwrap_or_else(|error| format!("not finished: {}", error.message_with_causes()));
     format!("of role {}: {summary}", request.database_role)
 }
 
@@ -316,7 +319,7 @@ async fn execute(
         .unwrap_or_else(|| request.database_role.clone());
     context.settings.actor = Some(Sourced::new(actor, Origin::Derived("the request")));
     context.argv = redact_argv(
-        &prepend_program(command.words()),
+        &prepend_program(command.to_args()),
         &context.settings.redactor(),
     );
 
@@ -328,12 +331,12 @@ async fn execute(
                 return report_earlier_attempt(context, id, &operation, is_plan_only).await;
             }
             if operation.action().is_some_and(ChangeAction::is_repair) {
-                return Err(interrupted_repair(id, &operation));
+                return Err(interrupted_repair_error(id, &operation));
             }
         }
     }
 
-    let is_plan_only = command.has("--plan-only");
+    let is_plan_only = command.has_flag("--plan-only");
     // If an earlier attempt has started the operation, its members are fixed. Continue with those.
     if let Some(operation) = earlier_attempt {
         let needs_apply = is_plan_only || operation.awaits || operation.decision.is_some();
@@ -347,7 +350,7 @@ async fn execute(
     if !is_plan_only {
         command.options.push("--yes".to_owned());
     }
-    run_line(&prepend_program(command.words()), context).await
+    run_line(&prepend_program(command.to_args()), context).await
 }
 
 /// Turns the command that started an operation into the one that resumes it.
@@ -364,7 +367,7 @@ fn resume_command(mut command: CommandParts, id: Uuid) -> CommandParts {
 }
 
 fn prepend_program(mut args: Vec<String>) -> Vec<String> {
-    args.insert(0, program().to_owned());
+    args.insert(0, program_name().to_owned());
     args
 }
 
@@ -383,7 +386,7 @@ fn validate_request(args: &[String], context: &Context<'_>) -> Result<CommandPar
     let command = to_request(parsed)?;
 
     // The order of options doesn't matter, but every word must be one that `parse_parts` kept.
-    let mut kept = command.words();
+    let mut kept = command.to_args();
     let mut received = args.to_vec();
     kept.sort_unstable();
     received.sort_unstable();
@@ -443,7 +446,7 @@ async fn load_own_operation(
 async fn load_operation(context: &mut Context<'_>, id: Uuid) -> Result<Option<OperationProgress>> {
     context
         .store
-        .read(async |tx| bulk::operation(tx, id).await)
+        .read(async |tx| bulk::fetch_operation(tx, id).await)
         .await
 }
 
@@ -462,7 +465,7 @@ fn build_reply(context: &mut Context<'_>, result: Result<Conclusion>) -> RunnerR
         },
         Err(error) => RunnerReply {
             exit_code: error.status() as u8,
-            error: Some(error.with_causes()),
+            error: Some(error.message_with_causes()),
             hints: error.hints().to_vec(),
             ..RunnerReply::default()
         },
@@ -473,7 +476,7 @@ fn build_reply(context: &mut Context<'_>, result: Result<Conclusion>) -> RunnerR
         .map(|report| report.render(context.console.layout()));
     match rendered.transpose() {
         Ok(report) => reply.output = transcript.text + &report.unwrap_or_default(),
-        Err(error) => reply.warnings.push(error.with_causes()),
+        Err(error) => reply.warnings.push(error.message_with_causes()),
     }
 
     for (remark, text) in transcript.remarks {

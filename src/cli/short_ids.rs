@@ -30,7 +30,7 @@ pub(super) struct ShortIds {
     /// The command, such as `dlq show`.
     path: String,
     /// The parsed abbreviations, by the word that was typed.
-    words: BTreeMap<String, ShortId>,
+    abbreviations: BTreeMap<String, ShortId>,
     argv: Vec<OsString>,
 }
 
@@ -79,20 +79,20 @@ impl ShortIds {
 
         Self {
             path,
-            words,
+            abbreviations: words,
             argv: argv.to_vec(),
         }
     }
 
     pub fn is_empty(&self) -> bool {
-        self.words.is_empty()
+        self.abbreviations.is_empty()
     }
 
     /// Replaces the abbreviations with nil ids. The result can be parsed, so that any other mistake
     /// is reported before connecting.
     pub fn with_placeholders(&self, argv: &[OsString]) -> Vec<OsString> {
         let placeholders = self
-            .words
+            .abbreviations
             .keys()
             .map(|word| (word.as_str(), Uuid::nil()))
             .collect();
@@ -103,7 +103,7 @@ impl ShortIds {
     /// the command to report.
     pub async fn expand(&self, context: &mut Context<'_>) -> Result<Vec<OsString>> {
         let mut full_ids = BTreeMap::new();
-        for (word, short_id) in &self.words {
+        for (word, short_id) in &self.abbreviations {
             let mut candidates = match self.path.split(' ').next() {
                 Some("saga") => search_sagas(context, word, short_id).await?,
                 _ => search_id_spaces(context, id_spaces(&self.path), word, short_id).await?,
@@ -148,7 +148,7 @@ async fn search_id_spaces(
             let remaining = deadline
                 .saturating_duration_since(Instant::now())
                 .max(Duration::from_millis(1));
-            let in_space = short_ids::candidates(tx, space, short_id, remaining).await?;
+            let in_space = short_ids::find_candidates(tx, space, short_id, remaining).await?;
             in_space.ok_or_else(|| {
                 let message = format!("the search for '{word}' timed out");
                 Error::new(ExitStatus::Timeout, message).hint("use the whole id")
@@ -161,7 +161,7 @@ async fn search_id_spaces(
             }
             // The audit log can be read without a service.
             IdSpace::Operations | IdSpace::Findings => {
-                candidates.extend(context.store.read_bare(search).await?);
+                candidates.extend(context.store.read_without_service(search).await?);
             }
         }
     }
@@ -176,14 +176,14 @@ async fn search_sagas(
     word: &str,
     short_id: &ShortId,
 ) -> Result<Vec<ShortIdCandidate>> {
-    let definitions = SagaFlags::default().definitions(context, None).await?;
+    let definitions = SagaFlags::default().load_definitions(context, None).await?;
     let exact_matches = sources::find(context, &definitions, &word.into()).await?;
     if !exact_matches.sagas.is_empty() {
         return Ok(Vec::new());
     }
 
     let mut candidates = Vec::new();
-    let status = sources::each(context, &definitions, |definition, saga, _| {
+    let status = sources::for_each_saga(context, &definitions, |definition, saga, _| {
         if let Ok(id) = parse_uuid(&saga.saga_id)
             && short_id.matches(id)
         {

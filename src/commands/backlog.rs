@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::base::duration::exact;
+use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
-use crate::domain::backoff::{SETTLED_AT, delay};
-use crate::domain::histogram::ahead_name;
+use crate::domain::backoff::{ATTEMPTS_AT_MAX_DELAY, delay};
+use crate::domain::histogram::future_bucket_name;
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
@@ -27,7 +27,7 @@ impl BacklogArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let read = async |tx: &mut ReadTx<'_>| {
             let service = tx.capabilities().service.clone();
-            let schedule = BacklogSchedule(backlog::scheduled(tx).await?);
+            let schedule = BacklogSchedule(backlog::count_scheduled(tx).await?);
             Ok(InService::new(service, schedule))
         };
         let services = context.store.read_each(read).await?;
@@ -40,7 +40,7 @@ impl BacklogArgs {
         context.emit(&KIND, &services, &Summary::new())?;
 
         if parked_count > 0 {
-            let at_least = if context.store.left_out().is_empty() {
+            let at_least = if context.store.omissions().is_empty() {
                 ""
             } else {
                 "at least "
@@ -52,7 +52,7 @@ impl BacklogArgs {
             ));
         }
 
-        Ok(context.status_of_list(u64::try_from(total).unwrap_or(0)))
+        Ok(context.list_exit_status(u64::try_from(total).unwrap_or(0)))
     }
 }
 
@@ -84,11 +84,11 @@ impl BacklogSchedule {
 
     /// Keeps the rows that become due automatically, unlike parked and coalescing ones.
     fn auto_scheduled(&self) -> Self {
-        self.filter(|row| matches!(row.waits, WaitReason::BackOff | WaitReason::Planned))
+        self.filter(|row| matches!(row.wait_reason, WaitReason::BackOff | WaitReason::Planned))
     }
 
     fn with_reason(&self, reason: WaitReason) -> Self {
-        self.filter(|row| row.waits == reason)
+        self.filter(|row| row.wait_reason == reason)
     }
 
     fn in_table(&self, table: WorkTable) -> Self {
@@ -100,11 +100,11 @@ impl BacklogSchedule {
     }
 
     fn earliest(&self) -> Option<Instant> {
-        self.0.iter().map(|row| row.next).min()
+        self.0.iter().map(|row| row.earliest_at).min()
     }
 
     fn latest(&self) -> Option<Instant> {
-        self.0.iter().map(|row| row.latest).max()
+        self.0.iter().map(|row| row.latest_at).max()
     }
 
     fn table_rows(&self) -> [BacklogTableRow; 3] {
@@ -138,11 +138,11 @@ impl BacklogSchedule {
 
     /// Builds one row per backoff delay in use, plus one for explicitly scheduled messages.
     fn delay_rows(&self) -> Vec<DelayRow> {
-        let capped_attempts = i32::try_from(SETTLED_AT).unwrap_or(i32::MAX);
+        let capped_attempts = i32::try_from(ATTEMPTS_AT_MAX_DELAY).unwrap_or(i32::MAX);
         let mut rows = Vec::new();
         for attempts in 0..=capped_attempts {
             let schedule =
-                self.filter(|row| row.waits == WaitReason::BackOff && row.tries == attempts);
+                self.filter(|row| row.wait_reason == WaitReason::BackOff && row.tries == attempts);
             let suffix = if attempts == capped_attempts {
                 " or later"
             } else {
@@ -150,7 +150,7 @@ impl BacklogSchedule {
             };
             let description = format!(
                 "{} backoff after attempt {attempts}{suffix}",
-                exact(delay(attempts))
+                format_exact(delay(attempts))
             );
 
             rows.push(DelayRow {
@@ -213,7 +213,7 @@ const TABLE_COLUMNS: &[Field<BacklogTableRow>] = &[
 
 const BUCKET_COLUMNS: &[Field<BacklogBucketRow>] = &[
     Column::new("due_in", "time until the messages are due")
-        .with_cell(|row| ahead_name(row.bucket).into()),
+        .with_cell(|row| future_bucket_name(row.bucket).into()),
     Column::new("count", "number of messages due in this period")
         .align_right()
         .with_cell(|row| row.schedule.count().into()),

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use clap::{Args, ValueEnum};
 use uuid::Uuid;
 
-use super::message::show::messages_of_operation;
+use super::message::show::fetch_operation_message_ids;
 use crate::base::instant::Instant;
 use crate::base::text::first_line;
 use crate::base::time_input::parse_time;
@@ -16,7 +16,7 @@ use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::{
     CircuitBreaker, FailureCase, Judge, Judgement, JudgementLimits, TriedRule,
 };
-use crate::domain::tables::table_name;
+use crate::domain::tables::short_table_name;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
@@ -29,7 +29,9 @@ use crate::reporting::other_ids;
 use crate::reporting::verdicts::{ATTEMPTS_USED_UP, attempts_used_up_cell, rule_cell};
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::filters::verdict_filter::{JudgedRow, deaths, note_guarantees};
+use crate::store::service::filters::verdict_filter::{
+    JudgedRow, fetch_past_failures, mark_at_most_once,
+};
 use crate::store::service::messages;
 
 /// The number of leading characters of an error text that are classified. Lists use the same limit.
@@ -292,7 +294,7 @@ impl ClassifyArgs {
     ) -> Result<Option<Vec<ClassifiedMessage>>> {
         let mut classified = self.classify_message(context, id).await?;
         if classified.is_none() {
-            for message_id in messages_of_operation(context, id).await? {
+            for message_id in fetch_operation_message_ids(context, id).await? {
                 if let Some(messages) = self.classify_message(context, message_id).await? {
                     classified.get_or_insert_default().extend(messages);
                 }
@@ -334,11 +336,14 @@ impl ClassifyArgs {
             return Ok(None);
         }
 
-        let letters = trace.dead.iter().map(|incarnation| &incarnation.letter);
+        let letters = trace
+            .dead_letters
+            .iter()
+            .map(|incarnation| &incarnation.letter);
         let (work_rows, dead_letters): (&[WorkRow], Vec<&DeadLetter>) =
             match letters.clone().find(|letter| letter.dead_letter_id == id) {
                 Some(letter) => (&[], vec![letter]),
-                None => (&trace.work, letters.collect()),
+                None => (&trace.work_rows, letters.collect()),
             };
         let observation_count = trace
             .deduplication
@@ -371,15 +376,15 @@ impl ClassifyArgs {
         }
         for letter in dead_letters {
             locations.push(MessageLocation::DeadLetter {
-                service: tx.capabilities().dead_letter_home().to_owned(),
+                service: tx.capabilities().dead_letter_schema().to_owned(),
                 id: letter.dead_letter_id,
             });
             subjects.push(JudgedRow::from_dead_letter(letter, tx));
         }
-        note_guarantees(tx, judge, &mut subjects).await?;
+        mark_at_most_once(tx, judge, &mut subjects).await?;
 
         let message_ids: Vec<Uuid> = subjects.iter().map(|subject| subject.message_id).collect();
-        let failure_history = deaths(tx, &message_ids).await?;
+        let failure_history = fetch_past_failures(tx, &message_ids).await?;
 
         let mut classified = Vec::new();
         for (location, subject) in locations.into_iter().zip(subjects) {
@@ -397,7 +402,7 @@ impl ClassifyArgs {
             };
             let classification = ClassificationRow {
                 service: Some(location.service().to_owned()),
-                table: Some(table_name(subject.table)),
+                table: Some(short_table_name(subject.table)),
                 message_id: Some(subject.message_id),
                 dead_letter_id: subject.dead_letter_id,
                 observation_count,
@@ -450,7 +455,7 @@ impl ClassificationRow {
             reason: case.reason,
             status: case.status,
             exceptions: case
-                .exceptions
+                .exception_types
                 .iter()
                 .map(|kind| (*kind).to_owned())
                 .collect(),
@@ -486,7 +491,7 @@ fn verdict_name_cell(judgement: Option<&Judgement>) -> Cell {
 fn rule_explanation(tried: &TriedRule) -> &str {
     match &tried.judgement {
         Some(judgement) => &judgement.why,
-        None => &tried.about,
+        None => &tried.description,
     }
 }
 
@@ -516,7 +521,7 @@ const TRIED_RULE_COLUMNS: &[Field<TriedRule>] = &[
         "configured",
         "whether the rule comes from the configuration",
     )
-    .with_cell(|tried| tried.configured.into()),
+    .with_cell(|tried| tried.is_configured.into()),
     Column::new("verdict", "the rule's verdict; null if it did not match")
         .with_cell(|tried| verdict_name_cell(tried.judgement.as_ref())),
     Column::new(

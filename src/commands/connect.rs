@@ -88,8 +88,8 @@ impl ConnectArgs {
         }
 
         // Fail before connecting if the profile can't be saved.
-        profile.added_to_configuration(env)?;
-        let target = profile.target(env)?;
+        profile.render_updated_config(env)?;
+        let target = profile.resolve_target(env)?;
         console.note(&format!("connecting to {target}"));
 
         let scope = if flags.schemas.is_empty() {
@@ -120,7 +120,7 @@ impl ConnectArgs {
         };
         console.emit(&KIND, &[saved], None, &Summary::new())?;
 
-        if console.layout().is_for_people() {
+        if console.layout().is_human_readable() {
             console.suggest(&format!("see what needs attention: {}", overview.line()));
         }
 
@@ -138,7 +138,7 @@ impl ConnectArgs {
 
         // Mention skipped connection strings, since one of them may be the one the service uses.
         for error in &discovery.skipped {
-            console.note(&format!("skipped: {}", error.with_causes()));
+            console.note(&format!("skipped: {}", error.message_with_causes()));
         }
 
         if self.yes && candidates.iter().any(|candidate| candidate.is_effective) {
@@ -208,7 +208,7 @@ impl ConnectArgs {
         let is_production = if self.yes {
             guess
         } else {
-            terminal::confirm_or(
+            terminal::confirm_with_default(
                 "Is this production? Changes then need extra confirmation.",
                 guess,
             )?
@@ -222,7 +222,7 @@ fn prompt_for_name(profile: &mut NewProfile, console: &mut Console, env: &Env) -
     loop {
         profile.name =
             terminal::prompt_line("Profile name", Some(&profile.connection.profile_name()))?;
-        match profile.added_to_configuration(env) {
+        match profile.render_updated_config(env) {
             Err(error) if error.status() == ExitStatus::Usage => console.warn(&error.to_string()),
             _ => return Ok(()),
         }
@@ -252,7 +252,7 @@ fn list_services(
 
     runtime.block_on(async {
         let capabilities = store
-            .read_bare(async |tx| Ok(tx.capabilities().clone()))
+            .read_without_service(async |tx| Ok(tx.capabilities().clone()))
             .await?;
         let has_choice = capabilities.service.is_empty()
             && capabilities.services.len() > 1
@@ -278,7 +278,7 @@ struct ProfileLocation {
 
 /// Adds the profile to the configuration file, preserving the file's permissions.
 fn save_profile(profile: &NewProfile, env: &Env) -> Result<ProfileLocation> {
-    let configuration = profile.added_to_configuration(env)?;
+    let configuration = profile.render_updated_config(env)?;
     let path = &configuration.path;
 
     // If this fails, creating the file reports why.
@@ -292,7 +292,7 @@ fn save_profile(profile: &NewProfile, env: &Env) -> Result<ProfileLocation> {
     file.write(&configuration.text)?;
     file.finish()?;
     Ok(ProfileLocation {
-        file: env.display(path),
+        file: env.display_path(path),
         is_default: configuration.is_default,
     })
 }

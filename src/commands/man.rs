@@ -24,7 +24,7 @@ impl ManArgs {
     /// Prints one page, or writes all pages to `--dir`.
     pub fn run(&self, console: &mut Console, program: clap::Command) -> Result<ExitStatus> {
         let name = page_name(&program, &self.command);
-        let pages = pages(program)?;
+        let pages = render_pages(program)?;
 
         if let Some(dir) = &self.dir {
             write_pages(dir, &pages)?;
@@ -80,7 +80,7 @@ pub struct ManPage {
 }
 
 /// Renders the pages of all commands, sorted by name.
-pub fn pages(mut program: clap::Command) -> Result<Vec<ManPage>> {
+pub fn render_pages(mut program: clap::Command) -> Result<Vec<ManPage>> {
     program.build();
     let mut pages = Vec::new();
     render_recursively(&program, &mut pages)?;

@@ -81,7 +81,7 @@ impl PromoteArgs {
         let author = NoteAuthor::for_action(context, ChangeAction::Promote, &self.change)?;
         let verb = PromoteVerb::new(author, options, self.guards);
 
-        if self.report && !context.console.layout().is_for_people() {
+        if self.report && !context.console.layout().is_human_readable() {
             return Err(
                 Error::usage("`--report` has no machine-readable output").hint(format!(
                     "in scripts, use {}",

@@ -6,7 +6,7 @@ use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb};
 use crate::commands::operation::watch::OperationWatchArgs;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::runbook::worst;
+use crate::domain::runbook::worst_exit_status;
 use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::reason::ChangeArgs;
@@ -44,7 +44,7 @@ impl ReplayArgs {
         };
         let replay = ReplayVerb::new(options, &context.settings)?;
 
-        if self.follow && !context.console.layout().is_for_people() {
+        if self.follow && !context.console.layout().is_human_readable() {
             return Err(
                 Error::usage("`--follow` has no machine-readable output").hint(format!(
                     "in scripts, use {} with the `operation_id` from the output",
@@ -60,7 +60,7 @@ impl ReplayArgs {
             let watch_status = OperationWatchArgs::until_first_attempt(operation)
                 .run(context)
                 .await?;
-            conclusion.status = worst([conclusion.status, watch_status]);
+            conclusion.status = worst_exit_status([conclusion.status, watch_status]);
         }
 
         Ok(conclusion)

@@ -8,7 +8,7 @@ use super::operation::show::fetch_operation;
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::guards::rerun::RerunGuard;
-use crate::changes::verbs::undo::{UndoSettings, UndoVerb, check, item_count};
+use crate::changes::verbs::undo::{UndoSettings, UndoVerb, check_undoable, format_item_count};
 use crate::changes::{self, SelectedItems};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::conclusion::Conclusion;
@@ -19,7 +19,7 @@ use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::bulk::{MemberSelection, OperationProgress};
-use crate::store::operator::undo::{LastChange, last_change};
+use crate::store::operator::undo::{LastChange, find_last_change};
 
 // Shared with `operation undo`, where the id is required.
 #[derive(Args, Clone, Debug)]
@@ -71,12 +71,12 @@ impl UndoArgs {
                 id,
                 is_older: false,
             },
-            None => find_last_change(context).await?,
+            None => find_own_last_change(context).await?,
         };
         let id = target.id;
         let operation = fetch_operation(context, id).await?;
 
-        let (method, action) = check(id, &operation).map_err(|error| match self.id {
+        let (method, action) = check_undoable(id, &operation).map_err(|error| match self.id {
             Some(_) => error,
             None => error.hint(format!(
                 "to undo an earlier change, pass its id from {}",
@@ -97,12 +97,12 @@ impl UndoArgs {
         });
         let members = MemberSelection::DoneBy {
             operation: id,
-            by_message: method.by_message(),
+            by_message: method.is_keyed_by_message(),
         };
         let items = SelectedItems::new(members, json!({"operation": id}));
 
         let mut conclusion = changes::run(context, &verb, &items, &self.change, &self.bulk).await?;
-        if let Some(previewed) = &mut conclusion.previewed {
+        if let Some(previewed) = &mut conclusion.preview_counts {
             previewed.last_change = self.id.is_none().then_some(id);
         }
 
@@ -123,7 +123,7 @@ impl UndoArgs {
         let description = format!(
             "{action} of {done}, {when} by {actor}: {reason} (operation {id})",
             action = operation.action,
-            done = item_count(operation.tally().done),
+            done = format_item_count(operation.tally().done),
             when = operation.ran_at.ago(context.now()),
             actor = operation.ran_by,
             reason = operation.reason,
@@ -149,9 +149,9 @@ impl UndoArgs {
 }
 
 /// Finds the current actor's last change.
-async fn find_last_change(context: &mut Context<'_>) -> Result<LastChange> {
+async fn find_own_last_change(context: &mut Context<'_>) -> Result<LastChange> {
     let actor = context.actor()?.name;
-    let read = async |tx: &mut ReadTx<'_>| last_change(tx, &actor).await;
+    let read = async |tx: &mut ReadTx<'_>| find_last_change(tx, &actor).await;
     let (last, unfinished) = context.store.read(read).await?;
 
     // Operation ids sort by time. If the unfinished operation is itself the last change, `check`

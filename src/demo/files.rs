@@ -23,7 +23,7 @@ pub struct DemoPaths {
     /// The configuration file that defines the `demo` profile.
     pub config: PathBuf,
     /// The directory that holds the server's files.
-    pub folder: PathBuf,
+    pub server_dir: PathBuf,
 }
 
 impl DemoPaths {
@@ -42,10 +42,7 @@ impl DemoPaths {
             PathBuf::from(SERVER_DIR_FOR_ROOT)
         };
 
-        Ok(Self {
-            config,
-            folder: server_dir,
-        })
+        Ok(Self { config, server_dir })
     }
 
     /// Writes the configuration atomically, readable only by its owner.
@@ -89,24 +86,24 @@ impl DemoPaths {
     pub fn delete_data(&self) -> Result<()> {
         // Every removal is attempted before the first error is reported.
         let results = [
-            fs::remove_file(self.folder.join("server.log")),
-            fs::remove_file(self.folder.join("password")),
-            fs::remove_file(self.folder.join("start.lock")),
-            fs::remove_dir_all(self.folder.join("data")),
+            fs::remove_file(self.server_dir.join("server.log")),
+            fs::remove_file(self.server_dir.join("password")),
+            fs::remove_file(self.server_dir.join("start.lock")),
+            fs::remove_dir_all(self.server_dir.join("data")),
         ];
         for result in results {
             ignore_not_found(result).map_err(|error| self.dir_error(error))?;
         }
 
         // This fails, as intended, if the directory contains other files.
-        let _ = fs::remove_dir(&self.folder);
+        let _ = fs::remove_dir(&self.server_dir);
         Ok(())
     }
 
     fn dir_error(&self, error: io::Error) -> Error {
         Error::new(
             ExitStatus::Failed,
-            format!("cannot use the directory {}", self.folder.display()),
+            format!("cannot use the directory {}", self.server_dir.display()),
         )
         .because(error)
     }
@@ -125,9 +122,9 @@ mod tests {
 
     #[test]
     fn an_explicit_dir_holds_both_the_data_and_the_configuration() {
-        let env = Env::empty().with("WHIZBANG_DEMO_DIR", "/somewhere/demo");
+        let env = Env::empty().with_var("WHIZBANG_DEMO_DIR", "/somewhere/demo");
         let paths = DemoPaths::from_env(&env).unwrap();
-        assert_eq!(paths.folder, PathBuf::from("/somewhere/demo"));
+        assert_eq!(paths.server_dir, PathBuf::from("/somewhere/demo"));
         assert_eq!(paths.config, PathBuf::from("/somewhere/demo/config.toml"));
     }
 
@@ -141,7 +138,7 @@ mod tests {
 
         let paths = DemoPaths {
             config: dir.join("config.toml"),
-            folder: dir.clone(),
+            server_dir: dir.clone(),
         };
         paths.delete_data().unwrap();
 

@@ -144,7 +144,7 @@ pub async fn exists(server: &LocalServer) -> Result<bool> {
 }
 
 /// Looks up the ids that the tour uses. The incident must not have been changed yet.
-pub async fn tour_ids(server: &LocalServer) -> Result<TourIds> {
+pub async fn fetch_tour_ids(server: &LocalServer) -> Result<TourIds> {
     let mut connection = connect(server, DATABASE).await?;
     sqlx::query_as(include_str!("sql/tour_ids.sql"))
         .fetch_one(&mut connection)

@@ -36,9 +36,9 @@ struct PackageManager {
     program: &'static str,
     /// Arguments that update the package lists, if that is a separate step.
     refresh_args: &'static [&'static str],
-    install: &'static [&'static str],
+    install_args: &'static [&'static str],
     /// The name of the package that has PostgreSQL's server programs.
-    server: &'static str,
+    server_package: &'static str,
     /// Whether the package manager must run as root. If not, it must not: Homebrew refuses to.
     requires_root: bool,
     /// A sentence that describes the side effects of installing the packages.
@@ -49,8 +49,8 @@ const PACKAGE_MANAGERS: [PackageManager; 4] = [
     PackageManager {
         program: "apt-get",
         refresh_args: &["update"],
-        install: &["install", "-y", "--no-install-recommends"],
-        server: "postgresql",
+        install_args: &["install", "-y", "--no-install-recommends"],
+        server_package: "postgresql",
         requires_root: true,
         side_effects: Some(
             "The package also starts its own PostgreSQL service, which the demo doesn't use.",
@@ -59,24 +59,24 @@ const PACKAGE_MANAGERS: [PackageManager; 4] = [
     PackageManager {
         program: "dnf",
         refresh_args: &[],
-        install: &["install", "-y"],
-        server: "postgresql-server",
+        install_args: &["install", "-y"],
+        server_package: "postgresql-server",
         requires_root: true,
         side_effects: None,
     },
     PackageManager {
         program: "apk",
         refresh_args: &[],
-        install: &["add", "--update-cache"],
-        server: "postgresql",
+        install_args: &["add", "--update-cache"],
+        server_package: "postgresql",
         requires_root: true,
         side_effects: None,
     },
     PackageManager {
         program: "brew",
         refresh_args: &[],
-        install: &["install"],
-        server: "postgresql@18",
+        install_args: &["install"],
+        server_package: "postgresql@18",
         requires_root: false,
         side_effects: None,
     },
@@ -117,9 +117,9 @@ impl Installation {
             commands.push([prefix, manager.refresh_args].concat());
         }
 
-        let mut install = [prefix, manager.install].concat();
+        let mut install = [prefix, manager.install_args].concat();
         install.extend(packages.iter().map(|package| match package {
-            Package::Server => manager.server,
+            Package::Server => manager.server_package,
             Package::Pooler => "pgbouncer",
         }));
         commands.push(install);
@@ -176,17 +176,17 @@ impl fmt::Display for Installation {
 
 /// Returns the result of `find`, installing `packages` first if needed and if `confirm` allows it.
 /// Errors name the first package as the missing one.
-pub fn ensure<T>(
+pub fn find_or_install<T>(
     packages: &[Package],
     find: impl Fn() -> Result<Option<T>>,
     confirm: impl FnOnce(&Installation) -> Result<bool>,
 ) -> Result<T> {
     let path = env::var_os("PATH").unwrap_or_default();
     let installation = Installation::for_packages(&path, Uid::effective().is_root(), packages);
-    ensure_with(installation, packages, find, confirm)
+    find_or_install_with(installation, packages, find, confirm)
 }
 
-fn ensure_with<T>(
+fn find_or_install_with<T>(
     installation: Option<Installation>,
     packages: &[Package],
     find: impl Fn() -> Result<Option<T>>,
@@ -249,12 +249,12 @@ mod tests {
                     "sudo" => r#"exec "$@""#,
                     _ => r#"case " $* " in *postgresql*) : > "${0%/*}/initdb";; esac"#,
                 };
-                system.program(name, script);
+                system.add_program(name, script);
             }
             system
         }
 
-        fn program(&self, name: &str, script: &str) {
+        fn add_program(&self, name: &str, script: &str) {
             let file = self.0.path().join(name);
             fs::write(
                 &file,
@@ -270,7 +270,7 @@ mod tests {
             let installation =
                 Installation::for_packages(self.0.path().as_os_str(), is_root, &packages);
             let find = || Ok(self.0.path().join("initdb").is_file().then_some(()));
-            ensure_with(installation, &packages, find, |_| Ok(confirm))
+            find_or_install_with(installation, &packages, find, |_| Ok(confirm))
         }
 
         fn calls(&self) -> String {
@@ -335,16 +335,18 @@ mod tests {
     #[test]
     fn a_failed_installation_ends_at_the_command_that_failed() {
         let system = FakeSystem::with_programs(&[]);
-        system.program("apt-get", "exit 100");
+        system.add_program("apt-get", "exit 100");
         let error = system.install_server(true, true).unwrap_err();
         assert!(
-            error.with_causes().starts_with("`apt-get update` failed"),
+            error
+                .message_with_causes()
+                .starts_with("`apt-get update` failed"),
             "{error}"
         );
         assert_eq!(system.calls(), "apt-get update\n");
 
         let system = FakeSystem::with_programs(&[]);
-        system.program("apk", "");
+        system.add_program("apk", "");
         let error = system.install_server(true, true).unwrap_err();
         assert!(error.to_string().contains("although"), "{error}");
     }

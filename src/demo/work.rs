@@ -74,14 +74,14 @@ impl ClaimedRow {
 #[derive(Clone, Copy, Debug)]
 pub enum WorkDuration {
     /// Work until no message can run, but no longer than this.
-    Idle(Duration),
+    UntilIdle(Duration),
     /// Work for this long, even if there is nothing to do.
-    Over(Duration),
+    Fixed(Duration),
 }
 
 impl WorkDuration {
     fn max_duration(self) -> Duration {
-        let (Self::Idle(duration) | Self::Over(duration)) = self;
+        let (Self::UntilIdle(duration) | Self::Fixed(duration)) = self;
         duration
     }
 }
@@ -126,7 +126,7 @@ async fn run_rounds(
         }
 
         if tally == previous_tally {
-            if matches!(duration, WorkDuration::Idle(_)) && !was_contended {
+            if matches!(duration, WorkDuration::UntilIdle(_)) && !was_contended {
                 break;
             }
             sleep(IDLE_SLEEP).await;
@@ -202,14 +202,16 @@ async fn process_batch(
         .bind(table.wh_name())
         .fetch_all(worker.connection())
         .await?;
-    let exhausted_ids = worker.past_cap(table, ids).await?;
+    let exhausted_ids = worker.find_exhausted(table, ids).await?;
 
     let mut succeeded = Vec::new();
     for message in claimed {
         if exhausted_ids.contains(&message.id) {
             let last_error = message.error.as_deref().unwrap_or_default();
             let error = format!("MaxAttemptsExceeded: {last_error}");
-            let dead_letter = worker.dead_letter(table, message.id, Some(&error)).await?;
+            let dead_letter = worker
+                .move_to_dead_letters(table, message.id, Some(&error))
+                .await?;
             if dead_letter.is_some() {
                 tally.dead_lettered += 1;
             }

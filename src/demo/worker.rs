@@ -240,7 +240,7 @@ impl Worker {
 
     /// Moves a row to the dead letters, as if it had used up its attempts. Returns the id of the
     /// dead letter, or `None` if the row is gone.
-    pub async fn dead_letter(
+    pub async fn move_to_dead_letters(
         &mut self,
         table: WorkTable,
         id: Uuid,
@@ -261,7 +261,7 @@ impl Worker {
     ///
     /// The outbox gives up at [`MAX_ATTEMPTS`], and the other tables above it. Projections count
     /// failures instead of attempts if that column exists.
-    pub async fn past_cap(&mut self, table: WorkTable, ids: &[Uuid]) -> Result<Vec<Uuid>> {
+    pub async fn find_exhausted(&mut self, table: WorkTable, ids: &[Uuid]) -> Result<Vec<Uuid>> {
         let sql = match table {
             WorkTable::Outbox => {
                 "SELECT message_id FROM wh_outbox WHERE message_id = ANY ($1) AND attempts >= $2"

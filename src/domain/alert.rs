@@ -47,7 +47,7 @@ impl PostedAlerts {
     /// The state and count that were last recorded for a problem.
     fn baseline(&self, problem: &AlertProblem) -> Option<(CheckState, i64)> {
         let (state, count) = self.problems.get(problem.key.as_ref()?)?;
-        Some((CheckState::from_word(state)?, *count))
+        Some((CheckState::from_json_name(state)?, *count))
     }
 
     /// Whether a problem is new, has a higher state, or has at least doubled its count.
@@ -118,7 +118,7 @@ impl Alert {
                 let (state, count) = previous.next_baseline(problem, event);
                 posted
                     .problems
-                    .insert(key.clone(), (state.word().to_owned(), count));
+                    .insert(key.clone(), (state.json_name().to_owned(), count));
             }
         }
 

@@ -67,7 +67,7 @@ impl Default for AuditChain {
 
 impl AuditChain {
     /// Resumes verification after record `sequence`, which has this hash.
-    pub fn after(sequence: i64, hash: &[u8]) -> Self {
+    pub fn resume_after(sequence: i64, hash: &[u8]) -> Self {
         Self {
             sequence,
             hash: hash.to_vec(),

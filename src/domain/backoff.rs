@@ -7,14 +7,14 @@
 use std::time::Duration;
 
 use super::tables::WorkTable;
-use crate::base::duration::exact;
+use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 
 const BASE_SECONDS: u64 = 30;
 /// The maximum delay, as a multiple of [`BASE_SECONDS`].
 const MAX_FACTOR: u64 = 10;
 /// The number of attempts at which the delay stops growing.
-pub const SETTLED_AT: i64 = 4;
+pub const ATTEMPTS_AT_MAX_DELAY: i64 = 4;
 
 /// The service's default for the number of attempts, in all three tables.
 pub const DEFAULT_MAX_ATTEMPTS: i32 = 10;
@@ -69,14 +69,14 @@ pub fn explain_wait(
 
 impl ScheduledWait {
     /// Describes the wait: `backing off for 5m after attempt 4 failed 2m ago`.
-    pub fn sentence(self, attempts: i32, now: Instant) -> String {
+    pub fn describe(self, attempts: i32, now: Instant) -> String {
         match self {
             Self::Due => "due".to_owned(),
             Self::Parked => "parked until someone unparks it".to_owned(),
             Self::BackOff { delay, failed_at } => {
                 format!(
                     "backing off for {} after attempt {attempts} failed {}",
-                    exact(delay),
+                    format_exact(delay),
                     failed_at.relative_to(now)
                 )
             }
@@ -124,11 +124,12 @@ pub fn time_until_dead_lettered(
 
     let next_try = i64::from(count.max(0)) + 1;
     let last = last_try_count(table, counter, cap);
-    let growing_delay_seconds: u64 = (next_try..=last.min(SETTLED_AT - 1))
+    let growing_delay_seconds: u64 = (next_try..=last.min(ATTEMPTS_AT_MAX_DELAY - 1))
         .filter_map(|count| i32::try_from(count).ok())
         .map(|count| delay(count).as_secs())
         .sum();
-    let tries_at_max_delay = u64::try_from(last - next_try.max(SETTLED_AT) + 1).unwrap_or_default();
+    let tries_at_max_delay =
+        u64::try_from(last - next_try.max(ATTEMPTS_AT_MAX_DELAY) + 1).unwrap_or_default();
     let delays =
         Duration::from_secs(growing_delay_seconds + tries_at_max_delay * BASE_SECONDS * MAX_FACTOR);
 
@@ -232,7 +233,7 @@ mod tests {
             }
         );
         assert_eq!(
-            wait.sentence(4, NOW),
+            wait.describe(4, NOW),
             "backing off for 5m after attempt 4 failed 2m ago"
         );
     }
@@ -248,7 +249,7 @@ mod tests {
                     let _ = time_until_dead_lettered(table, counter, count, cap, at, now);
                 }
             }
-            let _ = explain_wait(count, true, at, now).sentence(count, now);
+            let _ = explain_wait(count, true, at, now).describe(count, now);
         }
 
         #[test]

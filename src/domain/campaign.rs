@@ -47,11 +47,11 @@ pub struct Campaign {
     pub generation: String,
     pub started_at: Instant,
     /// How many dead letters the campaign retries as probes.
-    pub probes: i32,
+    pub probe_count: i32,
     /// Probes that were handled.
-    pub succeeded: i32,
+    pub succeeded_count: i32,
     /// Probes that were dead-lettered again.
-    pub failed: i32,
+    pub failed_count: i32,
     pub verdict: CampaignVerdict,
     pub verdict_at: Option<Instant>,
     /// The current wave of releases.
@@ -67,7 +67,7 @@ pub struct HeldCohort {
     /// The campaign, or `None` if the service holds the dead letters without one.
     pub campaign: Option<Campaign>,
     /// How many dead letters are still held.
-    pub held: i64,
+    pub held_count: i64,
     /// A sample error text.
     pub error: Option<String>,
 }
@@ -77,13 +77,13 @@ impl HeldCohort {
     pub fn is_running(&self) -> bool {
         match self.campaign.as_ref().map(|campaign| campaign.verdict) {
             Some(CampaignVerdict::Pending) => true,
-            Some(CampaignVerdict::Pass) => self.held > 0,
+            Some(CampaignVerdict::Pass) => self.held_count > 0,
             _ => false,
         }
     }
 
     /// Warns against a manual replay while the campaign may replay the same dead letter.
-    pub fn warning(&self, is_probe: bool) -> Option<String> {
+    pub fn replay_warning(&self, is_probe: bool) -> Option<String> {
         let campaign = self.campaign.as_ref()?;
         if !self.is_running() {
             return None;
@@ -100,16 +100,20 @@ impl HeldCohort {
     }
 
     /// Describes the campaign's state and its next step.
-    pub fn sentence(&self) -> String {
-        let Self { campaign, held, .. } = self;
+    pub fn describe(&self) -> String {
+        let Self {
+            campaign,
+            held_count: held,
+            ..
+        } = self;
         let Some(campaign) = campaign else {
             return "held; the service will retry a sample when a new build starts".to_owned();
         };
 
         let Campaign {
-            probes,
-            succeeded,
-            failed,
+            probe_count: probes,
+            succeeded_count: succeeded,
+            failed_count: failed,
             wave,
             ..
         } = campaign;

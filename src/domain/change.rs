@@ -191,7 +191,7 @@ impl Objection {
     }
 
     #[must_use]
-    pub fn lapsing_with(self, dead_letter: Uuid) -> Self {
+    pub fn with_lapse_on(self, dead_letter: Uuid) -> Self {
         Self {
             lapses_with: Some(dead_letter),
             ..self
@@ -264,7 +264,7 @@ impl<F> PlannedItem<F> {
     }
 
     /// Creates the item for an id that matches no row.
-    pub fn unknown(requested_id: Uuid, message: impl Into<String>) -> Self {
+    pub fn not_found(requested_id: Uuid, message: impl Into<String>) -> Self {
         Self::without_row(requested_id, Objection::new(NOT_FOUND, message))
     }
 
@@ -423,7 +423,7 @@ impl ItemTally {
     }
 
     /// The totals as fields of a report's `summary`.
-    pub fn fields(&self) -> Vec<(&'static str, Value)> {
+    pub fn summary_fields(&self) -> Vec<(&'static str, Value)> {
         vec![
             ("matched", json!(self.matched())),
             ("done", json!(self.done)),

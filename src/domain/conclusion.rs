@@ -11,7 +11,7 @@ pub struct Conclusion {
     /// The operation that the command recorded, if it changed anything.
     pub operation_id: Option<Uuid>,
     /// The counts of a dry run.
-    pub previewed: Option<PreviewCounts>,
+    pub preview_counts: Option<PreviewCounts>,
     /// The alert for `--notify` to post.
     pub alert: Option<Box<Alert>>,
 }
@@ -21,7 +21,7 @@ impl From<ExitStatus> for Conclusion {
         Self {
             status,
             operation_id: None,
-            previewed: None,
+            preview_counts: None,
             alert: None,
         }
     }
@@ -32,7 +32,7 @@ impl From<PreviewCounts> for Conclusion {
         Self {
             status: ExitStatus::Ok,
             operation_id: None,
-            previewed: Some(previewed),
+            preview_counts: Some(previewed),
             alert: None,
         }
     }
@@ -68,7 +68,7 @@ pub struct PreviewCounts {
 
 impl PreviewCounts {
     /// The command's subject doesn't exist in this service.
-    pub const NOT_HERE: Self = Self {
+    pub const NOT_FOUND: Self = Self {
         unknown: 1,
         ..Self::ready(0)
     };

@@ -21,7 +21,7 @@ impl Correlation {
     pub const PLACEHOLDERS: [&str; 2] = ["{trace_id}", "{correlation_id}"];
 
     /// Fills in a template. Returns `None` if it needs an id that the message doesn't have.
-    pub fn link(template: &str, correlations: &[Self]) -> Option<String> {
+    pub fn format_url(template: &str, correlations: &[Self]) -> Option<String> {
         let [trace_placeholder, correlation_placeholder] = Self::PLACEHOLDERS;
 
         let mut url = template.to_owned();
@@ -39,15 +39,15 @@ impl Correlation {
     }
 
     /// Finds all correlations in a document, at any depth.
-    pub fn all_in(document: &Value) -> Vec<Self> {
+    pub fn find_all(document: &Value) -> Vec<Self> {
         match document {
-            Value::Array(items) => items.iter().flat_map(Self::all_in).collect(),
+            Value::Array(items) => items.iter().flat_map(Self::find_all).collect(),
             Value::Object(fields) => {
                 let top_level = fields
                     .iter()
                     .filter_map(|(key, value)| Self::from_field(key, value));
                 top_level
-                    .chain(fields.values().flat_map(Self::all_in))
+                    .chain(fields.values().flat_map(Self::find_all))
                     .collect()
             }
             _ => Vec::new(),
@@ -55,7 +55,7 @@ impl Correlation {
     }
 
     /// Picks the first correlation id, or the first trace id if there is none.
-    pub fn best(correlations: impl IntoIterator<Item = Self>) -> Option<Self> {
+    pub fn pick_best(correlations: impl IntoIterator<Item = Self>) -> Option<Self> {
         correlations
             .into_iter()
             .min_by_key(|correlation| correlation.is_trace)

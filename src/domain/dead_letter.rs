@@ -92,7 +92,7 @@ impl DeadLetter {
     }
 
     /// Predicts the next step in this dead letter's recovery, under its service's rules.
-    pub fn next(&self, rules: RecoveryRules) -> NextRecovery {
+    pub fn next_recovery(&self, rules: RecoveryRules) -> NextRecovery {
         NextRecovery::from_columns(
             self.recovery_status,
             self.disposition,
@@ -105,7 +105,7 @@ impl DeadLetter {
 }
 
 impl NextRecovery {
-    /// Like [`DeadLetter::next`], from the individual columns.
+    /// Like [`DeadLetter::next_recovery`], from the individual columns.
     pub fn from_columns(
         status: RecoveryStatus,
         disposition: Disposition,
@@ -146,7 +146,7 @@ impl NextRecovery {
     }
 
     /// `will` or `may`, depending on how certain [`may_be_recovered`](Self::may_be_recovered) is.
-    pub fn certainty(self) -> &'static str {
+    pub fn will_or_may(self) -> &'static str {
         if matches!(self, Self::HeldUntilCampaign | Self::Interrupted) {
             "may"
         } else {

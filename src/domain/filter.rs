@@ -75,7 +75,7 @@ impl MessageFilter {
 
     /// A hint for an empty result that may be due to a mistake in the filter.
     pub fn note_when_nothing_found(&self) -> Option<&'static str> {
-        if let Some(note) = WhereClause::note_when_nothing_found(&self.conditions) {
+        if let Some(note) = WhereClause::empty_result_hint(&self.conditions) {
             Some(note)
         } else if self.stream_ids.is_empty() {
             None
@@ -86,13 +86,13 @@ impl MessageFilter {
 
     /// Whether a condition looks into error texts or bodies, which takes far longer than comparing
     /// a column.
-    pub fn searches(&self) -> bool {
+    pub fn has_text_search(&self) -> bool {
         !self.error_contains.is_empty()
             || !self.error_matches.is_empty()
             || !self.conditions.is_empty()
     }
 
-    pub fn without_searches(&self) -> Self {
+    pub fn without_text_search(&self) -> Self {
         Self {
             error_contains: Vec::new(),
             error_matches: Vec::new(),
@@ -112,19 +112,19 @@ impl MessageFilter {
 
     /// Whether there is a condition that the database can check. It cannot check signatures and
     /// verdicts.
-    pub fn narrows(&self) -> bool {
+    pub fn has_sql_conditions(&self) -> bool {
         !self.failure_reasons.is_empty()
             || !self.message_types.is_empty()
             || !self.destinations.is_empty()
             || !self.perspectives.is_empty()
             || !self.stream_ids.is_empty()
-            || self.searches()
-            || self.counts_attempts()
+            || self.has_text_search()
+            || self.has_attempt_conditions()
             || self.older_than.is_some()
             || self.newer_than.is_some()
     }
 
-    pub fn counts_attempts(&self) -> bool {
+    pub fn has_attempt_conditions(&self) -> bool {
         self.never_attempted || self.attempts != AttemptBounds::default()
     }
 }
@@ -141,11 +141,11 @@ pub struct DeadLetterFilter {
 
 impl DeadLetterFilter {
     /// Whether there is a condition that the database can check.
-    pub fn narrows(&self) -> bool {
+    pub fn has_sql_conditions(&self) -> bool {
         !self.tables.is_empty()
             || !self.statuses.is_empty()
             || !self.generations.is_empty()
-            || self.messages.narrows()
+            || self.messages.has_sql_conditions()
     }
 }
 
@@ -163,8 +163,8 @@ pub struct WorkFilter {
 /// Inclusive bounds on the number of attempts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AttemptBounds {
-    pub least: Option<i32>,
-    pub most: Option<i32>,
+    pub min: Option<i32>,
+    pub max: Option<i32>,
 }
 
 impl FromStr for AttemptBounds {
@@ -192,7 +192,10 @@ impl FromStr for AttemptBounds {
             _ => return Err(invalid()),
         };
 
-        Ok(Self { least, most })
+        Ok(Self {
+            min: least,
+            max: most,
+        })
     }
 }
 
@@ -204,7 +207,7 @@ mod tests {
     fn attempts_are_compared_as_they_are_written() {
         let parse = |text: &str| {
             text.parse::<AttemptBounds>()
-                .map(|attempts| (attempts.least, attempts.most))
+                .map(|attempts| (attempts.min, attempts.max))
         };
         assert_eq!(parse("10"), Ok((Some(10), Some(10))));
         assert_eq!(parse("=0"), Ok((Some(0), Some(0))));

@@ -35,31 +35,31 @@ impl QueuedRow {
 
 /// How one row, the target, blocks and is blocked by the other rows in its queue.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct RowsBehind {
+pub struct BlockingImpact {
     /// Unfinished rows behind the target.
-    pub rows: u64,
+    pub follower_count: u64,
     /// Followers that can be claimed as soon as the target stops blocking.
-    pub freed: u64,
+    pub freed_count: u64,
     /// Whether the target is blocking now.
-    pub blocks: bool,
+    pub is_blocking: bool,
     /// Earlier rows that block the target.
-    pub blockers: u64,
+    pub earlier_blocker_count: u64,
     /// The rows that keep the remaining followers waiting, if there are any.
-    pub rest: Option<RemainingRows>,
+    pub other_blockers: Option<OtherBlockers>,
 }
 
 /// The rows that still block the queue, or wait for their own schedule, once the target has left
 /// it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RemainingRows {
-    pub rows: u64,
-    pub first: Uuid,
+pub struct OtherBlockers {
+    pub count: u64,
+    pub first_id: Uuid,
     /// When the first of these rows stops blocking.
-    pub until: Option<Instant>,
+    pub first_blocks_until: Option<Instant>,
 }
 
 /// Returns the ids of the waiting rows behind row `id`, nearest first, except those in `removed`.
-pub fn next_waiting(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> Vec<Uuid> {
+pub fn follower_ids(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> Vec<Uuid> {
     let Some(target) = queue.iter().find(|row| row.message_id == id) else {
         return Vec::new();
     };
@@ -80,7 +80,11 @@ pub fn next_waiting(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> 
 /// Counts the followers of row `id`, or returns `None` if it is missing.
 ///
 /// `queue` holds every row of the stream. `removed` holds the rows that the same change removes.
-pub fn count_behind(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> Option<RowsBehind> {
+pub fn blocking_impact(
+    queue: &[QueuedRow],
+    id: Uuid,
+    removed: &BTreeSet<Uuid>,
+) -> Option<BlockingImpact> {
     let target = queue.iter().find(|row| row.message_id == id)?;
     let others: Vec<&QueuedRow> = queue
         .iter()
@@ -119,15 +123,15 @@ pub fn count_behind(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> 
         .filter(|row| next_blocker.is_none_or(|blocker| row.place <= blocker.place))
         .count();
 
-    Some(RowsBehind {
-        rows: followers.len() as u64,
-        freed: if target.blocks { freed as u64 } else { 0 },
-        blocks: target.blocks,
-        blockers: earlier_blockers as u64,
-        rest: next_blocker.map(|blocker| RemainingRows {
-            rows: other_blockers.len() as u64,
-            first: blocker.message_id,
-            until: blocker.until,
+    Some(BlockingImpact {
+        follower_count: followers.len() as u64,
+        freed_count: if target.blocks { freed as u64 } else { 0 },
+        is_blocking: target.blocks,
+        earlier_blocker_count: earlier_blockers as u64,
+        other_blockers: next_blocker.map(|blocker| OtherBlockers {
+            count: other_blockers.len() as u64,
+            first_id: blocker.message_id,
+            first_blocks_until: blocker.until,
         }),
     })
 }
@@ -157,16 +161,16 @@ mod tests {
         row(number, false)
     }
 
-    fn other_blockers(rows: u64, first: u128) -> Option<RemainingRows> {
-        Some(RemainingRows {
-            rows,
-            first: Uuid::from_u128(first),
-            until: Some(Instant::Infinity),
+    fn other_blockers(rows: u64, first: u128) -> Option<OtherBlockers> {
+        Some(OtherBlockers {
+            count: rows,
+            first_id: Uuid::from_u128(first),
+            first_blocks_until: Some(Instant::Infinity),
         })
     }
 
-    fn impact_of(queue: &[QueuedRow], number: u128) -> RowsBehind {
-        count_behind(queue, Uuid::from_u128(number), &BTreeSet::new()).unwrap()
+    fn impact_of(queue: &[QueuedRow], number: u128) -> BlockingImpact {
+        blocking_impact(queue, Uuid::from_u128(number), &BTreeSet::new()).unwrap()
     }
 
     #[test]
@@ -174,18 +178,18 @@ mod tests {
         let queue = [blocker(1), due_row(2), due_row(3)];
         assert_eq!(
             impact_of(&queue, 1),
-            RowsBehind {
-                rows: 2,
-                freed: 2,
-                blocks: true,
-                ..RowsBehind::default()
+            BlockingImpact {
+                follower_count: 2,
+                freed_count: 2,
+                is_blocking: true,
+                ..BlockingImpact::default()
             }
         );
         assert_eq!(
             impact_of(&queue, 3),
-            RowsBehind {
-                blockers: 1,
-                ..RowsBehind::default()
+            BlockingImpact {
+                earlier_blocker_count: 1,
+                ..BlockingImpact::default()
             }
         );
     }
@@ -193,28 +197,28 @@ mod tests {
     #[test]
     fn rows_behind_another_blocker_stay_blocked() {
         let queue = [blocker(1), due_row(2), blocker(3), due_row(4)];
-        let first = RowsBehind {
-            rows: 3,
-            freed: 1,
-            blocks: true,
-            blockers: 0,
-            rest: other_blockers(1, 3),
+        let first = BlockingImpact {
+            follower_count: 3,
+            freed_count: 1,
+            is_blocking: true,
+            earlier_blocker_count: 0,
+            other_blockers: other_blockers(1, 3),
         };
         assert_eq!(impact_of(&queue, 1), first);
         assert_eq!(
             impact_of(&queue, 3),
-            RowsBehind {
-                rows: 1,
-                freed: 0,
-                blocks: true,
-                blockers: 1,
-                rest: other_blockers(1, 1)
+            BlockingImpact {
+                follower_count: 1,
+                freed_count: 0,
+                is_blocking: true,
+                earlier_blocker_count: 1,
+                other_blockers: other_blockers(1, 1)
             }
         );
 
         let queue = [blocker(1), blocker(2), blocker(3)];
         assert_eq!(
-            impact_of(&queue, 1).rest,
+            impact_of(&queue, 1).other_blockers,
             other_blockers(2, 2),
             "the last one waits for its own time"
         );
@@ -224,14 +228,14 @@ mod tests {
     fn rows_removed_by_the_same_change_do_not_block() {
         let queue = [blocker(1), blocker(2), due_row(3)];
         let removed = [1, 2].map(Uuid::from_u128).into();
-        let free = RowsBehind {
-            rows: 1,
-            freed: 1,
-            blocks: true,
-            ..RowsBehind::default()
+        let free = BlockingImpact {
+            follower_count: 1,
+            freed_count: 1,
+            is_blocking: true,
+            ..BlockingImpact::default()
         };
         assert_eq!(
-            [1, 2].map(|id| count_behind(&queue, Uuid::from_u128(id), &removed)),
+            [1, 2].map(|id| blocking_impact(&queue, Uuid::from_u128(id), &removed)),
             [Some(free); 2]
         );
     }
@@ -240,9 +244,9 @@ mod tests {
     fn a_row_that_blocks_nothing_frees_nothing() {
         assert_eq!(
             impact_of(&[due_row(1), due_row(2)], 1),
-            RowsBehind {
-                rows: 1,
-                ..RowsBehind::default()
+            BlockingImpact {
+                follower_count: 1,
+                ..BlockingImpact::default()
             }
         );
     }
@@ -262,9 +266,9 @@ mod tests {
             ..due_row(4)
         };
         assert_eq!(
-            impact_of(&[blocker(1), same_position, other_projection, finished], 1).rows,
+            impact_of(&[blocker(1), same_position, other_projection, finished], 1).follower_count,
             0
         );
-        assert_eq!(count_behind(&[], Uuid::nil(), &BTreeSet::new()), None);
+        assert_eq!(blocking_impact(&[], Uuid::nil(), &BTreeSet::new()), None);
     }
 }

@@ -34,7 +34,7 @@ pub struct RowHistogram {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HistogramOrder {
     /// The largest group comes first. Ties are sorted by key.
-    MostFirst,
+    LargestFirst,
     /// The smallest key comes first. Keys are compared as numbers.
     Ascending,
     /// The greatest key comes first. Keys are compared as numbers.
@@ -71,7 +71,7 @@ impl HistogramBuilder {
         let numeric_key =
             |group: &HistogramGroup| group.key.as_deref().and_then(|key| key.parse::<i64>().ok());
         match order {
-            HistogramOrder::MostFirst => groups.sort_by_key(|group| Reverse(group.count)),
+            HistogramOrder::LargestFirst => groups.sort_by_key(|group| Reverse(group.count)),
             HistogramOrder::Ascending => groups.sort_by_key(numeric_key),
             HistogramOrder::Descending => groups.sort_by_key(|group| Reverse(numeric_key(group))),
         }
@@ -121,7 +121,7 @@ pub fn age_bounds(now: Instant) -> Vec<Instant> {
 /// before the row's time.
 ///
 /// [`HistogramOrder::Descending`] puts the youngest first.
-pub fn age_name(bucket: usize) -> &'static str {
+pub fn age_bucket_name(bucket: usize) -> &'static str {
     AGE_BUCKETS
         .len()
         .checked_sub(bucket)
@@ -130,15 +130,15 @@ pub fn age_name(bucket: usize) -> &'static str {
 }
 
 /// Like [`age_bounds`], for future times.
-pub fn ahead_bounds(now: Instant) -> Vec<Instant> {
+pub fn future_bounds(now: Instant) -> Vec<Instant> {
     AGE_BUCKETS
         .iter()
         .map(|(seconds, _)| now.saturating_add(Duration::from_secs(*seconds)))
         .collect()
 }
 
-/// Names a bucket of [`ahead_bounds`]. Bucket 0 is the soonest.
-pub fn ahead_name(bucket: usize) -> &'static str {
+/// Names a bucket of [`future_bounds`]. Bucket 0 is the soonest.
+pub fn future_bucket_name(bucket: usize) -> &'static str {
     AGE_BUCKETS
         .get(bucket)
         .map_or(LAST_BUCKET_NAME, |(_, name)| name)
@@ -173,7 +173,7 @@ mod tests {
         builder.add(group("b", 4, 5));
         builder.add(group("a", 1, 99));
 
-        let histogram = builder.build(HistogramOrder::MostFirst, 1);
+        let histogram = builder.build(HistogramOrder::LargestFirst, 1);
         assert_eq!(histogram.total, 7);
         assert_eq!(histogram.group_count, 2);
         assert_eq!(histogram.groups.len(), 1);
@@ -186,7 +186,7 @@ mod tests {
         builder.add(group("a", 2, 10));
         builder.add(group("a", 1, 99));
 
-        let group = &builder.build(HistogramOrder::MostFirst, 9).groups[0];
+        let group = &builder.build(HistogramOrder::LargestFirst, 9).groups[0];
         assert_eq!(
             group.newest.unwrap().since(group.oldest.unwrap()),
             Some(Duration::from_secs(89))
@@ -215,7 +215,7 @@ mod tests {
     fn every_age_has_the_name_of_its_bucket() {
         let name = |seconds| {
             let time = NOW.saturating_sub(Duration::from_secs(seconds));
-            age_name(width_bucket(time, &age_bounds(NOW)))
+            age_bucket_name(width_bucket(time, &age_bounds(NOW)))
         };
         let names = [0, 61, 400, 1_000, 7_000, 80_000, 200_000, 900_000].map(name);
         let expected: Vec<_> = AGE_BUCKETS
@@ -224,14 +224,14 @@ mod tests {
             .chain([LAST_BUCKET_NAME])
             .collect();
         assert_eq!(names.to_vec(), expected);
-        assert_eq!(age_name(99), LAST_BUCKET_NAME);
+        assert_eq!(age_bucket_name(99), LAST_BUCKET_NAME);
     }
 
     #[test]
     fn future_buckets_are_named_by_distance() {
         let name = |seconds| {
             let time = NOW.saturating_add(Duration::from_secs(seconds));
-            ahead_name(width_bucket(time, &ahead_bounds(NOW)))
+            future_bucket_name(width_bucket(time, &future_bounds(NOW)))
         };
         assert_eq!(
             [5, 120, 9_000_000].map(name),

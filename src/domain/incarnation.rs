@@ -6,7 +6,7 @@ use uuid::Uuid;
 use super::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
 use super::recovery_policy::{SCAN_INTERVAL, next_step};
 use super::tables::SourceTable;
-use crate::base::duration::exact;
+use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::invocation::suggest::command;
 
@@ -15,7 +15,7 @@ use crate::invocation::suggest::command;
 pub struct Incarnation {
     pub letter: DeadLetter,
     /// The untruncated error text, if requested.
-    pub whole_error: Option<String>,
+    pub full_error: Option<String>,
     /// When the last recovery began.
     pub last_recovery_at: Option<Instant>,
     /// The builds of the service under which the message was retried.
@@ -26,7 +26,7 @@ pub struct Incarnation {
     /// The event that a projection's dead letter is about.
     pub event_id: Option<Uuid>,
     /// The schedule's id, if this is a scheduled message that must run only once (facts §1.13).
-    pub at_most_once: Option<String>,
+    pub at_most_once_schedule: Option<String>,
     /// The size of the envelope on disk.
     pub body_bytes: i64,
     /// The id of the error's stack trace, if the schema stores them (facts §1.11).
@@ -54,7 +54,7 @@ impl DeadLetter {
     ///
     /// `next` comes from [`DeadLetter::next`]. Suggested commands name `service`, which is set if
     /// several services were read.
-    pub fn outlook(&self, next: NextRecovery, service: Option<&str>) -> String {
+    pub fn describe_outlook(&self, next: NextRecovery, service: Option<&str>) -> String {
         match next {
             NextRecovery::Done => "nothing; it was recovered".to_owned(),
             NextRecovery::GivenUp => "nothing; it was given up".to_owned(),
@@ -93,13 +93,13 @@ impl DeadLetter {
     }
 
     fn describe_policy(&self) -> String {
-        next_step(self.failure_reason, self.recovery_attempts).sentence(self.failure_reason)
+        next_step(self.failure_reason, self.recovery_attempts).describe(self.failure_reason)
     }
 }
 
 /// A note on the service's automatic recovery, shown with a list of dead letters (facts §2, §6.1).
-pub fn scan_note(rules: RecoveryRules) -> String {
-    let interval = exact(SCAN_INTERVAL);
+pub fn recovery_scan_note(rules: RecoveryRules) -> String {
+    let interval = format_exact(SCAN_INTERVAL);
     // Services with campaigns take a larger batch after each successful scan.
     let batch_size = if rules.sweep_keeps_held {
         "50 per batch at first, up to 2000 if they succeed, or 20 while the service is busy"

@@ -32,7 +32,7 @@ pub struct RecommendedIndex {
     /// The queries read only unprocessed rows, so a partial index is enough.
     pub unprocessed_only: bool,
     /// The commands that are slow without the index.
-    pub commands: &'static str,
+    pub affected_commands: &'static str,
 }
 
 /// The recommended indexes besides primary keys. Each applies only if its table has all the
@@ -43,55 +43,55 @@ pub const RECOMMENDED_INDEXES: [RecommendedIndex; 7] = [
         columns: &["stream_id", "created_at"],
         alternative_columns: &[],
         unprocessed_only: true,
-        commands: "stream show, counting followers",
+        affected_commands: "stream show, counting followers",
     },
     RecommendedIndex {
         table: "wh_inbox",
         columns: &["stream_id", "received_at"],
         alternative_columns: &[],
         unprocessed_only: true,
-        commands: "stream show",
+        affected_commands: "stream show",
     },
     RecommendedIndex {
         table: "wh_inbox_state",
         columns: &["stream_id", "received_at"],
         alternative_columns: &[],
         unprocessed_only: true,
-        commands: "stream show",
+        affected_commands: "stream show",
     },
     RecommendedIndex {
         table: "wh_perspective_events",
         columns: &["failures"],
         alternative_columns: &[],
         unprocessed_only: true,
-        commands: "poison list",
+        affected_commands: "poison list",
     },
     RecommendedIndex {
         table: "wh_perspective_events",
         columns: &["attempts"],
         alternative_columns: &[],
         unprocessed_only: true,
-        commands: "poison list",
+        affected_commands: "poison list",
     },
     RecommendedIndex {
         table: "wh_dead_letters",
         columns: &["source_id"],
         alternative_columns: &["source_table", "source_id"],
         unprocessed_only: false,
-        commands: "message show, replay by message id",
+        affected_commands: "message show, replay by message id",
     },
     RecommendedIndex {
         table: "wh_schedule_runs",
         columns: &["occurrence_id"],
         alternative_columns: &[],
         unprocessed_only: false,
-        commands: "message show, stream blocked",
+        affected_commands: "message show, stream blocked",
     },
 ];
 
 impl RecommendedIndex {
     /// Whether an existing index makes this one unnecessary.
-    pub fn served_by(&self, index: &ExistingIndex) -> bool {
+    pub fn is_covered_by(&self, index: &ExistingIndex) -> bool {
         let has_columns =
             index.starts_with(self.columns) || index.starts_with(self.alternative_columns);
         // An index on scheduled rows alone leaves out most of a stream.
@@ -106,7 +106,7 @@ impl RecommendedIndex {
 
     /// Builds the statement that creates the index without blocking the service. `relation` is the
     /// quoted, schema-qualified table name.
-    pub fn statement(&self, relation: &str) -> String {
+    pub fn create_statement(&self, relation: &str) -> String {
         let condition = if self.unprocessed_only {
             " WHERE processed_at IS NULL"
         } else {
@@ -136,23 +136,23 @@ mod tests {
     #[test]
     fn an_index_on_scheduled_rows_does_not_find_a_whole_stream() {
         let [outbox, ..] = RECOMMENDED_INDEXES;
-        assert!(outbox.served_by(&index(&["stream_id", "created_at"], None)));
-        assert!(outbox.served_by(&index(
+        assert!(outbox.is_covered_by(&index(&["stream_id", "created_at"], None)));
+        assert!(outbox.is_covered_by(&index(
             &["stream_id", "created_at", "message_id"],
             Some("(processed_at IS NULL)")
         )));
-        assert!(!outbox.served_by(&index(&["stream_id", "scheduled_for"], None)));
+        assert!(!outbox.is_covered_by(&index(&["stream_id", "scheduled_for"], None)));
 
         let scheduled = Some("((processed_at IS NULL) AND (scheduled_for IS NOT NULL))");
-        assert!(!outbox.served_by(&index(&["stream_id", "created_at"], scheduled)));
-        assert!(!outbox.served_by(&index(&["created_at", "stream_id"], None)));
+        assert!(!outbox.is_covered_by(&index(&["stream_id", "created_at"], scheduled)));
+        assert!(!outbox.is_covered_by(&index(&["created_at", "stream_id"], None)));
     }
 
     #[test]
     fn the_statement_does_not_lock_the_table() {
         let [outbox, ..] = RECOMMENDED_INDEXES;
         assert_eq!(
-            outbox.statement("o.wh_outbox"),
+            outbox.create_statement("o.wh_outbox"),
             "CREATE INDEX CONCURRENTLY ON o.wh_outbox (stream_id, created_at) \
              WHERE processed_at IS NULL;"
         );

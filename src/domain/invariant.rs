@@ -241,7 +241,7 @@ impl BuiltInInvariant {
     }
 
     /// Suggests the command that deals with the violation `key` in `service`.
-    pub fn remedy(self, key: &str, service: &str) -> String {
+    pub fn suggest_remedy(self, key: &str, service: &str) -> String {
         let (command, effect) = match self {
             Self::InboxWithoutState => ("retry", "creates the missing state row"),
             Self::RecoveredButNowhere | Self::TwoUnrecoveredIncarnations => {
@@ -306,7 +306,7 @@ impl Violation {
 
 /// Turns a query's rows into one violation per key, sorted by key. The error is a sentence
 /// fragment.
-pub fn violations(
+pub fn violations_from_rows(
     rows: impl IntoIterator<Item = BTreeMap<String, Option<String>>>,
 ) -> Result<Vec<Violation>, String> {
     let mut unmerged = Vec::new();
@@ -379,7 +379,7 @@ mod tests {
 
     #[test]
     fn a_row_is_identified_by_its_key_or_else_by_its_saga() {
-        let merged = violations([
+        let merged = violations_from_rows([
             row(&[
                 ("saga_id", Some("7")),
                 ("key", Some("capture 1")),
@@ -406,11 +406,11 @@ mod tests {
             &[("key", Some(""))],
             &[],
         ] {
-            assert!(violations([row(columns)]).is_err(), "{columns:?}");
+            assert!(violations_from_rows([row(columns)]).is_err(), "{columns:?}");
         }
 
         let long = "x".repeat(MAX_KEY_BYTES + 1);
-        assert!(violations([row(&[("key", Some(&long))])]).is_err());
+        assert!(violations_from_rows([row(&[("key", Some(&long))])]).is_err());
     }
 
     #[test]
@@ -419,15 +419,15 @@ mod tests {
             row(&[("key", Some("1")), ("at", Some("b"))]),
             row(&[("key", Some("1")), ("at", Some("a"))]),
         ];
-        let merged = violations(rows.clone()).unwrap();
+        let merged = violations_from_rows(rows.clone()).unwrap();
         assert_eq!(merged.len(), 1);
         assert_eq!(merged[0].details, json!([{"at": "a"}, {"at": "b"}]));
 
-        let reversed = violations(rows.into_iter().rev()).unwrap();
+        let reversed = violations_from_rows(rows.into_iter().rev()).unwrap();
         assert_eq!(merged[0].digest(), reversed[0].digest());
         assert_ne!(
             merged[0].digest(),
-            violations([row(&[("key", Some("1"))])]).unwrap()[0].digest()
+            violations_from_rows([row(&[("key", Some("1"))])]).unwrap()[0].digest()
         );
     }
 

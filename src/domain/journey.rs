@@ -27,15 +27,15 @@ pub struct JourneyEvent {
 pub struct JourneyEvidence {
     pub service: String,
     /// The schema that holds the service's dead letters.
-    pub dead_letter_home: String,
+    pub dead_letter_schema: String,
     pub now: Instant,
     pub events: Vec<JourneyEvent>,
     /// When deduplication first saw each message, or `None` if the service keeps no such record.
     pub receipts: Option<Vec<(Uuid, Instant)>>,
-    pub work: Vec<WorkRow>,
-    pub dead: Vec<Incarnation>,
+    pub work_rows: Vec<WorkRow>,
+    pub dead_letters: Vec<Incarnation>,
     /// A sentence for each row that could not be read.
-    pub unread: Vec<String>,
+    pub read_errors: Vec<String>,
 }
 
 /// The stages of a message's journey. Steps with the same time are shown in this order.
@@ -105,7 +105,7 @@ pub fn is_failing(row: &WorkRow) -> bool {
 }
 
 /// Builds the steps of the messages, oldest first. Each service comes with the name of its profile.
-pub fn steps(
+pub fn build_steps(
     services: &[(String, JourneyEvidence)],
     message_ids: &[Uuid],
     requested_id: Uuid,
@@ -177,11 +177,11 @@ fn earliest<const N: usize>(times: [Option<Instant>; N]) -> Option<Instant> {
 impl JourneyEvidence {
     fn message_types(&self) -> impl Iterator<Item = (Uuid, &str)> {
         let dead = self
-            .dead
+            .dead_letters
             .iter()
             .map(|row| (row.letter.source_id, row.letter.message_type.as_str()));
         let work = self
-            .work
+            .work_rows
             .iter()
             .filter_map(|row| Some((row.message_id, row.message_type.as_deref()?)));
         let events = self
@@ -222,7 +222,7 @@ impl ServiceVisit<'_> {
 
     fn row(&self, table: WorkTable) -> Option<&WorkRow> {
         self.evidence
-            .work
+            .work_rows
             .iter()
             .find(|row| row.table == table && row.message_id == self.id)
     }
@@ -236,7 +236,7 @@ impl ServiceVisit<'_> {
     }
 
     fn owns_dead_letters(&self) -> bool {
-        self.evidence.dead_letter_home == self.evidence.service
+        self.evidence.dead_letter_schema == self.evidence.service
     }
 
     /// When the message was first dead-lettered from `table`. Shared dead letters do not name their
@@ -247,7 +247,7 @@ impl ServiceVisit<'_> {
         }
 
         self.evidence
-            .dead
+            .dead_letters
             .iter()
             .map(|row| &row.letter)
             .filter(|letter| letter.source_id == self.id && letter.source_table == table)
@@ -358,7 +358,7 @@ impl ServiceVisit<'_> {
     /// last.
     fn pending_steps(&self) -> Vec<JourneyStep> {
         let mut steps = Vec::new();
-        for row in &self.evidence.work {
+        for row in &self.evidence.work_rows {
             if row.event_id.unwrap_or(row.message_id) != self.id {
                 continue;
             }
@@ -381,14 +381,14 @@ impl ServiceVisit<'_> {
 
     fn dead_letter_steps(&self) -> Vec<JourneyStep> {
         let mut steps = Vec::new();
-        for row in &self.evidence.dead {
+        for row in &self.evidence.dead_letters {
             let letter = &row.letter;
             if row.event_id.unwrap_or(letter.source_id) != self.id {
                 continue;
             }
 
             let step = |stage: JourneyStage, time: Instant| JourneyStep {
-                service: self.evidence.dead_letter_home.clone(),
+                service: self.evidence.dead_letter_schema.clone(),
                 dead_letter_id: Some(letter.dead_letter_id),
                 ..self.step(stage, time)
             };

@@ -8,7 +8,7 @@ use serde_json::Value;
 ///
 /// Matching ignores case and dashes. A false match only costs the operator a flag, while a miss
 /// breaks the guarantee.
-pub fn at_most_once(metadata: &Value) -> Option<String> {
+pub fn at_most_once_schedule(metadata: &Value) -> Option<String> {
     if !is_at_most_once(find_field(metadata, "deliveryGuarantee")?) {
         return None;
     }
@@ -63,16 +63,16 @@ mod tests {
         ] {
             let metadata = json!({"scheduleId": "s-1", "deliveryGuarantee": guarantee});
             assert_eq!(
-                at_most_once(&metadata).as_deref(),
+                at_most_once_schedule(&metadata).as_deref(),
                 Some("s-1"),
                 "{metadata}"
             );
         }
 
         let documents = json!([{"scheduleId": "s-1"}, "odd", null, {"deliveryGuarantee": 1}]);
-        assert_eq!(at_most_once(&documents).as_deref(), Some("s-1"));
+        assert_eq!(at_most_once_schedule(&documents).as_deref(), Some("s-1"));
         assert_eq!(
-            at_most_once(&json!({"ScheduleId": 7, "DeliveryGuarantee": 1})).as_deref(),
+            at_most_once_schedule(&json!({"ScheduleId": 7, "DeliveryGuarantee": 1})).as_deref(),
             Some("7")
         );
     }
@@ -90,7 +90,7 @@ mod tests {
             json!({"scheduleId": "s-1", "deliveryGuarantee": "AtLeastOnce"}),
             json!({"scheduleId": "s-1", "deliveryGuarantee": true}),
         ] {
-            assert_eq!(at_most_once(&metadata), None, "{metadata}");
+            assert_eq!(at_most_once_schedule(&metadata), None, "{metadata}");
         }
     }
 }

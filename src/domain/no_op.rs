@@ -28,7 +28,7 @@ pub enum NoOp {
 impl NoOp {
     /// The closed states of a dead letter. `--override-disposition` reopens those that were given
     /// up.
-    pub fn closed(override_disposition: bool) -> Vec<Self> {
+    pub fn closed_states(override_disposition: bool) -> Vec<Self> {
         if override_disposition {
             vec![Self::Recovered]
         } else {
@@ -43,7 +43,7 @@ impl NoOp {
 
     /// Whether `--status` explicitly selects dead letters in this state. They are then kept, so
     /// that the operator is told why each one is refused.
-    pub fn is_asked_for(self, statuses: &[RecoveryStatus]) -> bool {
+    pub fn is_selected_by(self, statuses: &[RecoveryStatus]) -> bool {
         match self {
             Self::Recovered => statuses.contains(&RecoveryStatus::RECOVERED),
             Self::GivenUp => statuses.contains(&RecoveryStatus::GIVEN_UP),
@@ -78,7 +78,7 @@ impl NoOpCounts {
     }
 
     /// Describes the ignored matches, in one sentence for each state.
-    pub fn sentences(&self) -> impl Iterator<Item = String> {
+    pub fn describe(&self) -> impl Iterator<Item = String> {
         self.0.iter().map(|&(state, count)| {
             let matches = if count == 1 {
                 "match that is"

@@ -61,8 +61,8 @@ impl OtherId {
     }
 
     /// Suggests the commands that accept this id. Empty if there are none, in which case
-    /// [`sentence`](Self::sentence) explains what to do.
-    pub fn commands(&self, id: Uuid) -> Vec<SuggestedCommand> {
+    /// [`explain`](Self::explain) explains what to do.
+    pub fn suggested_commands(&self, id: Uuid) -> Vec<SuggestedCommand> {
         match self {
             Self::Message { .. } | Self::Event { .. } => vec![command!("message show {id}")],
             Self::Recorded { message } => vec![command!("message show {message}")],
@@ -79,7 +79,7 @@ impl OtherId {
     }
 
     /// Explains in one sentence what `id` refers to in `service`, and what to do instead.
-    pub fn sentence(&self, id: Uuid, service: &str) -> String {
+    pub fn explain(&self, id: Uuid, service: &str) -> String {
         let in_service = |command: SuggestedCommand| command.for_service(service);
         match self {
             Self::Message { tables } => {

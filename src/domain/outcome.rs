@@ -74,20 +74,20 @@ impl fmt::Display for MessageFate {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct OutcomeEvidence {
     /// The message has a new dead letter that has not been replayed.
-    pub dead: bool,
+    pub has_new_dead_letter: bool,
     /// Set if a recovery was requested and has not happened yet. The value is whether it still can
     /// happen.
     pub requested_recovery: Option<bool>,
     /// The message has a row in its work table.
     pub has_work_row: bool,
     /// The work row is not finished.
-    pub waits: bool,
+    pub is_waiting: bool,
     /// The work row has failed since the operation.
-    pub failed: bool,
+    pub has_failed: bool,
     /// Evidence that the message ran, other than its work row.
-    pub evidence: Option<FateEvidence>,
+    pub proof_of_run: Option<FateEvidence>,
     /// The service has settled the dead letter that the message was requeued from.
-    pub settled: bool,
+    pub is_settled: bool,
     /// The message may have been deleted unhandled.
     pub may_be_deleted: bool,
 }
@@ -98,7 +98,7 @@ impl OutcomeEvidence {
     /// A new dead letter outranks everything. A work row outranks other traces, which may be from
     /// an earlier run.
     pub fn fate(self) -> (MessageFate, Option<FateEvidence>) {
-        if self.dead {
+        if self.has_new_dead_letter {
             return (MessageFate::DeadAgain, Some(FateEvidence::DeadLetter));
         }
 
@@ -113,15 +113,15 @@ impl OutcomeEvidence {
             return (fate, Some(FateEvidence::DeadLetter));
         }
 
-        if self.waits && self.failed {
+        if self.is_waiting && self.has_failed {
             (MessageFate::Failing, Some(FateEvidence::Row))
-        } else if self.waits {
+        } else if self.is_waiting {
             (MessageFate::Waiting, Some(FateEvidence::Row))
         } else if self.has_work_row {
             (MessageFate::Processed, Some(FateEvidence::Row))
-        } else if self.evidence.is_some() {
-            (MessageFate::Processed, self.evidence)
-        } else if self.settled {
+        } else if self.proof_of_run.is_some() {
+            (MessageFate::Processed, self.proof_of_run)
+        } else if self.is_settled {
             (MessageFate::Settled, Some(FateEvidence::DeadLetter))
         } else if self.may_be_deleted {
             (MessageFate::MaybeDeleted, None)
@@ -160,13 +160,13 @@ mod tests {
     #[test]
     fn the_latest_evidence_wins() {
         let everything = OutcomeEvidence {
-            dead: true,
+            has_new_dead_letter: true,
             requested_recovery: None,
             has_work_row: true,
-            waits: true,
-            failed: true,
-            evidence: Some(FateEvidence::Event),
-            settled: true,
+            is_waiting: true,
+            has_failed: true,
+            proof_of_run: Some(FateEvidence::Event),
+            is_settled: true,
             may_be_deleted: true,
         };
         assert_eq!(
@@ -175,7 +175,7 @@ mod tests {
         );
 
         let observed = OutcomeEvidence {
-            dead: false,
+            has_new_dead_letter: false,
             ..everything
         };
         assert_eq!(
@@ -184,7 +184,7 @@ mod tests {
         );
 
         let observed = OutcomeEvidence {
-            failed: false,
+            has_failed: false,
             ..observed
         };
         assert_eq!(
@@ -193,7 +193,7 @@ mod tests {
         );
 
         let observed = OutcomeEvidence {
-            waits: false,
+            is_waiting: false,
             ..observed
         };
         assert_eq!(
@@ -211,7 +211,7 @@ mod tests {
         );
 
         let observed = OutcomeEvidence {
-            evidence: None,
+            proof_of_run: None,
             ..observed
         };
         assert_eq!(
@@ -220,7 +220,7 @@ mod tests {
         );
 
         let observed = OutcomeEvidence {
-            settled: false,
+            is_settled: false,
             ..observed
         };
         assert_eq!(observed.fate(), (MessageFate::MaybeDeleted, None));

@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde::{Serialize, Serializer};
 
 use super::failure_reason::FailureReason;
-use crate::base::duration::exact;
+use crate::base::duration::format_exact;
 
 /// How often the service looks for due dead letters.
 pub const SCAN_INTERVAL: Duration = Duration::from_secs(600);
@@ -63,11 +63,11 @@ pub struct RecoveryPolicy {
     pub max_attempts: i32,
     /// The pause between recoveries.
     pub cooldown: Duration,
-    pub end: RecoveryEndState,
+    pub end_state: RecoveryEndState,
 }
 
 /// Returns the policy for `reason`. Numbers without a name get that of [`FailureReason::UNKNOWN`].
-pub fn policy(reason: FailureReason) -> RecoveryPolicy {
+pub fn policy_for(reason: FailureReason) -> RecoveryPolicy {
     let (max_attempts, cooldown, end) = match reason {
         FailureReason::THROTTLED | FailureReason::TRANSPORT_NOT_READY => {
             (3, 30 * MINUTE, RecoveryEndState::GivenUp)
@@ -95,14 +95,14 @@ pub fn policy(reason: FailureReason) -> RecoveryPolicy {
     RecoveryPolicy {
         max_attempts,
         cooldown: Duration::from_secs(cooldown),
-        end,
+        end_state: end,
     }
 }
 
 /// The recovery limits, indexed by reason. The last entry also applies to all higher numbers.
 pub fn max_attempts_by_reason() -> Vec<i32> {
     (0..=FailureReason::UNKNOWN.as_i32())
-        .map(|reason| policy(FailureReason::from_i32(reason)).max_attempts)
+        .map(|reason| policy_for(FailureReason::from_i32(reason)).max_attempts)
         .collect()
 }
 
@@ -121,7 +121,7 @@ pub enum PolicyStep {
 
 /// The step that follows `recovery_attempts` recoveries of a dead letter with this reason.
 pub fn next_step(reason: FailureReason, recovery_attempts: i32) -> PolicyStep {
-    let policy = policy(reason);
+    let policy = policy_for(reason);
     let attempts_used = recovery_attempts.max(0);
     if attempts_used < policy.max_attempts {
         PolicyStep::Recover {
@@ -138,7 +138,7 @@ impl PolicyStep {
     pub const fn name(self) -> &'static str {
         match self {
             Self::Recover { .. } => "recover",
-            Self::End { policy } => match policy.end {
+            Self::End { policy } => match policy.end_state {
                 RecoveryEndState::Held => "hold",
                 RecoveryEndState::GivenUp => "give-up",
             },
@@ -146,19 +146,22 @@ impl PolicyStep {
     }
 
     /// Describes the step in one sentence without a full stop.
-    pub fn sentence(self, reason: FailureReason) -> String {
+    pub fn describe(self, reason: FailureReason) -> String {
         match self {
             Self::Recover { attempt, policy } => {
                 // Since September 2026 each failure doubles the pause (facts §2).
                 let pause = match policy.cooldown {
                     Duration::ZERO => String::new(),
-                    cooldown => format!(", at least {} after the previous one", exact(cooldown)),
+                    cooldown => format!(
+                        ", at least {} after the previous one",
+                        format_exact(cooldown)
+                    ),
                 };
                 let restored = match reason {
                     FailureReason::AWAITING_RESTORE => " once its stream is restored",
                     _ => "",
                 };
-                let end = policy.end.phrase();
+                let end = policy.end_state.phrase();
 
                 format!(
                     "the service will requeue it automatically{restored} (attempt {attempt} of {} \
@@ -167,7 +170,7 @@ impl PolicyStep {
                 )
             }
             Self::End { policy } => {
-                let end = policy.end.phrase();
+                let end = policy.end_state.phrase();
                 let why = match policy.max_attempts {
                     0 => format!("it never retries messages that failed with {reason}"),
                     1 => format!("its only retry for {reason} has been used"),
@@ -207,11 +210,11 @@ mod tests {
     }
 
     fn policy_in_minutes(reason: i32) -> (i32, u64, RecoveryEndState) {
-        let policy = policy(FailureReason::from_i32(reason));
+        let policy = policy_for(FailureReason::from_i32(reason));
         (
             policy.max_attempts,
             policy.cooldown.as_secs() / 60,
-            policy.end,
+            policy.end_state,
         )
     }
 
@@ -265,7 +268,7 @@ mod tests {
 
     #[test]
     fn sentences_name_reason_count_and_end() {
-        let sentence = |reason, attempts| next_step(reason, attempts).sentence(reason);
+        let sentence = |reason, attempts| next_step(reason, attempts).describe(reason);
         assert_eq!(
             sentence(FailureReason::TRANSPORT_EXCEPTION, 1),
             "the service will requeue it automatically (attempt 2 of 3 for transport-exception, at \

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::tables::WorkTable;
-use crate::invocation::suggest::Connection;
+use crate::invocation::suggest::ConnectionFlags;
 
 /// A command line in parts, without the flags that all commands share.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -19,7 +19,7 @@ pub struct CommandParts {
 impl CommandParts {
     /// Joins the parts into arguments, without the program's name. A `--` keeps positionals from
     /// being mistaken for options.
-    pub fn words(&self) -> Vec<String> {
+    pub fn to_args(&self) -> Vec<String> {
         let mut args: Vec<String> = self.path.split(' ').map(str::to_owned).collect();
         args.extend_from_slice(&self.options);
         if !self.positionals.is_empty() {
@@ -29,7 +29,7 @@ impl CommandParts {
         args
     }
 
-    pub fn has(&self, flag: &str) -> bool {
+    pub fn has_flag(&self, flag: &str) -> bool {
         self.options
             .iter()
             .any(|option| option.split('=').next() == Some(flag))
@@ -40,7 +40,7 @@ impl CommandParts {
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
 pub struct RunnerSubmission {
-    /// The command's arguments, from [`CommandParts::words`].
+    /// The command's arguments, from [`CommandParts::to_args`].
     pub words: Vec<String>,
     /// The command's standard input.
     pub input: String,
@@ -74,7 +74,7 @@ pub struct ReplyPresentation {
     pub absolute: bool,
     pub fail_if_empty: bool,
     /// The connection flags to include in suggested commands.
-    pub connection: Connection,
+    pub connection: ConnectionFlags,
 }
 
 /// The output and exit code of a command that ran on the runner.

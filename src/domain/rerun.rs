@@ -40,7 +40,7 @@ pub struct RerunEvidence {
     pub completed: Option<bool>,
     pub successor: Option<SupersedingEvent>,
     /// The message is a projection item whose event has lost its body (facts §6.37).
-    pub body_gone: bool,
+    pub is_body_missing: bool,
     /// The message was dead-lettered to wait for its stream to be restored from the archive.
     pub awaits_restore: bool,
 }
@@ -75,13 +75,13 @@ pub enum StreamRestore {
 pub struct SupersedingEvent {
     pub event_id: Uuid,
     /// The event is still waiting in the message's work table.
-    pub waits: bool,
+    pub is_waiting: bool,
 }
 
 /// Collects the reasons not to run the message, most serious first.
 pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection> {
     if let Some(purge) = evidence.stream.purge {
-        return vec![purged(purge)];
+        return vec![purged_objection(purge)];
     }
 
     // A row that is restored in place doesn't pass through the service's store, and fails no worse
@@ -103,7 +103,7 @@ pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection>
 }
 
 /// Objects to restoring any data of a purged stream, even as a dead letter.
-pub fn purged(StreamPurge { stream_id, at }: StreamPurge) -> Objection {
+pub fn purged_objection(StreamPurge { stream_id, at }: StreamPurge) -> Objection {
     let message = format!(
         "its stream was purged at {}; run {} to delete the remaining data",
         at.rfc3339(),
@@ -116,7 +116,11 @@ pub fn purged(StreamPurge { stream_id, at }: StreamPurge) -> Objection {
 ///
 /// Only a replay is refused when we can't tell. The other routes would then refuse nearly every
 /// command, because commands leave no trace after they run.
-pub fn out_of_order(later: LaterRan, evidence: &str, route: RerunRoute) -> Option<Objection> {
+pub fn out_of_order_objection(
+    later: LaterRan,
+    evidence: &str,
+    route: RerunRoute,
+) -> Option<Objection> {
     match later {
         LaterRan::Yes => {
             let message = format!("newer messages in its stream have already run: {evidence}");
@@ -140,7 +144,7 @@ pub fn out_of_order(later: LaterRan, evidence: &str, route: RerunRoute) -> Optio
 
 /// Objects to requeuing an event whose stream refused it, while the service still keeps its inbox
 /// row (facts §4).
-pub fn refused_row_remains() -> Objection {
+pub fn refused_row_objection() -> Objection {
     let message = "the event never ran, and it can't be requeued until maintenance deletes its \
                    inbox row, which usually takes 10 minutes but never happens in debug mode";
     Objection::new("refused-row-remains", message)
@@ -199,7 +203,7 @@ fn archived_stream_objection(stream: &StreamLifecycle) -> Objection {
 }
 
 fn missing_body_objection(evidence: &RerunEvidence) -> Option<Objection> {
-    if !evidence.body_gone {
+    if !evidence.is_body_missing {
         return None;
     }
 
@@ -221,7 +225,10 @@ fn completed_objection(evidence: &RerunEvidence) -> Option<Objection> {
 }
 
 fn superseded_objection(evidence: &RerunEvidence, route: RerunRoute) -> Option<Objection> {
-    let SupersedingEvent { event_id, waits } = evidence.successor?;
+    let SupersedingEvent {
+        event_id,
+        is_waiting: waits,
+    } = evidence.successor?;
     let keeps_position = match route {
         RerunRoute::InPlace => true,
         RerunRoute::Replay => evidence.table == Some(WorkTable::Outbox) && evidence.is_stored,

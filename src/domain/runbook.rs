@@ -28,24 +28,24 @@ pub struct RunbookStep {
     /// The name used in conditions and reports.
     pub name: String,
     /// The command's arguments, without the program's name.
-    pub run: Vec<String>,
+    pub args: Vec<String>,
     pub access: StepAccess,
     /// The step runs only if all of these hold.
-    pub when: Vec<StepCondition>,
+    pub conditions: Vec<StepCondition>,
     /// Exit codes besides 0 that count as success.
-    pub allow: BTreeSet<u8>,
+    pub allowed_exit_codes: BTreeSet<u8>,
     /// Whether skipped items count as success.
     pub allow_skipped: bool,
     pub timeout: Option<Duration>,
     /// Whether the command reports in JSON. Other output is not parsed.
-    pub reports: bool,
+    pub has_json_report: bool,
 }
 
 /// Describes what a step's command may write, according to the command-line parser.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StepAccess {
     /// Whether the command makes a change, which the runbook's audit record then covers.
-    pub changes: bool,
+    pub makes_change: bool,
     /// The flag that must be added for the command to write nothing.
     pub dry_run_flag: Option<&'static str>,
     /// Whether the command would prompt for confirmation, because it has no `--yes`.
@@ -54,10 +54,10 @@ pub struct StepAccess {
 
 impl RunbookStep {
     /// Whether this result counts as success.
-    pub fn allows(&self, output: &StepOutput) -> bool {
-        output.exit == 0
-            || self.allow.contains(&output.exit)
-            || (self.allow_skipped && output.only_skipped())
+    pub fn is_success(&self, output: &StepOutput) -> bool {
+        output.exit_code == 0
+            || self.allowed_exit_codes.contains(&output.exit_code)
+            || (self.allow_skipped && output.has_only_skipped_items())
     }
 }
 
@@ -67,7 +67,7 @@ pub struct StepCondition {
     /// The name of the earlier step.
     pub step: String,
     /// The accepted exit codes. Empty accepts any.
-    pub exit: BTreeSet<u8>,
+    pub exit_codes: BTreeSet<u8>,
     /// A comparison with the number of rows that the step reported.
     pub rows: Option<ConditionComparison>,
     /// Comparisons with numbers in the step's summary, by key.
@@ -77,20 +77,20 @@ pub struct StepCondition {
 /// The result of a step's command.
 #[derive(Clone, Debug, Default)]
 pub struct StepOutput {
-    pub exit: u8,
+    pub exit_code: u8,
     /// The number of rows in the step's report, or `None` if it made no report.
-    pub rows: Option<i64>,
+    pub row_count: Option<i64>,
     pub summary: Map<String, Value>,
 }
 
 impl StepOutput {
     /// Whether the step's only problem is that it skipped items: all of them (exit code 6) or some
     /// (3).
-    pub fn only_skipped(&self) -> bool {
+    pub fn has_only_skipped_items(&self) -> bool {
         let number = |key: &str| self.summary.get(key).and_then(Value::as_i64);
         let is_zero = |key: &str| number(key).is_none_or(|count| count == 0);
-        let is_incomplete =
-            self.exit == ExitStatus::Conflict as u8 || self.exit == ExitStatus::Partial as u8;
+        let is_incomplete = self.exit_code == ExitStatus::Conflict as u8
+            || self.exit_code == ExitStatus::Partial as u8;
 
         is_incomplete
             && number("skipped").is_some_and(|skipped| skipped > 0)
@@ -107,7 +107,7 @@ impl StepCondition {
 
         Self {
             step: self.step.clone(),
-            exit: BTreeSet::new(),
+            exit_codes: BTreeSet::new(),
             rows: None,
             summary,
         }
@@ -122,12 +122,12 @@ impl StepCondition {
         let Some(output) = output else {
             return Ok(false);
         };
-        if !self.exit.is_empty() && !self.exit.contains(&output.exit) {
+        if !self.exit_codes.is_empty() && !self.exit_codes.contains(&output.exit_code) {
             return Ok(false);
         }
 
         if let Some(comparison) = self.rows {
-            let Some(rows) = output.rows else {
+            let Some(rows) = output.row_count else {
                 return Err(format!(
                     "step `{}` produced no report, so its rows can't be counted",
                     self.step
@@ -253,17 +253,17 @@ impl fmt::Display for StepResult {
 /// The codes of `check` have other meanings, and codes that whizbang doesn't define (such as those
 /// of signals) have none, so both become a general failure.
 pub fn step_exit_status(step: &RunbookStep, output: &StepOutput) -> ExitStatus {
-    if step.allows(output) {
+    if step.is_success(output) {
         return ExitStatus::Ok;
     }
-    if step.run.first().is_some_and(|arg| arg == "check") {
+    if step.args.first().is_some_and(|arg| arg == "check") {
         return ExitStatus::Failed;
     }
 
     ExitStatus::ALL
         .into_iter()
         .map(|(status, _)| status)
-        .find(|status| *status as u8 == output.exit)
+        .find(|status| *status as u8 == output.exit_code)
         .unwrap_or(ExitStatus::Failed)
 }
 
@@ -289,7 +289,7 @@ const WORST_FIRST: [ExitStatus; 17] = [
 ];
 
 /// Returns the worst of the exit codes, or 0 if there are none.
-pub fn worst(statuses: impl IntoIterator<Item = ExitStatus>) -> ExitStatus {
+pub fn worst_exit_status(statuses: impl IntoIterator<Item = ExitStatus>) -> ExitStatus {
     let rank = |status: &ExitStatus| WORST_FIRST.iter().position(|ranked| ranked == status);
     statuses
         .into_iter()
@@ -306,20 +306,20 @@ mod tests {
     fn step(run: &[&str], allow: &[u8]) -> RunbookStep {
         RunbookStep {
             name: "a".to_owned(),
-            run: run.iter().map(|arg| (*arg).to_owned()).collect(),
+            args: run.iter().map(|arg| (*arg).to_owned()).collect(),
             access: StepAccess::default(),
-            when: Vec::new(),
-            allow: allow.iter().copied().collect(),
+            conditions: Vec::new(),
+            allowed_exit_codes: allow.iter().copied().collect(),
             allow_skipped: false,
             timeout: None,
-            reports: true,
+            has_json_report: true,
         }
     }
 
     fn condition(exit: &[u8], rows: Option<&str>, summary: &[(&str, &str)]) -> StepCondition {
         StepCondition {
             step: "a".to_owned(),
-            exit: exit.iter().copied().collect(),
+            exit_codes: exit.iter().copied().collect(),
             rows: rows.map(|text| text.parse().unwrap()),
             summary: summary
                 .iter()
@@ -354,8 +354,8 @@ mod tests {
     fn a_condition_holds_if_all_its_parts_do() {
         let summary = json!({"matched": 3, "skipped": 0, "name": "x"});
         let output = StepOutput {
-            exit: 3,
-            rows: Some(2),
+            exit_code: 3,
+            row_count: Some(2),
             summary: summary.as_object().cloned().unwrap(),
         };
 
@@ -390,8 +390,8 @@ mod tests {
     #[test]
     fn a_condition_on_an_unreported_value_is_an_error() {
         let output = StepOutput {
-            exit: 0,
-            rows: None,
+            exit_code: 0,
+            row_count: None,
             summary: json!({"done": 1, "x": "y"}).as_object().cloned().unwrap(),
         };
         assert!(
@@ -423,7 +423,7 @@ mod tests {
             ("check", &[1][..], 1, ExitStatus::Ok),
         ] {
             let output = StepOutput {
-                exit,
+                exit_code: exit,
                 ..StepOutput::default()
             };
             assert_eq!(
@@ -459,11 +459,11 @@ mod tests {
             (8, json!({"skipped": 2}), false),
         ] {
             let output = StepOutput {
-                exit,
-                rows: None,
+                exit_code: exit,
+                row_count: None,
                 summary: summary.as_object().cloned().unwrap(),
             };
-            assert_eq!(step.allows(&output), allowed, "{exit} {summary}");
+            assert_eq!(step.is_success(&output), allowed, "{exit} {summary}");
         }
     }
 
@@ -487,9 +487,9 @@ mod tests {
                 ExitStatus::Interrupted,
             ),
         ] {
-            assert_eq!(worst(pair), expected, "{pair:?}");
+            assert_eq!(worst_exit_status(pair), expected, "{pair:?}");
         }
 
-        assert_eq!(worst([]), ExitStatus::Ok);
+        assert_eq!(worst_exit_status([]), ExitStatus::Ok);
     }
 }

@@ -36,7 +36,7 @@ impl ServiceScope {
 
     /// Returns the one schema that a change applies to, or `None` for the database's only service.
     /// Naming several is a usage error.
-    pub fn single(&self) -> Result<Option<&str>> {
+    pub fn single_schema(&self) -> Result<Option<&str>> {
         match self {
             Self::Only => Ok(None),
             Self::Named(schemas) if schemas.len() == 1 => Ok(Some(&schemas[0])),

@@ -62,8 +62,8 @@ impl<K> TimePosition<K> {
 
 /// An oldest-first position is encoded with a marker before the parts of its key.
 impl<K: CursorKey> CursorKey for TimePosition<K> {
-    fn parts(&self) -> Vec<String> {
-        let mut parts = self.key().parts();
+    fn to_parts(&self) -> Vec<String> {
+        let mut parts = self.key().to_parts();
         if self.order() == TimeOrder::Oldest {
             parts.insert(0, OLDEST_MARKER.to_owned());
         }
@@ -81,7 +81,7 @@ impl<K: CursorKey> CursorKey for TimePosition<K> {
 const OLDEST_MARKER: &str = "oldest";
 
 impl CursorKey for Uuid {
-    fn parts(&self) -> Vec<String> {
+    fn to_parts(&self) -> Vec<String> {
         vec![self.to_string()]
     }
 
@@ -101,10 +101,10 @@ pub struct DeadLetterPosition {
 }
 
 impl CursorKey for DeadLetterPosition {
-    fn parts(&self) -> Vec<String> {
+    fn to_parts(&self) -> Vec<String> {
         match self.dead_lettered_at {
-            Some(time) => (time, self.id).parts(),
-            None => self.id.parts(),
+            Some(time) => (time, self.id).to_parts(),
+            None => self.id.to_parts(),
         }
     }
 
@@ -124,7 +124,7 @@ impl CursorKey for DeadLetterPosition {
 }
 
 impl CursorKey for (Instant, Uuid) {
-    fn parts(&self) -> Vec<String> {
+    fn to_parts(&self) -> Vec<String> {
         let (time, id) = self;
         vec![time.to_pg_micros().to_string(), id.to_string()]
     }

@@ -138,7 +138,7 @@ impl fmt::Display for SourceTable {
 }
 
 /// The short name of a source table, or the stored text if it is unknown.
-pub fn table_name(source_table: &str) -> String {
+pub fn short_table_name(source_table: &str) -> String {
     SourceTable::from_wh_name(source_table)
         .map_or_else(|| source_table.to_owned(), |table| table.name().to_owned())
 }

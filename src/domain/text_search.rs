@@ -5,8 +5,8 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::base::json_path::path_text;
-use crate::base::time_input::TypedTime;
+use crate::base::json_path::format_path;
+use crate::base::time_input::TimeInput;
 
 /// A text to search for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,7 +54,7 @@ impl ContentSearch {
 
 /// Finds the tenant in a message's saved scope, or else in the last current hop of its envelope
 /// (facts §3.6).
-pub fn tenant(scope: Option<&Value>, envelope: Option<&Value>) -> Option<String> {
+pub fn find_tenant(scope: Option<&Value>, envelope: Option<&Value>) -> Option<String> {
     // The envelope's keys are abbreviated: `h` is the hops, `ty` a hop's type (1 is a causation
     // hop, which isn't current), `sc` its scope, and `t` the tenant.
     let scope = match scope {
@@ -113,7 +113,7 @@ impl SearchText {
     }
 
     /// The text as a UUID, if it is one.
-    pub fn id(&self) -> Option<Uuid> {
+    pub fn to_uuid(&self) -> Option<Uuid> {
         Uuid::try_parse(&self.text).ok()
     }
 
@@ -131,7 +131,7 @@ impl SearchText {
 
     /// The longest part that every match contains, in JSON or not, once its ASCII letters are in
     /// lower case. It may be empty.
-    pub fn plain_part(&self) -> String {
+    pub fn longest_plain_part(&self) -> String {
         self.text
             .split(|c: char| !c.is_ascii() || c.is_control() || matches!(c, '"' | '\\'))
             .max_by_key(|part| part.len())
@@ -241,7 +241,7 @@ impl MatchingLeaf {
             && self.path.first().is_some_and(|key| key == EVENT_KEY);
 
         Some(TextMatch {
-            path: path_text(&where_path(document, self.path)?),
+            path: format_path(&where_path(document, self.path)?),
             value: if is_in_event { None } else { self.full_value },
         })
     }
@@ -257,7 +257,7 @@ fn ends_with_digit(text: &str) -> bool {
 
 fn is_id_or_time(text: &str) -> bool {
     Uuid::try_parse(text).is_ok()
-        || (text.len() >= "2026-12-22T22:00:00".len() && text.parse::<TypedTime>().is_ok())
+        || (text.len() >= "2026-12-22T22:00:00".len() && text.parse::<TimeInput>().is_ok())
 }
 
 /// Converts a path to `--where` syntax. Returns `None` for a value that is not worth reporting.

@@ -47,9 +47,9 @@ pub struct WorkRow {
     /// Set while the row waits to be grouped with others (facts §1.1).
     pub coalesce_group: Option<String>,
     /// The schedule's id, if this is a scheduled message that must run only once (facts §6.10).
-    pub at_most_once: Option<String>,
+    pub at_most_once_schedule: Option<String>,
     /// Whether this is an inbox row whose `wh_inbox_state` row is missing (facts §1.3, era D).
-    pub state_missing: bool,
+    pub is_state_missing: bool,
     /// Whether this is a received event that is not in the event store, so that the later events of
     /// its stream wait for it (facts §4). This is looked up only for rows that are read by id.
     pub is_unstored: bool,
@@ -76,12 +76,12 @@ impl WorkRow {
     }
 
     /// Whether this is a tick of a saga's watchdog that hasn't been tried yet.
-    pub fn is_waiting_tick(&self) -> bool {
+    pub fn is_untried_watchdog_tick(&self) -> bool {
         self.attempts == 0
             && self
                 .message_type
                 .as_ref()
-                .is_some_and(|name| name.contains(super::saga::library::TICK))
+                .is_some_and(|name| name.contains(super::saga::library::TICK_TYPE_SUFFIX))
     }
 
     /// The count that decides dead-lettering: failures if the schema has them, else attempts
@@ -91,7 +91,7 @@ impl WorkRow {
     }
 
     /// The column that [`tries`](Self::tries) comes from.
-    pub fn counter(&self) -> RetryCounter {
+    pub fn retry_counter(&self) -> RetryCounter {
         if self.failures.is_some() {
             RetryCounter::Failures
         } else {
@@ -102,7 +102,7 @@ impl WorkRow {
     /// Whether the next claim moves the row to the dead letters without running it, if the service
     /// allows `cap` tries.
     pub fn is_at_cap(&self, cap: i32) -> bool {
-        tries_left(self.table, self.counter(), self.tries(), cap) == 0
+        tries_left(self.table, self.retry_counter(), self.tries(), cap) == 0
     }
 
     /// Whether the row is parked without an end time.

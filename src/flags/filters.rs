@@ -127,7 +127,7 @@ impl MessageFilterArgs {
         add_values(&mut conditions, "error-matches", &self.error_matches);
         let attempts = self
             .attempts
-            .map(|attempts| json!([attempts.least, attempts.most]));
+            .map(|attempts| json!([attempts.min, attempts.max]));
         add_value(&mut conditions, "attempts", attempts);
         let never_attempted = self.never_attempted.then_some(true);
         add_value(&mut conditions, "never-attempted", never_attempted);
@@ -148,7 +148,7 @@ impl MessageFilterArgs {
             .any(|pattern| pattern.trim_matches(['^', '$', '.', '*']).is_empty());
         let matches_any_attempts = self
             .attempts
-            .is_some_and(|range| range.least.unwrap_or(0) <= 0 && range.most.is_none());
+            .is_some_and(|range| range.min.unwrap_or(0) <= 0 && range.max.is_none());
         let catch_all_flags = [
             ("type", matches_any_name(&self.message_types)),
             ("destination", matches_any_name(&self.destinations)),
@@ -189,13 +189,13 @@ impl MessageFilterArgs {
 
     /// Warns about an empty text in the filter of a list. It is not an error, because a list
     /// changes nothing.
-    pub fn warn_of_empty_text(&self, console: &mut Console) {
+    pub fn warn_about_empty_text(&self, console: &mut Console) {
         if let Some(flag) = self.empty_text_flag() {
             console.warn(&format!("`{flag}` is empty, so it matches every error"));
         }
     }
 
-    fn filter(self, settings: &Settings) -> Result<MessageFilter> {
+    fn into_filter(self, settings: &Settings) -> Result<MessageFilter> {
         if self
             .error_contains
             .iter()
@@ -319,16 +319,16 @@ impl DeadLetterFilterArgs {
     }
 
     /// Whether any condition other than the table can exclude rows.
-    pub fn narrows(&self) -> bool {
+    pub fn is_selective(&self) -> bool {
         let catch_all_flags = self.messages.catch_all_flags();
         self.conditions_by_flag()
             .keys()
             .any(|flag| !catch_all_flags.contains(&flag.as_str()))
     }
 
-    pub fn filter(self, settings: &Settings) -> Result<DeadLetterFilter> {
+    pub fn into_filter(self, settings: &Settings) -> Result<DeadLetterFilter> {
         Ok(DeadLetterFilter {
-            messages: self.messages.filter(settings)?,
+            messages: self.messages.into_filter(settings)?,
             tables: self.tables,
             statuses: self.statuses,
             generations: self.generations,
@@ -377,7 +377,7 @@ impl WorkFilterArgs {
     }
 
     /// Whether any condition other than the table can exclude rows.
-    pub fn narrows(&self) -> bool {
+    pub fn is_selective(&self) -> bool {
         let mut catch_all_flags = self.messages.catch_all_flags();
         if self.handlers.iter().any(Glob::matches_all) {
             catch_all_flags.push("handler");
@@ -391,10 +391,10 @@ impl WorkFilterArgs {
             .any(|flag| !catch_all_flags.contains(&flag.as_str()))
     }
 
-    pub fn filter(self, settings: &Settings) -> Result<WorkFilter> {
-        let mut messages = self.messages.filter(settings)?;
+    pub fn into_filter(self, settings: &Settings) -> Result<WorkFilter> {
+        let mut messages = self.messages.into_filter(settings)?;
         if self.min_attempts.is_some() {
-            messages.attempts.least = self.min_attempts;
+            messages.attempts.min = self.min_attempts;
         }
 
         Ok(WorkFilter {

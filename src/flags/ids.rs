@@ -11,7 +11,7 @@ use crate::base::text::escape_terminal;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::blocking::interruptible;
 use crate::input::ids::{IdList, MalformedEntry};
-use crate::input::records::unreadable;
+use crate::input::records::read_error;
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::Console;
 
@@ -68,7 +68,7 @@ impl IdArgs {
         }
 
         let malformed = std::mem::take(&mut list.malformed);
-        let (ids, duplicate_count) = list.distinct();
+        let (ids, duplicate_count) = list.into_distinct();
         if ids.is_empty() {
             return match malformed.first() {
                 Some(first) => Err(no_valid_id_error(first)),
@@ -134,7 +134,7 @@ pub fn open_id_source<'c>(
         return Ok(None);
     };
 
-    let file = interruptible(|| File::open(path)).map_err(|error| unreadable(path, error))?;
+    let file = interruptible(|| File::open(path)).map_err(|error| read_error(path, error))?;
     Ok(Some((path, Box::new(file))))
 }
 

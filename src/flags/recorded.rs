@@ -55,7 +55,7 @@ pub fn merge(groups: impl IntoIterator<Item = Value>) -> Value {
 }
 
 /// Restores recorded options. A value that cannot be read is a schema error (7).
-pub fn options<T: DeserializeOwned>(parameters: &Value) -> Result<T> {
+pub fn parse_options<T: DeserializeOwned>(parameters: &Value) -> Result<T> {
     T::deserialize(parameters)
         .map_err(|error| Error::schema("could not read the plan's options").because(error))
 }

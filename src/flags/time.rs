@@ -70,7 +70,7 @@ impl FutureTime {
     }
 
     /// The value to record: the resolved time, or the original text if it is not resolved yet.
-    pub fn recorded(&self) -> Option<String> {
+    pub fn to_recorded(&self) -> Option<String> {
         // Going through JSON gives the format in which times are stored.
         json!(self.at())
             .as_str()
@@ -95,7 +95,7 @@ pub fn parse_bound(flag: &str, text: Option<String>) -> Result<Option<TimeBound>
     // This machine's clock is good enough to tell which day `today` is.
     let now = Instant::from_unix_micros(chrono::Utc::now().timestamp_micros());
     let bound = TimeBound::parse(&text)
-        .and_then(|bound| bound.unless_skipped(now))
+        .and_then(|bound| bound.reject_dst_gap(now))
         .map_err(|problem| Error::usage(format!("{flag} '{text}': {problem}")))?;
     Ok(Some(bound))
 }

@@ -41,14 +41,14 @@ const SYMPTOM_CHECKS: [&str; 2] = ["oldest", "backlog"];
 
 /// A problem that needs an operator, with the command to start with.
 pub struct AttentionItem<'f> {
-    pub finding: &'f CheckResult,
+    pub result: &'f CheckResult,
     pub text: &'f str,
     pub command: SuggestedCommand,
     pub remedy: Option<&'f str>,
 }
 
 /// Lists what needs attention and is not acknowledged, most urgent first.
-pub fn needs(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
+pub fn list_items(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
     let mut items: Vec<AttentionItem<'_>> = results
         .iter()
         .filter(|result| result.effective_state() != CheckState::Ok)
@@ -57,7 +57,7 @@ pub fn needs(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
             let command =
                 SuggestedCommand::new(&advice.command).for_service(result.service.as_str());
             Some(AttentionItem {
-                finding: result,
+                result,
                 text: &advice.text,
                 command,
                 remedy: advice.remedy.as_deref(),
@@ -66,7 +66,7 @@ pub fn needs(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
         .collect();
 
     items.sort_by_key(|item| {
-        let result = item.finding;
+        let result = item.result;
         let urgency = CHECKS_BY_URGENCY
             .iter()
             .position(|name| *name == result.name);
@@ -84,20 +84,20 @@ pub struct PostponedWork {
     /// The check that would otherwise report this work.
     pub check: &'static str,
     /// Whether the check was acknowledged. Otherwise this is about held dead letters.
-    pub acknowledged: bool,
+    pub is_acknowledged: bool,
     pub text: String,
     pub command: SuggestedCommand,
 }
 
 /// Lists the dead letters that operators hold, and the acknowledged checks.
-pub fn postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
+pub fn list_postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
     let service = vitals.service.as_str();
     let mut postponed = Vec::new();
 
     if let Some(totals) = &vitals.dead_letters
         && let Some((count, oldest)) = totals.held_by_operators()
     {
-        let at_least = if vitals.parts.contains(&TablePart::DeadLetters) {
+        let at_least = if vitals.partial_tables.contains(&TablePart::DeadLetters) {
             "at least "
         } else {
             ""
@@ -105,7 +105,7 @@ pub fn postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
         let dead_letters = counted(count, "dead letter", "dead letters");
         postponed.push(PostponedWork {
             check: "dead-letters",
-            acknowledged: false,
+            is_acknowledged: false,
             text: format!(
                 "{at_least}{dead_letters}, oldest {}",
                 oldest.ago(vitals.now)
@@ -114,18 +114,18 @@ pub fn postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
         });
     }
 
-    for result in &vitals.findings {
-        let Some((record, terms)) = &result.acknowledged else {
+    for result in &vitals.check_results {
+        let Some((record, terms)) = &result.acknowledgement else {
             continue;
         };
         let (text, command) = match &result.advice {
             Some(advice) => (&advice.text, &advice.command),
             None => (&result.message, &result.command),
         };
-        let until = terms.until.relative_to(vitals.now);
+        let until = terms.expires_at.relative_to(vitals.now);
         postponed.push(PostponedWork {
             check: result.name,
-            acknowledged: true,
+            is_acknowledged: true,
             text: format!("{text} (acknowledged by {}, expires {until})", record.actor),
             command: SuggestedCommand::new(command).for_service(service),
         });
@@ -136,14 +136,14 @@ pub fn postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
 
 /// Describes what the service will retry automatically. Returns `None` if there is nothing, or if
 /// the service is not claiming work.
-pub fn automatic(vitals: &ServiceVitals) -> Option<String> {
-    if vitals.circumstances.as_ref()?.standstill().is_some() {
+pub fn describe_automatic_retries(vitals: &ServiceVitals) -> Option<String> {
+    if vitals.circumstances.as_ref()?.standstill_reason().is_some() {
         return None;
     }
 
     let stream_count = vitals
         .survey()
-        .map_or(0, |survey| survey.streams.resuming());
+        .map_or(0, |survey| survey.streams.resuming_count());
     let dead_letter_count = vitals
         .dead_letters
         .as_ref()
@@ -160,7 +160,7 @@ pub fn automatic(vitals: &ServiceVitals) -> Option<String> {
         return None;
     }
 
-    let at_least = if vitals.parts.is_empty() {
+    let at_least = if vitals.partial_tables.is_empty() {
         ""
     } else {
         "at least "
@@ -172,28 +172,28 @@ pub fn automatic(vitals: &ServiceVitals) -> Option<String> {
 }
 
 /// Returns the results of the checks that could not determine their state.
-pub fn unknown(results: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
+pub fn unknown_results(results: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
     results
         .iter()
         .filter(|result| result.effective_state() == CheckState::Unknown && !lacks_schema(result))
 }
 
 /// Returns the results of the checks that do not apply because this database lacks their schema.
-pub fn not_applicable(results: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
+pub fn inapplicable_results(results: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
     results.iter().filter(|result| lacks_schema(result))
 }
 
 fn lacks_schema(result: &CheckResult) -> bool {
-    result.failed == Some(ExitStatus::Schema)
+    result.error_status == Some(ExitStatus::Schema)
 }
 
 /// Builds report rows for the items that need attention, followed by the checks without a result.
-pub fn rows(results: &[CheckResult]) -> NestedRows {
+pub fn to_rows(results: &[CheckResult]) -> NestedRows {
     let mut rows = Vec::new();
-    for item in needs(results) {
-        rows.push(AttentionRow::new(item.finding, item.text, item.command));
+    for item in list_items(results) {
+        rows.push(AttentionRow::new(item.result, item.text, item.command));
     }
-    for result in unknown(results).chain(not_applicable(results)) {
+    for result in unknown_results(results).chain(inapplicable_results(results)) {
         if result.advice.is_none() {
             let command =
                 SuggestedCommand::new(&result.command).for_service(result.service.as_str());
@@ -233,7 +233,7 @@ pub const COLUMNS: &[Field<AttentionRow>] = &[
         "state",
         "warning, critical, or unknown if the check has no result",
     )
-    .with_cell(|row| row.state.word().into()),
+    .with_cell(|row| row.state.json_name().into()),
     Column::new("text", "description of the problem").with_cell(|row| row.text.clone().into()),
     Column::new("command", "the command to run first").with_cell(|row| row.command.line().into()),
     Column::new(
@@ -244,7 +244,7 @@ pub const COLUMNS: &[Field<AttentionRow>] = &[
     .with_cell(|row| row.remedy.clone().into()),
 ];
 
-pub const POSTPONED: &[Field<PostponedWork>] = &[
+pub const POSTPONED_COLUMNS: &[Field<PostponedWork>] = &[
     Column::new("check", "the `whizbang check` check that it belongs to")
         .with_cell(|row| row.check.into()),
     Column::new("text", "description of what was postponed")

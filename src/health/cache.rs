@@ -24,19 +24,19 @@ pub struct CheckOptions {
     /// Counts only dead letters that are at most this old.
     pub new_within: Option<Duration>,
     /// Whether the checks were requested by name.
-    pub named: bool,
+    pub requested_by_name: bool,
     /// Whether the results are for a human-readable report, rather than for a monitoring system.
-    pub for_people: bool,
+    pub is_human_readable: bool,
     /// Whether to look for the library's sagas.
-    pub library_sagas: bool,
+    pub include_library_sagas: bool,
     /// How many blocked streams to fetch individually.
-    pub streams: i64,
+    pub max_streams: i64,
     /// Whether to count the followers of blocked streams even without a suitable index.
-    pub followers: bool,
+    pub count_followers: bool,
     /// Whether to count dead letters per hour.
     pub dead_letters_by_hour: bool,
     /// The configured sagas, or the error from loading them.
-    pub definitions: CacheEntry<Vec<SagaDefinition>>,
+    pub saga_definitions: CacheEntry<Vec<SagaDefinition>>,
     /// The invariants, or the error from loading them.
     pub invariants: CacheEntry<Vec<Invariant>>,
 }
@@ -53,13 +53,13 @@ impl CheckOptions {
         Self {
             min_attempts,
             new_within: None,
-            named: false,
-            for_people: false,
-            library_sagas: context.settings.library_sagas.value,
-            streams: 1,
-            followers: false,
+            requested_by_name: false,
+            is_human_readable: false,
+            include_library_sagas: context.settings.library_sagas.value,
+            max_streams: 1,
+            count_followers: false,
             dead_letters_by_hour: false,
-            definitions: CacheEntry::from(sagas),
+            saga_definitions: CacheEntry::from(sagas),
             invariants: CacheEntry::from(context.invariants()),
         }
     }
@@ -70,7 +70,7 @@ impl CheckOptions {
 pub struct ServiceCache {
     pub options: CheckOptions,
     /// The large tables of which only a part was read.
-    pub parts: Vec<TablePart>,
+    pub partial_tables: Vec<TablePart>,
     sagas: CacheEntry<SagaCounts>,
     pub states: CacheEntry<WorkCountsByTable>,
     pub circumstances: CacheEntry<ServiceCircumstances>,
@@ -82,7 +82,7 @@ impl ServiceCache {
     pub fn new(options: CheckOptions) -> Self {
         Self {
             options,
-            parts: Vec::new(),
+            partial_tables: Vec::new(),
             sagas: CacheEntry::Empty,
             states: CacheEntry::Empty,
             circumstances: CacheEntry::Empty,
@@ -93,8 +93,8 @@ impl ServiceCache {
 
     pub async fn sagas(&mut self, tx: &mut ReadTx<'_>) -> Result<&SagaCounts> {
         if let CacheEntry::Empty = self.sagas {
-            self.sagas = CacheEntry::from(match self.options.definitions.get() {
-                Ok(definitions) => SagaCounts::count(tx, definitions).await,
+            self.sagas = CacheEntry::from(match self.options.saga_definitions.get() {
+                Ok(definitions) => SagaCounts::fetch(tx, definitions).await,
                 Err(error) => Err(error),
             });
         }
@@ -107,14 +107,15 @@ impl ServiceCache {
 
     pub async fn states(&mut self, tx: &mut ReadTx<'_>) -> Result<&WorkCountsByTable> {
         if let CacheEntry::Empty = self.states {
-            self.states = CacheEntry::from(overview::states(tx, self.options.min_attempts).await);
+            self.states =
+                CacheEntry::from(overview::count_by_state(tx, self.options.min_attempts).await);
         }
         self.states.get()
     }
 
     pub async fn circumstances(&mut self, tx: &mut ReadTx<'_>) -> Result<&ServiceCircumstances> {
         if let CacheEntry::Empty = self.circumstances {
-            self.circumstances = CacheEntry::from(streams::circumstances(tx).await);
+            self.circumstances = CacheEntry::from(streams::fetch_circumstances(tx).await);
         }
         self.circumstances.get()
     }
@@ -129,7 +130,7 @@ impl ServiceCache {
     async fn fetch_blocked_lanes(&mut self, tx: &mut ReadTx<'_>) -> Result<BlockedLanes> {
         // Reading a part of the outbox cannot show that the rest has no hidden rows, and counting
         // followers may scan all of it.
-        let is_complete = !self.parts.contains(&TablePart::Outbox);
+        let is_complete = !self.partial_tables.contains(&TablePart::Outbox);
         let tables_with_hidden_rows = self
             .states(tx)
             .await?
@@ -138,14 +139,14 @@ impl ServiceCache {
             .map(|(table, _)| *table)
             .collect();
         let filter = BlockedFilter {
-            hidden_in: is_complete.then_some(tables_with_hidden_rows),
-            count_followers: self.options.followers && is_complete,
+            tables_with_unindexed_rows: is_complete.then_some(tables_with_hidden_rows),
+            count_followers: self.options.count_followers && is_complete,
             ..BlockedFilter::default()
         };
 
-        let limit = self.options.streams;
+        let limit = self.options.max_streams;
         let circumstances = self.circumstances(tx).await?;
-        streams::blocked(tx, &filter, None, circumstances, limit).await
+        streams::find_blocked(tx, &filter, None, circumstances, limit).await
     }
 
     /// Returns the dead-letter totals. Fails with [`ExitStatus::Schema`] if the service keeps no
@@ -164,22 +165,22 @@ impl ServiceCache {
 #[derive(Debug, Default)]
 pub struct SagaCounts {
     /// The number of saga definitions.
-    pub kinds: usize,
+    pub definition_count: usize,
     /// The kind and id of each saga whose compensation failed.
-    pub failed: BTreeSet<(String, String)>,
+    pub failed_compensations: BTreeSet<(String, String)>,
     /// How many failed compensations appear as such in `saga list`. The others are known only from
     /// their repair record.
-    pub listed: usize,
+    pub listed_count: usize,
     /// How many sagas meet one of their definition's criteria for being stuck.
-    pub stuck: i64,
+    pub stuck_count: i64,
     /// One error message for each kind that could not be read.
-    pub unread: Vec<String>,
+    pub read_errors: Vec<String>,
 }
 
 impl SagaCounts {
-    pub(super) async fn count(tx: &mut ReadTx<'_>, definitions: &[SagaDefinition]) -> Result<Self> {
+    pub(super) async fn fetch(tx: &mut ReadTx<'_>, definitions: &[SagaDefinition]) -> Result<Self> {
         let mut counts = Self {
-            kinds: definitions.len(),
+            definition_count: definitions.len(),
             ..Self::default()
         };
         for definition in definitions {
@@ -192,26 +193,29 @@ impl SagaCounts {
         let now = tx.now();
         let name = &definition.name;
 
-        let scan = sagas::each_in_savepoint(tx, definition, |saga| {
+        let scan = sagas::for_each_in_savepoint(tx, definition, |saga| {
             if definition.status(&saga) == SagaStatus::CompensationFailed {
-                let is_new = self.failed.insert((name.clone(), saga.saga_id.clone()));
+                let is_new = self
+                    .failed_compensations
+                    .insert((name.clone(), saga.saga_id.clone()));
                 if is_new {
-                    self.listed += 1;
+                    self.listed_count += 1;
                 }
             }
             if let Some(judgement) = definition.judge(&saga, now)
                 && !judgement.reasons.is_empty()
             {
-                self.stuck += 1;
+                self.stuck_count += 1;
             }
         });
         if let Err(error) = scan.await? {
-            self.unread.push(error.with_causes());
+            self.read_errors.push(error.message_with_causes());
         }
 
-        for repair in repairs::for_sagas(tx, name, None).await? {
+        for repair in repairs::fetch_for_sagas(tx, name, None).await? {
             if repair.state == RepairState::CompensationFailed {
-                self.failed.insert((name.clone(), repair.saga_id));
+                self.failed_compensations
+                    .insert((name.clone(), repair.saga_id));
             }
         }
         Ok(())
@@ -237,7 +241,7 @@ impl<T> From<Result<T>> for CacheEntry<T> {
             Ok(value) => Self::Loaded(value),
             Err(error) => Self::Failed {
                 status: error.status(),
-                message: error.with_causes(),
+                message: error.message_with_causes(),
                 hints: error.hints().to_vec(),
             },
         }

@@ -79,18 +79,18 @@ pub struct CheckResult {
     pub name: &'static str,
     /// The state regardless of any acknowledgement.
     pub state: CheckState,
-    pub measured: Vec<Measurement>,
+    pub measurements: Vec<Measurement>,
     pub message: String,
     /// A command that shows the details, without the program name.
     pub command: String,
     /// What needs attention if the state is not OK.
     pub advice: Option<CheckAdvice>,
     /// The error's status if the check could not run.
-    pub failed: Option<ExitStatus>,
+    pub error_status: Option<ExitStatus>,
     /// The acknowledgement that currently silences this check.
-    pub acknowledged: Option<(Acknowledgement, AcknowledgedCheck)>,
+    pub acknowledgement: Option<(Acknowledgement, AcknowledgedCheck)>,
     /// Whether only a part of a very large table was counted.
-    pub partial: bool,
+    pub is_partial: bool,
 }
 
 impl CheckResult {
@@ -108,7 +108,7 @@ impl CheckResult {
                 .iter()
                 .map(|_| MeasuredValue::Unknown)
                 .collect(),
-            message: error.with_causes(),
+            message: error.message_with_causes(),
             command: "doctor".to_owned(),
             advice: None,
         });
@@ -134,13 +134,13 @@ impl CheckResult {
             service: service.to_owned(),
             name: check.name,
             state,
-            measured,
+            measurements: measured,
             message: reading.message,
             command: reading.command,
             advice: reading.advice,
-            failed,
-            acknowledged: None,
-            partial: false,
+            error_status: failed,
+            acknowledgement: None,
+            is_partial: false,
         }
     }
 
@@ -151,30 +151,30 @@ impl CheckResult {
             service: String::new(),
             name: "connection",
             state,
-            measured: Vec::new(),
-            message: error.with_causes(),
+            measurements: Vec::new(),
+            message: error.message_with_causes(),
             command: "doctor".to_owned(),
             advice: None,
-            failed: Some(error.status()),
-            acknowledged: None,
-            partial: false,
+            error_status: Some(error.status()),
+            acknowledgement: None,
+            is_partial: false,
         }
     }
 
     /// Judges the numbers again as lower bounds, because only a part of a table was counted.
     pub fn make_lower_bound(&mut self) {
-        self.partial = true;
+        self.is_partial = true;
         if self.state == CheckState::Ok {
             self.advice = None;
         }
 
-        for measurement in &mut self.measured {
+        for measurement in &mut self.measurements {
             measurement.value = measurement
                 .value
                 .number()
                 .map_or(MeasuredValue::Unknown, MeasuredValue::AtLeast);
         }
-        self.state = worst_state(&self.measured);
+        self.state = worst_state(&self.measurements);
 
         self.message = qualify_as_partial(&self.message);
         if let Some(advice) = &mut self.advice {
@@ -193,17 +193,17 @@ impl CheckResult {
 
     /// Makes the result UNKNOWN for `reason`. The numbers stay, because they describe what is
     /// visible.
-    pub fn withdraw(&mut self, reason: &str) {
+    pub fn mark_unknown(&mut self, reason: &str) {
         self.state = CheckState::Unknown;
         self.advice = None;
-        self.acknowledged = None;
+        self.acknowledgement = None;
         self.message = reason.to_owned();
         self.command = "doctor".to_owned();
     }
 
     /// The state that counts toward the overall result. An acknowledged check counts as OK.
     pub fn effective_state(&self) -> CheckState {
-        if self.acknowledged.is_some() {
+        if self.acknowledgement.is_some() {
             CheckState::Ok
         } else {
             self.state
@@ -225,13 +225,13 @@ impl CheckResult {
             return;
         }
 
-        if self.partial && now < terms.until {
+        if self.is_partial && now < terms.expires_at {
             // Only a full count would show whether the problem has grown since the acknowledgement.
             self.mark_not_fully_counted();
             self.advice = None;
             self.message.insert_str(0, "acknowledged; ");
-        } else if terms.holds(now, self.state, &self.measured) {
-            self.acknowledged = Some((record.clone(), terms));
+        } else if terms.is_in_effect(now, self.state, &self.measurements) {
+            self.acknowledgement = Some((record.clone(), terms));
         }
     }
 }
@@ -258,10 +258,10 @@ fn decode_terms(acknowledgement: &Acknowledgement) -> Option<AcknowledgedCheck> 
     let parameters = &acknowledgement.parameters;
     let time = |key: &str| parse_time(parameters[key].as_str()?, Instant::Infinity).ok();
     Some(AcknowledgedCheck {
-        state: CheckState::from_word(parameters["state"].as_str()?)?,
+        state: CheckState::from_json_name(parameters["state"].as_str()?)?,
         numbers: serde_json::from_value(parameters["numbers"].clone()).ok()?,
-        at: time("at")?,
-        until: time("until")?,
+        acknowledged_at: time("at")?,
+        expires_at: time("until")?,
     })
 }
 

@@ -21,7 +21,7 @@ pub struct CheckRound {
     /// The server's time when the round began.
     pub now: Instant,
     pub cache: ServiceCache,
-    pub findings: Vec<CheckResult>,
+    pub results: Vec<CheckResult>,
     remaining: VecDeque<&'static HealthCheck>,
     is_finished: bool,
 }
@@ -75,7 +75,7 @@ impl CheckRound {
             service: tx.capabilities().service.clone(),
             now: tx.now(),
             cache: ServiceCache::new(options.clone()),
-            findings: Vec::new(),
+            results: Vec::new(),
             remaining: selected.iter().copied().collect(),
             is_finished: false,
         };
@@ -84,14 +84,16 @@ impl CheckRound {
         let has_standby_check = selected
             .iter()
             .any(|check| check.name == standby::CHECK.name);
-        if tx.capabilities().standby && !has_standby_check {
+        if tx.capabilities().is_standby && !has_standby_check {
             round.remaining.push_front(&standby::CHECK);
         }
 
         for part in [TablePart::Outbox, TablePart::DeadLetters] {
-            let is_read = selected.iter().any(|check| check.part() == Some(part));
+            let is_read = selected
+                .iter()
+                .any(|check| check.table_part() == Some(part));
             if is_read && partial_reads::narrow(tx, part).await {
-                round.cache.parts.push(part);
+                round.cache.partial_tables.push(part);
             }
         }
         round
@@ -99,7 +101,7 @@ impl CheckRound {
 
     /// Sends all queries that do not depend on another's result in one round trip.
     async fn prefetch(&self, tx: &mut ReadTx<'_>) {
-        let mut queries = vec![checks::acknowledged_query(tx)];
+        let mut queries = vec![checks::acknowledgements_query(tx)];
         for check in &self.remaining {
             queries.extend((check.prefetch)(tx, &self.cache.options));
         }
@@ -120,14 +122,14 @@ impl CheckRound {
 
             let mut result = CheckResult::new(&self.service, check, overrides, reading);
             let is_partial = check
-                .part()
-                .is_some_and(|part| self.cache.parts.contains(&part));
-            if is_partial && result.failed.is_none() {
+                .table_part()
+                .is_some_and(|part| self.cache.partial_tables.contains(&part));
+            if is_partial && result.error_status.is_none() {
                 result.make_lower_bound();
             }
 
-            self.findings.push(result);
-            if tx.is_broken() {
+            self.results.push(result);
+            if tx.is_aborted() {
                 return;
             }
         }
@@ -139,7 +141,7 @@ impl CheckRound {
 
     async fn apply_acknowledgements(&mut self, tx: &mut ReadTx<'_>) {
         if self
-            .findings
+            .results
             .iter()
             .all(|result| result.state == CheckState::Ok)
         {
@@ -147,8 +149,8 @@ impl CheckRound {
         }
 
         // If the acknowledgements cannot be read, nothing is silenced.
-        if let Ok(acknowledgements) = checks::acknowledged(tx).await {
-            for result in &mut self.findings {
+        if let Ok(acknowledgements) = checks::fetch_acknowledgements(tx).await {
+            for result in &mut self.results {
                 result.apply_acknowledgement(&acknowledgements, tx.now());
             }
         }
@@ -159,22 +161,22 @@ impl CheckRound {
         let capabilities = tx.capabilities();
         let is_standby_check = |result: &CheckResult| result.name == standby::CHECK.name;
         let is_out_of_date = self
-            .findings
+            .results
             .iter()
             .any(|result| is_standby_check(result) && result.state != CheckState::Ok);
 
-        for result in &mut self.findings {
-            if is_standby_check(result) || result.failed.is_some() {
+        for result in &mut self.results {
+            if is_standby_check(result) || result.error_status.is_some() {
                 continue;
             }
 
             let is_ok = result.effective_state() == CheckState::Ok;
-            if is_ok && capabilities.partial_view {
-                result.withdraw("row-level security may hide rows from this role");
+            if is_ok && capabilities.has_partial_view {
+                result.mark_unknown("row-level security may hide rows from this role");
             } else if is_ok && is_out_of_date {
-                result.withdraw("the standby may be out of date");
-            } else if !is_ok && capabilities.standby && result.name == "roles" {
-                result.withdraw("a standby can't see which instances hold a role");
+                result.mark_unknown("the standby may be out of date");
+            } else if !is_ok && capabilities.is_standby && result.name == "roles" {
+                result.mark_unknown("a standby can't see which instances hold a role");
             }
         }
     }

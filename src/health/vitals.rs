@@ -3,9 +3,9 @@
 //! The data comes from the same checks as in `check`, so all four commands agree. If some of it is
 //! unreadable, the rest is still reported.
 
-use super::attention::unknown;
+use super::attention::unknown_results;
 use crate::base::instant::Instant;
-use crate::domain::diagnosis::{LaneSurvey, ServiceCircumstances, WaitCause, cause};
+use crate::domain::diagnosis::{LaneSurvey, ServiceCircumstances, WaitCause, diagnose_row};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::{Error, ExitStatus, Result};
@@ -21,10 +21,10 @@ pub struct ServiceVitals {
     pub service: String,
     /// The server's time when the checks began.
     pub now: Instant,
-    pub findings: Vec<CheckResult>,
+    pub check_results: Vec<CheckResult>,
     /// The large tables of which only a part was read. Their counts are lower bounds.
-    pub parts: Vec<TablePart>,
-    pub states: Option<WorkCountsByTable>,
+    pub partial_tables: Vec<TablePart>,
+    pub work_counts: Option<WorkCountsByTable>,
     pub circumstances: Option<ServiceCircumstances>,
     pub streams: Option<BlockedLanes>,
     /// The dead-letter totals, or `None` if they are unreadable or the service keeps none.
@@ -45,11 +45,11 @@ const MAX_FETCHED_STREAMS: i64 = 25;
 
 impl ServiceVitals {
     /// Returns the options that all human-readable reports share, so that they agree.
-    pub fn options(context: &Context<'_>, min_attempts: i32) -> CheckOptions {
+    pub fn check_options(context: &Context<'_>, min_attempts: i32) -> CheckOptions {
         CheckOptions {
-            streams: MAX_FETCHED_STREAMS,
-            followers: true,
-            for_people: true,
+            max_streams: MAX_FETCHED_STREAMS,
+            count_followers: true,
+            is_human_readable: true,
             ..CheckOptions::new(context, min_attempts)
         }
     }
@@ -70,7 +70,9 @@ impl ServiceVitals {
         let mut circumstances = value_or_record_error(&cache.circumstances, &mut errors);
         let streams = value_or_record_error(&cache.streams, &mut errors);
         if let (Some(circumstances), Some(streams)) = (&mut circumstances, &streams) {
-            circumstances.grouped.clone_from(&streams.grouped);
+            circumstances
+                .overdue_for_grouping
+                .clone_from(&streams.overdue_for_grouping);
         }
 
         let dead_letters = match cache.dead_letters.get() {
@@ -86,9 +88,9 @@ impl ServiceVitals {
         let mut vitals = Self {
             service: round.service,
             now: round.now,
-            findings: round.findings,
-            parts: round.cache.parts,
-            states,
+            check_results: round.results,
+            partial_tables: round.cache.partial_tables,
+            work_counts: states,
             circumstances,
             streams,
             dead_letters,
@@ -103,7 +105,7 @@ impl ServiceVitals {
         let Some(cause) = self.oldest_wait_cause() else {
             return;
         };
-        for result in &mut self.findings {
+        for result in &mut self.check_results {
             if result.name == "oldest"
                 && let Some(advice) = &mut result.advice
             {
@@ -120,10 +122,10 @@ impl ServiceVitals {
         let circumstances = self.circumstances.as_ref()?;
 
         let has_live_instance = circumstances.instances.iter().any(|instance| instance.live);
-        if !has_live_instance && self.standby().is_some() {
+        if !has_live_instance && self.standby_result().is_some() {
             return None;
         }
-        if let Some(standstill) = circumstances.standstill() {
+        if let Some(standstill) = circumstances.standstill_reason() {
             return Some(standstill);
         }
 
@@ -132,7 +134,7 @@ impl ServiceVitals {
         };
         if self.lanes().iter().any(blocks_oldest) {
             Some("they are blocked by another message in their stream")
-        } else if self.parts.contains(&TablePart::Outbox) {
+        } else if self.partial_tables.contains(&TablePart::Outbox) {
             None
         } else {
             Some("the instances are not keeping up")
@@ -152,26 +154,26 @@ impl ServiceVitals {
     /// Whether everything was checked, so that a report without problems can be trusted.
     pub fn is_complete(&self) -> bool {
         let is_loaded =
-            self.states.is_some() && self.circumstances.is_some() && self.streams.is_some();
-        is_loaded && unknown(&self.findings).next().is_none()
+            self.work_counts.is_some() && self.circumstances.is_some() && self.streams.is_some();
+        is_loaded && unknown_results(&self.check_results).next().is_none()
     }
 
     /// A table's row counts by state, or `None` if they could not be read.
-    pub fn table(&self, table: WorkTable) -> Option<WorkCounts> {
-        self.states.as_ref()?.get(&table).copied()
+    pub fn table_counts(&self, table: WorkTable) -> Option<WorkCounts> {
+        self.work_counts.as_ref()?.get(&table).copied()
     }
 
-    pub fn rows(&self, table: WorkTable, state: WorkState) -> Option<i64> {
-        Some(self.table(table)?.rows(state))
+    pub fn row_count(&self, table: WorkTable, state: WorkState) -> Option<i64> {
+        Some(self.table_counts(table)?.count_in(state))
     }
 
-    pub fn poison(&self, table: WorkTable) -> Option<i64> {
-        Some(self.table(table)?.poison)
+    pub fn poison_count(&self, table: WorkTable) -> Option<i64> {
+        Some(self.table_counts(table)?.poison)
     }
 
     /// When the table's oldest claimable row was stored.
     pub fn oldest_waiting(&self, table: WorkTable) -> Option<Instant> {
-        self.table(table)?.oldest_waiting
+        self.table_counts(table)?.oldest_waiting
     }
 
     /// The counts of blocked and stuck streams across all tables.
@@ -185,9 +187,11 @@ impl ServiceVitals {
     }
 
     /// Diagnoses why a lane's head is waiting. Returns `None` if the head cannot be read.
-    pub fn cause(&self, lane: &BlockedLaneHead) -> Option<WaitCause> {
+    pub fn diagnose_lane(&self, lane: &BlockedLaneHead) -> Option<WaitCause> {
         match (&lane.head, &self.circumstances) {
-            (DecodedRow::Read(head), Some(circumstances)) => Some(cause(head, circumstances)),
+            (DecodedRow::Read(head), Some(circumstances)) => {
+                Some(diagnose_row(head, circumstances))
+            }
             _ => None,
         }
     }
@@ -195,11 +199,11 @@ impl ServiceVitals {
     pub fn diagnosed_lanes(&self) -> impl Iterator<Item = DiagnosedLane> {
         self.lanes().iter().map(|lane| DiagnosedLane {
             lane: lane.clone(),
-            cause: self.cause(lane),
+            cause: self.diagnose_lane(lane),
         })
     }
 
-    pub fn last_heartbeat(&self) -> Option<Instant> {
+    pub fn last_heartbeat_at(&self) -> Option<Instant> {
         self.circumstances
             .as_ref()?
             .instances
@@ -209,22 +213,24 @@ impl ServiceVitals {
     }
 
     /// The result of the `standby` check, or `None` on a primary.
-    pub fn standby(&self) -> Option<&CheckResult> {
-        self.findings.iter().find(|result| result.name == "standby")
+    pub fn standby_result(&self) -> Option<&CheckResult> {
+        self.check_results
+            .iter()
+            .find(|result| result.name == "standby")
     }
 
     /// Counts the registered instances as `(live, gone)`. Returns `None` if that is unknown, as on
     /// a standby, which can't tell whether a silent instance is gone.
-    pub fn instances(&self) -> Option<(i64, i64)> {
+    pub fn instance_counts(&self) -> Option<(i64, i64)> {
         let instances = &self.circumstances.as_ref()?.instances;
         let live = instances.iter().filter(|instance| instance.live).count();
         let count = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
         let gone = instances.len() - live;
-        (gone == 0 || self.standby().is_none()).then(|| (count(live), count(gone)))
+        (gone == 0 || self.standby_result().is_none()).then(|| (count(live), count(gone)))
     }
 
     /// The exit code of the first error in any of these services, or success.
-    pub fn status<'v>(services: impl IntoIterator<Item = &'v Self>) -> ExitStatus {
+    pub fn exit_status<'v>(services: impl IntoIterator<Item = &'v Self>) -> ExitStatus {
         services
             .into_iter()
             .flat_map(|service| &service.errors)

@@ -12,7 +12,7 @@ static IS_READING: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
 /// Gives `signal` its default action during [`interruptible`]. Call this after installing a handler
 /// for it.
-pub fn stop_reading_on(signal: c_int) {
+pub fn interrupt_reads_on(signal: c_int) {
     // If this fails, the handler still sees the signal after the read.
     let _ = signal_hook::flag::register_conditional_default(signal, Arc::clone(&IS_READING));
 }

@@ -11,9 +11,9 @@ use serde::de::{DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use uuid::Uuid;
 
 use super::blocking::interruptible;
-use super::limits::{MALFORMED_IDS, MESSAGE_BYTES, exceeded};
-use super::records::{RecordReader, error_at, unreadable};
-use super::table::{TableHeader, same_name};
+use super::limits::{MAX_MALFORMED_IDS, MAX_MESSAGE_BYTES, describe_exceeded_limit};
+use super::records::{RecordReader, error_at, read_error};
+use super::table::{TableHeader, is_same_name};
 use super::unicode::utf8_reader;
 use crate::base::ids::parse_uuid;
 use crate::error::{Error, Result};
@@ -53,8 +53,8 @@ fn read_any_format(
     id_fields: &[&str],
     on_entry: &mut dyn FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
-    let source = utf8_reader(source).map_err(|error| unreadable(name, error))?;
-    let mut records = RecordReader::new(name, source, MESSAGE_BYTES)?;
+    let source = utf8_reader(source).map_err(|error| read_error(name, error))?;
+    let mut records = RecordReader::new(name, source, MAX_MESSAGE_BYTES)?;
     if !records.next_line()? {
         return Ok(());
     }
@@ -91,7 +91,7 @@ fn read_table<R: BufRead>(
     while records.next_record()? {
         let row = records
             .text()
-            .and_then(|text| header.fields(text))
+            .and_then(|text| header.parse_row(text))
             .map_err(|reason| records.error(None, &reason))?;
         if let Some(row) = row {
             let entry = row[id_column]
@@ -131,7 +131,7 @@ fn read_json<R: BufRead>(
     let source = LineCounter {
         source: records.into_remaining(),
         line: Rc::clone(&line),
-        bytes_left: MESSAGE_BYTES,
+        bytes_left: MAX_MESSAGE_BYTES,
     };
     let mut values = serde_json::Deserializer::from_reader(source);
 
@@ -186,11 +186,14 @@ impl<R: Read> Read for LineCounter<R> {
         self.line.set(self.line.get() + newline_count as u64);
 
         if newline_count > 0 {
-            self.bytes_left = MESSAGE_BYTES;
+            self.bytes_left = MAX_MESSAGE_BYTES;
         } else if bytes_read <= self.bytes_left {
             self.bytes_left -= bytes_read;
         } else {
-            return Err(io::Error::other(exceeded("the line", MESSAGE_BYTES)));
+            return Err(io::Error::other(describe_exceeded_limit(
+                "the line",
+                MAX_MESSAGE_BYTES,
+            )));
         }
         Ok(bytes_read)
     }
@@ -284,7 +287,7 @@ impl<'de> Visitor<'de> for IdVisitor<'_> {
             if let Some(rank) = self
                 .id_fields
                 .iter()
-                .position(|field| same_name(field, &key))
+                .position(|field| is_same_name(field, &key))
                 && best.as_ref().is_none_or(|(best_rank, _)| rank < *best_rank)
             {
                 if let serde_json::Value::String(id) = object.next_value()? {
@@ -335,7 +338,7 @@ impl IdList {
 
         if self.has_too_many_malformed() {
             return Err(Error::usage(format!(
-                "{name} has more than {MALFORMED_IDS} entries that are not ids"
+                "{name} has more than {MAX_MALFORMED_IDS} entries that are not ids"
             )));
         }
         Ok(())
@@ -365,7 +368,7 @@ impl IdList {
     }
 
     fn has_too_many_malformed(&self) -> bool {
-        self.malformed.len() > MALFORMED_IDS
+        self.malformed.len() > MAX_MALFORMED_IDS
     }
 
     /// Reads the ids in one argument or line, ignoring list punctuation and numbering.
@@ -398,7 +401,7 @@ impl IdList {
 
     /// Returns each id once, in order of first occurrence, and the number of ids that were
     /// repeated.
-    pub fn distinct(self) -> (Vec<Uuid>, usize) {
+    pub fn into_distinct(self) -> (Vec<Uuid>, usize) {
         let mut ids = self.ids;
         let mut indexes: Vec<usize> = (0..ids.len()).collect();
         indexes.sort_unstable_by_key(|&index| (ids[index], index));
@@ -439,14 +442,14 @@ mod tests {
             .filter_map(|malformed| malformed.line)
             .collect();
 
-        Ok((list.distinct().0, lines))
+        Ok((list.into_distinct().0, lines))
     }
 
     #[test]
     fn too_many_malformed_entries_are_refused() {
-        let (_, malformed_lines) = read("x\n".repeat(MALFORMED_IDS).as_bytes()).unwrap();
-        assert_eq!(malformed_lines.len(), MALFORMED_IDS);
-        assert!(read("x ".repeat(MALFORMED_IDS + 1).as_bytes()).is_err());
+        let (_, malformed_lines) = read("x\n".repeat(MAX_MALFORMED_IDS).as_bytes()).unwrap();
+        assert_eq!(malformed_lines.len(), MAX_MALFORMED_IDS);
+        assert!(read("x ".repeat(MAX_MALFORMED_IDS + 1).as_bytes()).is_err());
     }
 
     #[test]
@@ -556,7 +559,7 @@ mod tests {
             }]
         );
         assert_eq!(
-            list.distinct(),
+            list.into_distinct(),
             (vec![A.parse().unwrap(), B.parse().unwrap()], 1)
         );
     }

@@ -13,26 +13,26 @@ const MIB: usize = 1024 * 1024;
 
 /// The limit for a message body, and for a line that may hold a whole dead letter or list of ids.
 /// Brokers allow up to 100 MB.
-pub const MESSAGE_BYTES: usize = 128 * MIB;
+pub const MAX_MESSAGE_BYTES: usize = 128 * MIB;
 /// The limit for standard input when it is buffered for use with several databases.
-pub const SHARED_INPUT_BYTES: usize = 1024 * MIB;
+pub const MAX_SHARED_INPUT_BYTES: usize = 1024 * MIB;
 /// The limit for a row of a payment provider's report.
-pub const LEDGER_ROW_BYTES: usize = MIB;
+pub const MAX_LEDGER_ROW_BYTES: usize = MIB;
 /// The limit for the header line of a table.
-pub const HEADING_BYTES: usize = 64 * 1024;
+pub const MAX_HEADER_BYTES: usize = 64 * 1024;
 /// The maximum number of columns in a table, which is also the maximum in a spreadsheet.
-pub const COLUMNS: usize = 16_384;
+pub const MAX_COLUMNS: usize = 16_384;
 /// The maximum number of entries in an id list that are not ids.
-pub const MALFORMED_IDS: usize = 100_000;
+pub const MAX_MALFORMED_IDS: usize = 100_000;
 /// The limit for the configuration, a runbook, a password file or a connection service file.
-pub const SETTINGS_BYTES: usize = MIB;
+pub const MAX_SETTINGS_BYTES: usize = MIB;
 /// The limit for a file of certificates or a private key.
-pub const CERTIFICATE_BYTES: usize = 16 * MIB;
+pub const MAX_CERTIFICATE_BYTES: usize = 16 * MIB;
 /// The maximum number of errors that are reported for one TOML file.
-pub const REPORTED_MISTAKES: usize = 100;
+pub const MAX_REPORTED_ERRORS: usize = 100;
 
 /// Formats the message that `subject` exceeds `limit` bytes.
-pub fn exceeded(subject: &str, limit: usize) -> String {
+pub fn describe_exceeded_limit(subject: &str, limit: usize) -> String {
     let size = if limit >= MIB {
         format!("{} MiB", limit / MIB)
     } else {
@@ -48,7 +48,7 @@ pub fn read_bytes(source: impl Read, limit: usize) -> io::Result<Vec<u8>> {
     if bytes.len() > limit {
         return Err(io::Error::new(
             io::ErrorKind::FileTooLarge,
-            exceeded("its size", limit),
+            describe_exceeded_limit("its size", limit),
         ));
     }
     Ok(bytes)

@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead, Read};
 
-use super::limits::exceeded;
+use super::limits::describe_exceeded_limit;
 use super::unicode::{BYTE_ORDER_MARK, SAVE_AS_UTF8_HINT};
 use crate::base::text::abbreviate;
 use crate::error::{Error, Result};
@@ -30,7 +30,7 @@ impl<R: BufRead> RecordReader<R> {
     /// `name` identifies the source in error messages. A record of more than `limit` bytes is an
     /// error.
     pub fn new(name: &str, mut source: R, limit: usize) -> Result<Self> {
-        let head = source.fill_buf().map_err(|error| unreadable(name, error))?;
+        let head = source.fill_buf().map_err(|error| read_error(name, error))?;
         let terminator = detect_terminator(head);
         let start = if head.starts_with(BYTE_ORDER_MARK) {
             BYTE_ORDER_MARK.len()
@@ -90,7 +90,7 @@ impl<R: BufRead> RecordReader<R> {
                 .by_ref()
                 .take(max_bytes)
                 .read_until(self.terminator, &mut self.buffer)
-                .map_err(|error| unreadable(&self.name, error))?;
+                .map_err(|error| read_error(&self.name, error))?;
             if bytes_read == 0 {
                 return Ok(());
             }
@@ -101,7 +101,7 @@ impl<R: BufRead> RecordReader<R> {
                 } else {
                     "a quotation mark is missing, or the row"
                 };
-                return Err(self.error(None, &exceeded(subject, self.limit)));
+                return Err(self.error(None, &describe_exceeded_limit(subject, self.limit)));
             }
 
             self.line_count += 1;
@@ -121,7 +121,7 @@ impl<R: BufRead> RecordReader<R> {
             let head = self
                 .source
                 .fill_buf()
-                .map_err(|error| unreadable(&self.name, error))?;
+                .map_err(|error| read_error(&self.name, error))?;
             let whitespace_length = head
                 .iter()
                 .take_while(|byte| byte.is_ascii_whitespace())
@@ -158,7 +158,7 @@ impl<R: BufRead> RecordReader<R> {
     }
 
     /// The record's offset and length in bytes.
-    pub fn bytes(&self) -> (u64, usize) {
+    pub fn byte_span(&self) -> (u64, usize) {
         (self.start, self.buffer.len())
     }
 
@@ -211,7 +211,7 @@ pub fn error_at(name: &str, line: u64, column: Option<&str>, reason: &str) -> Er
     ))
 }
 
-pub fn unreadable(name: &str, error: io::Error) -> Error {
+pub fn read_error(name: &str, error: io::Error) -> Error {
     Error::usage(format!("cannot read {name}: {error}"))
 }
 
@@ -242,7 +242,7 @@ mod tests {
             let mut records = RecordReader::new("x", text.as_bytes(), 100).unwrap();
             let mut actual = Vec::new();
             while records.next_record().unwrap() {
-                let (start, length) = records.bytes();
+                let (start, length) = records.byte_span();
                 let start = usize::try_from(start).unwrap();
                 assert_eq!(
                     super::text(&text.as_bytes()[start..start + length]),

@@ -5,7 +5,7 @@
 
 use std::io::BufRead;
 
-use super::limits::{COLUMNS, HEADING_BYTES, exceeded};
+use super::limits::{MAX_COLUMNS, MAX_HEADER_BYTES, describe_exceeded_limit};
 use super::records::{RecordReader, error_at};
 use crate::base::text::{abbreviate, counted};
 use crate::error::{Error, Result};
@@ -75,8 +75,11 @@ impl TableHeader {
             if !records.next_line()? {
                 break;
             }
-            if records.record().len() > HEADING_BYTES {
-                return Err(records.error(None, &exceeded("the header", HEADING_BYTES)));
+            if records.record().len() > MAX_HEADER_BYTES {
+                return Err(records.error(
+                    None,
+                    &describe_exceeded_limit("the header", MAX_HEADER_BYTES),
+                ));
             }
 
             let line = records
@@ -126,7 +129,7 @@ impl TableHeader {
 
     /// Parses a header, and returns it with the index of the first of `columns` that it contains.
     pub fn parse_with_any_of(line: &str, columns: &[&str]) -> Option<(Self, usize)> {
-        if line.len() > HEADING_BYTES {
+        if line.len() > MAX_HEADER_BYTES {
             return None;
         }
 
@@ -174,7 +177,11 @@ impl TableHeader {
     /// The index of a column, ignoring case and word separators.
     pub fn index_of(&self, name: &str) -> Option<usize> {
         let exact = self.names.iter().position(|column| column == name);
-        exact.or_else(|| self.names.iter().position(|column| same_name(column, name)))
+        exact.or_else(|| {
+            self.names
+                .iter()
+                .position(|column| is_same_name(column, name))
+        })
     }
 
     /// Whether a name may mean either of two columns.
@@ -184,7 +191,10 @@ impl TableHeader {
             return exact > 1;
         }
 
-        let similar = self.names.iter().filter(|column| same_name(column, name));
+        let similar = self
+            .names
+            .iter()
+            .filter(|column| is_same_name(column, name));
         similar.count() > 1
     }
 
@@ -199,7 +209,7 @@ impl TableHeader {
 
     /// Splits a record into one field per column, or returns `None` if all are empty. An unquoted
     /// empty field is NULL.
-    pub fn fields(&self, record: &str) -> Result<Option<Vec<Option<String>>>, String> {
+    pub fn parse_row(&self, record: &str) -> Result<Option<Vec<Option<String>>>, String> {
         let mut fields = split_fields(record, self.separator)?;
         if fields.iter().flatten().all(|field| field.trim().is_empty()) {
             return Ok(None);
@@ -222,7 +232,7 @@ impl TableHeader {
 }
 
 /// Compares names, ignoring case and word separators.
-pub fn same_name(left: &str, right: &str) -> bool {
+pub fn is_same_name(left: &str, right: &str) -> bool {
     let normalize = |name: &str| -> String {
         name.chars()
             .filter(|c| c.is_alphanumeric())
@@ -238,8 +248,8 @@ fn split_fields(text: &str, separator: Separator) -> Result<Vec<Option<String>>,
     let mut fields = Vec::new();
     let mut rest = text;
     loop {
-        if fields.len() == COLUMNS {
-            return Err(format!("the row has more than {COLUMNS} fields"));
+        if fields.len() == MAX_COLUMNS {
+            return Err(format!("the row has more than {MAX_COLUMNS} fields"));
         }
         if separator.padded {
             rest = rest.strip_prefix(' ').unwrap_or(rest);
@@ -295,12 +305,12 @@ mod tests {
 
     fn read(text: &str, required: &[&str]) -> Result<(TableHeader, Vec<Row>), String> {
         let to_message = |error: Error| error.to_string();
-        let mut records =
-            RecordReader::new("x.csv", text.as_bytes(), 2 * HEADING_BYTES).map_err(to_message)?;
+        let mut records = RecordReader::new("x.csv", text.as_bytes(), 2 * MAX_HEADER_BYTES)
+            .map_err(to_message)?;
         let header = TableHeader::find(&mut records, required).map_err(to_message)?;
         let mut rows = Vec::new();
         while records.next_record().map_err(to_message)? {
-            rows.extend(header.fields(records.text()?)?);
+            rows.extend(header.parse_row(records.text()?)?);
         }
         Ok((header, rows))
     }
@@ -308,12 +318,12 @@ mod tests {
     #[test]
     fn header_size_and_column_count_are_limited() {
         let header = |bytes: usize| format!("id,{}\n", "a".repeat(bytes - 4));
-        assert!(read(&header(HEADING_BYTES), &["id"]).is_ok());
-        assert!(read(&header(HEADING_BYTES + 1), &["id"]).is_err());
+        assert!(read(&header(MAX_HEADER_BYTES), &["id"]).is_ok());
+        assert!(read(&header(MAX_HEADER_BYTES + 1), &["id"]).is_err());
 
         let row = |fields: usize| format!("id,a\n7{}\n", ",".repeat(fields - 1));
-        assert!(read(&row(COLUMNS), &["id"]).is_ok());
-        assert!(read(&row(COLUMNS + 1), &["id"]).is_err());
+        assert!(read(&row(MAX_COLUMNS), &["id"]).is_ok());
+        assert!(read(&row(MAX_COLUMNS + 1), &["id"]).is_err());
     }
 
     #[test]

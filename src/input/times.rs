@@ -15,7 +15,7 @@ static TIMESTAMP_WITH_OFFSET: LazyLock<Option<Regex>> = LazyLock::new(|| {
 });
 
 /// Accepts `infinity`, or a timestamp in year-month-day order with an offset.
-pub fn check(text: &str) -> Result<(), String> {
+pub fn validate_timestamp(text: &str) -> Result<(), String> {
     let has_offset = TIMESTAMP_WITH_OFFSET
         .as_ref()
         .is_some_and(|regex| regex.is_match(text));
@@ -43,7 +43,7 @@ mod tests {
             "infinity",
             "-infinity",
         ] {
-            assert_eq!(check(text), Ok(()), "{text}");
+            assert_eq!(validate_timestamp(text), Ok(()), "{text}");
         }
 
         for text in [
@@ -56,7 +56,7 @@ mod tests {
             "yesterday",
         ] {
             assert!(
-                check(text)
+                validate_timestamp(text)
                     .unwrap_err()
                     .contains("2026-12-22T21:00:00+00:00"),
                 "{text}"

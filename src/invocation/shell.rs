@@ -84,7 +84,7 @@ impl CommandLine {
         }
     }
 
-    pub fn has(&self, flag: &str) -> bool {
+    pub fn has_flag(&self, flag: &str) -> bool {
         self.position(flag).is_some()
     }
 

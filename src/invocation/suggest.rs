@@ -36,7 +36,7 @@ fn canonical_name(program: Option<&OsString>) -> &'static str {
 }
 
 /// The program name to print.
-pub fn program() -> &'static str {
+pub fn program_name() -> &'static str {
     PROGRAM.get().copied().unwrap_or(PROGRAM_NAMES[0])
 }
 
@@ -51,19 +51,19 @@ pub fn set_interactive(interactive: bool) {
 /// Substitutes the program name in a help page. A plain replacement is safe, because help pages use
 /// `whizbang` only as the program name.
 pub fn with_program_name(page: &str) -> String {
-    page.replace("whizbang ", &format!("{} ", program()))
+    page.replace("whizbang ", &format!("{} ", program_name()))
 }
 
 thread_local! {
     /// The connection that printed commands use. It is per thread, because each database of a fleet
     /// runs in its own thread.
-    static CONNECTION: RefCell<Connection> = RefCell::default();
+    static CONNECTION: RefCell<ConnectionFlags> = RefCell::default();
 }
 
 /// The flags that select the database and services, which suggested commands repeat.
 #[derive(Clone, Debug, Default, serde::Deserialize, serde::Serialize)]
 #[serde(default)]
-pub struct Connection {
+pub struct ConnectionFlags {
     pub profile: Option<String>,
     /// The value of `--fleet`. It is printed only if there is no profile.
     pub fleet: Option<String>,
@@ -78,7 +78,7 @@ pub struct Connection {
     pub partial_view: bool,
 }
 
-impl Connection {
+impl ConnectionFlags {
     /// Makes the commands that this thread prints use this connection.
     pub fn set_for_thread(self) {
         CONNECTION.set(self);
@@ -191,19 +191,20 @@ impl SuggestedCommand {
             &connection.format_flags(self.service.as_deref()),
         );
 
-        let needs_reason =
-            (effect == CommandEffect::Changes || line.has("--ack")) && !line.has("--dry-run");
-        if needs_reason && !line.has("--reason") && !PROMPTS_FOR_REASON.load(Ordering::Relaxed) {
+        let needs_reason = (effect == CommandEffect::Changes || line.has_flag("--ack"))
+            && !line.has_flag("--dry-run");
+        if needs_reason && !line.has_flag("--reason") && !PROMPTS_FOR_REASON.load(Ordering::Relaxed)
+        {
             line.push("--reason '..'");
         }
 
-        format!("{} {}", program(), line.text())
+        format!("{} {}", program_name(), line.text())
     }
 
     /// The connection that this command addresses.
-    fn connection(&self, effect: CommandEffect) -> Connection {
+    fn connection(&self, effect: CommandEffect) -> ConnectionFlags {
         let mut connection = if effect == CommandEffect::Local {
-            Connection::default()
+            ConnectionFlags::default()
         } else {
             CONNECTION.with_borrow(Clone::clone)
         };
@@ -262,20 +263,20 @@ mod tests {
 
     #[test]
     fn printed_flags_reproduce_the_connection() {
-        let one_schema = Connection {
+        let one_schema = ConnectionFlags {
             profile: Some("a b".to_owned()),
             schemas: vec!["svc".to_owned()],
-            ..Connection::default()
+            ..ConnectionFlags::default()
         };
         assert_eq!(
             one_schema.format_flags(None),
             " --profile 'a b' --schema svc"
         );
 
-        let all_schemas = Connection {
+        let all_schemas = ConnectionFlags {
             secret_url: true,
             all_schemas: true,
-            ..Connection::default()
+            ..ConnectionFlags::default()
         };
         assert_eq!(
             all_schemas.format_flags(Some("billing")),
@@ -283,6 +284,6 @@ mod tests {
         );
         assert_eq!(all_schemas.format_flags(None), " --database-url '..'");
         assert_eq!(all_schemas.format_flags(Some("")), " --database-url '..'");
-        assert_eq!(Connection::default().format_flags(Some("billing")), "");
+        assert_eq!(ConnectionFlags::default().format_flags(Some("billing")), "");
     }
 }

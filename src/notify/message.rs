@@ -25,7 +25,7 @@ enum MessageBlock {
 }
 
 /// Renders the request body, with as many problems and notes as the size limit allows.
-pub(super) fn body(format: WebhookFormat, alert: &Alert, event: AlertEvent) -> String {
+pub(super) fn render_body(format: WebhookFormat, alert: &Alert, event: AlertEvent) -> String {
     let mut alert = alert.clone();
     alert.problems.sort_by_key(|problem| Reverse(problem.state));
     alert.tenants.retain(|(_, count)| *count > 0);
@@ -188,7 +188,7 @@ fn teams_text(text: &str, style_key: &str, style_value: &str) -> Value {
 fn render_json(alert: &Alert, event: AlertEvent, max_entries: usize) -> Value {
     let problems = alert.problems.iter().take(max_entries).map(|problem| {
         json!({
-            "state": problem.state.word(),
+            "state": problem.state.json_name(),
             "text": to_short_line(&problem.text),
             "command": problem.command.as_deref().map(to_short_line),
         })
@@ -210,7 +210,7 @@ fn render_json(alert: &Alert, event: AlertEvent, max_entries: usize) -> Value {
         "event": <&str>::from(event),
         "source": alert.source,
         "subject": to_short_line(&alert.subject),
-        "state": alert.state().word(),
+        "state": alert.state().json_name(),
         "title": format_title(alert, event),
         "problems": problems.collect::<Vec<_>>(),
         "tenants": tenants.collect::<Vec<_>>(),
@@ -250,7 +250,7 @@ mod tests {
                 WebhookFormat::Teams,
                 WebhookFormat::Json,
             ] {
-                let body = body(format, &alert, AlertEvent::Problem);
+                let body = render_body(format, &alert, AlertEvent::Problem);
                 assert!(body.len() <= 28_000);
                 assert!(body.contains("more not shown") || body.contains("omitted"));
 

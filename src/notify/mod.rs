@@ -18,7 +18,7 @@ use crate::invocation::suggest::command;
 use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::session::launch::Launch;
-use crate::settings::{Webhook, configured_redactor, fleet_profiles};
+use crate::settings::{Webhook, load_fleet_profiles, load_redactor};
 use crate::store::service::health::incident;
 
 /// The timeout for each connection to the database.
@@ -101,7 +101,7 @@ fn failure_alert(options: &NotifyOptions, error: &Error, launch: &Launch) -> Ale
         key: Some("error".to_owned()),
         state: CheckState::Unknown,
         count: 0,
-        text: error.with_causes(),
+        text: error.message_with_causes(),
         command: Some(command!("doctor").line()),
     };
 
@@ -162,7 +162,7 @@ impl Notifier<'_> {
         if let Err(error) = result {
             self.console.warn(&format!(
                 "the next run may post again, because this post can't be recorded: {}",
-                error.with_causes()
+                error.message_with_causes()
             ));
         }
     }
@@ -181,7 +181,7 @@ impl Notifier<'_> {
             }
             Err(error) => {
                 let webhook = self.webhook;
-                let cause = error.with_causes();
+                let cause = error.message_with_causes();
                 self.console.warn(&format!(
                     "problems are posted to {webhook} on every run, because whizbang can't record \
                      what it sent: {cause}"
@@ -211,7 +211,7 @@ impl Notifier<'_> {
             Some(event) => match self.post(alert, event, &previous) {
                 Ok(()) => self.console.note(&format!("posted to {webhook}")),
                 Err(PostFailure { error, not_before }) => {
-                    let cause = error.with_causes();
+                    let cause = error.message_with_causes();
                     self.console
                         .warn(&format!("could not post to {webhook}: {cause}"));
                     // The next run still sees the old state, so it tries again.
@@ -235,7 +235,7 @@ impl Notifier<'_> {
             self.console.warn(&format!(
                 "problems could not be posted to {}: {}",
                 self.webhook,
-                error.with_causes()
+                error.message_with_causes()
             ));
         }
     }
@@ -263,10 +263,10 @@ impl Notifier<'_> {
                 .unwrap_or_default();
         }
 
-        alert.redact(&configured_redactor(env).unwrap_or_default());
+        alert.redact(&load_redactor(env).unwrap_or_default());
 
-        let url = webhook.url(env)?;
-        let body = message::body(webhook.format(), &alert, event);
+        let url = webhook.resolve_url(env)?;
+        let body = message::render_body(webhook.format(), &alert, event);
         post::post(&url, &body, previous.not_before)
     }
 
@@ -283,7 +283,7 @@ impl Notifier<'_> {
         let flags = &mut launch.globals.connection;
         flags.timeout = Some(DATABASE_TIMEOUT);
         if let Some(fleet) = flags.fleet.take() {
-            flags.profile = fleet_profiles(&fleet, &launch.env)?.into_iter().next();
+            flags.profile = load_fleet_profiles(&fleet, &launch.env)?.into_iter().next();
         }
 
         // The command has already printed the warnings about the connection.
@@ -294,12 +294,12 @@ impl Notifier<'_> {
 
 /// Fetches the tenants that have the most recent dead letters, with their unrecovered counts.
 async fn fetch_affected_tenants(context: &mut Context<'_>) -> Result<Vec<(String, i64)>> {
-    context.store.limit_statements(TENANTS_TIMEOUT);
+    context.store.set_statement_timeout(TENANTS_TIMEOUT);
     let affected = context
         .store
         .read_each(async |tx| {
             match TimeWindow::new(tx.now().saturating_sub(TENANTS_PERIOD), tx.now()) {
-                Some(window) => incident::affected(tx, &window, MAX_TENANTS).await,
+                Some(window) => incident::list_affected_customers(tx, &window, MAX_TENANTS).await,
                 None => Ok(Vec::new()),
             }
         })

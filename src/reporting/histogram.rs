@@ -31,7 +31,10 @@ pub struct HistogramBar {
 }
 
 /// Defines the report of a histogram. `doc` describes one row.
-pub const fn kind(name: &'static str, doc: &'static str) -> ReportKind<InService<HistogramBar>> {
+pub const fn report_kind(
+    name: &'static str,
+    doc: &'static str,
+) -> ReportKind<InService<HistogramBar>> {
     ReportKind {
         name,
         version: 1,
@@ -149,7 +152,7 @@ pub fn print(
         let hidden_rows = total - bars.iter().map(|bar| bar.group.count).sum::<i64>();
         context
             .console
-            .mention_more_groups(format!("{hidden_groups} (rows: {hidden_rows})"));
+            .note_omitted_groups(format!("{hidden_groups} (rows: {hidden_rows})"));
     }
     if group_by == "tenant"
         && let Some(bar) = bars.iter().find(|bar| bar.group.key.is_none())

@@ -10,15 +10,15 @@ use crate::flags::at_least::at_least;
 use crate::output::format::{
     Cell, Column, ColumnSelection, InService, PageInfo, ReportKind, Summary,
 };
-use crate::output::terminal::output_failure;
+use crate::output::terminal::output_error;
 use crate::reporting::next_steps::{self, NextStep};
-use crate::session::context::{Context, with_left_out};
+use crate::session::context::{Context, add_omissions};
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{DecodedRow, ReadTx, Store, UnreadableRow};
 
 /// The most rows that one transaction fetches, so that memory does not grow with `--limit`.
 const CHUNK_SIZE: u64 = 500;
-/// The chunk size for lists where [`PagedList::keep`] drops most rows. It stays small because rows
+/// The chunk size for lists where [`PagedList::matches_filter`] drops most rows. It stays small because rows
 /// are judged while the transaction is open.
 const MAX_CHUNK_SIZE: u64 = 1_000;
 
@@ -40,11 +40,11 @@ pub struct PageArgs {
 
 impl PageArgs {
     /// The exit code of a list that showed `count` rows.
-    pub fn status(&self, context: &Context<'_>, count: u64) -> ExitStatus {
+    pub fn exit_status(&self, context: &Context<'_>, count: u64) -> ExitStatus {
         if self.fail_if_found && count > 0 {
             ExitStatus::Found
         } else {
-            context.status_of_list(count)
+            context.list_exit_status(count)
         }
     }
 }
@@ -79,7 +79,7 @@ pub trait PagedList {
         async_fn_in_trait,
         reason = "only ever called with static dispatch on one thread"
     )]
-    async fn page(
+    async fn fetch_page(
         &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<Self::Key>>,
@@ -95,21 +95,21 @@ pub trait PagedList {
 
     /// Whether a cursor belongs to the requested sort order. Only lists with several orders need
     /// this.
-    fn in_order(&self, _key: &Self::Key) -> bool {
+    fn matches_sort_order(&self, _key: &Self::Key) -> bool {
         true
     }
 
     /// Whether a row passes the part of the filter that the database cannot evaluate.
-    fn keep(&self, _row: &Self::Row) -> bool {
+    fn matches_filter(&self, _row: &Self::Row) -> bool {
         true
     }
 
     fn key(&self, row: &Self::Row) -> Self::Key;
 
-    fn line(&self, row: Self::Row) -> DecodedRow<Self::Line>;
+    fn to_line(&self, row: Self::Row) -> DecodedRow<Self::Line>;
 
     /// The schema that holds the rows. If several services share it, its rows are shown only once.
-    fn home(&self, capabilities: &Capabilities) -> String {
+    fn source_schema(&self, capabilities: &Capabilities) -> String {
         capabilities.service.clone()
     }
 
@@ -119,7 +119,7 @@ pub trait PagedList {
     }
 
     /// Called for each row that is shown.
-    fn note_shown(&mut self, _row: &Self::Row) {}
+    fn on_row_shown(&mut self, _row: &Self::Row) {}
 
     /// Returns the cells that are known even if the row is unreadable, each with its column.
     fn known_cells(&self, _row: &Self::Row) -> Vec<(&'static str, Cell)> {
@@ -174,7 +174,7 @@ pub async fn run<L: PagedList>(
     context.console.offer_next_page(&page);
     next_steps::print(context.console, &steps);
 
-    Ok(page_args.status(context, page.count))
+    Ok(page_args.exit_status(context, page.count))
 }
 
 fn decode_cursor<L: PagedList>(list: &L, page_args: &PageArgs) -> Result<Option<(L::Key, String)>> {
@@ -185,7 +185,7 @@ fn decode_cursor<L: PagedList>(list: &L, page_args: &PageArgs) -> Result<Option<
     let (key, cursor_service) = cursor.decode::<L::Key>().map_err(|error| {
         Error::usage(error.to_string()).hint("use a cursor printed by this same list")
     })?;
-    if !list.in_order(&key) {
+    if !list.matches_sort_order(&key) {
         return Err(
             Error::usage("the cursor was created with a different sort order")
                 .hint("use the same --sort as for the previous page"),
@@ -212,7 +212,7 @@ async fn print_page<L: PagedList>(
     context.adopt_server_clock();
 
     let Context { console, store, .. } = context;
-    let mut writer = console.report(list.kind())?;
+    let mut writer = console.begin_report(list.kind())?;
     let mut next = None;
     let mut warnings = Vec::new();
     let mut steps = Vec::new();
@@ -220,13 +220,18 @@ async fn print_page<L: PagedList>(
         let is_last_chunk = rows.len() as u64 <= pager.chunk_size;
         // When most rows are dropped, fetch larger chunks: the server may have to scan all rows for
         // each one.
-        if rows.iter().filter(|(_, row)| list.keep(row)).count() <= rows.len() / 2 {
+        if rows
+            .iter()
+            .filter(|(_, row)| list.matches_filter(row))
+            .count()
+            <= rows.len() / 2
+        {
             pager.chunk_size = (pager.chunk_size * 8).min(MAX_CHUNK_SIZE);
         }
 
         for (service, row) in rows {
-            let is_match = list.keep(&row);
-            if is_match && writer.count() == limit {
+            let is_match = list.matches_filter(&row);
+            if is_match && writer.row_count() == limit {
                 next = pager.cursor();
                 break 'chunks;
             }
@@ -235,21 +240,28 @@ async fn print_page<L: PagedList>(
             if !is_match {
                 continue;
             }
-            if writer.count() == 0 {
+            if writer.row_count() == 0 {
                 steps = list.next_steps(&row, &service);
             }
 
-            list.note_shown(&row);
+            list.on_row_shown(&row);
             writer.record_position(key, cursor_service);
             let known_cells = list.known_cells(&row);
-            let written = match list.line(row) {
-                DecodedRow::Read(line) => writer.row(list.kind(), &InService::new(service, line)),
+            let written = match list.to_line(row) {
+                DecodedRow::Read(line) => {
+                    writer.write_row(list.kind(), &InService::new(service, line))
+                }
                 DecodedRow::Unreadable(unreadable) => {
                     warnings.push(unreadable.to_string());
-                    writer.cells(placeholder(list.kind(), &unreadable, &service, known_cells))
+                    writer.write_cells(placeholder_cells(
+                        list.kind(),
+                        &unreadable,
+                        &service,
+                        known_cells,
+                    ))
                 }
             };
-            written.map_err(output_failure)?;
+            written.map_err(output_error)?;
         }
 
         if is_last_chunk {
@@ -260,12 +272,12 @@ async fn print_page<L: PagedList>(
 
     let page = PageInfo {
         limit,
-        count: writer.count(),
+        count: writer.row_count(),
         next,
     };
     writer
-        .finish(Some(&page), &with_left_out(list.summary(), store))
-        .map_err(output_failure)?;
+        .finish(Some(&page), &add_omissions(list.summary(), store))
+        .map_err(output_error)?;
     Ok(PrintedPage {
         page,
         warnings,
@@ -289,7 +301,7 @@ pub async fn for_each<L: PagedList>(
     loop {
         let rows = pager.fetch(&mut context.store, list).await?;
         for (_, row) in &rows {
-            if list.keep(row) {
+            if list.matches_filter(row) {
                 visit(row);
             }
         }
@@ -304,7 +316,7 @@ pub async fn for_each<L: PagedList>(
 }
 
 /// Builds the cells of a row that could not be read, from its service, its id and `known_cells`.
-pub fn placeholder<R>(
+pub fn placeholder_cells<R>(
     kind: &ReportKind<R>,
     unreadable: &UnreadableRow,
     service: &str,
@@ -312,7 +324,10 @@ pub fn placeholder<R>(
 ) -> Vec<Cell> {
     let mut cell = |column: &Column| match column.key {
         "service" => Cell::text(service),
-        "error" => Cell::Text(format!("(this row could not be read: {})", unreadable.why)),
+        "error" => Cell::Text(format!(
+            "(this row could not be read: {})",
+            unreadable.reason
+        )),
         key => match known_cells.iter().position(|(column, _)| *column == key) {
             Some(index) => known_cells.swap_remove(index).1,
             None if key == kind.id => unreadable.id.into(),
@@ -362,19 +377,24 @@ impl<K: CursorKey> Pager<K> {
                 inclusive: false,
             });
             let rows = store
-                .read_bare(async |tx| list.page(tx, after.as_ref(), limit, &self.columns).await)
+                .read_without_service(async |tx| {
+                    list.fetch_page(tx, after.as_ref(), limit, &self.columns)
+                        .await
+                })
                 .await?;
             return Ok(rows.into_iter().map(|row| (String::new(), row)).collect());
         }
 
         let pages = store
             .read_each(async |tx| {
-                let service = list.home(tx.capabilities());
+                let service = list.source_schema(tx.capabilities());
                 let after = self.after.as_ref().map(|(key, cursor_service)| PageStart {
                     key: key.clone(),
                     inclusive: format!("{}{service}", self.service_prefix) > *cursor_service,
                 });
-                let rows = list.page(tx, after.as_ref(), limit, &self.columns).await?;
+                let rows = list
+                    .fetch_page(tx, after.as_ref(), limit, &self.columns)
+                    .await?;
                 Ok((service, rows))
             })
             .await?;

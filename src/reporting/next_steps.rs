@@ -8,7 +8,7 @@ pub type NextStep = (&'static str, SuggestedCommand);
 
 /// Prints the steps on standard error if the report is a table.
 pub fn print(console: &mut Console, steps: &[NextStep]) {
-    if !console.layout().is_for_people() {
+    if !console.layout().is_human_readable() {
         return;
     }
 

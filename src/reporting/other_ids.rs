@@ -9,7 +9,10 @@ use crate::session::context::Context;
 use crate::store::service::messages::other_ids;
 
 /// Explains, for each id, what it identifies and which command takes it. Unknown ids are left out.
-pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, String>> {
+pub async fn explain_all(
+    context: &mut Context<'_>,
+    ids: &[Uuid],
+) -> Result<BTreeMap<Uuid, String>> {
     if ids.is_empty() {
         return Ok(BTreeMap::new());
     }
@@ -27,21 +30,21 @@ pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeM
         for (id, other) in matches {
             explanations
                 .entry(id)
-                .or_insert_with(|| other.sentence(id, &service));
+                .or_insert_with(|| other.explain(id, &service));
         }
     }
 
     Ok(explanations)
 }
 
-/// Like [`sentences`] for one id, but an unknown id is explained too.
+/// Like [`explain_all`] for one id, but an unknown id is explained too.
 pub async fn explain(context: &mut Context<'_>, id: Uuid) -> Result<String> {
-    Ok(sentences(context, &[id])
+    Ok(explain_all(context, &[id])
         .await?
         .remove(&id)
-        .unwrap_or_else(|| not_found(id)))
+        .unwrap_or_else(|| not_found_message(id)))
 }
 
-pub fn not_found(id: Uuid) -> String {
+pub fn not_found_message(id: Uuid) -> String {
     format!("{id} was not found in an indexed search of messages, dead letters, events and streams")
 }

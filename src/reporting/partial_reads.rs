@@ -54,8 +54,8 @@ pub fn suggest_quick(context: &Context<'_>, error: Error) -> Error {
 }
 
 /// Formats the warning about what was left out, if anything was.
-pub fn warning(context: &Context<'_>) -> Option<String> {
-    let left_out = context.store.left_out().join("; ");
+pub fn format_warning(context: &Context<'_>) -> Option<String> {
+    let left_out = context.store.omissions().join("; ");
     if left_out.is_empty() {
         return None;
     }
@@ -67,7 +67,7 @@ pub fn warning(context: &Context<'_>) -> Option<String> {
 
 /// Warns of what was left out, and returns whether there was anything.
 pub fn warn(context: &mut Context<'_>) -> bool {
-    let Some(warning) = warning(context) else {
+    let Some(warning) = format_warning(context) else {
         return false;
     };
     context.console.warn(&warning);

@@ -47,7 +47,7 @@ impl PayloadArgs {
 /// Creates a redactor for the built-in keys and those that the configuration adds.
 ///
 /// Fails if the configuration file cannot be read, because the keys to hide are then unknown.
-pub fn redactor(settings: &Settings) -> Result<Redactor> {
+pub fn load_redactor(settings: &Settings) -> Result<Redactor> {
     settings.redact_keys.require("which keys to redact")?;
     Ok(settings.redactor())
 }
@@ -57,7 +57,7 @@ impl PayloadFormatter {
         let redactor = if raw {
             Redactor::default()
         } else {
-            redactor(&context.settings)?
+            load_redactor(&context.settings)?
         };
         Ok(Self { raw, redactor })
     }
@@ -72,7 +72,7 @@ impl PayloadFormatter {
     }
 
     /// Returns a copy of the document, redacted unless `--raw` was given.
-    pub fn shown(&self, document: &Value) -> Value {
+    pub fn format_document(&self, document: &Value) -> Value {
         let mut copy = document.clone();
         if !self.raw {
             self.redactor.redact(&mut copy);
@@ -81,7 +81,7 @@ impl PayloadFormatter {
     }
 
     /// Converts stored JSON text to a cell, redacted unless `--raw` was given.
-    pub fn cell(&self, stored: Option<String>) -> Cell {
+    pub fn to_cell(&self, stored: Option<String>) -> Cell {
         let Some(text) = stored else {
             return Cell::None;
         };

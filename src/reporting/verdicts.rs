@@ -16,7 +16,7 @@ pub struct RowJudgement {
     /// The judgement, or `None` if the row has not failed.
     pub judgement: Option<Judgement>,
     /// Whether the same error occurred so often that the row counts as poison.
-    pub repeats: bool,
+    pub is_repeating: bool,
 }
 
 /// Judges work rows, with one result for each in the same order. Nothing is queried unless
@@ -38,17 +38,20 @@ pub async fn judge_rows(
     let judgements = judge(tx, &filter.judge, &mut subjects).await?;
     let repeats = subjects
         .iter()
-        .map(|subject| filter.judge.repeats(&subject.case));
+        .map(|subject| filter.judge.has_reached_repeat_limit(&subject.case));
 
     Ok(judgements
         .into_iter()
         .zip(repeats)
-        .map(|(judgement, repeats)| RowJudgement { judgement, repeats })
+        .map(|(judgement, repeats)| RowJudgement {
+            judgement,
+            is_repeating: repeats,
+        })
         .collect())
 }
 
 /// Judges dead letters, with one result for each in the same order. Unreadable ones get `None`.
-pub async fn judge_letters(
+pub async fn judge_dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &MessageFilter,
     needs_verdicts: bool,

@@ -132,7 +132,7 @@ pub async fn record(
         .unwrap_or_default();
     context.console.warn(&format!(
         "this view was not recorded in the audit log: {}{hint}",
-        error.with_causes()
+        error.message_with_causes()
     ));
 }
 
@@ -150,12 +150,12 @@ fn build_spec(
         selection,
         parameters: json!({}),
         argv: context.argv.clone(),
-        named: Vec::new(),
+        requested_ids: Vec::new(),
     })
 }
 
 /// Describes how many messages a recorded view covered.
-pub fn count(selection: &Value) -> String {
+pub fn describe_count(selection: &Value) -> String {
     match selection["messages"].as_u64() {
         Some(message_count) => format!("{message_count} seen"),
         None => "seen".to_owned(),
@@ -164,7 +164,7 @@ pub fn count(selection: &Value) -> String {
 
 /// Describes which messages a recorded view covered.
 pub fn describe_selection(selection: &Value) -> String {
-    let count = count(selection);
+    let count = describe_count(selection);
     let filter = &selection["filter"];
     match selection["ids"].as_array() {
         Some(ids) => {

@@ -11,7 +11,7 @@ use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::repair::RepairState;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
-use crate::store::operator::findings::{InvariantCheck, unresolved};
+use crate::store::operator::findings::{InvariantCheck, without_resolved};
 use crate::store::operator::repairs;
 
 /// Records violations of one of the saga's built-in invariants, and returns the unresolved ones.
@@ -26,7 +26,7 @@ pub async fn record(
     violations: Vec<Violation>,
 ) -> Result<Vec<Violation>> {
     let invariant = Invariant {
-        name: definition.own_invariant(invariant_name),
+        name: definition.built_in_invariant_name(invariant_name),
         query: InvariantQuery::Configured(String::new()),
         severity: InvariantSeverity::Critical,
         repair,
@@ -57,17 +57,17 @@ pub async fn record(
         invariant: &invariant,
         verdict,
         violations: &violations,
-        complete: true,
-        at,
+        is_complete: true,
+        checked_at: at,
         error: None,
     };
 
     match context.store.record_check(service, &check).await {
-        Ok(recorded) => Ok(unresolved(violations, &recorded)),
+        Ok(recorded) => Ok(without_resolved(violations, &recorded)),
         Err(error) if error.status() == ExitStatus::Forbidden => {
             context.console.warn(&format!(
                 "findings were not recorded: {}",
-                error.with_causes()
+                error.message_with_causes()
             ));
             Ok(violations)
         }
@@ -83,7 +83,7 @@ pub async fn record_failed_compensations(
 ) -> Result<()> {
     let recorded_repairs = context
         .store
-        .read(async |tx| repairs::for_sagas(tx, &definition.name, None).await)
+        .read(async |tx| repairs::fetch_for_sagas(tx, &definition.name, None).await)
         .await?;
     let violations = recorded_repairs
         .into_iter()
@@ -93,8 +93,8 @@ pub async fn record_failed_compensations(
             saga_id: Some(repair.saga_id),
             details: json!({
                 "for": repair.invariant,
-                "undone": repair.undone,
-                "remains": repair.remains,
+                "undone": repair.confirmed_probes,
+                "remains": repair.remaining,
                 "why": repair.why,
             }),
         })

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::process;
 use crate::domain::saga::SagaDefinition;
-use crate::domain::saga::call::{ProbeAnswer, SagaCallee, SagaProbe, arguments};
+use crate::domain::saga::call::{ProbeAnswer, SagaCallee, SagaProbe, expand_arguments};
 use crate::domain::saga::repair::ParticipantAnswer;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
@@ -20,7 +20,7 @@ pub struct ProbeReply {
     pub answer: ProbeAnswer,
     /// Anything else that the participant returned.
     pub details: Option<Value>,
-    pub took: Duration,
+    pub duration: Duration,
 }
 
 /// Runs probes at a limited rate, and counts the answers.
@@ -28,9 +28,9 @@ pub struct ProbeReply {
 pub struct Prober {
     interval: Duration,
     last_started_at: Option<Instant>,
-    pub probes_run: u64,
+    pub probe_count: u64,
     /// How many of the answers were unknown.
-    pub unknown: u64,
+    pub unknown_count: u64,
 }
 
 impl Prober {
@@ -39,8 +39,8 @@ impl Prober {
         Self {
             interval: Duration::from_secs(1) / rate.max(1),
             last_started_at: None,
-            probes_run: 0,
-            unknown: 0,
+            probe_count: 0,
+            unknown_count: 0,
         }
     }
 
@@ -57,9 +57,9 @@ impl Prober {
 
         self.last_started_at = Some(Instant::now());
         let reply = run_probe(context, probe, saga_id).await?;
-        self.probes_run += 1;
-        if reply.answer.why().is_some() {
-            self.unknown += 1;
+        self.probe_count += 1;
+        if reply.answer.unknown_reason().is_some() {
+            self.unknown_count += 1;
         }
         Ok(reply)
     }
@@ -99,10 +99,10 @@ async fn run_probe(
             match result {
                 Ok(answer) => answer,
                 Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
-                Err(error) => (ProbeAnswer::Unknown(error.with_causes()), None),
+                Err(error) => (ProbeAnswer::Unknown(error.message_with_causes()), None),
             }
         }
-        SagaCallee::Command(command) => match arguments(command, saga_id, &[]) {
+        SagaCallee::Command(command) => match expand_arguments(command, saga_id, &[]) {
             Ok(command) => run_command(&command, probe.call.timeout, context).await,
             Err(error) => (ProbeAnswer::Unknown(error.to_string()), None),
         },
@@ -111,7 +111,7 @@ async fn run_probe(
     Ok(ProbeReply {
         answer,
         details,
-        took: started_at.elapsed(),
+        duration: started_at.elapsed(),
     })
 }
 
@@ -121,7 +121,7 @@ async fn run_command(
     context: &Context<'_>,
 ) -> (ProbeAnswer, Option<Value>) {
     let result = process::run(command, timeout, &context.env).await;
-    match (result.why(), result.output) {
+    match (result.describe_failure(), result.output) {
         (None, Ok(output)) => ProbeAnswer::from_json(&output),
         (failure, _) => (ProbeAnswer::Unknown(failure.unwrap_or_default()), None),
     }

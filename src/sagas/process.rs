@@ -59,7 +59,7 @@ impl CommandResult {
     }
 
     /// Describes the failure, including the first line of standard error.
-    pub fn why(&self) -> Option<String> {
+    pub fn describe_failure(&self) -> Option<String> {
         let reason = self.output.as_ref().err()?;
         let stderr = escape_terminal(first_line(&self.stderr));
         Some(if stderr.is_empty() {
@@ -176,8 +176,8 @@ mod tests {
 
     fn run_script(script: &str, timeout: Duration) -> CommandResult {
         let env = Env::empty()
-            .with("PATH", std::env::var_os("PATH").unwrap())
-            .with("WHO", "ann");
+            .with_var("PATH", std::env::var_os("PATH").unwrap())
+            .with_var("WHO", "ann");
         let command = ["sh", "-c", script].map(str::to_owned);
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()

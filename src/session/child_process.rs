@@ -19,7 +19,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// `extra_vars` unsets a variable.
 ///
 /// The settings go into variables, so that no password appears in the arguments of a process.
-pub fn environment<'v>(
+pub fn build_environment<'v>(
     context: &Context<'_>,
     extra_vars: impl IntoIterator<Item = (&'v str, Option<String>)>,
 ) -> Vec<(OsString, OsString)> {
@@ -44,15 +44,15 @@ pub fn environment<'v>(
         ),
         (
             "WHIZBANG_STATEMENT_TIMEOUT",
-            flags.statement_timeout.map(duration::argument),
+            flags.statement_timeout.map(duration::format_as_argument),
         ),
         (
             "WHIZBANG_LOCK_TIMEOUT",
-            flags.lock_timeout.map(duration::argument),
+            flags.lock_timeout.map(duration::format_as_argument),
         ),
         (
             "WHIZBANG_CONNECT_TIMEOUT",
-            flags.connect_timeout.map(duration::argument),
+            flags.connect_timeout.map(duration::format_as_argument),
         ),
         // The parent's timeout covers its whole run, not each child.
         ("WHIZBANG_TIMEOUT", Some(String::new())),
@@ -64,7 +64,7 @@ pub fn environment<'v>(
     let mut env = context.env.clone();
     for (name, value) in inherited.into_iter().chain(extra_vars) {
         if let Some(value) = value {
-            env = env.with(name, value);
+            env = env.with_var(name, value);
         }
     }
 

@@ -29,7 +29,7 @@ pub struct Context<'a> {
     /// Whether `WHIZBANG_NOW` fixes the clock, which is otherwise taken from the server.
     pub clock_is_fixed: bool,
     /// The reason that was entered at the prompt, cached so that a command asks only once.
-    pub typed_reason: OnceCell<String>,
+    pub prompted_reason: OnceCell<String>,
     pub route: ChangeRoute,
 }
 
@@ -58,7 +58,7 @@ pub struct RunnerRequest {
 impl Context<'_> {
     /// Makes a context that prints to another console, and moves this context's connection into it.
     pub fn with_console<'c>(&mut self, console: &'c mut Console) -> Context<'c> {
-        let unconnected = self.store.another();
+        let unconnected = self.store.new_connection();
         Context {
             console,
             settings: self.settings.clone(),
@@ -67,7 +67,7 @@ impl Context<'_> {
             env: self.env.clone(),
             argv: self.argv.clone(),
             clock_is_fixed: self.clock_is_fixed,
-            typed_reason: OnceCell::new(),
+            prompted_reason: OnceCell::new(),
             route: ChangeRoute::Direct,
         }
     }
@@ -79,7 +79,7 @@ impl Context<'_> {
 
     /// Returns the preview that the requester confirmed, if this is a runner and there was a
     /// prompt.
-    pub fn confirmed(&self) -> Option<&ConfirmedPreview> {
+    pub fn confirmed_preview(&self) -> Option<&ConfirmedPreview> {
         match &self.route {
             ChangeRoute::OnRunner(request) => request.confirmed.as_ref(),
             ChangeRoute::Direct | ChangeRoute::ToRunner(_) => None,
@@ -127,14 +127,14 @@ impl Context<'_> {
         summary: &Summary,
     ) -> Result<ExitStatus> {
         self.adopt_server_clock();
-        let summary = with_left_out(summary.clone(), &self.store);
+        let summary = add_omissions(summary.clone(), &self.store);
         self.console.emit(kind, rows, None, &summary)?;
-        Ok(self.status_of_list(rows.len() as u64))
+        Ok(self.list_exit_status(rows.len() as u64))
     }
 
     /// Suggests a command to run next. Machine-readable formats omit this.
-    pub fn next_step(&mut self, label: &str, command: &SuggestedCommand) {
-        if self.console.layout().is_for_people() {
+    pub fn suggest_next_step(&mut self, label: &str, command: &SuggestedCommand) {
+        if self.console.layout().is_human_readable() {
             self.console
                 .suggest(&format!("{label}: {}", command.line()));
         }
@@ -142,7 +142,7 @@ impl Context<'_> {
 
     /// Returns the exit status for a list of `count` rows: 0, or 4 if it is empty and
     /// `--fail-if-empty` was given.
-    pub fn status_of_list(&self, count: u64) -> ExitStatus {
+    pub fn list_exit_status(&self, count: u64) -> ExitStatus {
         if count == 0 && self.globals.output.fail_if_empty {
             ExitStatus::Empty
         } else {
@@ -203,7 +203,7 @@ impl Context<'_> {
 
     /// Warns if the result may be incomplete because of a standby, unknown schema objects or
     /// missing grants. `doctor` has the details.
-    pub fn warn_of_schema(&mut self) {
+    pub fn warn_about_schema(&mut self) {
         let doctor = command!("doctor");
         if self.store.is_on_standby() {
             self.console.warn(
@@ -212,13 +212,13 @@ impl Context<'_> {
             );
         }
 
-        if !self.store.unknown().is_empty() {
+        if !self.store.unknown_objects().is_empty() {
             self.console.warn(&format!(
                 "the schema has objects that this version doesn't recognize; see {doctor}"
             ));
         }
 
-        if !self.store.denied().is_empty() {
+        if !self.store.denied_objects().is_empty() {
             self.console.warn(&format!(
                 "some checks were skipped because this role lacks grants; see {doctor}"
             ));
@@ -228,8 +228,8 @@ impl Context<'_> {
 
 /// Adds to a summary which parts of very large tables were not read, and whether rows may be
 /// hidden.
-pub fn with_left_out(mut summary: Summary, store: &Store) -> Summary {
-    let left_out = store.left_out();
+pub fn add_omissions(mut summary: Summary, store: &Store) -> Summary {
+    let left_out = store.omissions();
     if !left_out.is_empty() {
         summary.insert("left_out".to_owned(), left_out.into());
     }

@@ -5,7 +5,7 @@
 use super::lookup::ParameterLookup;
 use crate::error::{Error, Result};
 
-pub(super) fn refuse(lookup: &ParameterLookup<'_>) -> Result<()> {
+pub(super) fn reject_if_required(lookup: &ParameterLookup<'_>) -> Result<()> {
     let Some(setting) = lookup.value("channel_binding") else {
         return Ok(());
     };
@@ -17,7 +17,7 @@ pub(super) fn refuse(lookup: &ParameterLookup<'_>) -> Result<()> {
         "channel_binding from {} has an unsupported value; allowed values: disable, prefer",
         setting.origin
     ));
-    let is_from_variable = lookup.string_with("channel_binding").is_none();
+    let is_from_variable = lookup.connection_string_with("channel_binding").is_none();
     if is_from_variable {
         error = error.hint("run `unset PGCHANNELBINDING`");
     }
@@ -42,8 +42,8 @@ pub(super) fn refuse(lookup: &ParameterLookup<'_>) -> Result<()> {
 /// Suggests `replacements`, as parameters of the connection string or else as variables.
 fn replacement_hint(lookup: &ParameterLookup<'_>, replacements: &[&str]) -> String {
     let Some(connection_string) = lookup
-        .string_with("channel_binding")
-        .or_else(|| lookup.string_with("sslmode"))
+        .connection_string_with("channel_binding")
+        .or_else(|| lookup.connection_string_with("sslmode"))
     else {
         let variables = replacements
             .join(" ")

@@ -12,10 +12,10 @@ use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
 use super::passfile::is_open_to_others;
 use super::problems::ConfigProblems;
-use super::resolve::{Settings, connect_timeout_of, resolve_collecting_problems};
+use super::resolve::{Settings, resolve_collecting_problems, resolve_connect_timeout};
 use super::{input, target};
 use crate::error::Error;
-use crate::input::limits::{SETTINGS_BYTES, read_file};
+use crate::input::limits::{MAX_SETTINGS_BYTES, read_file};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ConfigSeverity {
@@ -56,7 +56,7 @@ impl ConfigFinding {
     fn from_error(error: &Error) -> Self {
         Self {
             severity: ConfigSeverity::Error,
-            message: error.with_causes(),
+            message: error.message_with_causes(),
             remedies: error.hints().to_vec(),
         }
     }
@@ -112,10 +112,10 @@ fn describe_settings(settings: &Settings) -> Vec<ConfigFinding> {
     let mut findings: Vec<ConfigFinding> =
         target.notes.iter().map(ConfigFinding::warning).collect();
     findings.push(ConfigFinding::info(describe_target(settings)));
-    findings.push(ConfigFinding::info(target.origins()));
+    findings.push(ConfigFinding::info(target.describe_origins()));
     findings.push(ConfigFinding::info(format!(
         "the connection is {}",
-        target.protection()
+        target.describe_protection()
     )));
 
     let rules = &settings.judge.or_default().rules;
@@ -144,7 +144,7 @@ fn describe_target(settings: &Settings) -> String {
 
 fn check_file(env: &Env) -> Option<ConfigFinding> {
     let path = config_path(env)?;
-    let display_path = env.display(&path);
+    let display_path = env.display_path(&path);
     if !path.exists() {
         return Some(ConfigFinding::info(format!(
             "no configuration file at {display_path}"
@@ -167,7 +167,7 @@ fn exposes_password(path: &Path) -> bool {
     if !std::fs::metadata(path).is_ok_and(|metadata| is_open_to_others(&metadata)) {
         return false;
     }
-    let Ok(text) = read_file(path, SETTINGS_BYTES) else {
+    let Ok(text) = read_file(path, MAX_SETTINGS_BYTES) else {
         return false;
     };
 
@@ -315,12 +315,12 @@ fn check_invariants(configuration: &Configuration, display_path: &str) -> Vec<Co
 fn collect_profile_problems(profile: &ProfileFile, origin: Origin, env: &Env) -> ConfigProblems {
     let mut problems = ConfigProblems::default();
     if let Some(schema) = &profile.schema {
-        problems.ok_or_record(input::refuse_bad_name("schema", schema, &origin));
+        problems.ok_or_record(input::validate_name("schema", schema, &origin));
     }
 
     if let Some(timeout) = profile.statement_timeout {
         let timeout = Sourced::new(timeout, origin.clone());
-        problems.ok_or_record(input::refuse_beyond_server(&timeout));
+        problems.ok_or_record(input::validate_server_timeout(&timeout));
     }
 
     if let Some(url) = &profile.url
@@ -329,7 +329,7 @@ fn collect_profile_problems(profile: &ProfileFile, origin: Origin, env: &Env) ->
             problems.ok_or_record(ParameterLookup::open(Some(&Sourced::new(url, origin)), env))
     {
         target::resolve(&lookup, env, &mut problems);
-        problems.ok_or_record(connect_timeout_of(&lookup));
+        problems.ok_or_record(resolve_connect_timeout(&lookup));
     }
 
     problems

@@ -10,13 +10,13 @@ use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::file::{ConfigFault, deserialize_from_str, key_problem, key_problems};
+use super::file::{ConfigFault, deserialize_from_str, validate_key, validate_keys};
 use super::profile::applies_to;
 use crate::base::glob::Glob;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::{
-    ConfiguredRule, ErrorPattern, ExceptionName, Judge, JudgementLimits, LimitsOverride, RULES,
-    StatusCondition, Verdict,
+    BUILT_IN_RULES, ConfiguredRule, ErrorPattern, ExceptionName, Judge, JudgementLimits,
+    LimitsOverride, StatusCondition, Verdict,
 };
 use crate::domain::signature::ErrorSignature;
 
@@ -158,7 +158,7 @@ impl ClassificationConfig {
 }
 
 /// Validates `[[classify]]`.
-pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<ConfigFault>) {
+pub(super) fn validate_classify_rules(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<ConfigFault>) {
     let mut names = Vec::new();
     for_each_table(rules, "classify", faults, |offset, path, keys, faults| {
         validate_rule(offset, path, keys, faults);
@@ -173,7 +173,7 @@ pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<C
 }
 
 fn validate_rule(offset: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
-    key_problems::<ClassifyFile>(keys, path, faults);
+    validate_keys::<ClassifyFile>(keys, path, faults);
     for required in ["name", "verdict"] {
         if !keys.contains_key(required) {
             faults.push(ConfigFault::new(
@@ -197,7 +197,7 @@ fn rule_name_problem(path: &str, name: &str, earlier_names: &[String]) -> Option
         Some(format!(
             "{path}.name is empty or contains control characters"
         ))
-    } else if RULES.iter().any(|rule| rule.name == name) {
+    } else if BUILT_IN_RULES.iter().any(|rule| rule.name == name) {
         Some(format!("{path}: `{name}` is the name of a built-in rule"))
     } else if earlier_names.iter().any(|earlier| earlier == name) {
         Some(format!("{path}: duplicate rule name `{name}`"))
@@ -207,18 +207,18 @@ fn rule_name_problem(path: &str, name: &str, earlier_names: &[String]) -> Option
 }
 
 /// Validates `[judgement]`.
-pub(super) fn judgement_problems(keys: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
+pub(super) fn validate_judgement(keys: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     for (key, value) in keys.iter() {
         if key.get_ref() == "by_type" {
             for_each_table(value, "judgement.by_type", faults, validate_by_type);
         } else {
-            key_problem::<JudgementFile>(key, value, "judgement", faults);
+            validate_key::<JudgementFile>(key, value, "judgement", faults);
         }
     }
 }
 
 fn validate_by_type(offset: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
-    key_problems::<ByTypeFile>(keys, path, faults);
+    validate_keys::<ByTypeFile>(keys, path, faults);
     if !keys.contains_key("message_type") {
         faults.push(ConfigFault::new(
             offset,

@@ -9,7 +9,7 @@ use std::sync::{Mutex, PoisonError, mpsc};
 use std::time::{Duration, Instant};
 
 use super::env::Env;
-use super::mask::{Secret, printable};
+use super::mask::{Secret, sanitize};
 use super::origin::Origin;
 use super::variables::COMPLETION_VARIABLE;
 use crate::error::{Error, Result};
@@ -46,7 +46,7 @@ impl std::fmt::Debug for SecretCommand {
 
 impl SecretCommand {
     /// Runs `sh -c command` and returns its trimmed standard output.
-    pub(super) fn output(&self) -> Result<Secret> {
+    pub(super) fn run(&self) -> Result<Secret> {
         // Never run during shell completion, where a prompt would be unexpected.
         if self.env.var(COMPLETION_VARIABLE).is_some() {
             return Err(Error::config(format!(
@@ -156,7 +156,7 @@ fn wait_until(child: &mut Child, deadline: Instant) -> std::io::Result<Option<Ex
 
 /// Adds the command's standard error as the cause, with passwords masked.
 fn with_stderr(error: Error, stderr: &[u8]) -> Error {
-    let stderr = printable(&String::from_utf8_lossy(stderr), MAX_STDERR_CHARS);
+    let stderr = sanitize(&String::from_utf8_lossy(stderr), MAX_STDERR_CHARS);
     if stderr.is_empty() {
         error
     } else {
@@ -217,8 +217,8 @@ mod tests {
 
     fn run(command: &str) -> Result<String> {
         let env = Env::empty()
-            .with("PATH", std::env::var_os("PATH").unwrap())
-            .with("WHO", "ann");
+            .with_var("PATH", std::env::var_os("PATH").unwrap())
+            .with_var("WHO", "ann");
         let command = SecretCommand {
             key: "url_command",
             command: command.to_owned(),

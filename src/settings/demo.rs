@@ -17,9 +17,9 @@ pub(super) fn is_demo(profile: &str) -> bool {
 /// (by default under `~/.local/state`). Returns `None` if there is no home directory either.
 pub fn demo_config_path(env: &Env) -> Option<PathBuf> {
     let dir = match env.var("WHIZBANG_DEMO_DIR") {
-        Some(dir) => env.absolute(dir),
+        Some(dir) => env.absolute_path(dir),
         None => env
-            .xdg("XDG_STATE_HOME", ".local/state")?
+            .xdg_dir("XDG_STATE_HOME", ".local/state")?
             .join("whizbang")
             .join("demo"),
     };

@@ -90,7 +90,7 @@ fn server_rows(target: &ConnectTarget) -> Vec<SettingRow> {
         .servers()
         .filter_map(|server| Some(server.address.as_ref()?.value));
     let ports = target.servers().map(|server| server.port.value);
-    let load_balancing = if target.shuffled.value {
+    let load_balancing = if target.shuffle_servers.value {
         "random"
     } else {
         "disable"
@@ -108,8 +108,8 @@ fn server_rows(target: &ConnectTarget) -> Vec<SettingRow> {
         row_with("port", Some(&first_server.port), |_| {
             join_deduplicated(ports)
         }),
-        row("target_session_attrs", Some(&target.wanted)),
-        row_with("load_balance_hosts", Some(&target.shuffled), |_| {
+        row("target_session_attrs", Some(&target.wanted_server)),
+        row_with("load_balance_hosts", Some(&target.shuffle_servers), |_| {
             load_balancing.to_owned()
         }),
     ]
@@ -123,7 +123,7 @@ fn login_rows(target: &ConnectTarget) -> Vec<SettingRow> {
         row("password", password),
         row("sslmode", Some(&target.sslmode)),
         row_with("protection", Some(&target.sslmode), |_| {
-            target.protection().to_owned()
+            target.describe_protection().to_owned()
         }),
         row("sslrootcert", target.root_certificates.as_ref()),
         path_row("sslcert", target.client_certificate.as_ref()),

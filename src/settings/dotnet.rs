@@ -7,9 +7,9 @@ use super::connection_string::ConnectionString;
 use super::env::Env;
 use super::environment_name;
 use super::origin::Origin;
-use super::url_source::{UrlSource, json_settings};
+use super::url_source::{UrlSource, read_json_settings};
 use crate::error::{Error, Result};
-use crate::input::limits::{SETTINGS_BYTES, read_file};
+use crate::input::limits::{MAX_SETTINGS_BYTES, read_file};
 
 /// Deep enough for `src/services/Orders` in a solution.
 const MAX_SEARCH_DEPTH: usize = 3;
@@ -122,7 +122,7 @@ pub struct DotnetDiscovery {
 /// `environment` decides which strings are effective, and defaults to the one that .NET would use.
 pub fn discover(path: &Path, environment: Option<&str>, env: &Env) -> Result<DotnetDiscovery> {
     let mut path = env
-        .absolute(path)
+        .absolute_path(path)
         .canonicalize()
         .map_err(|cause| Error::usage(format!("cannot read {}", path.display())).because(cause))?;
 
@@ -235,7 +235,7 @@ impl ProjectScanner<'_> {
 
     /// The file with a project's user secrets, if there is one.
     fn user_secrets_file(&self, project: &Path) -> Option<PathBuf> {
-        let text = read_file(project, SETTINGS_BYTES).ok()?;
+        let text = read_file(project, MAX_SETTINGS_BYTES).ok()?;
         let (_, after_tag) = text.split_once("<UserSecretsId>")?;
         let (id, _) = after_tag.split_once('<')?;
 
@@ -256,9 +256,9 @@ impl ProjectScanner<'_> {
     ) {
         let location = match path.strip_prefix(self.root) {
             Ok(relative) if path != self.root => relative.display().to_string(),
-            _ => self.env.display(path),
+            _ => self.env.display_path(path),
         };
-        let settings = match json_settings(path) {
+        let settings = match read_json_settings(path) {
             Ok(settings) => settings,
             Err(cause) => {
                 let error = Error::config(format!("cannot read {location}: {cause}"));

@@ -43,14 +43,14 @@ impl Env {
     }
 
     #[must_use]
-    pub fn with(mut self, name: &str, value: impl Into<OsString>) -> Self {
+    pub fn with_var(mut self, name: &str, value: impl Into<OsString>) -> Self {
         self.variables.insert(name.into(), value.into());
         self
     }
 
     /// Removes the variables whose names match.
     #[must_use]
-    pub(super) fn without(mut self, should_remove: impl Fn(&str) -> bool) -> Self {
+    pub(super) fn without_vars(mut self, should_remove: impl Fn(&str) -> bool) -> Self {
         self.variables
             .retain(|name, _| !name.to_str().is_some_and(&should_remove));
         self
@@ -69,7 +69,7 @@ impl Env {
     }
 
     #[must_use]
-    pub fn with_working_folder(mut self, dir: impl Into<PathBuf>) -> Self {
+    pub fn with_cwd(mut self, dir: impl Into<PathBuf>) -> Self {
         self.cwd = dir.into();
         self
     }
@@ -89,7 +89,7 @@ impl Env {
 
     /// Adds a directory to search for a socket when no host is given.
     #[must_use]
-    pub fn with_socket_folder(mut self, dir: impl Into<PathBuf>) -> Self {
+    pub fn with_socket_dir(mut self, dir: impl Into<PathBuf>) -> Self {
         self.socket_dirs.push(dir.into());
         self
     }
@@ -129,21 +129,21 @@ impl Env {
         self.os_user.as_deref()
     }
 
-    pub fn working_folder(&self) -> &Path {
+    pub fn cwd(&self) -> &Path {
         &self.cwd
     }
 
-    pub(super) fn socket_folders(&self) -> &[PathBuf] {
+    pub(super) fn socket_dirs(&self) -> &[PathBuf] {
         &self.socket_dirs
     }
 
     /// Resolves a relative path against the working directory.
-    pub fn absolute(&self, path: impl AsRef<Path>) -> PathBuf {
+    pub fn absolute_path(&self, path: impl AsRef<Path>) -> PathBuf {
         self.cwd.join(path)
     }
 
     /// Formats a path for display, with `~` for the home directory.
-    pub fn display(&self, path: &Path) -> String {
+    pub fn display_path(&self, path: &Path) -> String {
         let home = self.home.as_deref();
         match home.and_then(|home| path.strip_prefix(home).ok()) {
             Some(rest) => format!("~/{}", rest.display()),
@@ -153,7 +153,7 @@ impl Env {
 
     /// Returns an XDG base directory: the variable's value, or else `fallback` under the home
     /// directory. The specification says to ignore relative paths.
-    pub(super) fn xdg(&self, variable: &str, fallback: &str) -> Option<PathBuf> {
+    pub(super) fn xdg_dir(&self, variable: &str, fallback: &str) -> Option<PathBuf> {
         self.var(variable)
             .map(PathBuf::from)
             .filter(|path| path.is_absolute())

@@ -16,13 +16,13 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::classify::{
-    ClassificationConfig, ClassifyFile, JudgementFile, classify_problems, judgement_problems,
+    ClassificationConfig, ClassifyFile, JudgementFile, validate_classify_rules, validate_judgement,
 };
 use super::demo::{DEMO_PROFILES, demo_config_path};
 use super::env::Env;
 use super::fleet::{self, FleetFile};
 use super::invariant::{self, InvariantFile};
-use super::mask::printable;
+use super::mask::sanitize;
 use super::origin::{Origin, Sourced};
 use super::problems::ConfigProblems;
 use super::retention::RetentionFile;
@@ -32,7 +32,7 @@ use super::webhook::{self, WebhookFile};
 use crate::domain::correlation::Correlation;
 use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
-use crate::input::limits::{REPORTED_MISTAKES, SETTINGS_BYTES, read_file};
+use crate::input::limits::{MAX_REPORTED_ERRORS, MAX_SETTINGS_BYTES, read_file};
 
 /// The maximum number of characters in the message of a [`ConfigFault`].
 const MAX_MESSAGE_CHARS: usize = 400;
@@ -42,10 +42,10 @@ const MAX_MESSAGE_CHARS: usize = 400;
 /// no home directory either.
 pub fn config_path(env: &Env) -> Option<PathBuf> {
     if let Some(path) = env.var("WHIZBANG_CONFIG") {
-        return Some(env.absolute(path));
+        return Some(env.absolute_path(path));
     }
 
-    let dir = env.xdg("XDG_CONFIG_HOME", ".config")?;
+    let dir = env.xdg_dir("XDG_CONFIG_HOME", ".config")?;
     Some(dir.join("whizbang").join("config.toml"))
 }
 
@@ -174,7 +174,7 @@ pub(super) fn load(env: &Env, problems: &mut ConfigProblems) -> Option<Configura
 
     let configuration = load_from(&path, env, validate_user_file, problems)?;
     if configuration.is_none() && env.var("WHIZBANG_CONFIG").is_some() {
-        let display_path = env.display(&path);
+        let display_path = env.display_path(&path);
         problems.push(
             Error::config(format!(
                 "the configuration file {display_path} does not exist"
@@ -188,7 +188,7 @@ pub(super) fn load(env: &Env, problems: &mut ConfigProblems) -> Option<Configura
 }
 
 /// The redactor for a command that does not connect, or `None` if the file is invalid.
-pub fn configured_redactor(env: &Env) -> Option<Redactor> {
+pub fn load_redactor(env: &Env) -> Option<Redactor> {
     let configured_keys = load(env, &mut ConfigProblems::default())?
         .redact_keys
         .map(|keys| keys.value);
@@ -198,7 +198,7 @@ pub fn configured_redactor(env: &Env) -> Option<Redactor> {
 }
 
 /// Lists the profile names, including the demo's while it runs. An invalid file contributes none.
-pub fn usable_profiles(env: &Env) -> Vec<String> {
+pub fn load_profile_names(env: &Env) -> Vec<String> {
     let mut problems = ConfigProblems::default();
     let files = [
         load(env, &mut problems),
@@ -228,7 +228,7 @@ fn load_from(
     validator: Validator,
     problems: &mut ConfigProblems,
 ) -> Option<Option<Configuration>> {
-    let display_path = env.display(path);
+    let display_path = env.display_path(path);
     let Some(text) = problems.ok_or_record(read(path, &display_path))? else {
         return Some(None);
     };
@@ -270,7 +270,7 @@ fn from_text(
 
 /// Reads the file's text, or returns `None` if the file doesn't exist.
 pub(super) fn read(path: &Path, display_path: &str) -> Result<Option<String>> {
-    match read_file(path, SETTINGS_BYTES) {
+    match read_file(path, MAX_SETTINGS_BYTES) {
         Ok(text) => Ok(Some(text)),
         Err(cause) if matches!(cause.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
             Ok(None)
@@ -293,7 +293,7 @@ fn parse(
         Err(faults) => faults,
     };
 
-    for ConfigFault { offset, message } in faults.into_iter().take(REPORTED_MISTAKES) {
+    for ConfigFault { offset, message } in faults.into_iter().take(MAX_REPORTED_ERRORS) {
         let line = text
             .get(..offset)
             .map_or(1, |before| before.matches('\n').count() + 1);
@@ -332,7 +332,7 @@ impl ConfigFault {
     pub(super) fn new(offset: usize, message: impl AsRef<str>) -> Self {
         Self {
             offset,
-            message: printable(&message.as_ref().replace('\n', ": "), MAX_MESSAGE_CHARS),
+            message: sanitize(&message.as_ref().replace('\n', ": "), MAX_MESSAGE_CHARS),
         }
     }
 
@@ -359,19 +359,19 @@ fn validate_sections(table: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     for (key, value) in table.iter() {
         match (key.get_ref().as_ref(), value.get_ref()) {
             ("profile", DeValue::Table(profiles)) => validate_profiles(profiles, faults),
-            ("invariant", DeValue::Array(sections)) => invariant::problems(sections, faults),
-            ("saga", DeValue::Table(sagas)) => saga::problems(sagas, &profile_names(table), faults),
+            ("invariant", DeValue::Array(sections)) => invariant::validate(sections, faults),
+            ("saga", DeValue::Table(sagas)) => saga::validate(sagas, &profile_names(table), faults),
             ("fleet", DeValue::Table(fleets)) => {
-                fleet::problems(fleets, &profile_names(table), faults);
+                fleet::validate(fleets, &profile_names(table), faults);
             }
-            ("notify", DeValue::Table(webhooks)) => webhook::problems(webhooks, faults),
-            ("classify", _) => classify_problems(value, faults),
-            ("judgement", DeValue::Table(keys)) => judgement_problems(keys, faults),
-            ("redact", DeValue::Table(keys)) => key_problems::<RedactFile>(keys, "redact", faults),
+            ("notify", DeValue::Table(webhooks)) => webhook::validate(webhooks, faults),
+            ("classify", _) => validate_classify_rules(value, faults),
+            ("judgement", DeValue::Table(keys)) => validate_judgement(keys, faults),
+            ("redact", DeValue::Table(keys)) => validate_keys::<RedactFile>(keys, "redact", faults),
             ("retention", DeValue::Table(keys)) => {
-                key_problems::<RetentionFile>(keys, "retention", faults);
+                validate_keys::<RetentionFile>(keys, "retention", faults);
             }
-            _ => key_problem::<ConfigurationFile>(key, value, "", faults),
+            _ => validate_key::<ConfigurationFile>(key, value, "", faults),
         }
     }
 }
@@ -392,17 +392,22 @@ fn validate_profiles(profiles: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
         let offset = name.span().start;
         let path = format!("profile.{}", name.get_ref());
         let DeValue::Table(keys) = profile.get_ref() else {
-            faults.push(wrong_type(offset, &path, profile.get_ref(), "a table"));
+            faults.push(wrong_type_fault(
+                offset,
+                &path,
+                profile.get_ref(),
+                "a table",
+            ));
             continue;
         };
 
-        key_problems::<ProfileFile>(keys, &path, faults);
-        exactly_one_of(&["url", "url_command", "url_from"], keys, &path, faults);
+        validate_keys::<ProfileFile>(keys, &path, faults);
+        require_exactly_one_key(&["url", "url_command", "url_from"], keys, &path, faults);
     }
 }
 
 /// Records a fault unless the table has exactly one of the keys in `names`.
-pub(super) fn exactly_one_of(
+pub(super) fn require_exactly_one_key(
     names: &[&str],
     table: &DeTable<'_>,
     path: &str,
@@ -453,19 +458,19 @@ pub(super) fn validate(text: &str, display_path: &str) -> Result<Configuration> 
 }
 
 /// Validates each key of a table separately.
-pub(super) fn key_problems<T: for<'de> Deserialize<'de>>(
+pub(super) fn validate_keys<T: for<'de> Deserialize<'de>>(
     table: &DeTable<'_>,
     path: &str,
     faults: &mut Vec<ConfigFault>,
 ) {
     for (key, value) in table.iter() {
-        key_problem::<T>(key, value, path, faults);
+        validate_key::<T>(key, value, path, faults);
     }
 }
 
 /// Validates one key by deserializing a table with only that key, so that any error must be about
 /// it.
-pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
+pub(super) fn validate_key<T: for<'de> Deserialize<'de>>(
     key: &Spanned<Cow<'_, str>>,
     value: &Spanned<DeValue<'_>>,
     path: &str,
@@ -495,7 +500,7 @@ pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
             format!("unknown key `{path}`, expected one of {allowed}"),
         )
     } else if message.starts_with("invalid type") {
-        wrong_type(offset, &path, value.get_ref(), expected)
+        wrong_type_fault(offset, &path, value.get_ref(), expected)
     } else {
         ConfigFault::new(offset, format!("{path}: {message}"))
     };
@@ -504,7 +509,7 @@ pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
 
 /// Builds the fault for a value of the wrong type. It omits the value, which may contain a
 /// password.
-pub(super) fn wrong_type(
+pub(super) fn wrong_type_fault(
     offset: usize,
     path: &str,
     value: &DeValue<'_>,

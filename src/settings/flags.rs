@@ -6,7 +6,7 @@ use clap::Args;
 
 use crate::base::time_input::parse_duration;
 use crate::domain::redact::command_line::redact_url;
-use crate::invocation::suggest::Connection;
+use crate::invocation::suggest::ConnectionFlags;
 
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Connection")]
@@ -49,8 +49,8 @@ pub struct ConnectionArgs {
 
 impl ConnectionArgs {
     /// The connection flags to repeat in suggested commands.
-    pub fn for_suggestions(&self) -> Connection {
-        Connection {
+    pub fn for_suggestions(&self) -> ConnectionFlags {
+        ConnectionFlags {
             profile: self.profile.clone(),
             fleet: self.fleet.clone(),
             url: self

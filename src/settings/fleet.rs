@@ -6,7 +6,7 @@ use toml::de::{DeTable, DeValue};
 
 use super::demo::is_demo;
 use super::env::Env;
-use super::file::{self, ConfigFault, key_problems, wrong_type};
+use super::file::{self, ConfigFault, validate_keys, wrong_type_fault};
 use super::problems::ConfigProblems;
 use crate::error::{Error, Result};
 
@@ -18,7 +18,7 @@ pub(super) struct FleetFile {
 }
 
 /// Loads the profile names of a fleet, in the configured order.
-pub fn fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
+pub fn load_fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
     let mut problems = ConfigProblems::default();
     let mut fleets = file::load(env, &mut problems).unwrap_or_default().fleets;
     if let Some(problem) = problems.into_first() {
@@ -41,7 +41,7 @@ pub fn fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
 }
 
 /// Loads the names of all fleets. Returns none if the configuration is invalid.
-pub fn fleet_names(env: &Env) -> Vec<String> {
+pub fn load_fleet_names(env: &Env) -> Vec<String> {
     file::load(env, &mut ConfigProblems::default())
         .unwrap_or_default()
         .fleets
@@ -50,7 +50,7 @@ pub fn fleet_names(env: &Env) -> Vec<String> {
 }
 
 /// Validates the `[fleet.NAME]` sections.
-pub(super) fn problems(
+pub(super) fn validate(
     fleets: &DeTable<'_>,
     profile_names: &[&str],
     faults: &mut Vec<ConfigFault>,
@@ -59,11 +59,11 @@ pub(super) fn problems(
         let offset = name.span().start;
         let path = format!("fleet.{}", name.get_ref());
         let DeValue::Table(keys) = fleet.get_ref() else {
-            faults.push(wrong_type(offset, &path, fleet.get_ref(), "a table"));
+            faults.push(wrong_type_fault(offset, &path, fleet.get_ref(), "a table"));
             continue;
         };
 
-        key_problems::<FleetFile>(keys, &path, faults);
+        validate_keys::<FleetFile>(keys, &path, faults);
         let Ok(FleetFile { profiles }) = FleetFile::deserialize(fleet.clone().into_deserializer())
         else {
             continue;

@@ -10,7 +10,7 @@ use crate::error::{Error, Result};
 const MAX_SERVER_TIMEOUT: Duration = Duration::from_millis(i32::MAX as u64);
 
 /// Parses the value of `variable` as a humantime duration (`30s`, `1m 30s`, `500ms`).
-pub(super) fn duration(variable: &str, text: &str) -> Result<Duration> {
+pub(super) fn parse_duration_variable(variable: &str, text: &str) -> Result<Duration> {
     humantime::parse_duration(text).map_err(|cause| {
         Error::config(format!("{variable} is not a duration"))
             .because(cause)
@@ -19,7 +19,7 @@ pub(super) fn duration(variable: &str, text: &str) -> Result<Duration> {
 }
 
 /// Refuses zero, which would mean no limit.
-pub(super) fn refuse_zero(duration: &Sourced<Duration>) -> Result<()> {
+pub(super) fn validate_nonzero(duration: &Sourced<Duration>) -> Result<()> {
     let Sourced { value, origin } = duration;
     if value.is_zero() {
         let message = format!("the duration from {origin} is zero");
@@ -30,7 +30,7 @@ pub(super) fn refuse_zero(duration: &Sourced<Duration>) -> Result<()> {
 }
 
 /// Rejects durations that the server would reject or treat as unlimited.
-pub(super) fn refuse_beyond_server(timeout: &Sourced<Duration>) -> Result<()> {
+pub(super) fn validate_server_timeout(timeout: &Sourced<Duration>) -> Result<()> {
     let Sourced { value, origin } = timeout;
     if value.as_millis() == 0 || *value > MAX_SERVER_TIMEOUT {
         let message = format!("the timeout from {origin} is out of range");
@@ -40,7 +40,7 @@ pub(super) fn refuse_beyond_server(timeout: &Sourced<Duration>) -> Result<()> {
 }
 
 /// Rejects a name that is blank or contains control characters. `setting` labels it in the error.
-pub(super) fn refuse_bad_name(setting: &str, name: &str, origin: &Origin) -> Result<()> {
+pub(super) fn validate_name(setting: &str, name: &str, origin: &Origin) -> Result<()> {
     if name.trim().is_empty() {
         let message = format!("the {setting} from {origin} is empty");
         return Err(invalid_value_error(origin, message));

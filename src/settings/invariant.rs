@@ -8,7 +8,7 @@ use toml::Spanned;
 use toml::de::DeValue;
 
 use super::file::{
-    ConfigFault, deserialize_duration, deserialize_from_str, key_problems, wrong_type,
+    ConfigFault, deserialize_duration, deserialize_from_str, validate_keys, wrong_type_fault,
 };
 use super::profile::applies_to;
 use crate::domain::invariant::{
@@ -49,12 +49,12 @@ impl InvariantFile {
     }
 }
 
-pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<ConfigFault>) {
+pub(super) fn validate(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<ConfigFault>) {
     let mut names = BTreeSet::new();
     for section in sections {
         let offset = section.span().start;
         let DeValue::Table(keys) = section.get_ref() else {
-            faults.push(wrong_type(
+            faults.push(wrong_type_fault(
                 offset,
                 "invariant",
                 section.get_ref(),
@@ -63,7 +63,7 @@ pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Confi
             continue;
         };
 
-        key_problems::<InvariantFile>(keys, "invariant", faults);
+        validate_keys::<InvariantFile>(keys, "invariant", faults);
         for required in ["name", "query"] {
             match keys.get(required).map(Spanned::get_ref) {
                 None => faults.push(ConfigFault::new(

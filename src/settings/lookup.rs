@@ -48,7 +48,7 @@ impl<'a> ParameterLookup<'a> {
     }
 
     /// The connection string or service that sets a parameter, if any.
-    pub fn string_with(&self, name: &str) -> Option<&ConnectionString> {
+    pub fn connection_string_with(&self, name: &str) -> Option<&ConnectionString> {
         self.connection_strings
             .iter()
             .map(|string| &string.value)
@@ -79,7 +79,7 @@ impl<'a> ParameterLookup<'a> {
 fn check_supported(parameter: &LibpqParameter, setting: &Sourced<String>) -> Result<()> {
     let name = parameter.name;
     let origin = &setting.origin;
-    match parameter.treatment {
+    match parameter.handling {
         ParameterHandling::Used | ParameterHandling::Ignored => Ok(()),
         ParameterHandling::Only { allowed, .. } if allowed.contains(&setting.value.as_str()) => {
             Ok(())

@@ -71,7 +71,7 @@ fn trailing_space(word: &str) -> &str {
 }
 
 /// Masks external text and makes it one terminal-safe line of at most `max_chars` characters.
-pub(super) fn printable(text: &str, max_chars: usize) -> String {
+pub(super) fn sanitize(text: &str, max_chars: usize) -> String {
     let masked = mask_passwords(text.trim());
     let truncated: String = masked.chars().take(max_chars).collect();
     let ellipsis = if truncated.len() < masked.len() {
@@ -117,9 +117,9 @@ mod tests {
     #[test]
     fn escape_sequences_are_made_visible() {
         assert_eq!(
-            printable("a\u{1b}[31mb\u{202e}", 80),
+            sanitize("a\u{1b}[31mb\u{202e}", 80),
             "a\\u{1b}[31mb\\u{202e}"
         );
-        assert_eq!(printable("abcdef", 3), "abc…");
+        assert_eq!(sanitize("abcdef", 3), "abc…");
     }
 }

@@ -35,7 +35,7 @@ pub struct RewrittenConfig {
 
 impl NewProfile {
     /// Resolves the target that commands will connect to with this profile.
-    pub fn target(&self, env: &Env) -> Result<ConnectTarget> {
+    pub fn resolve_target(&self, env: &Env) -> Result<ConnectTarget> {
         let file = ProfileFile {
             url_from: Some(self.connection.source.clone()),
             user: self.user.clone(),
@@ -49,7 +49,7 @@ impl NewProfile {
             file,
         };
 
-        let lookup = ParameterLookup::open(Some(&profile.url(env)?), env)?;
+        let lookup = ParameterLookup::open(Some(&profile.resolve_url(env)?), env)?;
         let mut problems = ConfigProblems::default();
         let target = target::resolve(&lookup, env, &mut problems);
         if let Some(problem) = problems.into_first() {
@@ -63,7 +63,7 @@ impl NewProfile {
 
     /// Returns the text of the configuration file with this profile added and everything else
     /// unchanged. It doesn't write the file.
-    pub fn added_to_configuration(&self, env: &Env) -> Result<RewrittenConfig> {
+    pub fn render_updated_config(&self, env: &Env) -> Result<RewrittenConfig> {
         let name = &self.name;
         check_profile_name(name)?;
 
@@ -71,7 +71,7 @@ impl NewProfile {
             Error::config("there is no home directory for the configuration file")
                 .hint("set WHIZBANG_CONFIG")
         })?;
-        let display_path = env.display(&path);
+        let display_path = env.display_path(&path);
         let old_text = file::read(&path, &display_path)?.unwrap_or_default();
         let existing = file::validate(&old_text, &display_path)?;
         if existing.profiles.contains_key(name) {

@@ -24,14 +24,14 @@ pub(super) enum ParameterHandling {
 pub(super) struct LibpqParameter {
     pub name: &'static str,
     pub variable: Option<&'static str>,
-    pub treatment: ParameterHandling,
+    pub handling: ParameterHandling,
 }
 
 const fn used(name: &'static str, variable: &'static str) -> LibpqParameter {
     LibpqParameter {
         name,
         variable: Some(variable),
-        treatment: ParameterHandling::Used,
+        handling: ParameterHandling::Used,
     }
 }
 
@@ -39,7 +39,7 @@ const fn ignored(name: &'static str, variable: Option<&'static str>) -> LibpqPar
     LibpqParameter {
         name,
         variable,
-        treatment: ParameterHandling::Ignored,
+        handling: ParameterHandling::Ignored,
     }
 }
 
@@ -52,7 +52,7 @@ const fn only(
     LibpqParameter {
         name,
         variable,
-        treatment: ParameterHandling::Only { allowed, hint },
+        handling: ParameterHandling::Only { allowed, hint },
     }
 }
 
@@ -64,7 +64,7 @@ const fn refused(
     LibpqParameter {
         name,
         variable,
-        treatment: ParameterHandling::Refused { hint },
+        handling: ParameterHandling::Refused { hint },
     }
 }
 
@@ -100,7 +100,7 @@ pub(super) const PARAMETERS: &[LibpqParameter] = &[
     LibpqParameter {
         name: "search_path",
         variable: None,
-        treatment: ParameterHandling::Used,
+        handling: ParameterHandling::Used,
     },
     // `channel_binding::reject_if_required` accepts only `disable` and `prefer`, and suggests an
     // alternative to other values.

@@ -9,7 +9,7 @@ use super::lookup::ParameterLookup;
 use super::mask::Secret;
 use super::origin::{Origin, Sourced};
 use super::servers::Host;
-use crate::input::limits::{SETTINGS_BYTES, read_bytes};
+use crate::input::limits::{MAX_SETTINGS_BYTES, read_bytes};
 
 /// The connection details that a line of the file must match.
 pub(super) struct Login<'a> {
@@ -27,10 +27,10 @@ pub(super) fn find(
     notes: &mut Vec<String>,
 ) -> Option<Sourced<Secret>> {
     let path = match lookup.value("passfile") {
-        Some(path) => env.absolute(path.value),
+        Some(path) => env.absolute_path(path.value),
         None => default_path(env)?,
     };
-    let display_path = env.display(&path);
+    let display_path = env.display_path(&path);
     let metadata = std::fs::metadata(&path).ok()?;
 
     if !metadata.is_file() {
@@ -47,15 +47,16 @@ pub(super) fn find(
         return None;
     }
 
-    let bytes = match std::fs::File::open(&path).and_then(|file| read_bytes(file, SETTINGS_BYTES)) {
-        Ok(bytes) => bytes,
-        Err(cause) => {
-            notes.push(format!(
-                "the password file {display_path} is ignored: {cause}"
-            ));
-            return None;
-        }
-    };
+    let bytes =
+        match std::fs::File::open(&path).and_then(|file| read_bytes(file, MAX_SETTINGS_BYTES)) {
+            Ok(bytes) => bytes,
+            Err(cause) => {
+                notes.push(format!(
+                    "the password file {display_path} is ignored: {cause}"
+                ));
+                return None;
+            }
+        };
 
     // Skip lines that aren't UTF-8, so that the others can still match.
     let password = bytes

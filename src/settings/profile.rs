@@ -76,7 +76,7 @@ pub(super) fn select(
                 None
             };
             let profile = find_profile(name, env, demo.as_ref().or(configuration), problems)?;
-            let url = problems.ok_or_record(profile.url(env))?;
+            let url = problems.ok_or_record(profile.resolve_url(env))?;
 
             Some(SelectedSource {
                 url: Some(url),
@@ -187,7 +187,7 @@ fn unknown_profile_error(
             format!("use one of {} from {file}", names.join(", "))
         }
         None => match file::config_path(env) {
-            Some(path) => format!("add [profile.{name}] to {}", env.display(&path)),
+            Some(path) => format!("add [profile.{name}] to {}", env.display_path(&path)),
             None => "set WHIZBANG_CONFIG to a configuration file".to_owned(),
         },
     };
@@ -208,11 +208,11 @@ fn load_running_demo(env: &Env, problems: &mut ConfigProblems) -> Option<Configu
 
 impl Profile {
     /// Reads the profile's connection string, which may run its `url_command`.
-    pub fn url(&self, env: &Env) -> Result<Sourced<ConnectionString>> {
+    pub fn resolve_url(&self, env: &Env) -> Result<Sourced<ConnectionString>> {
         let text = if let Some(url) = &self.file.url {
             url.clone()
         } else if let Some(command) = &self.file.url_command {
-            let output = self.secret_command("url_command", command, env).output()?;
+            let output = self.secret_command("url_command", command, env).run()?;
             output.reveal().to_owned()
         } else if let Some(source) = &self.file.url_from {
             source.read(&self.origin, env)?

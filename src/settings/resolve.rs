@@ -172,7 +172,7 @@ pub(super) fn resolve_collecting_problems(
     let is_demo = demo::is_selected(flags, env);
     let mut env = env.clone();
     if is_demo {
-        env = env.without(demo::configures_another_database);
+        env = env.without_vars(demo::configures_another_database);
     }
     let env = &env;
     check_variable_encoding(env, problems);
@@ -189,7 +189,7 @@ pub(super) fn resolve_collecting_problems(
     if profile::needs_configuration(flags, env) {
         problems.append(file_problems);
     } else if let Some(problem) = file_problems.into_first() {
-        file_error = Some(Arc::from(problem.with_causes()));
+        file_error = Some(Arc::from(problem.message_with_causes()));
     }
 
     let mut selected =
@@ -242,7 +242,7 @@ fn resolve_target<'e>(
 }
 
 /// Reads libpq's `connect_timeout`.
-pub(super) fn connect_timeout_of(lookup: &ParameterLookup<'_>) -> Result<Sourced<Duration>> {
+pub(super) fn resolve_connect_timeout(lookup: &ParameterLookup<'_>) -> Result<Sourced<Duration>> {
     let Some(Sourced { value, origin }) = lookup.value("connect_timeout") else {
         return Ok(Sourced::default(DEFAULT_CONNECT_TIMEOUT));
     };
@@ -352,12 +352,15 @@ impl SettingSources<'_> {
         let duration = if let Some(duration) = flag_value {
             Sourced::new(duration, Origin::Flag(flag))
         } else if let Some(text) = self.env.var(variable) {
-            Sourced::new(input::duration(variable, text)?, Origin::Variable(variable))
+            Sourced::new(
+                input::parse_duration_variable(variable, text)?,
+                Origin::Variable(variable),
+            )
         } else {
             return Ok(None);
         };
 
-        input::refuse_zero(&duration)?;
+        input::validate_nonzero(&duration)?;
         Ok(Some(duration))
     }
 
@@ -367,7 +370,7 @@ impl SettingSources<'_> {
             .read_duration("--statement-timeout", flag, "WHIZBANG_STATEMENT_TIMEOUT")?
             .or_else(|| self.profile_value(|file| file.statement_timeout))
             .unwrap_or(Sourced::default(DEFAULT_STATEMENT_TIMEOUT));
-        input::refuse_beyond_server(&timeout)?;
+        input::validate_server_timeout(&timeout)?;
         Ok(timeout)
     }
 
@@ -376,7 +379,7 @@ impl SettingSources<'_> {
         let timeout = self
             .read_duration("--lock-timeout", flag, "WHIZBANG_LOCK_TIMEOUT")?
             .unwrap_or(Sourced::default(DEFAULT_LOCK_TIMEOUT));
-        input::refuse_beyond_server(&timeout)?;
+        input::validate_server_timeout(&timeout)?;
         Ok(timeout)
     }
 
@@ -384,7 +387,7 @@ impl SettingSources<'_> {
         let flag = self.flags.connect_timeout;
         match self.read_duration("--connect-timeout", flag, "WHIZBANG_CONNECT_TIMEOUT")? {
             Some(timeout) => Ok(timeout),
-            None => connect_timeout_of(&self.lookup),
+            None => resolve_connect_timeout(&self.lookup),
         }
     }
 
@@ -404,7 +407,7 @@ impl SettingSources<'_> {
 
         let mut flag_schemas = Vec::new();
         for schema in &flags.schemas {
-            input::refuse_bad_name("schema", schema, &Origin::Flag("--schema"))?;
+            input::validate_name("schema", schema, &Origin::Flag("--schema"))?;
             if !flag_schemas.contains(schema) {
                 flag_schemas.push(schema.clone());
             }
@@ -425,7 +428,7 @@ impl SettingSources<'_> {
             return Ok(Sourced::default(ServiceScope::Only));
         };
 
-        input::refuse_bad_name("schema", &schema.value, &schema.origin)?;
+        input::validate_name("schema", &schema.value, &schema.origin)?;
         Ok(schema.map(ServiceScope::for_schema))
     }
 
@@ -452,7 +455,7 @@ impl SettingSources<'_> {
         };
 
         let origin = Origin::Flag("--actor");
-        input::refuse_bad_name("actor", actor, &origin)?;
+        input::validate_name("actor", actor, &origin)?;
         Ok(Some(Sourced::new(actor.clone(), origin)))
     }
 
@@ -477,7 +480,7 @@ impl SettingSources<'_> {
         }
 
         let origin = Origin::Variable(variable);
-        input::refuse_bad_name("text", text, &origin)?;
+        input::validate_name("text", text, &origin)?;
         Ok(Some(Sourced::new(text.to_owned(), origin)))
     }
 }

@@ -10,7 +10,8 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::file::{
-    ConfigFault, deserialize_duration, deserialize_from_str, key_problem, key_problems, wrong_type,
+    ConfigFault, deserialize_duration, deserialize_from_str, validate_key, validate_keys,
+    wrong_type_fault,
 };
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::call::{REPAIR_KEY, SAGA_ID, SagaCall, SagaCallee, SagaProbe};
@@ -75,7 +76,7 @@ enum CallPurpose {
 }
 
 impl SagaFile {
-    /// Builds the definition. Call this only after [`problems`] has found nothing.
+    /// Builds the definition. Call this only after [`validate`] has found nothing.
     pub(super) fn into_definition(self, name: String) -> SagaDefinition {
         let probes = self
             .probes
@@ -104,12 +105,12 @@ impl SagaFile {
         SagaDefinition {
             timeout: self.timeout,
             sla: self.sla,
-            no_progress: self.no_progress.or(base.no_progress),
-            steps: self.steps,
+            no_progress_limit: self.no_progress.or(base.no_progress_limit),
+            steps_query: self.steps,
             expected_steps: self.expected_steps,
             probes,
             repair: self.repair,
-            settle: self.settle.unwrap_or(DEFAULT_SETTLE_TIME),
+            settle_time: self.settle.unwrap_or(DEFAULT_SETTLE_TIME),
             compensate: self.compensate.and_then(CallFile::into_call),
             complete: self.complete.and_then(CallFile::into_call),
             ..base
@@ -173,7 +174,7 @@ fn find_command_problem(command: &[String], purpose: CallPurpose) -> Option<Stri
 }
 
 /// Validates the tables under `saga`. `profiles` lists the profiles that exist.
-pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<ConfigFault>) {
+pub(super) fn validate(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<ConfigFault>) {
     for (name, saga) in sagas.iter() {
         let offset = name.span().start;
         let path = format!("saga.{}", name.get_ref());
@@ -184,7 +185,7 @@ pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<
         }
 
         let DeValue::Table(keys) = saga.get_ref() else {
-            faults.push(wrong_type(offset, &path, saga.get_ref(), "a table"));
+            faults.push(wrong_type_fault(offset, &path, saga.get_ref(), "a table"));
             continue;
         };
 
@@ -216,7 +217,7 @@ fn validate_saga_keys(keys: &DeTable<'_>, path: &str, faults: &mut Vec<ConfigFau
                 let offset = key.span().start;
                 validate_call(offset, value, &key_path, CallPurpose::Repair, faults);
             }
-            _ => key_problem::<SagaFile>(key, value, path, faults),
+            _ => validate_key::<SagaFile>(key, value, path, faults),
         }
     }
 }
@@ -229,12 +230,12 @@ fn validate_call(
     faults: &mut Vec<ConfigFault>,
 ) {
     let DeValue::Table(keys) = call.get_ref() else {
-        faults.push(wrong_type(offset, path, call.get_ref(), "a table"));
+        faults.push(wrong_type_fault(offset, path, call.get_ref(), "a table"));
         return;
     };
 
     let earlier_fault_count = faults.len();
-    key_problems::<CallFile>(keys, path, faults);
+    validate_keys::<CallFile>(keys, path, faults);
     if faults.len() == earlier_fault_count
         && let Ok(file) = CallFile::deserialize(call.clone().into_deserializer())
         && let Some(problem) = file.find_problem(purpose)

@@ -8,7 +8,7 @@ use super::env::Env;
 use super::lookup::ParameterLookup;
 use super::mask::Secret;
 use super::origin::{Origin, Sourced};
-use super::target::refuse_unprintable;
+use super::target::reject_control_characters;
 use crate::error::{Error, Result};
 
 const DEFAULT_PORT: u16 = 5432;
@@ -94,7 +94,7 @@ impl fmt::Display for WantedServer {
 }
 
 /// Whether the servers are tried in random order (`load_balance_hosts`).
-pub(super) fn shuffled(lookup: &ParameterLookup<'_>) -> Result<Sourced<bool>> {
+pub(super) fn resolve_load_balancing(lookup: &ParameterLookup<'_>) -> Result<Sourced<bool>> {
     let Some(Sourced { value, origin }) = lookup.value("load_balance_hosts") else {
         return Ok(Sourced::default(false));
     };
@@ -236,7 +236,7 @@ fn parse_host(name: Sourced<String>, address: Option<&Sourced<IpAddr>>) -> Resul
         let message = format!("the host from {} is an abstract socket", name.origin);
         return Err(Error::config(message).hint("use a socket directory or a host name"));
     }
-    refuse_unprintable("host", &name)?;
+    reject_control_characters("host", &name)?;
 
     if !name.value.starts_with('/') {
         return Ok(name.map(Host::Tcp));
@@ -252,7 +252,7 @@ fn parse_host(name: Sourced<String>, address: Option<&Sourced<IpAddr>>) -> Resul
 fn default_host(env: &Env, port: u16) -> Sourced<Host> {
     let socket_name = format!(".s.PGSQL.{port}");
     let dir = env
-        .socket_folders()
+        .socket_dirs()
         .iter()
         .find(|dir| dir.join(&socket_name).exists());
     match dir {

@@ -7,7 +7,7 @@ use super::env::Env;
 use super::origin::{Origin, Sourced};
 use super::parameters;
 use crate::error::{Error, Result};
-use crate::input::limits::{SETTINGS_BYTES, read_file};
+use crate::input::limits::{MAX_SETTINGS_BYTES, read_file};
 
 /// The default locations of the system-wide file, for Debian packages, PGDG packages and source
 /// builds. `PGSYSCONFDIR` overrides them.
@@ -25,8 +25,8 @@ pub(super) fn read(
 ) -> Result<Sourced<ConnectionString>> {
     let files = candidate_files(file, env);
     for path in &files {
-        let display_path = env.display(path);
-        let text = match read_file(path, SETTINGS_BYTES) {
+        let display_path = env.display_path(path);
+        let text = match read_file(path, MAX_SETTINGS_BYTES) {
             Ok(text) => text,
             Err(cause) if cause.kind() == std::io::ErrorKind::NotFound => continue,
             Err(cause) => {
@@ -48,7 +48,7 @@ pub(super) fn read(
         origin,
     } = service;
     let first_file = match files.first() {
-        Some(path) => env.display(path),
+        Some(path) => env.display_path(path),
         None => "a file".to_owned(),
     };
     Err(
@@ -61,11 +61,11 @@ pub(super) fn read(
 /// Lists the files to search: the user's, and then the system-wide ones.
 fn candidate_files(file: Option<&str>, env: &Env) -> Vec<PathBuf> {
     let user_file = match file {
-        Some(path) => Some(env.absolute(path)),
+        Some(path) => Some(env.absolute_path(path)),
         None => default_user_file(env),
     };
     let system_dirs = match env.var("PGSYSCONFDIR") {
-        Some(dir) => vec![env.absolute(dir)],
+        Some(dir) => vec![env.absolute_path(dir)],
         None => SYSTEM_DIRS.map(PathBuf::from).to_vec(),
     };
 

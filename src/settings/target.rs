@@ -26,9 +26,9 @@ pub struct ConnectTarget {
     /// The servers to try if the first is unreachable or unsuitable.
     pub fallback_servers: Vec<ServerEndpoint>,
     /// The kind of server to accept (`target_session_attrs`).
-    pub wanted: Sourced<WantedServer>,
+    pub wanted_server: Sourced<WantedServer>,
     /// Whether the servers are tried in random order.
-    pub shuffled: Sourced<bool>,
+    pub shuffle_servers: Sourced<bool>,
     /// Defaults to the user name.
     pub database: Sourced<String>,
     pub user: Sourced<String>,
@@ -62,7 +62,7 @@ impl ConnectTarget {
         Self {
             server: server.clone(),
             fallback_servers: Vec::new(),
-            wanted: Sourced::default(WantedServer::Any),
+            wanted_server: Sourced::default(WantedServer::Any),
             ..self.clone()
         }
     }
@@ -79,7 +79,7 @@ impl ConnectTarget {
     pub async fn with_fresh_password(&self) -> Result<Self> {
         let mut target = self.clone();
         if let Some(command) = self.password_command.clone() {
-            let output = tokio::task::spawn_blocking(move || command.output()).await;
+            let output = tokio::task::spawn_blocking(move || command.run()).await;
             let password = output
                 .map_err(|cause| Error::bug("the password_command was lost").because(cause))??;
             target.set_password(&Sourced::new(password, Origin::PasswordCommand));
@@ -164,7 +164,7 @@ impl ConnectTarget {
 
     /// Describes where the values came from: `host, port from DATABASE_URL; password from
     /// ~/.pgpass`.
-    pub fn origins(&self) -> String {
+    pub fn describe_origins(&self) -> String {
         let server = &self.server;
         let mut names_by_origin: Vec<(&Origin, Vec<&str>)> = Vec::new();
         for (name, origin) in [
@@ -196,7 +196,7 @@ impl ConnectTarget {
     }
 
     /// Describes how the connection is protected, in human-readable form.
-    pub fn protection(&self) -> &'static str {
+    pub fn describe_protection(&self) -> &'static str {
         match (self.effective_sslmode(), self.sslmode.value) {
             (SslMode::Disable, _) if uses_socket(&self.server) => "local, over a Unix socket",
             (SslMode::Disable, _) => "not encrypted",
@@ -255,10 +255,10 @@ pub(super) fn resolve(
 ) -> Option<ConnectTarget> {
     // Read every part before giving up, so that all problems are reported.
     lookup.refuse_unsupported(problems);
-    problems.ok_or_record(channel_binding::refuse(lookup));
+    problems.ok_or_record(channel_binding::reject_if_required(lookup));
     let servers = problems.ok_or_record(servers::resolve(lookup, env));
     let wanted = problems.ok_or_record(WantedServer::resolve(lookup));
-    let shuffled = problems.ok_or_record(servers::shuffled(lookup));
+    let shuffled = problems.ok_or_record(servers::resolve_load_balancing(lookup));
     let user = problems.ok_or_record(resolve_user(lookup, env));
     let database = user
         .as_ref()
@@ -273,8 +273,8 @@ pub(super) fn resolve(
     let mut target = ConnectTarget {
         server: servers.next()?,
         fallback_servers: servers.collect(),
-        wanted: wanted?,
-        shuffled: shuffled?,
+        wanted_server: wanted?,
+        shuffle_servers: shuffled?,
         database: database?,
         user: user?,
         sslmode: tls.mode,
@@ -362,7 +362,7 @@ fn resolve_user(lookup: &ParameterLookup<'_>, env: &Env) -> Result<Sourced<Strin
         Error::config("no user specified, and the current OS user has no name")
             .hint("specify the user in the URL or in PGUSER")
     })?;
-    refuse_unprintable("user", &user)?;
+    reject_control_characters("user", &user)?;
 
     if user.value.chars().any(is_unsupported_in_user_name) {
         return Err(Error::config(format!(
@@ -414,11 +414,11 @@ fn resolve_database(
         .hint("put connection strings in --database-url, WHIZBANG_DATABASE_URL or DATABASE_URL"));
     }
 
-    refuse_unprintable("database", &database)?;
+    reject_control_characters("database", &database)?;
     Ok(database)
 }
 
-pub(super) fn refuse_unprintable(name: &str, setting: &Sourced<String>) -> Result<()> {
+pub(super) fn reject_control_characters(name: &str, setting: &Sourced<String>) -> Result<()> {
     if escape_terminal(&setting.value) != setting.value {
         return Err(Error::config(format!(
             "the {name} from {} contains control characters",

@@ -8,7 +8,7 @@ use super::env::Env;
 use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
 use crate::error::{Error, Result};
-use crate::input::limits::{CERTIFICATE_BYTES, read_bytes};
+use crate::input::limits::{MAX_CERTIFICATE_BYTES, read_bytes};
 
 /// `sslmode`, with libpq's meanings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
@@ -178,7 +178,7 @@ fn resolve_roots(
 
     // Npgsql and JDBC verify against the system's authorities by default.
     if lookup
-        .string_with("sslmode")
+        .connection_string_with("sslmode")
         .is_some_and(|string| string.is_driver_syntax)
     {
         let origin = Origin::Derived("no root certificate was specified");
@@ -244,7 +244,7 @@ fn require_pem(file: &Sourced<PathBuf>, description: &str, marker: &str) -> Resu
     let path = file.value.display();
     let origin = &file.origin;
     let bytes = std::fs::File::open(&file.value)
-        .and_then(|file| read_bytes(file, CERTIFICATE_BYTES))
+        .and_then(|file| read_bytes(file, MAX_CERTIFICATE_BYTES))
         .map_err(|cause| {
             Error::config(format!("cannot read the file {path} from {origin}")).because(cause)
         })?;
@@ -287,7 +287,7 @@ fn check_key_permissions(_: &Sourced<PathBuf>) -> Result<()> {
 }
 
 fn require_readable_file(name: &str, path: Sourced<String>, env: &Env) -> Result<Sourced<PathBuf>> {
-    let file = path.map(|path| env.absolute(path));
+    let file = path.map(|path| env.absolute_path(path));
     match std::fs::File::open(&file.value) {
         Ok(_) => Ok(file),
         Err(cause) => Err(Error::config(format!(
@@ -301,7 +301,7 @@ fn require_readable_file(name: &str, path: Sourced<String>, env: &Env) -> Result
 
 fn find_default_file(env: &Env, name: &str) -> Option<Sourced<PathBuf>> {
     let path = env.home()?.join(".postgresql").join(name);
-    let origin = Origin::File(env.display(&path));
+    let origin = Origin::File(env.display_path(&path));
     path.is_file().then(|| Sourced::new(path, origin))
 }
 

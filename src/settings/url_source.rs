@@ -9,7 +9,7 @@ use serde::Deserialize;
 use super::env::Env;
 use super::origin::Origin;
 use crate::error::{Error, Result};
-use crate::input::limits::{SETTINGS_BYTES, read_file};
+use crate::input::limits::{MAX_SETTINGS_BYTES, read_file};
 
 #[derive(Clone, Debug, Deserialize, PartialEq, Eq)]
 #[serde(
@@ -45,9 +45,9 @@ impl UrlSource {
 fn read_from_file(file: &Path, key: Option<&str>, origin: &Origin, env: &Env) -> Result<String> {
     let path = match (file.strip_prefix("~"), env.home()) {
         (Ok(rest), Some(home)) => home.join(rest),
-        _ => env.absolute(file),
+        _ => env.absolute_path(file),
     };
-    let display_path = env.display(&path);
+    let display_path = env.display_path(&path);
     let read_error = |cause: String| {
         Error::config(format!(
             "{origin} refers to {display_path}, which can't be read"
@@ -56,9 +56,9 @@ fn read_from_file(file: &Path, key: Option<&str>, origin: &Origin, env: &Env) ->
     };
 
     let Some(key) = key else {
-        return read_file(&path, SETTINGS_BYTES).map_err(|cause| read_error(cause.to_string()));
+        return read_file(&path, MAX_SETTINGS_BYTES).map_err(|cause| read_error(cause.to_string()));
     };
-    json_settings(&path)
+    read_json_settings(&path)
         .map_err(read_error)?
         .into_iter()
         .find(|(name, _)| name.eq_ignore_ascii_case(key))
@@ -72,8 +72,8 @@ fn read_from_file(file: &Path, key: Option<&str>, origin: &Origin, env: &Env) ->
 
 /// Reads the string values of a JSON file, with nested keys joined by `:` as in .NET's
 /// configuration.
-pub(super) fn json_settings(path: &Path) -> Result<Vec<(String, String)>, String> {
-    let text = read_file(path, SETTINGS_BYTES).map_err(|cause| cause.to_string())?;
+pub(super) fn read_json_settings(path: &Path) -> Result<Vec<(String, String)>, String> {
+    let text = read_file(path, MAX_SETTINGS_BYTES).map_err(|cause| cause.to_string())?;
 
     // Report only the line, because the parser's message could quote part of a password.
     let root = jsonc_parser::parse_to_value(

@@ -5,7 +5,7 @@ use toml::de::{DeTable, DeValue};
 
 use super::command::SecretCommand;
 use super::env::Env;
-use super::file::{self, ConfigFault, exactly_one_of, key_problems, wrong_type};
+use super::file::{self, ConfigFault, require_exactly_one_key, validate_keys, wrong_type_fault};
 use super::mask::Secret;
 use super::origin::Origin;
 use super::problems::ConfigProblems;
@@ -57,7 +57,7 @@ impl Webhook {
     }
 
     /// Returns the webhook's URL, running its `url_command` if it has one.
-    pub fn url(&self, env: &Env) -> Result<Secret> {
+    pub fn resolve_url(&self, env: &Env) -> Result<Secret> {
         if let Some(url) = &self.file.url {
             return Ok(url.clone());
         }
@@ -72,22 +72,27 @@ impl Webhook {
             origin,
             env: env.clone(),
         };
-        command.output()
+        command.run()
     }
 }
 
 /// Validates the `[notify.NAME]` sections.
-pub(super) fn problems(webhooks: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
+pub(super) fn validate(webhooks: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     for (name, webhook) in webhooks.iter() {
         let offset = name.span().start;
         let path = format!("notify.{}", name.get_ref());
         let DeValue::Table(keys) = webhook.get_ref() else {
-            faults.push(wrong_type(offset, &path, webhook.get_ref(), "a table"));
+            faults.push(wrong_type_fault(
+                offset,
+                &path,
+                webhook.get_ref(),
+                "a table",
+            ));
             continue;
         };
 
-        key_problems::<WebhookFile>(keys, &path, faults);
-        exactly_one_of(&["url", "url_command"], keys, &path, faults);
+        validate_keys::<WebhookFile>(keys, &path, faults);
+        require_exactly_one_key(&["url", "url_command"], keys, &path, faults);
         if keys.get("format").is_none() {
             let message = format!("{path} needs a format: slack, teams or json");
             faults.push(ConfigFault::new(offset, message));

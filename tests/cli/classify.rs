@@ -33,7 +33,7 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
 }
 
 /// The given columns of a list, one line per row, sorted.
-fn lines(db: &TestDatabase, args: &[&str], columns: &[&str]) -> Vec<String> {
+fn list_columns(db: &TestDatabase, args: &[&str], columns: &[&str]) -> Vec<String> {
     let report = run(db, &[args, &["-o", "json"]].concat())
         .expect_status(0)
         .json();
@@ -63,14 +63,14 @@ fn http_error(code: u16) -> String {
 }
 
 fn assert_dead_letter_verdict(db: &TestDatabase, id: &str, verdict: &str, rule: &str) {
-    let listed = lines(
+    let listed = list_columns(
         db,
         &["dlq", "list", "--verdict", verdict],
         &["dead_letter_id", "rule"],
     );
     assert_eq!(listed, [format!("{id} {rule}")]);
 
-    let groups = lines(db, &["dlq", "groups", "--verdict", verdict], &["verdict"]);
+    let groups = list_columns(db, &["dlq", "groups", "--verdict", verdict], &["verdict"]);
     assert_eq!(groups, [verdict]);
 
     let explained = run(db, &["classify", id, "-o", "json"])
@@ -90,9 +90,9 @@ fn assert_work_row_verdict(db: &TestDatabase, id: &str, verdict: &str, rule: &st
         "--verdict",
         verdict,
     ];
-    assert_eq!(lines(db, &poison, &columns), expected);
+    assert_eq!(list_columns(db, &poison, &columns), expected);
     let blocked = ["stream", "blocked", "--verdict", verdict];
-    assert_eq!(lines(db, &blocked, &columns), expected);
+    assert_eq!(list_columns(db, &blocked, &columns), expected);
 
     let explained = run(db, &["classify", id, "-o", "json"])
         .expect_status(0)
@@ -195,7 +195,7 @@ async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
 
     repeating.sort();
     assert_eq!(
-        lines(&db, &["poison", "list", "--by-signature"], &["message_id"]),
+        list_columns(&db, &["poison", "list", "--by-signature"], &["message_id"]),
         repeating
     );
 }

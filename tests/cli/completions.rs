@@ -26,11 +26,11 @@ fn complete(program: Whizbang, line: &str) -> Output {
 }
 
 /// Returns the completion candidates and their descriptions. The timeout allows for a busy machine.
-fn candidates(db: &TestDatabase, line: &str) -> Vec<(String, String)> {
-    parse_candidates(&complete_patiently(db, line))
+fn fetch_candidates(db: &TestDatabase, line: &str) -> Vec<(String, String)> {
+    parse_candidates(&complete_with_long_timeout(db, line))
 }
 
-fn complete_patiently(db: &TestDatabase, line: &str) -> Output {
+fn complete_with_long_timeout(db: &TestDatabase, line: &str) -> Output {
     complete(
         Whizbang::new(db).env("WHIZBANG_COMPLETE_TIMEOUT", "1m"),
         line,
@@ -64,7 +64,7 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
         .to_string();
 
     for line in ["whizbang stream blocked ", "whizbang dlq list --stream "] {
-        let found = candidates(&db, line);
+        let found = fetch_candidates(&db, line);
         assert_eq!(
             found,
             [(stream.to_string(), r#"it's "odd": a\tb"#.to_owned())],
@@ -73,17 +73,17 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
     }
 
     assert_eq!(
-        candidates(&db, "whizbang promote ")[0].0,
+        fetch_candidates(&db, "whizbang promote ")[0].0,
         message.to_string()
     );
 
-    let (id, description) = &candidates(&db, "whizbang replay ")[0];
+    let (id, description) = &fetch_candidates(&db, "whizbang replay ")[0];
     assert!(
         *id == letter && description.contains("Placed"),
         "{id} {description}"
     );
 
-    let output = complete_patiently(&db, "whizbang dlq list --failure-reason ");
+    let output = complete_with_long_timeout(&db, "whizbang dlq list --failure-reason ");
     let reasons = parse_candidates(&output);
     assert_eq!(reasons[0].0, "serialization-error");
     screens.add_part(&output, "first description", &reasons[0].1);
@@ -91,7 +91,10 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
         reasons.iter().any(|(reason, _)| reason == "throttled"),
         "{reasons:?}"
     );
-    assert_eq!(candidates(&db, "whizbang overview --schema ")[0].0, SCHEMA);
+    assert_eq!(
+        fetch_candidates(&db, "whizbang overview --schema ")[0].0,
+        SCHEMA
+    );
 
     let hold = [
         "dlq",
@@ -103,7 +106,7 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
     ];
     Whizbang::new(&db).args(hold).run().expect_status(0);
 
-    let (_, description) = &candidates(&db, "whizbang undo ")[0];
+    let (_, description) = &fetch_candidates(&db, "whizbang undo ")[0];
     assert!(
         description.starts_with("hold, settled, ") && description.ends_with(": wait for the fix"),
         "{description}"
@@ -121,7 +124,9 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
 
     for line in ["whizbang operation cancel ", "whizbang undo "] {
         assert!(
-            candidates(&db, line)[0].1.starts_with("give-up, planned, "),
+            fetch_candidates(&db, line)[0]
+                .1
+                .starts_with("give-up, planned, "),
             "open ones come first"
         );
     }

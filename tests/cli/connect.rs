@@ -12,7 +12,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 /// Returns an Npgsql connection string for the database, and the password separately.
-fn npgsql(db: &TestDatabase) -> (String, String) {
+fn npgsql_connection(db: &TestDatabase) -> (String, String) {
     let url = url::Url::parse(&db.tcp_url()).unwrap();
     let host = url.host_str().unwrap();
     let port = url.port().unwrap();
@@ -27,12 +27,12 @@ fn npgsql(db: &TestDatabase) -> (String, String) {
     )
 }
 
-fn with_password(db: &TestDatabase) -> String {
-    let (string, password) = npgsql(db);
+fn connection_string_with_password(db: &TestDatabase) -> String {
+    let (string, password) = npgsql_connection(db);
     format!("{string};Password={password}")
 }
 
-fn write(path: &Path, text: &str) {
+fn write_file(path: &Path, text: &str) {
     fs::create_dir_all(path.parent().unwrap()).unwrap();
     fs::write(path, text).unwrap();
 }
@@ -42,15 +42,15 @@ fn create_solution(db: &TestDatabase, home: &Path) -> PathBuf {
     let project = home.join("shop/src/Orders");
     let settings = "\u{feff}{ // checked in\n \"ConnectionStrings\": { \"orders-db\": \
                     \"Host=db.invalid;Database=orders\", \"cache\": \"localhost:6379\", }, }";
-    write(&project.join("appsettings.json"), settings);
-    write(&project.join("bin/Debug/appsettings.json"), settings);
-    write(
+    write_file(&project.join("appsettings.json"), settings);
+    write_file(&project.join("bin/Debug/appsettings.json"), settings);
+    write_file(
         &project.join("Orders.csproj"),
         "<Project><UserSecretsId>id-1</UserSecretsId></Project>",
     );
 
-    let secrets = json!({"ConnectionStrings:orders-db": with_password(db)});
-    write(
+    let secrets = json!({"ConnectionStrings:orders-db": connection_string_with_password(db)});
+    write_file(
         &home.join(".microsoft/usersecrets/id-1/secrets.json"),
         &secrets.to_string(),
     );
@@ -83,7 +83,9 @@ async fn a_profile_refers_to_the_string_that_the_service_would_use() {
 
     let text = fs::read_to_string(&config).unwrap();
     assert!(
-        text.contains(before) && text.contains("secrets.json") && !text.contains(&npgsql(&db).1),
+        text.contains(before)
+            && text.contains("secrets.json")
+            && !text.contains(&npgsql_connection(&db).1),
         "{text}"
     );
 
@@ -100,7 +102,7 @@ async fn a_profile_refers_to_the_string_that_the_service_would_use() {
     );
     assert_eq!(fs::read_to_string(&config).unwrap(), text);
 
-    write(&home.join(".microsoft/usersecrets/id-1/secrets.json"), "{}");
+    write_file(&home.join(".microsoft/usersecrets/id-1/secrets.json"), "{}");
     assert!(
         list.run()
             .expect_status(78)
@@ -116,15 +118,15 @@ async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
     let project = program.home().join("Billing.Api");
     let settings =
         |string: &str| json!({"ConnectionStrings": {"DefaultConnection": string}}).to_string();
-    write(
+    write_file(
         &project.join("appsettings.json"),
         &settings("Host=db.invalid;Database=billing"),
     );
-    write(
+    write_file(
         &project.join("appsettings.Development.json"),
-        &settings(&with_password(&db)),
+        &settings(&connection_string_with_password(&db)),
     );
-    write(&project.join("Billing.Api.csproj"), "<Project/>");
+    write_file(&project.join("Billing.Api.csproj"), "<Project/>");
 
     let connect = [
         "connect",
@@ -148,7 +150,7 @@ async fn on_a_terminal_the_user_chooses() {
     let config = config_path(&program);
     let program = program.args(["connect"]).args([dir]);
 
-    let mut terminal = program.spawn_on_terminal_of(24, 200);
+    let mut terminal = program.spawn_on_terminal_with_size(24, 200);
     terminal.expect("secrets.json");
     terminal.send("j\r");
     terminal.expect("Profile name");
@@ -169,7 +171,10 @@ async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() 
     let db = TestDatabase::new(Era::EPlus).await;
     let connect = |extra_args: &[&str]| {
         let program = Whizbang::without_database()
-            .env("POSTGRESQLCONNSTR_orders", with_password(&db))
+            .env(
+                "POSTGRESQLCONNSTR_orders",
+                connection_string_with_password(&db),
+            )
             .env(
                 "ConnectionStrings__orders-init",
                 "Host=db.invalid;Database=orders",
@@ -212,7 +217,10 @@ async fn the_search_path_chooses_among_several_services() {
 
     let list = |more: &str| {
         Whizbang::without_database()
-            .env("WHIZBANG_DATABASE_URL", with_password(&db) + more)
+            .env(
+                "WHIZBANG_DATABASE_URL",
+                connection_string_with_password(&db) + more,
+            )
             .args(["dlq", "list"])
             .run()
     };
@@ -221,11 +229,11 @@ async fn the_search_path_chooses_among_several_services() {
     list(";Search Path=public,orders_svc,billing").expect_status(0);
 }
 
-fn profile(db: &TestDatabase, password_command: &str) -> String {
+fn profile_config(db: &TestDatabase, password_command: &str) -> String {
     format!(
         "default_profile = 'p'\n[profile.p]\nurl = '{};Password=stale'\n\
          password_command = '{password_command}'",
-        npgsql(db).0
+        npgsql_connection(db).0
     )
 }
 
@@ -239,19 +247,21 @@ async fn each_new_connection_gets_a_fresh_token() {
     ))
     .await;
 
-    let program = Whizbang::without_database()
-        .config(&format!("{}\nuser = '{role}'", profile(&db, "cat ~/token")));
+    let program = Whizbang::without_database().config(&format!(
+        "{}\nuser = '{role}'",
+        profile_config(&db, "cat ~/token")
+    ));
     let token = program.home().join("token");
-    write(&token, "a&b=1\n");
+    write_file(&token, "a&b=1\n");
 
     let program = program.args(["watch", "-o", "ndjson", "--every", "500ms"]);
     let running = program.spawn();
     let sessions = format!("FROM pg_stat_activity WHERE usename = '{role}' AND state = 'idle'");
-    db.until(&format!(
+    db.wait_until(&format!(
         "SELECT count(*) > 0 {sessions} AND query = 'ROLLBACK' AND now() - backend_start > '2s'"
     ))
     .await;
-    write(&token, "second\n");
+    write_file(&token, "second\n");
     db.execute(&format!("ALTER ROLE {role} PASSWORD 'second'"))
         .await;
 
@@ -260,14 +270,14 @@ async fn each_new_connection_gets_a_fresh_token() {
         "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{role}'"
     ))
     .await;
-    db.until(&format!(
+    db.wait_until(&format!(
         "SELECT count(*) > 0 {sessions} AND backend_start > '{renewed}'"
     ))
     .await;
     running.signal(nix::sys::signal::Signal::SIGTERM);
     assert!(!running.wait().stderr.contains("second"));
 
-    write(&token, "expired\n");
+    write_file(&token, "expired\n");
     let stderr = program.run().expect_status(8).stderr;
     assert!(
         stderr.contains("came from password_command") && !stderr.contains("expired"),
@@ -278,17 +288,17 @@ async fn each_new_connection_gets_a_fresh_token() {
 #[tokio::test]
 async fn a_password_command_may_prompt_only_on_a_terminal() {
     let db = TestDatabase::new(Era::EPlus).await;
-    let config = profile(&db, "echo Token: >&2; read token && echo $token");
+    let config = profile_config(&db, "echo Token: >&2; read token && echo $token");
     let program = Whizbang::without_database()
         .config(&config)
         .args(["dlq", "list"]);
     let mut terminal = program.spawn_on_terminal();
     terminal.expect("Token:");
-    terminal.send_line(&npgsql(&db).1);
+    terminal.send_line(&npgsql_connection(&db).1);
     terminal.finish().expect_status(0);
 
     let stderr = program
-        .stdin(npgsql(&db).1 + "\n")
+        .stdin(npgsql_connection(&db).1 + "\n")
         .run()
         .expect_status(78)
         .stderr;
@@ -387,7 +397,8 @@ async fn the_cron_job_runs_with_the_services_own_connection_string() {
         .lines()
         .find_map(|line| line.trim().strip_prefix("- name: WHIZBANG_"))
         .unwrap();
-    let string = with_password(&db) + ";Maximum Pool Size=50;Search Path=orders_svc";
+    let string =
+        connection_string_with_password(&db) + ";Maximum Pool Size=50;Search Path=orders_svc";
 
     let program = Whizbang::without_database()
         .env(format!("WHIZBANG_{variable}"), string)

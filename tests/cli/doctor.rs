@@ -33,7 +33,7 @@ fn findings_in(output: &Output) -> Vec<Value> {
     output.json()["data"].as_array().unwrap().clone()
 }
 
-fn doctor(db: &TestDatabase, url: &str) -> Vec<Value> {
+fn fetch_findings(db: &TestDatabase, url: &str) -> Vec<Value> {
     findings_in(&run_doctor(db, url))
 }
 
@@ -62,7 +62,7 @@ fn status(findings: &[Value], check: &str) -> String {
 async fn a_healthy_service_has_no_problem(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
 
-    let findings = doctor(&db, &db.url());
+    let findings = fetch_findings(&db, &db.url());
 
     assert!(
         findings
@@ -97,7 +97,10 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
 #[tokio::test]
 async fn an_outbox_row_that_waits_for_its_sequence_number_is_named() {
     let db = TestDatabase::new(Era::EPlus).await;
-    assert_eq!(status(&doctor(&db, &db.url()), "outbox-sequence"), "ok");
+    assert_eq!(
+        status(&fetch_findings(&db, &db.url()), "outbox-sequence"),
+        "ok"
+    );
 
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -117,7 +120,7 @@ async fn an_outbox_row_that_waits_for_its_sequence_number_is_named() {
     )
     .await;
 
-    let findings = doctor(&db, &db.url());
+    let findings = fetch_findings(&db, &db.url());
     let found = finding(&findings, "outbox-sequence");
     assert!(
         found["status"] == "warning"
@@ -131,7 +134,7 @@ async fn an_outbox_row_that_waits_for_its_sequence_number_is_named() {
 async fn a_missing_operator_schema_names_migrate_run(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
 
-    let found = finding(&doctor(&db, &db.url()), "operator-schema");
+    let found = finding(&fetch_findings(&db, &db.url()), "operator-schema");
 
     assert_eq!(found["status"], "warning");
     assert!(
@@ -149,7 +152,7 @@ async fn a_stale_overload_is_found_with_the_statement_that_drops_it(db: TestData
     ))
     .await;
 
-    let found = finding(&doctor(&db, &db.url()), "functions");
+    let found = finding(&fetch_findings(&db, &db.url()), "functions");
 
     assert_eq!(found["status"], "problem");
     assert!(
@@ -172,7 +175,7 @@ async fn a_service_without_a_live_instance_gets_a_warning(db: TestDatabase) {
 async fn a_missing_privilege_stops_no_other_check(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     // With no privileges, the server is checked and the service is skipped with a reason.
-    let findings = doctor(&db, &url);
+    let findings = fetch_findings(&db, &url);
     assert_eq!(status(&findings, "server"), "ok");
     assert_eq!(status(&findings, "operator-schema"), "problem");
     assert!(
@@ -189,7 +192,7 @@ async fn a_missing_privilege_stops_no_other_check(db: TestDatabase) {
     ))
     .await;
 
-    let findings = doctor(&db, &url);
+    let findings = fetch_findings(&db, &url);
     assert_eq!(status(&findings, "instances"), "problem");
     assert_eq!(status(&findings, "functions"), "ok");
 
@@ -211,7 +214,7 @@ async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {
             .collect()
     };
 
-    let statements = missing(doctor(&db, &db.url()));
+    let statements = missing(fetch_findings(&db, &db.url()));
 
     let followers =
         format!("CREATE INDEX CONCURRENTLY ON {SCHEMA}.wh_outbox (stream_id, created_at)");
@@ -227,7 +230,10 @@ async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {
         db.execute(statement).await;
     }
 
-    assert_eq!(missing(doctor(&db, &db.url())), Vec::<String>::new());
+    assert_eq!(
+        missing(fetch_findings(&db, &db.url())),
+        Vec::<String>::new()
+    );
 }
 
 #[tokio::test]
@@ -241,7 +247,10 @@ async fn dead_letters_in_public_and_in_the_service_are_counted() {
 
     let id = db.insert(DeadLetter::outbox()).await;
     db.insert(DeadLetter::outbox()).await;
-    assert_eq!(status(&doctor(&db, &db.url()), "twin-dead-letters"), "ok");
+    assert_eq!(
+        status(&fetch_findings(&db, &db.url()), "twin-dead-letters"),
+        "ok"
+    );
 
     db.execute(&format!(
         "INSERT INTO public.wh_dead_letters SELECT * FROM {SCHEMA}.wh_dead_letters \
@@ -258,7 +267,7 @@ async fn inbox_rows_without_a_state_row_are_a_problem() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::D).await;
     db.insert(Row::inbox()).await;
-    assert_eq!(status(&doctor(&db, &db.url()), "inbox-state"), "ok");
+    assert_eq!(status(&fetch_findings(&db, &db.url()), "inbox-state"), "ok");
 
     let id = db.insert(Row::inbox().at("-2h").without_state()).await;
     let found = snapshot_finding(&mut screens, &db, "inbox-state");
@@ -301,7 +310,7 @@ async fn inbox_rows_without_a_state_row_are_a_problem() {
 async fn a_pooler_a_plain_connection_and_a_superuser_are_found() {
     let db = TestDatabase::new(Era::C).await;
     let pooler = Pooler::new(&db);
-    let findings = doctor(
+    let findings = fetch_findings(
         &db,
         &pooler.url().replace("sslmode=disable", "sslmode=prefer"),
     );
@@ -312,13 +321,13 @@ async fn a_pooler_a_plain_connection_and_a_superuser_are_found() {
         "that of the pooler to the server is not ours"
     );
     assert_eq!(status(&findings, "role"), "ok");
-    assert_eq!(status(&doctor(&db, &db.url()), "role"), "warning");
+    assert_eq!(status(&fetch_findings(&db, &db.url()), "role"), "warning");
 
     let plain = format!(
         "{}?sslmode=disable",
         db.tcp_url().split('?').next().unwrap()
     );
-    assert_eq!(status(&doctor(&db, &plain), "tls"), "warning");
+    assert_eq!(status(&fetch_findings(&db, &plain), "tls"), "warning");
 }
 
 #[tokio::test]
@@ -329,7 +338,7 @@ async fn a_read_only_server_is_noted() {
         db.name()
     ))
     .await;
-    assert_eq!(status(&doctor(&db, &db.url()), "access"), "note");
+    assert_eq!(status(&fetch_findings(&db, &db.url()), "access"), "note");
 }
 
 #[tokio::test]
@@ -341,7 +350,7 @@ async fn every_service_of_the_database_is_checked() {
     )
     .await;
 
-    let findings = doctor(&db, &db.url());
+    let findings = fetch_findings(&db, &db.url());
     assert_eq!(status(&findings, "services"), "note");
 
     for service in [SCHEMA, "billing_svc"] {
@@ -358,7 +367,7 @@ async fn every_service_of_the_database_is_checked() {
 async fn a_database_without_a_service_names_the_stand_alone_schema() {
     let db = TestDatabase::empty().await;
 
-    let found = finding(&doctor(&db, &db.url()), "services");
+    let found = finding(&fetch_findings(&db, &db.url()), "services");
 
     assert_eq!(found["status"], "problem");
     assert!(

@@ -27,7 +27,7 @@ fn run_find(db: &TestDatabase, args: &[&str]) -> Output {
     run(db, &[&["find"], args, &["-o", "json"]].concat()).expect_status(0)
 }
 
-fn found(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
+fn find_rows(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
     run_find(db, args).json()["data"]
         .as_array()
         .unwrap()
@@ -35,7 +35,7 @@ fn found(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
 }
 
 /// Returns the location and number of matches for each row of the report.
-fn places(rows: &[Value]) -> Vec<String> {
+fn match_locations(rows: &[Value]) -> Vec<String> {
     let text = |value: &Value| value.as_str().unwrap_or("-").to_owned();
     rows.iter()
         .map(|row| {
@@ -50,23 +50,24 @@ fn places(rows: &[Value]) -> Vec<String> {
         .collect()
 }
 
-fn order(number: &str) -> Value {
+fn order_body(number: &str) -> Value {
     json!({"p": {"orderNumber": number}, "h": []})
 }
 
 async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
-    db.insert(Row::outbox().body(order("SO-77"))).await;
-    db.insert(Row::outbox().body(order("SO-770"))).await;
-    db.insert(Row::inbox().body(order("SO-77")).parked()).await;
+    db.insert(Row::outbox().body(order_body("SO-77"))).await;
+    db.insert(Row::outbox().body(order_body("SO-770"))).await;
+    db.insert(Row::inbox().body(order_body("SO-77")).parked())
+        .await;
     db.insert(Row::perspective_event().failed("SO-77 is not known"))
         .await;
 
     for _ in 0..2 {
         db.insert(DeadLetter::outbox().column(
             "envelope",
-            json!({"event_data": order("SO-77"), "metadata": {}}),
+            json!({"event_data": order_body("SO-77"), "metadata": {}}),
         ))
         .await;
     }
@@ -74,9 +75,9 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error("order so-77 was refused"))
         .await;
 
-    let rows = found(&db, &["so-77"]);
+    let rows = find_rows(&db, &["so-77"]);
     assert_eq!(
-        places(&rows),
+        match_locations(&rows),
         [
             "1 dead-letters service error",
             "2 dead-letters service payload.orderNumber",
@@ -87,7 +88,7 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     );
     assert_eq!(rows[1]["ids"].as_array().unwrap().len(), 2);
     assert_eq!(
-        places(&found(&db, &["so-77", "--in", "dead-letters"])).len(),
+        match_locations(&find_rows(&db, &["so-77", "--in", "dead-letters"])).len(),
         2
     );
 
@@ -118,36 +119,40 @@ async fn every_kind_of_id_is_found(db: TestDatabase) {
         (event, "1 event - id"),
         (instance, "1 instance - id"),
     ] {
-        assert_eq!(places(&found(&db, &[&id.to_string()])), [place], "{id}");
+        assert_eq!(
+            match_locations(&find_rows(&db, &[&id.to_string()])),
+            [place],
+            "{id}"
+        );
     }
 }
 
 async fn the_suggested_command_is_accepted(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
-    let envelope = |number: &str| json!({"event_data": order(number), "metadata": {}});
-    db.insert(DeadLetter::alone().column("envelope", envelope("A 1")))
+    let envelope = |number: &str| json!({"event_data": order_body(number), "metadata": {}});
+    db.insert(DeadLetter::outbox_without_stream().column("envelope", envelope("A 1")))
         .await;
 
     for _ in 0..2 {
-        db.insert(DeadLetter::alone().column("envelope", envelope("A 2")))
+        db.insert(DeadLetter::outbox_without_stream().column("envelope", envelope("A 2")))
             .await;
     }
 
     db.insert(
-        DeadLetter::alone()
+        DeadLetter::outbox_without_stream()
             .status(4)
             .column("envelope", envelope("A 3")),
     )
     .await;
 
-    db.insert(DeadLetter::alone().error("it's 50% of a_b"))
+    db.insert(DeadLetter::outbox_without_stream().error("it's 50% of a_b"))
         .await;
-    db.insert(Row::outbox().body(order("A 4"))).await;
+    db.insert(Row::outbox().body(order_body("A 4"))).await;
     db.insert(Row::stored_event(Uuid::now_v7(), 1).body(json!({"number": "A 5"})))
         .await;
 
     for text in ["a 1", "a 2", "a 3", "A 4", "a 5", "It's 50%"] {
-        let rows = found(&db, &[text]);
+        let rows = find_rows(&db, &[text]);
         assert_eq!(rows.len(), 1, "{text}: {rows:?}");
 
         let next = rows[0]["next"]
@@ -188,15 +193,15 @@ async fn the_first_command_frees_an_order_that_is_stuck(db: TestDatabase) {
             Row::outbox()
                 .stream(stream)
                 .at("-1h")
-                .body(order("SO-7"))
+                .body(order_body("SO-7"))
                 .parked(),
         )
         .await;
 
     for _ in 0..2 {
-        db.insert(Row::outbox().stream(stream).body(order("SO-7")))
+        db.insert(Row::outbox().stream(stream).body(order_body("SO-7")))
             .await;
-        db.insert(Row::inbox().stream(stream).body(order("SO-7")))
+        db.insert(Row::inbox().stream(stream).body(order_body("SO-7")))
             .await;
     }
 
@@ -292,7 +297,11 @@ async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
 async fn a_text_is_found_behind_many_rows_that_lack_it() {
     let db = TestDatabase::new(Era::D).await;
     let oldest = db
-        .insert(Row::outbox().id(Uuid::from_u128(1)).body(order("SO-77")))
+        .insert(
+            Row::outbox()
+                .id(Uuid::from_u128(1))
+                .body(order_body("SO-77")),
+        )
         .await;
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata)
@@ -342,7 +351,7 @@ async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
             db.insert(tenant_row().failed("timeout").attempts(1)).await;
         }
 
-        let rows = found(&db, &["zeta"]);
+        let rows = find_rows(&db, &["zeta"]);
         let mut next = rows[0]["next"]
             .as_array()
             .unwrap()

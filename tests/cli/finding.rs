@@ -28,7 +28,7 @@ async fn database_with_captures() -> TestDatabase {
     db
 }
 
-async fn capture(db: &TestDatabase, saga: &str, captures: i32) {
+async fn set_captures(db: &TestDatabase, saga: &str, captures: i32) {
     db.execute(&format!(
         "INSERT INTO {SCHEMA}.captures VALUES ('{saga}', 12.50, {captures})
          ON CONFLICT (saga_id) DO UPDATE SET captures = excluded.captures"
@@ -44,7 +44,7 @@ fn check(db: &TestDatabase) -> Output {
     whizbang(db, &["invariant", "check", "double-capture", "-o", "json"]).run()
 }
 
-fn list(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
+fn list_findings(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
     let list = whizbang(db, &["finding", "list", "-o", "json"])
         .args(args)
         .run();
@@ -55,8 +55,8 @@ fn list(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
 }
 
 /// Returns `saga state occurrences reopened` for each finding, sorted by saga.
-fn states(db: &TestDatabase) -> Vec<String> {
-    let mut states: Vec<String> = list(db, &[])
+fn finding_states(db: &TestDatabase) -> Vec<String> {
+    let mut states: Vec<String> = list_findings(db, &[])
         .iter()
         .map(|finding| {
             let word = |key: &str| finding[key].to_string().replace('"', "");
@@ -76,8 +76,8 @@ fn states(db: &TestDatabase) -> Vec<String> {
 #[tokio::test]
 async fn a_finding_is_opened_once_closed_and_opened_again() {
     let db = database_with_captures().await;
-    capture(&db, "s-1", 2).await;
-    capture(&db, "s-2", 1).await;
+    set_captures(&db, "s-1", 2).await;
+    set_captures(&db, "s-2", 1).await;
 
     let counts = |output: &Output| {
         let line = output.json()["data"][0].clone();
@@ -87,18 +87,18 @@ async fn a_finding_is_opened_once_closed_and_opened_again() {
     let first = check(&db).expect_status(1);
     assert_eq!(counts(&first), [1, 0, 0, 0]);
     assert_eq!(counts(&check(&db).expect_status(1)), [0, 0, 0, 0]);
-    assert_eq!(states(&db), ["s-1 open 2 0"]);
-    assert_eq!(list(&db, &["--since", "1h"]).len(), 1);
-    assert_eq!(list(&db, &["--until", "1h"]).len(), 0);
+    assert_eq!(finding_states(&db), ["s-1 open 2 0"]);
+    assert_eq!(list_findings(&db, &["--since", "1h"]).len(), 1);
+    assert_eq!(list_findings(&db, &["--until", "1h"]).len(), 0);
 
-    capture(&db, "s-1", 1).await;
-    capture(&db, "s-2", 2).await;
+    set_captures(&db, "s-1", 1).await;
+    set_captures(&db, "s-2", 2).await;
     assert_eq!(counts(&check(&db).expect_status(1)), [1, 0, 1, 0]);
-    assert_eq!(states(&db), ["s-1 closed 2 0", "s-2 open 1 0"]);
+    assert_eq!(finding_states(&db), ["s-1 closed 2 0", "s-2 open 1 0"]);
 
-    capture(&db, "s-1", 3).await;
+    set_captures(&db, "s-1", 3).await;
     assert_eq!(counts(&check(&db).expect_status(1)), [0, 1, 0, 0]);
-    assert_eq!(states(&db), ["s-1 open 3 1", "s-2 open 2 0"]);
+    assert_eq!(finding_states(&db), ["s-1 open 3 1", "s-2 open 2 0"]);
 
     let shown = whizbang(&db, &["finding", "show", "s-1", "-o", "json"])
         .run()
@@ -131,7 +131,7 @@ async fn a_finding_is_opened_once_closed_and_opened_again() {
 async fn concurrent_checks_open_each_finding_once() {
     let db = database_with_captures().await;
     for saga in 0..40 {
-        capture(&db, &format!("s-{saga}"), 2).await;
+        set_captures(&db, &format!("s-{saga}"), 2).await;
     }
 
     let running: Vec<_> = (0..4)
@@ -146,9 +146,9 @@ async fn concurrent_checks_open_each_finding_once() {
     }
 
     assert_eq!(opened, 40);
-    assert_eq!(list(&db, &[]).len(), 40);
+    assert_eq!(list_findings(&db, &[]).len(), 40);
     assert!(
-        list(&db, &[])
+        list_findings(&db, &[])
             .iter()
             .all(|finding| finding["state"] == "open" && finding["reopened"] == 0)
     );
@@ -157,20 +157,20 @@ async fn concurrent_checks_open_each_finding_once() {
 #[tokio::test]
 async fn an_incomplete_check_closes_nothing() {
     let db = database_with_captures().await;
-    capture(&db, "s-1", 2).await;
+    set_captures(&db, "s-1", 2).await;
     check(&db).expect_status(1);
 
     db.execute(&format!("ALTER TABLE {SCHEMA}.captures RENAME TO away"))
         .await;
     check(&db).expect_status(3);
-    assert_eq!(states(&db), ["s-1 open 1 0"]);
+    assert_eq!(finding_states(&db), ["s-1 open 1 0"]);
 
     db.execute(&format!(
         "CREATE VIEW {SCHEMA}.captures AS SELECT a.* FROM {SCHEMA}.away AS a, pg_sleep(60)"
     ))
     .await;
     check(&db).expect_status(3);
-    assert_eq!(states(&db), ["s-1 open 1 0"]);
+    assert_eq!(finding_states(&db), ["s-1 open 1 0"]);
 
     // More violations than the read limit: the unread ones must not count as gone.
     db.execute(&format!(
@@ -193,30 +193,33 @@ async fn an_incomplete_check_closes_nothing() {
 #[tokio::test]
 async fn a_check_of_an_older_snapshot_changes_nothing() {
     let db = database_with_captures().await;
-    capture(&db, "s-1", 2).await;
+    set_captures(&db, "s-1", 2).await;
     check(&db).expect_status(1);
 
     db.execute("UPDATE whizbang_operator.findings SET checked_at = now() + interval '1h'")
         .await;
-    capture(&db, "s-1", 1).await;
+    set_captures(&db, "s-1", 1).await;
     check(&db).expect_status(0);
-    assert_eq!(states(&db), ["s-1 open 1 0"]);
+    assert_eq!(finding_states(&db), ["s-1 open 1 0"]);
 
     db.execute("UPDATE whizbang_operator.findings SET state = 'closed'")
         .await;
-    capture(&db, "s-1", 2).await;
+    set_captures(&db, "s-1", 2).await;
     check(&db).expect_status(1);
-    assert_eq!(states(&db), ["s-1 closed 1 0"]);
+    assert_eq!(finding_states(&db), ["s-1 closed 1 0"]);
 }
 
 #[tokio::test]
 async fn a_resolved_finding_stays_resolved_until_its_details_change() {
     let mut screens = Screens::new();
     let db = database_with_captures().await;
-    capture(&db, "s-1", 2).await;
+    set_captures(&db, "s-1", 2).await;
     check(&db).expect_status(1);
 
-    let id = list(&db, &[])[0]["finding_id"].as_str().unwrap().to_owned();
+    let id = list_findings(&db, &[])[0]["finding_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     let resolve = |args: &[&str]| {
         let fixed = ["finding", "resolve", &id, "--reason", "r", "-o", "json"];
         whizbang(&db, &[&fixed, args].concat()).run()
@@ -226,7 +229,7 @@ async fn a_resolved_finding_stays_resolved_until_its_details_change() {
     resolve(&["--evidence", " ", "--yes"]).expect_status(2);
     resolve(&["--evidence", "x"]).expect_status(5);
     resolve(&["--evidence", "refund 4711 booked", "--dry-run"]).expect_status(0);
-    assert_eq!(states(&db), ["s-1 open 1 0"]);
+    assert_eq!(finding_states(&db), ["s-1 open 1 0"]);
 
     let done =
         resolve(&["--evidence", "refund 4711 booked", "--yes", "--break-glass"]).expect_status(0);
@@ -236,7 +239,7 @@ async fn a_resolved_finding_stays_resolved_until_its_details_change() {
         .to_owned();
     screens.add_field(&done, "/data/0/warnings/0");
 
-    let finding = list(&db, &["--state", "resolved"]).remove(0);
+    let finding = list_findings(&db, &["--state", "resolved"]).remove(0);
     assert_eq!(finding["evidence"], "refund 4711 booked");
     assert_eq!(finding["operation_id"], operation.as_str());
     assert_eq!(finding["needs_approval"], true);
@@ -255,43 +258,46 @@ async fn a_resolved_finding_stays_resolved_until_its_details_change() {
     assert_eq!(same["data"][0]["verdict"], "violated");
     assert_eq!(same["data"][0]["resolved"], 1);
 
-    capture(&db, "s-1", 3).await;
+    set_captures(&db, "s-1", 3).await;
     let other = check(&db).expect_status(1).json();
     assert_eq!(other["data"][0]["reopened"], 1);
-    assert_eq!(states(&db), ["s-1 open 3 1"]);
+    assert_eq!(finding_states(&db), ["s-1 open 3 1"]);
 }
 
 #[tokio::test]
 async fn a_resolved_finding_reopens_when_it_goes_away_and_returns() {
     let db = database_with_captures().await;
-    capture(&db, "s-1", 2).await;
+    set_captures(&db, "s-1", 2).await;
     check(&db).expect_status(1);
 
-    let id = list(&db, &[])[0]["finding_id"].as_str().unwrap().to_owned();
+    let id = list_findings(&db, &[])[0]["finding_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     whizbang(&db, &["finding", "resolve", &id])
         .args(["--evidence", "refund 4711 booked"])
         .args(["--reason", "r", "--yes", "--break-glass"])
         .run()
         .expect_status(0);
 
-    capture(&db, "s-1", 1).await;
+    set_captures(&db, "s-1", 1).await;
     assert_eq!(check(&db).expect_status(0).json()["data"][0]["closed"], 1);
 
     // A new capture, although its details match the earlier one.
-    capture(&db, "s-1", 2).await;
+    set_captures(&db, "s-1", 2).await;
     assert_eq!(check(&db).expect_status(1).json()["data"][0]["reopened"], 1);
-    assert_eq!(states(&db), ["s-1 open 2 1"]);
+    assert_eq!(finding_states(&db), ["s-1 open 2 1"]);
 }
 
 #[tokio::test]
 async fn a_closed_or_unknown_finding_cannot_be_resolved() {
     let db = database_with_captures().await;
-    capture(&db, "s-1", 2).await;
+    set_captures(&db, "s-1", 2).await;
     check(&db).expect_status(1);
-    capture(&db, "s-1", 1).await;
+    set_captures(&db, "s-1", 1).await;
     check(&db).expect_status(0);
 
-    let id = list(&db, &["--state", "closed"])[0]["finding_id"]
+    let id = list_findings(&db, &["--state", "closed"])[0]["finding_id"]
         .as_str()
         .unwrap()
         .to_owned();
@@ -321,7 +327,7 @@ async fn a_closed_or_unknown_finding_cannot_be_resolved() {
 async fn findings_are_filtered_and_paged() {
     let db = database_with_captures().await;
     for saga in ["s-1", "s-2", "s-3"] {
-        capture(&db, saga, 2).await;
+        set_captures(&db, saga, 2).await;
         check(&db).expect_status(1);
     }
 
@@ -331,7 +337,7 @@ async fn findings_are_filtered_and_paged() {
         .expect_status(1);
 
     let sagas = |args: &[&str]| {
-        list(&db, args)
+        list_findings(&db, args)
             .iter()
             .map(|finding| finding["saga_id"].as_str().unwrap_or("-").to_owned())
             .collect::<Vec<_>>()
@@ -359,14 +365,14 @@ async fn findings_are_filtered_and_paged() {
 #[tokio::test]
 async fn findings_are_not_stored_when_disabled_or_not_permitted() {
     let db = database_with_captures().await;
-    capture(&db, "s-1", 2).await;
+    set_captures(&db, "s-1", 2).await;
 
     let args = ["invariant", "check", "double-capture", "-o", "json"];
     whizbang(&db, &args)
         .args(["--no-record"])
         .run()
         .expect_status(1);
-    assert_eq!(states(&db), Vec::<String>::new());
+    assert_eq!(finding_states(&db), Vec::<String>::new());
 
     let (role, url) = db.create_role().await;
     let grants = migrate(&db, &["grants", "--role", &role, "--read-only"]).expect_status(0);
@@ -380,7 +386,7 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
         .expect_status(1);
     assert!(output.stderr.contains("warning: "), "{}", output.stderr);
     assert_eq!(output.json()["summary"]["recorded"], false);
-    assert_eq!(states(&db), Vec::<String>::new());
+    assert_eq!(finding_states(&db), Vec::<String>::new());
 
     // An operator may check and resolve.
     let grants = migrate(&db, &["grants", "--role", &role]).expect_status(0);
@@ -391,7 +397,10 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
         .expect_status(1);
     assert_eq!(output.json()["summary"]["recorded"], true);
 
-    let id = list(&db, &[])[0]["finding_id"].as_str().unwrap().to_owned();
+    let id = list_findings(&db, &[])[0]["finding_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     whizbang(&db, &["finding", "resolve", &id, "--evidence", "x"])
         .args(["--reason", "r", "--yes", "--break-glass"])
         .env("WHIZBANG_DATABASE_URL", &url)
@@ -430,7 +439,7 @@ async fn a_missing_migration_is_reported_with_its_remedy() {
 /// Starts a repeating check and waits until it holds its lock.
 async fn start_repeating_check(db: &TestDatabase, program: &Whizbang) -> Running {
     let running = program.spawn();
-    db.until(
+    db.wait_until(
         "SELECT count(*) > 0 FROM pg_locks \
          WHERE locktype = 'advisory' AND objsubid = 2 AND granted",
     )
@@ -439,14 +448,14 @@ async fn start_repeating_check(db: &TestDatabase, program: &Whizbang) -> Running
 }
 
 async fn assert_second_run_ends_at_once(db: &TestDatabase, url: &str) {
-    capture(db, "s-1", 2).await;
+    set_captures(db, "s-1", 2).await;
     let on_url = |args: &[&str]| whizbang(db, args).env("WHIZBANG_DATABASE_URL", url);
     let every = ["invariant", "check", "double-capture", "--every", "100ms"];
     let first = on_url(&every);
     let running = start_repeating_check(db, &first).await;
 
     // The lock is still held several transactions later.
-    db.until("SELECT coalesce(max(occurrences), 0) >= 5 FROM whizbang_operator.findings")
+    db.wait_until("SELECT coalesce(max(occurrences), 0) >= 5 FROM whizbang_operator.findings")
         .await;
 
     let second = on_url(&every).run().expect_status(6);

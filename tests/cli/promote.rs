@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::cross_cutting::work_rows::{change, codes, item, live_instance, text};
+use crate::cross_cutting::work_rows::{first_item, item_codes, live_instance, run_change, text};
 use crate::on_every_era_and_e;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION, WorkTable};
@@ -61,7 +61,7 @@ async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
     let follower = db.insert(Row::outbox().stream(stream).at("-1m")).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 
-    let output = change(&db, 0, &["promote", &text(head)]);
+    let output = run_change(&db, 0, &["promote", &text(head)]);
 
     screens.add_field(&output, "/data/0/message");
     screens.add_field(&output, "/data/0/warnings");
@@ -73,7 +73,7 @@ async fn an_id_in_two_tables_keeps_the_error_of_each(db: TestDatabase) {
     let id = db.insert(Row::outbox().failed("not sent")).await;
     db.insert(Row::inbox().id(id).failed("not handled")).await;
 
-    change(&db, 0, &["promote", "--all", "--generation", "g"]);
+    run_change(&db, 0, &["promote", "--all", "--generation", "g"]);
 
     let errors: Vec<String> = db
         .scalar("SELECT array_agg(error_text ORDER BY source_table) FROM wh_dead_letters")
@@ -109,7 +109,7 @@ async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
         Vec::<Uuid>::new()
     );
 
-    let output = change(&db, 0, &["promote", &text(head)]);
+    let output = run_change(&db, 0, &["promote", &text(head)]);
 
     screens.add_field(&output, "/data/0/message");
     assert_eq!(worker.claim(WorkTable::Perspective).await, [follower]);
@@ -136,13 +136,13 @@ async fn promote_names_the_rows_that_still_block_the_stream(db: TestDatabase) {
         let names_the_blocker =
             |text: &str| text.contains(&blocker.to_string()) && text.contains("2099-01-01");
         let mut check_message = |output: &Output| {
-            let message = item(output)["message"].as_str().unwrap().to_owned();
+            let message = first_item(output)["message"].as_str().unwrap().to_owned();
             assert!(names_the_blocker(&message), "{message}");
             screens.add_field(output, "/data/0/message");
         };
-        check_message(&change(&db, 0, &["promote", &head, "--dry-run"]));
+        check_message(&run_change(&db, 0, &["promote", &head, "--dry-run"]));
 
-        let found = change(
+        let found = run_change(
             &db,
             0,
             &[
@@ -157,7 +157,7 @@ async fn promote_names_the_rows_that_still_block_the_stream(db: TestDatabase) {
         assert!(names_the_blocker(&found.stdout), "{}", found.stdout);
 
         db.insert(row("-1m").parked()).await;
-        check_message(&change(&db, 0, &["promote", &head]));
+        check_message(&run_change(&db, 0, &["promote", &head]));
         assert_eq!(worker.claim(table).await, [free]);
     }
 }
@@ -182,8 +182,8 @@ async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
             .await;
 
         for id in [head, coalescing] {
-            let output = change(&db, 0, &["promote", &text(id), "--dry-run"]);
-            let message = &item(&output)["message"];
+            let output = run_change(&db, 0, &["promote", &text(id), "--dry-run"]);
+            let message = &first_item(&output)["message"];
             screens.add_part(
                 &output,
                 &format!("message in era {era:?}"),
@@ -198,12 +198,12 @@ async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
         let id = db.insert(table.row().failed(ERROR)).await;
-        let output = change(
+        let output = run_change(
             &db,
             0,
             &["promote", &text(id), "--actor", "ada", "--ticket", "INC-7"],
         );
-        assert_eq!(item(&output)["result"], "done");
+        assert_eq!(first_item(&output)["result"], "done");
 
         let (status, disposition, actor, notes, has_no_instance): (i32, i32, String, String, bool) =
             sqlx::query_as(sqlx::AssertSqlSafe(format!(
@@ -231,7 +231,7 @@ async fn give_up_settles_the_dead_letter(db: TestDatabase) {
     seed_generation(&db).await;
     let id = db.insert(Row::outbox()).await;
 
-    change(&db, 0, &["promote", &text(id), "--give-up"]);
+    run_change(&db, 0, &["promote", &text(id), "--give-up"]);
 
     let kept: bool = db
         .scalar(&format!(
@@ -247,12 +247,12 @@ async fn let_service_recover_leaves_it_due_and_says_what_follows(db: TestDatabas
     seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::outbox().failed(ERROR)).await;
-    let output = change(&db, 0, &["promote", &text(id), "--let-service-recover"]);
+    let output = run_change(&db, 0, &["promote", &text(id), "--let-service-recover"]);
     screens.add_field(&output, "/data/0/message");
     assert_eq!(worker.recover_due(10).await.len(), 1);
 
     let id = db.insert(Row::outbox().reason(4)).await;
-    let output = change(&db, 0, &["promote", &text(id), "--let-service-recover"]);
+    let output = run_change(&db, 0, &["promote", &text(id), "--let-service-recover"]);
     screens.add_field(&output, "/data/0/message");
 }
 
@@ -276,7 +276,7 @@ async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
             (table.row(), None),
         ] {
             let id = db.insert(row).await;
-            change(&db, 0, &["promote", &text(id)]);
+            run_change(&db, 0, &["promote", &text(id)]);
             assert_eq!(error_text(&db, id).await.as_deref(), expected, "{table:?}");
         }
     }
@@ -299,7 +299,7 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
 
     for table in WorkTable::ALL {
         let id = db.insert(table.row().failed(ERROR)).await;
-        change(&db, 0, &["promote", &text(id)]);
+        run_change(&db, 0, &["promote", &text(id)]);
         assert_eq!(
             error_text(&db, id).await.as_deref(),
             Some(ERROR),
@@ -323,7 +323,7 @@ async fn the_reason_is_that_of_the_row_unless_it_is_at_the_cap(db: TestDatabase)
         let id = text(db.insert(row).await);
         let mut words = vec!["promote", &id];
         words.extend(args);
-        change(&db, 0, &words);
+        run_change(&db, 0, &words);
 
         db.scalar::<i32>(&format!(
             "SELECT failure_reason FROM wh_dead_letters WHERE source_id = '{id}'"
@@ -386,10 +386,10 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     db.insert(DeadLetter::outbox().at("-1h")).await;
 
     let id = db.insert(Row::outbox()).await;
-    let output = change(&db, 0, &["promote", &text(id)]);
+    let output = run_change(&db, 0, &["promote", &text(id)]);
     assert_eq!(generation_of(&db, id).await, GENERATION);
     assert!(
-        item(&output)["message"]
+        first_item(&output)["message"]
             .as_str()
             .unwrap()
             .contains(GENERATION)
@@ -399,17 +399,17 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     assert_eq!(db.scalar::<String>(recorded).await, GENERATION);
 
     let id = db.insert(Row::outbox()).await;
-    change(&db, 0, &["promote", &text(id), "--generation", "2.0+abc"]);
+    run_change(&db, 0, &["promote", &text(id), "--generation", "2.0+abc"]);
     assert_eq!(generation_of(&db, id).await, "2.0+abc");
 
-    change(&db, 2, &["promote", &text(id), "--generation", " "]);
+    run_change(&db, 2, &["promote", &text(id), "--generation", " "]);
 }
 
 async fn without_a_generation_one_must_be_given(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
     for selection in [text(id).as_str(), "--all"] {
-        let output = change(&db, 2, &["promote", selection]);
+        let output = run_change(&db, 2, &["promote", selection]);
         assert!(
             output
                 .stderr
@@ -422,7 +422,7 @@ async fn without_a_generation_one_must_be_given(db: TestDatabase) {
         for version in ["0.4521.0", "0.4521.0", "0.4630.0"] {
             db.insert(live_instance().column("library_version", version))
                 .await;
-            let output = change(&db, 2, &["promote", &text(id)]);
+            let output = run_change(&db, 2, &["promote", &text(id)]);
             let suggests_version = output.stderr.contains("--generation whizbang/0.4521.0");
             assert_eq!(suggests_version, version == "0.4521.0", "{}", output.stderr);
         }
@@ -442,7 +442,7 @@ async fn without_a_generation_one_must_be_given(db: TestDatabase) {
             db.insert(Row::outbox()).await
         };
         let selection = if by_id { text(id) } else { "--all".to_owned() };
-        change(&db, 0, &["promote", &selection]);
+        run_change(&db, 0, &["promote", &selection]);
         assert_eq!(generation_of(&db, id).await, "3.1");
     }
 }
@@ -465,13 +465,13 @@ async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: Te
     ))
     .await;
 
-    let output = change(
+    let output = run_change(
         &db,
         3,
         &["promote", &text(good), &text(bad), &text(raising)],
     );
     assert_eq!(
-        codes(&output),
+        item_codes(&output),
         [json!(null), json!("not-moved"), json!("not-moved")]
     );
     assert!(output.stdout.contains("no such luck"), "{}", output.stdout);
@@ -493,7 +493,7 @@ async fn the_row_is_recorded_as_it_was(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
         let id = db.insert(table.row().failed(ERROR).attempts(7)).await;
-        let output = change(&db, 0, &["promote", &text(id), "--ticket", "INC-7"]);
+        let output = run_change(&db, 0, &["promote", &text(id), "--ticket", "INC-7"]);
         let recorded: bool = db
             .scalar(&format!(
                 "SELECT i.before ->> 'error' LIKE 'System.TimeoutException%'
@@ -518,11 +518,11 @@ async fn an_inbox_row_without_state_row_is_refused_by_name() {
     let id = db.insert(Row::inbox().without_state()).await;
     let before = db.checksum_wh_tables().await;
 
-    let output = change(&db, 6, &["promote", &text(id)]);
+    let output = run_change(&db, 6, &["promote", &text(id)]);
 
-    assert_eq!(codes(&output), [json!("state-missing")]);
+    assert_eq!(item_codes(&output), [json!("state-missing")]);
     assert!(
-        item(&output)["message"]
+        first_item(&output)["message"]
             .as_str()
             .unwrap()
             .contains(&format!("whizbang retry {id}"))
@@ -535,7 +535,7 @@ async fn without_dead_letters_nothing_is_promoted() {
     let db = TestDatabase::new(Era::A).await;
     let id = db.insert(Row::outbox()).await;
 
-    let output = change(&db, 7, &["promote", &text(id)]);
+    let output = run_change(&db, 7, &["promote", &text(id)]);
 
     assert!(
         output.stderr.contains("wh_dead_letters"),
@@ -568,8 +568,8 @@ async fn a_shared_table_still_gives_the_services_own_generation() {
     .await;
 
     let id = db.insert(Row::outbox()).await;
-    change(&db, 2, &["promote", &text(id)]);
-    change(&db, 0, &["promote", &text(id), "--schema", "orders_svc"]);
+    run_change(&db, 2, &["promote", &text(id)]);
+    run_change(&db, 0, &["promote", &text(id), "--schema", "orders_svc"]);
     assert_eq!(generation_of(&db, id).await, "own");
 }
 
@@ -577,13 +577,13 @@ async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
         let id = text(db.insert(table.row().failed(ERROR)).await);
-        let preview = item(&change(&db, 0, &["promote", &id, "--dry-run"]));
+        let preview = first_item(&run_change(&db, 0, &["promote", &id, "--dry-run"]));
         assert_eq!(
             (&preview["result"], &preview["dead_letter_id"]),
             (&json!("pending"), &json!(null))
         );
 
-        let done = item(&change(&db, 0, &["promote", &id]));
+        let done = first_item(&run_change(&db, 0, &["promote", &id]));
         let letter = done["dead_letter_id"].as_str().unwrap();
         let expected = format!(
             "dead letter {letter}, {}",
@@ -605,8 +605,11 @@ async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase
     ] {
         let message = db.insert(row()).await;
         let earlier = db.insert(letter().source(message).at("-1h")).await;
-        let output = change(&db, 0, &["promote", &text(message)]);
-        let warning = item(&output)["warnings"][0].as_str().unwrap().to_owned();
+        let output = run_change(&db, 0, &["promote", &text(message)]);
+        let warning = first_item(&output)["warnings"][0]
+            .as_str()
+            .unwrap()
+            .to_owned();
         assert!(
             warning.contains(&format!("whizbang dlq hold {earlier} --reason '..'")),
             "{warning}"
@@ -645,11 +648,15 @@ async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) 
             screens.add_field(output, &format!("/data/{index}/warnings"));
         }
     };
-    add_warnings(&change(&db, 0, &["promote", good, gone, zero, "--dry-run"]));
+    add_warnings(&run_change(
+        &db,
+        0,
+        &["promote", good, gone, zero, "--dry-run"],
+    ));
 
-    let output = change(&db, 0, &["promote", gone, zero]);
+    let output = run_change(&db, 0, &["promote", gone, zero]);
     add_warnings(&output);
-    change(&db, 0, &output.undo_command());
+    run_change(&db, 0, &output.undo_command());
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM wh_perspective_events")
             .await,

@@ -32,7 +32,7 @@ fn report_data(db: &TestDatabase, flags: &[&str]) -> Value {
     output.expect_status(0).json()["data"][0].clone()
 }
 
-fn order(tenant: &str, total: &str, currency: &str) -> Row {
+fn order_dead_letter(tenant: &str, total: &str, currency: &str) -> Row {
     DeadLetter::outbox().at("-2h").body(json!({
         "h": [{"sc": {"v": {"Sc": {"t": tenant, "c": "c-1"}}}}],
         "p": {"total": total, "currency": currency, "note": "only-in-the-body"},
@@ -41,17 +41,22 @@ fn order(tenant: &str, total: &str, currency: &str) -> Row {
 
 async fn only_the_window_counts_and_a_message_counts_once(db: TestDatabase) {
     let twice = Uuid::now_v7();
-    let first = db.insert(order("acme", "0.10", "EUR").source(twice)).await;
-    db.insert(order("acme", "0.10", "EUR").source(twice)).await;
+    let first = db
+        .insert(order_dead_letter("acme", "0.10", "EUR").source(twice))
+        .await;
+    db.insert(order_dead_letter("acme", "0.10", "EUR").source(twice))
+        .await;
     db.execute(&format!(
         "UPDATE wh_dead_letters SET recovery_status = 3 WHERE dead_letter_id = '{first}'"
     ))
     .await;
-    db.insert(order("acme", "0.20", "EUR")).await;
-    db.insert(order("acme", "much", "EUR")).await;
-    db.insert(order("souq", "7", "USD")).await;
-    db.insert(order("early", "100", "EUR").at("-4h")).await;
-    db.insert(order("late", "100", "EUR").at("-5m")).await;
+    db.insert(order_dead_letter("acme", "0.20", "EUR")).await;
+    db.insert(order_dead_letter("acme", "much", "EUR")).await;
+    db.insert(order_dead_letter("souq", "7", "USD")).await;
+    db.insert(order_dead_letter("early", "100", "EUR").at("-4h"))
+        .await;
+    db.insert(order_dead_letter("late", "100", "EUR").at("-5m"))
+        .await;
     db.insert(Row::outbox().stream(Uuid::now_v7()).at("-5h").parked())
         .await;
 
@@ -86,7 +91,9 @@ async fn only_the_window_counts_and_a_message_counts_once(db: TestDatabase) {
 
 async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
     let id = db
-        .insert(order("<script>x</script>", "1", "EUR").error("no mail to ana@example.com"))
+        .insert(
+            order_dead_letter("<script>x</script>", "1", "EUR").error("no mail to ana@example.com"),
+        )
         .await
         .to_string();
     Whizbang::new(&db)

@@ -87,7 +87,7 @@ async fn insert_dead_letters(db: &TestDatabase) {
     }
 }
 
-async fn dispositions(db: &TestDatabase) -> Value {
+async fn fetch_dispositions(db: &TestDatabase) -> Value {
     db.scalar("SELECT jsonb_agg(d.operator_disposition) FROM wh_dead_letters AS d")
         .await
 }
@@ -117,7 +117,7 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     assert_eq!(summary["skipped"], 1);
     assert_eq!(summary["failed"], 0);
     assert_eq!(summary["pending"], 0);
-    assert_eq!(dispositions(&db).await, json!([2, 2, 2]));
+    assert_eq!(fetch_dispositions(&db).await, json!([2, 2, 2]));
     assert!(output.stderr.contains("2/4"), "{}", output.stderr);
 
     let operations: Value = db
@@ -212,7 +212,7 @@ async fn a_dry_run_runs_every_step_and_changes_nothing(db: TestDatabase) {
     );
     assert_eq!(report["summary"]["dry_run"], true);
     assert_eq!(report["summary"]["operation_id"], Value::Null);
-    assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
+    assert_eq!(fetch_dispositions(&db).await, json!([0, 0, 0]));
 
     let recorded: Value = db
         .scalar(
@@ -245,7 +245,7 @@ when = { step = "hold", summary = { matched = ">3", done = ">0" } }
         ]
     );
     screens.add_field(&output, "/data/4/message");
-    assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
+    assert_eq!(fetch_dispositions(&db).await, json!([0, 0, 0]));
 }
 
 async fn a_failed_step_ends_the_runbook_with_its_exit_code(db: TestDatabase) {
@@ -262,7 +262,7 @@ async fn a_failed_step_ends_the_runbook_with_its_exit_code(db: TestDatabase) {
             step("look", "not-run", None),
         ]
     );
-    assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
+    assert_eq!(fetch_dispositions(&db).await, json!([0, 0, 0]));
 
     let recorded: Value = db
         .scalar(
@@ -286,7 +286,8 @@ async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: 
     let folder = tempfile::tempdir().unwrap();
     let example = EXAMPLE.replace("\"paged\"", &format!("{:?}", folder.path().join("paged")));
     let runbook = Runbook::new(&example);
-    db.insert(DeadLetter::alone().at("-1h").reason(8)).await;
+    db.insert(DeadLetter::outbox_without_stream().at("-1h").reason(8))
+        .await;
     assert_eq!(
         runbook.run(&db, &[]).expect_status(0).json()["data"][0]["summary"]["done"],
         1
@@ -375,7 +376,7 @@ async fn a_runbook_runs_once_at_a_time() {
         .spawn();
 
     // Wait until the first run has taken the lock, or it would not block the second.
-    db.until(LOCKED).await;
+    db.wait_until(LOCKED).await;
     let second = slow.run(&db, &[]).expect_status(6);
     screens.add_stderr(&second);
 
@@ -431,7 +432,7 @@ async fn start_blocked(db: &TestDatabase, runbook: &Runbook) -> (Running, sqlx::
         .command(db, &["--yes"])
         .args(["--lock-timeout", "30s", "--statement-timeout", "30s"])
         .spawn();
-    db.until(&format!("SELECT ({WAITING}) > 0")).await;
+    db.wait_until(&format!("SELECT ({WAITING}) > 0")).await;
 
     (running, blocker)
 }
@@ -530,7 +531,7 @@ async fn an_invalid_runbook_runs_nothing() {
         screens.add_stderr(&refused);
     }
 
-    assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
+    assert_eq!(fetch_dispositions(&db).await, json!([0, 0, 0]));
 
     let valid = Runbook::new(HOLD).run(&db, &["--check"]).expect_status(0);
     screens.add_stderr(&valid);

@@ -62,7 +62,7 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
         db.insert(Row::outbox()).await;
     }
 
-    db.hang_up();
+    db.close_idle_connection();
 
     let output = watch.wait().expect_status(0);
     let samples: Vec<Value> = output
@@ -180,7 +180,7 @@ fn start_watch_with_reason(db: &TestDatabase, extra_args: &[&str]) -> Terminal {
         .args(extra_args);
     watch
         .env("WHIZBANG_REASON", "INC-1")
-        .spawn_on_terminal_of(24, 80)
+        .spawn_on_terminal_with_size(24, 80)
 }
 
 #[tokio::test]
@@ -259,7 +259,7 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
     let watch = demo
         .command(&["--profile", "demo", "watch", "--every", "1s"])
         .env("WHIZBANG_REASON", "INC-1");
-    let mut terminal = watch.spawn_on_terminal_of(60, 120);
+    let mut terminal = watch.spawn_on_terminal_with_size(60, 120);
 
     let decisions = [
         ("PayOutSellers: at most once", "d", "promote: 1 promoted"),
@@ -384,13 +384,13 @@ async fn keys_work_while_the_database_is_slow() {
 
     let waiting = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND \
                    wait_event_type = 'Lock')";
-    db.until(&format!("SELECT {waiting}")).await;
+    db.wait_until(&format!("SELECT {waiting}")).await;
     terminal.send("?");
     terminal.expect_screen("mark a row");
     terminal.send(" q");
     assert_terminal_is_restored(&terminal.finish().expect_status(0));
 
-    db.until(&format!("SELECT NOT {waiting}")).await;
+    db.wait_until(&format!("SELECT NOT {waiting}")).await;
 }
 
 #[tokio::test]

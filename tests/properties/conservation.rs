@@ -101,7 +101,7 @@ impl Verb {
 
     /// Returns the verb's arguments and its override flags. `--break-at-most-once` is left out on
     /// purpose.
-    pub fn words(self) -> (&'static [&'static str], &'static [&'static str]) {
+    pub fn args_and_overrides(self) -> (&'static [&'static str], &'static [&'static str]) {
         match self {
             Self::Promote => (&["promote", "--generation", "g1"], &["--steal"]),
             Self::PromoteForTheService => (
@@ -230,7 +230,7 @@ impl Model {
 
     async fn assert_invariants(&self, db: &TestDatabase, steps: &[Step], number: usize) {
         for message in &self.messages {
-            let copy_count = places(db, *message).await;
+            let copy_count = count_runnable_copies(db, *message).await;
             let expected = i64::from(!self.done.contains(message));
             assert_eq!(
                 copy_count,
@@ -255,7 +255,7 @@ impl Model {
 /// stays linked to its requeued message. If that message is dead-lettered again, the older dead
 /// letters remain but are never recovered. A broker import then stays marked as recovering, because
 /// the newer dead letter comes from the inbox.
-pub async fn places(db: &TestDatabase, message: Uuid) -> i64 {
+pub async fn count_runnable_copies(db: &TestDatabase, message: Uuid) -> i64 {
     let is_inactive = if db.era() >= Era::E {
         "d.recovery_status = 1 AND d.dead_letter_id IN (
              SELECT recovered_from_dead_letter_id FROM wh_outbox UNION ALL
@@ -348,7 +348,7 @@ async fn run_steps(db: &TestDatabase, steps: Vec<Step>) {
                     Fate::Failed => RowOutcome::Failed("System.TimeoutException: boom".to_owned()),
                     Fate::Kept => RowOutcome::Kept,
                 };
-                let claimed = worker.round(*table, |_| outcome.clone()).await;
+                let claimed = worker.process_batch(*table, |_| outcome.clone()).await;
                 let occurrence = model.messages[OCCURRENCE];
                 model.occurrence_runs += claimed.iter().filter(|id| **id == occurrence).count();
 
@@ -381,7 +381,7 @@ async fn run_steps(db: &TestDatabase, steps: Vec<Step>) {
 
     // Remove this worker, so that the worker of the next run is the only one and can claim every
     // row.
-    worker.vanish().await;
+    worker.crash().await;
 }
 
 /// Whether any requeued message is still in its queue and linked to its dead letter.
@@ -399,7 +399,7 @@ async fn operate_on_message(
     overrides: bool,
     dry_run: bool,
 ) {
-    let (args, override_flags) = verb.words();
+    let (args, override_flags) = verb.args_and_overrides();
     let count_audit_records = || db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit");
     let checksums_before = db.checksum_wh_tables().await;
     let records_before = count_audit_records().await;
@@ -457,7 +457,7 @@ async fn operate_on_stream(
     chunk: u32,
     killed_after: Option<u64>,
 ) {
-    let (args, override_flags) = verb.words();
+    let (args, override_flags) = verb.args_and_overrides();
     let selection = [
         "--stream",
         &stream.to_string(),
@@ -481,7 +481,7 @@ async fn operate_on_stream(
 
     let output = running.wait();
     // The server takes a while to notice that the client is gone.
-    db.until(
+    db.wait_until(
         "SELECT count(*) = 0 FROM pg_stat_activity \
          WHERE datname = current_database() AND application_name LIKE 'whizbang%'",
     )

@@ -18,7 +18,7 @@ async fn a_worker_loses_no_message(db: TestDatabase) {
         let mut turn = 0;
         for _ in 0..3 {
             worker
-                .round(table, |_| {
+                .process_batch(table, |_| {
                     turn += 1;
                     if turn % 3 == 0 {
                         RowOutcome::Done

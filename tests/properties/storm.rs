@@ -13,7 +13,7 @@ use proptest::strategy::ValueTree;
 use proptest::test_runner::{Config, TestRunner};
 use uuid::Uuid;
 
-use super::conservation::{Verb, places};
+use super::conservation::{Verb, count_runnable_copies};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -101,7 +101,7 @@ async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
     wait_for_sessions_to_end(&db).await;
 
     for message in messages {
-        let copy_count = places(&db, message).await;
+        let copy_count = count_runnable_copies(&db, message).await;
         assert_eq!(
             copy_count,
             i64::from(!done.contains(&message)),
@@ -170,7 +170,7 @@ async fn run_worker(
         for id in worker.claim(table).await {
             // Give the operators time to interfere.
             tokio::time::sleep(Duration::from_millis(dice.below(20))).await;
-            if worker.past_cap(table, id).await {
+            if worker.is_past_cap(table, id).await {
                 worker
                     .dead_letter(
                         table,
@@ -216,7 +216,7 @@ fn run_operator(db: &TestDatabase, messages: &[Uuid], deadline: Instant) -> Vec<
     let mut dice = Dice::new();
     let mut reports = Vec::new();
     while Instant::now() < deadline || reports.len() < MIN_RUNS {
-        let (args, override_flags) = dice.pick(&VERBS).words();
+        let (args, override_flags) = dice.pick(&VERBS).args_and_overrides();
         let ids = [(); 3].map(|()| dice.pick(messages).to_string());
         let mut program = Whizbang::new(db)
             .args(args)
@@ -268,7 +268,7 @@ fn run_operator(db: &TestDatabase, messages: &[Uuid], deadline: Instant) -> Vec<
 
 /// Waits until the server has noticed that the killed programs are gone.
 async fn wait_for_sessions_to_end(db: &TestDatabase) {
-    db.until(
+    db.wait_until(
         "SELECT count(*) = 0 FROM pg_stat_activity
          WHERE datname = current_database() AND application_name = 'whizbang-cli'",
     )

@@ -14,7 +14,7 @@ use whizbang::testing::{
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
-pub fn store(url: &str) -> Store {
+pub fn open_store(url: &str) -> Store {
     let flags = ConnectionArgs {
         database_url: Some(url.to_owned()),
         ..ConnectionArgs::default()
@@ -35,7 +35,7 @@ pub fn store(url: &str) -> Store {
     )
 }
 
-fn request() -> OperationSpec {
+fn operation_spec() -> OperationSpec {
     let actor = Actor {
         name: "ann".into(),
         os_user: "ann".into(),
@@ -53,7 +53,7 @@ fn request() -> OperationSpec {
         selection: json!({}),
         parameters: json!({"saga_id": "order 7"}),
         argv: Vec::new(),
-        named: vec!["order 7".to_owned()],
+        requested_ids: vec!["order 7".to_owned()],
     }
 }
 
@@ -83,28 +83,28 @@ async fn requester_and_approver() -> (TestDatabase, Store, Store) {
 
     let (role, url) = db.create_role().await;
     db.execute(&format!("ALTER ROLE {role} SUPERUSER")).await;
-    let requester = store(&db.url());
-    let approver = store(&url);
+    let requester = open_store(&db.url());
+    let approver = open_store(&url);
     (db, requester, approver)
 }
 
 #[tokio::test]
 async fn a_proposed_operation_is_done_once_when_it_is_approved() {
     let (db, mut requester, mut approver) = requester_and_approver().await;
-    let request = request();
+    let request = operation_spec();
     let plan = requester.propose(&request).await.unwrap();
     assert_eq!(plan.members, 1);
     assert!(plan.awaits);
 
     let refused = requester
-        .perform(&request, &attribution(), done)
+        .perform_proposed(&request, &attribution(), done)
         .await
         .unwrap_err();
     assert_eq!(
         refused.status(),
         ExitStatus::Declined,
         "{}",
-        refused.with_causes()
+        refused.message_with_causes()
     );
 
     approver
@@ -118,14 +118,14 @@ async fn a_proposed_operation_is_done_once_when_it_is_approved() {
         .unwrap();
 
     let tally = requester
-        .perform(&request, &attribution(), done)
+        .perform_proposed(&request, &attribution(), done)
         .await
         .unwrap();
     assert_eq!(tally.done, 1);
     assert_eq!(tally.pending, 0);
     assert_eq!(
         requester
-            .perform(&request, &attribution(), done)
+            .perform_proposed(&request, &attribution(), done)
             .await
             .unwrap_err()
             .status(),
@@ -139,7 +139,7 @@ async fn a_proposed_operation_is_done_once_when_it_is_approved() {
 #[tokio::test]
 async fn an_approval_for_an_external_effect_is_single_use_and_can_expire() {
     let (db, mut requester, mut approver) = requester_and_approver().await;
-    let request = request();
+    let request = operation_spec();
     let plan = requester.propose(&request).await.unwrap();
     let begin = async |store: &mut Store| {
         store
@@ -181,7 +181,7 @@ async fn an_approval_for_an_external_effect_is_single_use_and_can_expire() {
         .await;
     assert_eq!(
         requester
-            .perform(&request, &attribution(), done)
+            .perform_proposed(&request, &attribution(), done)
             .await
             .unwrap()
             .done,
@@ -193,7 +193,7 @@ async fn an_approval_for_an_external_effect_is_single_use_and_can_expire() {
 async fn an_operation_proceeds_with_broken_glass_or_if_no_approval_is_needed() {
     let (db, mut requester, _) = requester_and_approver().await;
     for needed in [true, false] {
-        let request = request();
+        let request = operation_spec();
         assert_eq!(requester.propose(&request).await.unwrap().awaits, needed);
 
         if needed {
@@ -209,7 +209,7 @@ async fn an_operation_proceeds_with_broken_glass_or_if_no_approval_is_needed() {
             .unwrap();
         assert_eq!(
             requester
-                .perform(&request, &attribution(), done)
+                .perform_proposed(&request, &attribution(), done)
                 .await
                 .unwrap()
                 .done,

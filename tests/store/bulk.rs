@@ -8,7 +8,7 @@ use sqlx::{Connection, Executor};
 use whizbang::testing::instances;
 use whizbang::testing::server::{ListenMode, LocalServer, ServerSpec};
 
-use crate::approvals::store;
+use crate::approvals::open_store;
 use crate::on_every_era;
 use crate::support::database::TestDatabase;
 
@@ -64,16 +64,16 @@ async fn a_digest_covers_the_whole_item(db: TestDatabase) {
 async fn active_sessions_are_distinguished_from_idle_ones() {
     let folder = tempfile::tempdir().unwrap();
     let spec = ServerSpec {
-        folder: folder.path().to_path_buf(),
+        dir: folder.path().to_path_buf(),
         listen: ListenMode::SocketOnly,
         settings: Vec::new(),
-        durable: false,
+        is_durable: false,
     };
     let server = LocalServer::start(&spec).unwrap().stop_when_dropped();
-    let mut ours = store(&server.url("postgres"));
+    let mut ours = open_store(&server.url("postgres"));
     let day = Duration::from_secs(86_400);
     let mut others_work = async |lately| {
-        ours.read_bare(async |tx| instances::others_are_active(tx, lately).await)
+        ours.read_without_service(async |tx| instances::others_are_active(tx, lately).await)
             .await
             .unwrap()
     };

@@ -19,12 +19,12 @@ on_every_era!(
     a_fixture_has_the_functions_of_its_era,
 );
 
-pub fn files(dir: &Path, kind: &str) -> Vec<PathBuf> {
+pub fn find_files(dir: &Path, kind: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(dir).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
-            found.extend(files(&path, kind));
+            found.extend(find_files(&path, kind));
         } else if path.extension().is_some_and(|extension| extension == kind) {
             found.push(path);
         }
@@ -42,7 +42,7 @@ struct Column {
 }
 
 /// What the real schema had. Era E has no catalog of its own, and gets that of E+.
-fn catalog(era: Era) -> Value {
+fn load_catalog(era: Era) -> Value {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/catalogs");
     let letter = if era == Era::EPlus { "e" } else { era.letter() };
     let prefix = format!("era-{letter}-");
@@ -75,7 +75,7 @@ fn catalog_tables(era: Era) -> Vec<(String, Value)> {
         )
     };
 
-    let tables: Vec<_> = catalog(era)["tables"]
+    let tables: Vec<_> = load_catalog(era)["tables"]
         .as_array()
         .unwrap()
         .iter()
@@ -85,7 +85,7 @@ fn catalog_tables(era: Era) -> Vec<(String, Value)> {
     tables
 }
 
-async fn columns(connection: &mut PgConnection, table: &str) -> BTreeSet<Column> {
+async fn fetch_columns(connection: &mut PgConnection, table: &str) -> BTreeSet<Column> {
     let found = sqlx::query_as(
         "SELECT a.attname::text AS name, format_type(a.atttypid, a.atttypmod) AS type,
            NOT a.attnotnull AS nullable
@@ -121,7 +121,7 @@ async fn a_fixture_has_the_columns_of_its_era(db: TestDatabase) {
     let mut connection = db.connect().await;
     for (name, table) in catalog_tables(db.era()) {
         assert_eq!(
-            columns(&mut connection, &name).await,
+            fetch_columns(&mut connection, &name).await,
             catalog_columns(&table),
             "{name}"
         );
@@ -140,7 +140,7 @@ async fn era_e_has_only_columns_of_e_plus() {
     };
 
     for (name, table) in catalog_tables(Era::E) {
-        let found = typed(columns(&mut connection, &name).await);
+        let found = typed(fetch_columns(&mut connection, &name).await);
         assert!(
             found.is_subset(&typed(catalog_columns(&table))),
             "{name}: {found:?}"
@@ -181,7 +181,7 @@ fn words(code: &str) -> impl Iterator<Item = String> {
 }
 
 /// The words of src/store, and those of every function that they reach in this database.
-async fn reached_from_the_store(db: &TestDatabase) -> BTreeSet<String> {
+async fn words_reachable_from_store(db: &TestDatabase) -> BTreeSet<String> {
     let bodies: Value = db
         .scalar(&format!(
             "SELECT jsonb_object_agg(proname, prosrc) FROM pg_proc
@@ -191,7 +191,7 @@ async fn reached_from_the_store(db: &TestDatabase) -> BTreeSet<String> {
 
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store");
     let mut open = Vec::new();
-    for file in [files(&root, "sql"), files(&root, "rs")].concat() {
+    for file in [find_files(&root, "sql"), find_files(&root, "rs")].concat() {
         open.extend(words(&fs::read_to_string(file).unwrap()));
     }
 
@@ -207,7 +207,7 @@ async fn reached_from_the_store(db: &TestDatabase) -> BTreeSet<String> {
 }
 
 async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
-    let reached = reached_from_the_store(&db).await;
+    let reached = words_reachable_from_store(&db).await;
     let mut connection = db.connect().await;
 
     // The catalogs write row types with their schema.
@@ -216,7 +216,7 @@ async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
         .await
         .unwrap();
 
-    let catalog = catalog(db.era());
+    let catalog = load_catalog(db.era());
     let mut compared = 0;
     for (schema, functions) in catalog["functions"].as_object().unwrap() {
         let schema = if schema == "public" { "public" } else { SCHEMA };

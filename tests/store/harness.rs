@@ -33,7 +33,7 @@ async fn rows_are_inserted_and_databases_are_isolated(db: TestDatabase) {
             .scalar(&format!(
                 "SELECT count(*) FROM {} WHERE {} = '{id}'",
                 table.name(),
-                table.key()
+                table.key_column()
             ))
             .await;
         assert_eq!(found, 1);
@@ -117,7 +117,7 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
         }
 
         let ran = worker
-            .round(table, |id| {
+            .process_batch(table, |id| {
                 if id == good {
                     RowOutcome::Done
                 } else {
@@ -150,7 +150,7 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
 
         let exhausted = db.insert(table.row().attempts(11).failures(11)).await;
         assert_eq!(
-            worker.round(table, |_| RowOutcome::Done).await,
+            worker.process_batch(table, |_| RowOutcome::Done).await,
             Vec::<Uuid>::new()
         );
 
@@ -169,11 +169,13 @@ async fn a_vanished_worker_keeps_its_leases(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::outbox()).await;
     assert_eq!(
-        worker.round(WorkTable::Outbox, |_| RowOutcome::Kept).await,
+        worker
+            .process_batch(WorkTable::Outbox, |_| RowOutcome::Kept)
+            .await,
         [id]
     );
 
-    let gone = worker.vanish().await;
+    let gone = worker.crash().await;
     let held: bool = db
         .scalar(&format!(
             "SELECT o.instance_id = '{gone}' AND i.last_heartbeat_at < now() - interval '59 minutes'

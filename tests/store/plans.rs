@@ -8,7 +8,7 @@ use uuid::Uuid;
 use whizbang::testing::Query;
 
 use crate::on_every_era;
-use crate::queries::{probed, query};
+use crate::queries::{find_query, probe_capabilities};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
@@ -35,7 +35,7 @@ macro_rules! arguments {
 }
 
 /// Inserts many outbox and inbox rows, of which one in a hundred has failed often.
-async fn fill(db: &TestDatabase) {
+async fn insert_work_rows(db: &TestDatabase) {
     let state = if db.era() >= Era::D {
         "INSERT INTO wh_inbox_state (message_id, received_at, status, attempts)
          SELECT message_id, received_at, 1,
@@ -64,8 +64,13 @@ async fn fill(db: &TestDatabase) {
 }
 
 /// The plan of a statement as whizbang runs it: unnamed, planned with its values.
-async fn plan(db: &TestDatabase, query: Query, arguments: PgArguments) -> String {
-    explain(db, &query.sql_for(&probed(db).await, None), arguments).await
+async fn explain_query(db: &TestDatabase, query: Query, arguments: PgArguments) -> String {
+    explain(
+        db,
+        &query.sql_for(&probe_capabilities(db).await, None),
+        arguments,
+    )
+    .await
 }
 
 async fn explain(db: &TestDatabase, sql: &str, arguments: PgArguments) -> String {
@@ -84,7 +89,7 @@ async fn explain(db: &TestDatabase, sql: &str, arguments: PgArguments) -> String
 
 /// The arguments for the first page of blocked streams, limited to the causes that an index can
 /// find.
-fn first_page() -> PgArguments {
+fn first_page_arguments() -> PgArguments {
     arguments![
         51_i64,
         None::<DateTime<Utc>>,
@@ -100,7 +105,7 @@ fn first_page() -> PgArguments {
 
 /// The parameters of a filter that only sets a minimum of attempts. The SQL of each filter
 /// describes them.
-fn filter(min_attempts: Option<i32>, work_rows: bool) -> PgArguments {
+fn filter_arguments(min_attempts: Option<i32>, work_rows: bool) -> PgArguments {
     let mut arguments = PgArguments::default();
     arguments.add(None::<Vec<i32>>).unwrap();
     arguments.add(None::<Vec<String>>).unwrap();
@@ -135,7 +140,7 @@ fn filter(min_attempts: Option<i32>, work_rows: bool) -> PgArguments {
 }
 
 async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: TestDatabase) {
-    fill(&db).await;
+    insert_work_rows(&db).await;
     let inbox_index = if db.era() >= Era::D {
         "idx_inbox_state_stuck_sentinel"
     } else {
@@ -144,12 +149,12 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
 
     // Try each sort order: by attempts, oldest first, and newest first.
     for newest in [None, Some(false), Some(true)] {
-        let list = query(if newest.is_none() {
+        let list = find_query(if newest.is_none() {
             "poison::LIST"
         } else {
             "poison::LIST_BY_TIME"
         });
-        let mut arguments = filter(Some(10), true);
+        let mut arguments = filter_arguments(Some(10), true);
         arguments.add(None::<DateTime<Utc>>).unwrap();
         arguments.add(None::<Uuid>).unwrap();
         arguments.add(None::<Vec<String>>).unwrap();
@@ -161,7 +166,7 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
             Some(newest) => arguments.add(newest).unwrap(),
         }
 
-        let plan = plan(&db, list, arguments).await;
+        let plan = explain_query(&db, list, arguments).await;
         assert!(
             plan.contains("idx_outbox_stuck_sentinel") && plan.contains(inbox_index),
             "{newest:?}: {plan}"
@@ -189,10 +194,10 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
         // Rows without a state row have no attempts, so a minimum of attempts skips the search for
         // them.
         for min_attempts in [None, Some(10)] {
-            let plan = plan(
+            let plan = explain_query(
                 &db,
-                query("judged::WHICH_WORK_ROWS"),
-                filter(min_attempts, true),
+                find_query("verdict_filter::WHICH_WORK_ROWS"),
+                filter_arguments(min_attempts, true),
             )
             .await;
             assert_eq!(plan.contains("Anti Join"), min_attempts.is_none(), "{plan}");
@@ -201,7 +206,12 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
 }
 
 async fn the_events_of_projection_items_are_only_read_if_a_filter_needs_them(db: TestDatabase) {
-    let plan = plan(&db, query("judged::WHICH_WORK_ROWS"), filter(None, true)).await;
+    let plan = explain_query(
+        &db,
+        find_query("verdict_filter::WHICH_WORK_ROWS"),
+        filter_arguments(None, true),
+    )
+    .await;
     assert!(
         !plan.contains("event_store") && !plan.contains("event_body"),
         "{plan}"
@@ -209,7 +219,7 @@ async fn the_events_of_projection_items_are_only_read_if_a_filter_needs_them(db:
 }
 
 async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
-    fill(&db).await;
+    insert_work_rows(&db).await;
     let ids = || arguments![vec![Uuid::max()]];
 
     for name in [
@@ -217,7 +227,7 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
         "rows::IN_SEVERAL_TABLES",
         "dead_letters::BACK_IN_WORK",
     ] {
-        let on_shapes = query(name);
+        let on_shapes = find_query(name);
         let text = on_shapes.text().replace("inbox_rows", "wh_inbox");
         assert_ne!(on_shapes.text(), text);
 
@@ -235,12 +245,16 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
                 .map(|(scan, _)| scan.rsplit_once(' ').unwrap().0.to_owned())
                 .collect()
         };
-        let expected = scans(plan(&db, on_the_table, ids()).await);
+        let expected = scans(explain_query(&db, on_the_table, ids()).await);
         assert!(
             expected.iter().any(|scan| scan.contains("wh_inbox")),
             "{expected:?}"
         );
-        assert_eq!(scans(plan(&db, on_shapes, ids()).await), expected, "{name}");
+        assert_eq!(
+            scans(explain_query(&db, on_shapes, ids()).await),
+            expected,
+            "{name}"
+        );
     }
 }
 
@@ -256,7 +270,7 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
     .await;
 
     for is_newest_first in [true, false] {
-        let mut arguments = filter(None, false);
+        let mut arguments = filter_arguments(None, false);
         arguments.add(None::<DateTime<Utc>>).unwrap();
         arguments.add(None::<Uuid>).unwrap();
         arguments.add(false).unwrap();
@@ -265,7 +279,7 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
         arguments.add(is_newest_first).unwrap();
         arguments.add(false).unwrap();
 
-        let plan = plan(&db, query("dead_letters::LIST"), arguments).await;
+        let plan = explain_query(&db, find_query("dead_letters::LIST"), arguments).await;
 
         assert_eq!(
             plan.matches("Seq Scan on wh_dead_letters d").count(),
@@ -280,20 +294,20 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
 }
 
 async fn failed_rows_are_counted_by_the_index_of_failed_rows(db: TestDatabase) {
-    fill(&db).await;
-    let mut arguments = filter(None, true);
+    insert_work_rows(&db).await;
+    let mut arguments = filter_arguments(None, true);
     arguments.add("reason").unwrap();
     arguments.add(Vec::<DateTime<Utc>>::new()).unwrap();
     arguments.add(false).unwrap();
     arguments.add(4_000).unwrap();
 
-    let plan = plan(&db, query("poison::HISTOGRAM"), arguments).await;
+    let plan = explain_query(&db, find_query("poison::HISTOGRAM"), arguments).await;
 
     assert!(plan.contains("idx_outbox_failure_reason"), "{plan}");
 }
 
 async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
-    fill(&db).await;
+    insert_work_rows(&db).await;
     db.execute(
         "UPDATE wh_outbox SET scheduled_for = now() + interval '1h'
              WHERE attempts > 5 AND created_at > now() - interval '2000s';
@@ -301,11 +315,11 @@ async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
     )
     .await;
 
-    let mut arguments = first_page();
+    let mut arguments = first_page_arguments();
     arguments.add(false).unwrap();
     arguments.add(false).unwrap();
 
-    let plan = plan(&db, query("BLOCKED_OUTBOX"), arguments).await;
+    let plan = explain_query(&db, find_query("BLOCKED_OUTBOX"), arguments).await;
     assert!(!plan.contains("Seq Scan on wh_outbox"), "{plan}");
 
     // The rows are read once, however many results derive from them.
@@ -319,7 +333,7 @@ async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
 
 /// Fills the tables that a bulk operation reads. Only some of them get fresh statistics.
 async fn fill_for_an_operation(db: &TestDatabase) {
-    fill(db).await;
+    insert_work_rows(db).await;
 
     let schema_name = db.era().dead_letter_schema();
     let (bodies, empty) = if db.era() == Era::B {
@@ -364,9 +378,9 @@ async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Pg
              FROM (SELECT * FROM {schema_name}.wh_dead_letters LIMIT 500) AS d"
         ))
         .await;
-    let schema = probed(db).await;
-    let sql = |name: &str| query(name).sql_for(&schema, None);
-    let sql_on = |name: &str, table: &str| query(name).sql_for(&schema, Some(table));
+    let schema = probe_capabilities(db).await;
+    let sql = |name: &str| find_query(name).sql_for(&schema, None);
+    let sql_on = |name: &str, table: &str| find_query(name).sql_for(&schema, Some(table));
 
     // Use few ids: these tables are so small that a full scan would win for many.
     let few = &ids[..50];

@@ -9,8 +9,8 @@ use sqlx::{AssertSqlSafe, Executor, SqlSafeStr};
 use uuid::Uuid;
 use whizbang::testing::{Capabilities, Query};
 
-use crate::approvals::store;
-use crate::catalog::files;
+use crate::approvals::open_store;
+use crate::catalog::find_files;
 use crate::on_every_era_and_e;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
@@ -19,7 +19,7 @@ use crate::support::row::Row;
 on_every_era_and_e!(a_second_session_waits_for_a_locked_row);
 
 /// The declared query whose name ends like this, such as `dead_letters::LIST`.
-pub fn query(name: &str) -> Query {
+pub fn find_query(name: &str) -> Query {
     let found: Vec<Query> = Query::all()
         .into_iter()
         .filter(|query| query.name.ends_with(&format!("::{name}")))
@@ -58,7 +58,7 @@ fn single_statements(text: &str) -> Vec<String> {
 
 /// Lists the objects in a database, as `table`, `table.column`, `function name`, `public.table` or
 /// `whizbang_operator`.
-async fn capabilities(db: &TestDatabase) -> BTreeSet<String> {
+async fn list_objects(db: &TestDatabase) -> BTreeSet<String> {
     let names: Vec<String> = db
         .scalar(&format!(
             "SELECT array_agg(name) FROM (
@@ -78,8 +78,8 @@ async fn capabilities(db: &TestDatabase) -> BTreeSet<String> {
 }
 
 /// Returns the capabilities that whizbang detects in a database.
-pub async fn probed(db: &TestDatabase) -> Capabilities {
-    store(&db.url())
+pub async fn probe_capabilities(db: &TestDatabase) -> Capabilities {
+    open_store(&db.url())
         .read(async |tx| Ok(tx.capabilities().clone()))
         .await
         .unwrap()
@@ -88,10 +88,10 @@ pub async fn probed(db: &TestDatabase) -> Capabilities {
 /// Prepares each query whose needs the database meets, in all of its forms. Returns those queries,
 /// or panics.
 async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'static str>)> {
-    let available = capabilities(db).await;
-    let schema = probed(db).await;
+    let available = list_objects(db).await;
+    let schema = probe_capabilities(db).await;
     let unmigrated = Capabilities {
-        operator_schema: false,
+        has_operator_schema: false,
         ..schema.clone()
     };
     let mut connection = db.connect().await;
@@ -189,7 +189,7 @@ fn every_module_that_declares_queries_is_reached() {
         )
     };
 
-    let declaring: BTreeSet<String> = files(&root, "rs")
+    let declaring: BTreeSet<String> = find_files(&root, "rs")
         .into_iter()
         .filter(declares)
         .map(module)
@@ -240,7 +240,7 @@ fn no_statement_deletes_from_a_shape() {
 }
 
 async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
-    let available = capabilities(&db).await;
+    let available = list_objects(&db).await;
     let rows = [
         (Row::outbox(), &["wh_outbox"][..]),
         (Row::inbox(), &["wh_inbox", "wh_inbox_state"]),
@@ -254,12 +254,12 @@ async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
             .copied()
             .filter(|table| available.contains(*table))
             .collect();
-        let lock = query(if tables.len() > 1 {
+        let lock = find_query(if tables.len() > 1 {
             "rows::LOCK_INBOX"
         } else {
             "rows::LOCK"
         });
-        let lock = lock.sql_for(&probed(&db).await, Some(tables[0]));
+        let lock = lock.sql_for(&probe_capabilities(&db).await, Some(tables[0]));
         let mut holder = db.connect().await;
         holder.execute("BEGIN").await.unwrap();
 

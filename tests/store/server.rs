@@ -7,17 +7,17 @@ use nix::unistd::Pid;
 use whizbang::error::ExitStatus;
 use whizbang::testing::server::{ListenMode, LocalServer, ServerSpec, ServerStatus, status};
 
-use crate::support::cluster::need_programs;
+use crate::support::cluster::require_postgres;
 
 #[test]
 fn starts_answers_is_found_again_and_stops() {
-    need_programs();
+    require_postgres();
     let folder = tempfile::tempdir().unwrap();
     let spec = ServerSpec {
-        folder: folder.path().to_path_buf(),
+        dir: folder.path().to_path_buf(),
         listen: ListenMode::SocketAndTcp(0),
         settings: vec![("max_connections".to_owned(), "7".to_owned())],
-        durable: false,
+        is_durable: false,
     };
     assert_eq!(status(folder.path()), ServerStatus::Absent);
 
@@ -25,7 +25,7 @@ fn starts_answers_is_found_again_and_stops() {
     assert_eq!(status(folder.path()), ServerStatus::Running);
 
     for url in [server.url("postgres"), server.tcp_url("postgres").unwrap()] {
-        let output = std::process::Command::new(server.psql())
+        let output = std::process::Command::new(server.psql_path())
             .args([&url, "-XAtc", "show max_connections"])
             .output()
             .unwrap();
@@ -48,17 +48,17 @@ fn starts_answers_is_found_again_and_stops() {
 
 #[test]
 fn starts_again_after_a_crash() {
-    need_programs();
+    require_postgres();
     let folder = tempfile::tempdir().unwrap();
     let spec = ServerSpec {
-        folder: folder.path().to_path_buf(),
+        dir: folder.path().to_path_buf(),
         listen: ListenMode::SocketOnly,
         settings: Vec::new(),
-        durable: false,
+        is_durable: false,
     };
     let crashed = LocalServer::start(&spec).unwrap().stop_when_dropped();
     let checkpointer = "select pid from pg_stat_activity where backend_type = 'checkpointer'";
-    let answer = std::process::Command::new(crashed.psql())
+    let answer = std::process::Command::new(crashed.psql_path())
         .args([&crashed.url("postgres"), "-XAtc", checkpointer])
         .output()
         .unwrap();
@@ -78,7 +78,7 @@ fn starts_again_after_a_crash() {
     )
     .unwrap();
 
-    let log = crashed.log();
+    let log = crashed.log_path();
     drop(crashed);
     assert_eq!(status(folder.path()), ServerStatus::Stopped);
 
@@ -101,13 +101,13 @@ fn starts_again_after_a_crash() {
 
 #[test]
 fn a_server_that_cannot_start_says_what_its_log_says() {
-    need_programs();
+    require_postgres();
     let folder = tempfile::tempdir().unwrap();
     let spec = ServerSpec {
-        folder: folder.path().to_path_buf(),
+        dir: folder.path().to_path_buf(),
         listen: ListenMode::SocketOnly,
         settings: vec![("no_such_setting".to_owned(), "1".to_owned())],
-        durable: false,
+        is_durable: false,
     };
     let error = LocalServer::start(&spec).unwrap_err();
     assert_eq!(error.status(), ExitStatus::Unavailable);

@@ -45,7 +45,7 @@ impl Cluster {
     /// Starts a dedicated server for a test that needs to stop it. The server shuts down when the
     /// last reference is dropped.
     pub fn private() -> Arc<Self> {
-        need_programs();
+        require_postgres();
         let dir = tempfile::tempdir_in(base_dir()).unwrap();
         let mut spec = server_spec(dir.path());
         let server = LocalServer::start(&spec).unwrap();
@@ -86,7 +86,7 @@ impl Cluster {
             };
         }
 
-        need_programs();
+        require_postgres();
         let _lock = lock_file(&lock);
         let heartbeat = dir.join("heartbeat");
         if dir.is_dir() {
@@ -141,7 +141,7 @@ impl Cluster {
     }
 
     pub fn psql(&self) -> PathBuf {
-        self.with_server(LocalServer::psql)
+        self.with_server(LocalServer::psql_path)
             .unwrap_or_else(|_| PathBuf::from("psql"))
     }
 
@@ -164,7 +164,7 @@ impl Cluster {
     /// Restarts a private server as a standby that has lost its primary.
     pub fn restart_as_standby(&self) {
         self.stop();
-        File::create(self.as_private().spec.folder.join("data/standby.signal")).unwrap();
+        File::create(self.as_private().spec.dir.join("data/standby.signal")).unwrap();
         self.start_again();
     }
 
@@ -197,11 +197,11 @@ impl Cluster {
     clippy::exit,
     reason = "a panic would end one test, and the next would say the same"
 )]
-pub fn need_programs() {
+pub fn require_postgres() {
     static CHECKED: OnceLock<()> = OnceLock::new();
 
     CHECKED.get_or_init(|| {
-        if let Err(error) = installed(&[Package::Server], Binaries::search) {
+        if let Err(error) = find_or_install(&[Package::Server], Binaries::search) {
             // Bypass the harness's output capture.
             let _ = writeln!(std::io::stderr(), "\n{error}; {}", error.hints().join("; "));
             std::process::exit(1);
@@ -211,9 +211,9 @@ pub fn need_programs() {
 
 /// Locates a program with `find`, first installing `packages` if that is needed and allowed. Only
 /// one process installs at a time.
-pub fn installed<T>(packages: &[Package], find: impl Fn() -> Result<Option<T>>) -> Result<T> {
+pub fn find_or_install<T>(packages: &[Package], find: impl Fn() -> Result<Option<T>>) -> Result<T> {
     let _lock = lock_file(&base_dir().join("whizbang-tests-packages.lock"));
-    packages::ensure(packages, find, may_install)
+    packages::find_or_install(packages, find, may_install)
 }
 
 /// Installation must be allowed in advance, because tests may run unattended.
@@ -274,12 +274,12 @@ fn server_spec(dir: &Path) -> ServerSpec {
     ];
 
     ServerSpec {
-        folder: dir.to_path_buf(),
+        dir: dir.to_path_buf(),
         listen: ListenMode::SocketAndTcp(0),
         settings: settings
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
             .to_vec(),
-        durable: false,
+        is_durable: false,
     }
 }
 
@@ -333,7 +333,7 @@ fn source_key() -> String {
     let mut digest = Sha256::new_with_prefix(include_str!("template.rs"));
     // Another version of PostgreSQL is another server.
     digest.update(std::env::var("WHIZBANG_PG_BIN").unwrap_or_default());
-    for file in super::template::sources() {
+    for file in super::template::source_files() {
         digest.update(file.to_string_lossy().as_bytes());
         digest.update(fs::read(&file).unwrap());
     }

@@ -62,7 +62,7 @@ impl Whizbang {
     }
 
     pub fn without_database() -> Self {
-        limit::set();
+        limit::start_timeout();
         let home = tempfile::tempdir().unwrap();
         let mut program = Self {
             args: Vec::new(),
@@ -111,12 +111,12 @@ impl Whizbang {
     }
 
     /// Sets whizbang's clock (RFC 3339).
-    pub fn now(self, time: &str) -> Self {
+    pub fn with_clock(self, time: &str) -> Self {
         self.env("WHIZBANG_NOW", time)
     }
 
     /// Starts whizbang through a wrapper such as `nohup`.
-    pub fn through<const N: usize>(mut self, words: [&str; N]) -> Self {
+    pub fn with_wrapper<const N: usize>(mut self, words: [&str; N]) -> Self {
         self.wrapper = words.map(OsString::from).into();
         self
     }
@@ -146,8 +146,8 @@ impl Whizbang {
 
     /// Runs the command to completion and writes its standard output to `path`, such as /dev/full,
     /// instead of capturing it.
-    pub fn run_into(&self, path: &Path) -> Output {
-        self.spawn_into(
+    pub fn run_with_stdout(&self, path: &Path) -> Output {
+        self.spawn_with_stdout(
             std::fs::OpenOptions::new()
                 .write(true)
                 .open(path)
@@ -160,10 +160,10 @@ impl Whizbang {
     /// Starts the command. Its output is read in the background, so that a full pipe never blocks
     /// it.
     pub fn spawn(&self) -> Running {
-        self.spawn_into(Stdio::piped())
+        self.spawn_with_stdout(Stdio::piped())
     }
 
-    fn spawn_into(&self, stdout: Stdio) -> Running {
+    fn spawn_with_stdout(&self, stdout: Stdio) -> Running {
         let words = [
             self.wrapper.as_slice(),
             &[env!("CARGO_BIN_EXE_whizbang").into()],
@@ -193,10 +193,10 @@ impl Whizbang {
 
     /// Starts the command on a terminal of 40 rows and 100 columns.
     pub fn spawn_on_terminal(&self) -> Terminal {
-        self.spawn_on_terminal_of(40, 100)
+        self.spawn_on_terminal_with_size(40, 100)
     }
 
-    pub fn spawn_on_terminal_of(&self, rows: u16, columns: u16) -> Terminal {
+    pub fn spawn_on_terminal_with_size(&self, rows: u16, columns: u16) -> Terminal {
         let program = PathBuf::from(env!("CARGO_BIN_EXE_whizbang"));
         // Make it the controlling terminal, because the password prompt opens /dev/tty.
         let setsid = Path::new("/usr/bin/setsid");

@@ -31,7 +31,7 @@ impl WorkTable {
 
     /// Returns the tables whose dead letters whizbang requeues itself. From era E on, only the
     /// service requeues inbox messages.
-    pub fn replayed(era: Era) -> impl Iterator<Item = Self> {
+    pub fn replayed_by_whizbang(era: Era) -> impl Iterator<Item = Self> {
         Self::ALL
             .into_iter()
             .filter(move |&table| table != Self::Inbox || era < Era::E)
@@ -47,7 +47,7 @@ impl WorkTable {
     }
 
     /// The name of the key column.
-    pub fn key(self) -> &'static str {
+    pub fn key_column(self) -> &'static str {
         if self == Self::Perspective {
             "event_work_id"
         } else {
@@ -92,7 +92,7 @@ impl Row {
             "attempts": 0,
             "failure_reason": 99,
         });
-        Self::of(&["wh_outbox"], "message_id", columns)
+        Self::new(&["wh_outbox"], "message_id", columns)
     }
 
     /// A waiting inbox row with its own stream. From era D on, it also has a state row.
@@ -117,7 +117,7 @@ impl Row {
             "chain_emitted_at": time("0s"),
         });
 
-        Self::of(&["wh_inbox", "wh_inbox_state"], "message_id", columns)
+        Self::new(&["wh_inbox", "wh_inbox_state"], "message_id", columns)
     }
 
     /// Makes an inbox row an event that no instance has stored yet.
@@ -136,7 +136,7 @@ impl Row {
             "failures": 0,
             "partition_number": 0,
         });
-        Self::of(&["wh_perspective_events"], "event_work_id", columns)
+        Self::new(&["wh_perspective_events"], "event_work_id", columns)
     }
 
     /// An event of `stream` that has its commit sequence. The body goes into the table that the era
@@ -152,12 +152,12 @@ impl Row {
             "version": version,
             "commit_sequence": version,
         });
-        Self::of(&["wh_event_store", "wh_event_body"], "event_id", columns)
+        Self::new(&["wh_event_store", "wh_event_body"], "event_id", columns)
     }
 
     /// A stored event of the default type in an unrelated stream. Whizbang infers from such events
     /// how the service stores that type.
-    pub fn earlier_event_of_the_type() -> Self {
+    pub fn unrelated_stored_event() -> Self {
         Self::stored_event(Uuid::now_v7(), 1)
     }
 
@@ -179,14 +179,14 @@ impl Row {
             "started_at": time("-2h"),
             "last_heartbeat_at": time(heartbeat),
         });
-        Self::of(&["wh_service_instances"], "instance_id", columns)
+        Self::new(&["wh_service_instances"], "instance_id", columns)
     }
 
     /// The row that assigns `stream` to `instance`. It has no lease, as before September 2026.
     pub fn active_stream(stream: Uuid, instance: Option<Uuid>) -> Self {
         let columns =
             json!({"stream_id": stream, "partition_number": 0, "assigned_instance_id": instance});
-        Self::of(&["wh_active_streams"], "stream_id", columns)
+        Self::new(&["wh_active_streams"], "stream_id", columns)
     }
 
     /// The cursor of a projection on `stream`.
@@ -197,13 +197,13 @@ impl Row {
             "last_event_id": last_event,
             "status": 2,
         });
-        Self::of(&["wh_perspective_cursors"], "stream_id", columns)
+        Self::new(&["wh_perspective_cursors"], "stream_id", columns)
     }
 
     /// The deduplication row of `message`. `observations` is ignored in eras without that column.
     pub fn deduplication(message: Uuid, observations: i32) -> Self {
         let columns = json!({"message_id": message, "observation_count": observations});
-        Self::of(&["wh_message_deduplication"], "message_id", columns)
+        Self::new(&["wh_message_deduplication"], "message_id", columns)
     }
 
     /// An hourly schedule. Delivery guarantee 1 means at most once.
@@ -218,7 +218,7 @@ impl Row {
             "event_data": body(),
             "version": 1,
         });
-        Self::of(&["wh_schedules"], "schedule_id", columns)
+        Self::new(&["wh_schedules"], "schedule_id", columns)
     }
 
     /// A run of `schedule` that failed (status 1); `occurrence` is the outbox row's message id.
@@ -229,7 +229,7 @@ impl Row {
             "fired_at": time("-1h"),
             "status": 1,
         });
-        Self::of(&["wh_schedule_runs"], "occurrence_id", columns)
+        Self::new(&["wh_schedule_runs"], "occurrence_id", columns)
     }
 
     /// Sets the metadata of an occurrence of `schedule`. Delivery guarantee 1 means at most once.
@@ -243,7 +243,7 @@ pub struct DeadLetter;
 
 impl DeadLetter {
     pub fn outbox() -> Row {
-        Self::of(
+        Self::from_envelope(
             "wh_outbox",
             json!({"event_data": body(), "metadata": {"hops": 1}}),
         )
@@ -253,13 +253,13 @@ impl DeadLetter {
 
     /// An outbox dead letter without a stream. Every era can replay it, and no other row
     /// interferes.
-    pub fn alone() -> Row {
+    pub fn outbox_without_stream() -> Row {
         Self::outbox().stream(Uuid::nil())
     }
 
     /// An outbox dead letter with the full envelope that era E saves. In that era,
     /// [`DeadLetter::outbox`] represents a dead letter from before the upgrade.
-    pub fn outbox_of_e() -> Row {
+    pub fn outbox_in_era_e() -> Row {
         let envelope = json!({
             "event_data": body(),
             "metadata": {"hops": 1},
@@ -271,13 +271,13 @@ impl DeadLetter {
             "scheduled_for": null,
             "coalesce_group": null,
         });
-        Self::of("wh_outbox", envelope)
+        Self::from_envelope("wh_outbox", envelope)
             .message_type(MESSAGE_TYPE)
             .destination("orders")
     }
 
     pub fn inbox() -> Row {
-        Self::of(
+        Self::from_envelope(
             "wh_inbox",
             json!({"event_data": body(), "metadata": {"hops": 1}}),
         )
@@ -285,7 +285,7 @@ impl DeadLetter {
     }
 
     pub fn perspective() -> Row {
-        Self::of("wh_perspective_events", json!({}))
+        Self::from_envelope("wh_perspective_events", json!({}))
             .message_type("perspective_event")
             .event(Uuid::now_v7())
             .perspective(PERSPECTIVE)
@@ -293,12 +293,12 @@ impl DeadLetter {
 
     /// A dead letter imported from the broker (from era C on). Its body may be any JSON.
     pub fn broker() -> Row {
-        Self::of("broker", json!({"event_data": body(), "metadata": {}}))
+        Self::from_envelope("broker", json!({"event_data": body(), "metadata": {}}))
             .message_type(MESSAGE_TYPE)
             .reason(17)
     }
 
-    fn of(source_table: &str, envelope: Value) -> Row {
+    fn from_envelope(source_table: &str, envelope: Value) -> Row {
         let columns = json!({
             "source_table": source_table,
             "source_id": Uuid::now_v7(),
@@ -311,7 +311,7 @@ impl DeadLetter {
             "generation": GENERATION,
             "recovery_status": 0,
         });
-        Row::of(&["wh_dead_letters"], "dead_letter_id", columns)
+        Row::new(&["wh_dead_letters"], "dead_letter_id", columns)
     }
 }
 

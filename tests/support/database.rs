@@ -56,10 +56,10 @@ impl TestDatabase {
 
     /// Restores the database that a release left behind: a service in the schema `orders`, and its
     /// audit log.
-    pub async fn released(release: Release) -> Self {
+    pub async fn from_release(release: Release) -> Self {
         let cluster = Cluster::shared();
         let mut maintenance = connect_for_maintenance(&cluster).await;
-        let template = template::released(&cluster, &mut maintenance, release).await;
+        let template = template::ensure_for_release(&cluster, &mut maintenance, release).await;
         let era = if release == Release::FIRST {
             Era::C
         } else {
@@ -83,7 +83,7 @@ impl TestDatabase {
         era: Era,
         template: &str,
     ) -> Self {
-        limit::set();
+        limit::start_timeout();
         cluster.touch();
         let name = format!("test_{}", Uuid::now_v7().simple());
 
@@ -194,7 +194,7 @@ impl TestDatabase {
     }
 
     /// Closes the idle connection, which makes the server flush that session's statistics.
-    pub fn hang_up(&self) {
+    pub fn close_idle_connection(&self) {
         self.idle_connection.lock().unwrap().take();
     }
 
@@ -240,7 +240,7 @@ impl TestDatabase {
     }
 
     /// Waits until a query returns true.
-    pub async fn until(&self, sql: &str) {
+    pub async fn wait_until(&self, sql: &str) {
         let deadline = Instant::now() + Duration::from_secs(20);
         while !self.scalar::<bool>(sql).await {
             assert!(Instant::now() < deadline, "{sql}");

@@ -10,7 +10,7 @@ use super::era::Era;
 
 /// What the chain did with an event that a worker has claimed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Link {
+pub enum ChainOutcome {
     Stored,
     /// The event waits for an earlier unstored event of its stream, which this worker has not
     /// claimed.
@@ -30,7 +30,11 @@ struct UnstoredEvent {
 }
 
 /// Passes the unstored events among `claimed` through the chain, and returns them in that order.
-pub async fn run(connection: &mut PgConnection, era: Era, claimed: &[Uuid]) -> Vec<(Uuid, Link)> {
+pub async fn run(
+    connection: &mut PgConnection,
+    era: Era,
+    claimed: &[Uuid],
+) -> Vec<(Uuid, ChainOutcome)> {
     let mut outcomes = Vec::new();
     let mut blocked_streams = Vec::new();
     for event in fetch_unstored_events(connection, era).await {
@@ -81,7 +85,7 @@ async fn fetch_unstored_events(connection: &mut PgConnection, era: Era) -> Vec<U
 }
 
 /// Marks an event as waiting for its stream's head. It keeps its lease and gets its attempt back.
-async fn mark_waiting(connection: &mut PgConnection, event: &UnstoredEvent) -> Link {
+async fn mark_waiting(connection: &mut PgConnection, event: &UnstoredEvent) -> ChainOutcome {
     let sql = "UPDATE wh_inbox_state
                  SET failure_reason = 30, error = 'waiting for the stream head',
                  attempts = attempts - 1
@@ -91,7 +95,7 @@ async fn mark_waiting(connection: &mut PgConnection, event: &UnstoredEvent) -> L
         .execute(connection)
         .await
         .unwrap();
-    Link::Waits
+    ChainOutcome::Waits
 }
 
 /// Returns the failure reason if the stream refuses the event: 25 if the stream is sealed, and 22
@@ -120,7 +124,7 @@ async fn fetch_refusal_reason(
         .unwrap()
 }
 
-async fn refuse(connection: &mut PgConnection, event: &UnstoredEvent, reason: i32) -> Link {
+async fn refuse(connection: &mut PgConnection, event: &UnstoredEvent, reason: i32) -> ChainOutcome {
     let sql = "WITH refused AS (
                    UPDATE wh_inbox_state
                      SET processed_at = now(), status = status | 32768, instance_id = NULL,
@@ -142,10 +146,10 @@ async fn refuse(connection: &mut PgConnection, event: &UnstoredEvent, reason: i3
         .execute(connection)
         .await
         .unwrap();
-    Link::Refused
+    ChainOutcome::Refused
 }
 
-async fn store(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -> Link {
+async fn store(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -> ChainOutcome {
     // Era B keeps bodies in the event store itself.
     let (body_columns, body) = if era == Era::B {
         (", event_data, metadata", ", '{}', '{}'")
@@ -177,5 +181,5 @@ async fn store(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -
             .unwrap();
     }
 
-    Link::Stored
+    ChainOutcome::Stored
 }

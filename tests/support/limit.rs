@@ -58,7 +58,7 @@ impl Drop for TestGuard {
 
 /// Starts the timeout for the calling test. Creating a `TestDatabase` or a `Whizbang` calls this
 /// automatically.
-pub fn set() {
+pub fn start_timeout() {
     static START_WATCHDOG: Once = Once::new();
     START_WATCHDOG.call_once(|| drop(thread::spawn(run_watchdog)));
 
@@ -90,7 +90,7 @@ fn find_overdue_test(running: &[RunningTest], now: Instant) -> Option<&str> {
 
 #[test]
 fn a_test_that_hangs_is_named() {
-    set();
+    start_timeout();
     let running = RUNNING.lock().unwrap();
     let current_test = running
         .iter()

@@ -97,7 +97,7 @@ impl Message {
     }
 
     /// Fetches the identity of the message's row in `table`, or `None` if there is no such row.
-    pub async fn identity_in(&self, db: &TestDatabase, table: &str) -> Option<Identity> {
+    pub async fn fetch_identity(&self, db: &TestDatabase, table: &str) -> Option<Identity> {
         let sql = format!(
             "SELECT message_type::text, stream_id, scope ->> 't' AS tenant, is_event, flags \
              FROM {table} WHERE message_id = $1"

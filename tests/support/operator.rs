@@ -46,7 +46,7 @@ impl Grants {
         let config = if affects_grants { config } else { "" };
         let mut applied = self.applied.lock().unwrap_or_else(PoisonError::into_inner);
         if applied.insert(config.to_owned()) {
-            let printed = print(&self.cluster, &self.database, config);
+            let printed = print_grants(&self.cluster, &self.database, config);
             // Some tests break the configuration or the schema on purpose. Their own command
             // reports that.
             if printed.status == 0 {
@@ -57,7 +57,7 @@ impl Grants {
 }
 
 /// Runs `migrate grants` for the operator.
-pub fn print(cluster: &Cluster, database: &str, config: &str) -> Output {
+pub fn print_grants(cluster: &Cluster, database: &str, config: &str) -> Output {
     Whizbang::without_database()
         .config(config)
         .args([

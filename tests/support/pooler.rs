@@ -13,7 +13,7 @@ use url::Url;
 use whizbang::testing::packages::Package;
 use whizbang::testing::server::ServerAccount;
 
-use super::cluster::installed;
+use super::cluster::find_or_install;
 use super::database::TestDatabase;
 
 /// A running pooler. Stopped when dropped.
@@ -30,7 +30,7 @@ impl Pooler {
     pub fn new(db: &TestDatabase) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let account = ServerAccount::for_server().unwrap();
-        account.own_folder(dir.path()).unwrap();
+        account.create_private_dir(dir.path()).unwrap();
 
         let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
             .unwrap()
@@ -59,9 +59,9 @@ impl Pooler {
         );
         let file = dir.path().join("pgbouncer.ini");
         std::fs::write(&file, settings).unwrap();
-        account.own(&file).unwrap();
+        account.take_ownership(&file).unwrap();
 
-        let program = installed(&[Package::Pooler], || Ok(find_pgbouncer()))
+        let program = find_or_install(&[Package::Pooler], || Ok(find_pgbouncer()))
             .unwrap_or_else(|error| panic!("{error}; {}", error.hints().join("; ")));
         let mut command = Command::new(program);
         command
@@ -71,7 +71,7 @@ impl Pooler {
             .stdout(Stdio::null())
             .stderr(Stdio::null());
 
-        account.apply(&mut command);
+        account.apply_to(&mut command);
         let child = command.current_dir(dir.path()).spawn().unwrap();
         let url = format!(
             "postgresql://{user}@127.0.0.1:{port}/{}?sslmode=disable",

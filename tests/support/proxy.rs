@@ -42,11 +42,11 @@ impl State {
 
 impl Proxy {
     pub fn new(db: &TestDatabase) -> Self {
-        Self::to(&db.operator_tcp_url())
+        Self::for_url(&db.operator_tcp_url())
     }
 
     /// Like [`Proxy::new`], for another role's URL.
-    pub fn to(url: &str) -> Self {
+    pub fn for_url(url: &str) -> Self {
         let mut url = Url::parse(url).unwrap();
         let target = (url.host_str().unwrap(), url.port().unwrap_or(5432));
         let target = target.to_socket_addrs().unwrap().next().unwrap();
@@ -111,12 +111,12 @@ impl Proxy {
 
     /// Forwards the next COMMIT, and then closes that connection instead of forwarding the answer.
     /// New connections still work.
-    pub fn lose_the_answer_to_commit(&self) {
+    pub fn drop_next_commit_response(&self) {
         self.state().drop_commit_response = true;
     }
 
     /// Holds back each ReadyForQuery for a moment, as a busy server does.
-    pub fn be_ready_late(&self) {
+    pub fn delay_ready_for_query(&self) {
         self.state().delay_ready_for_query = true;
     }
 

@@ -23,7 +23,7 @@ pub struct Row {
 impl Row {
     /// Creates a row for `tables`. The first table must exist, but an era may lack the others. The
     /// `key` column gets a new time-ordered id unless `columns` sets it.
-    pub fn of(tables: &[&'static str], key: &'static str, columns: Value) -> Self {
+    pub fn new(tables: &[&'static str], key: &'static str, columns: Value) -> Self {
         let Value::Object(columns) = columns else {
             panic!("columns are an object")
         };

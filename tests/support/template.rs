@@ -71,7 +71,7 @@ async fn ensure_copy_with_grants(
     )
     .await;
 
-    let grants = operator::print(cluster, &temp_name, "")
+    let grants = operator::print_grants(cluster, &temp_name, "")
         .expect_status(0)
         .stdout;
     let digest: String = Sha256::digest(&grants)
@@ -114,7 +114,7 @@ pub async fn create_operator(cluster: &Cluster, maintenance: &mut PgConnection) 
 }
 
 /// Builds the template that holds the database of a release if necessary, and returns its name.
-pub async fn released(
+pub async fn ensure_for_release(
     cluster: &Cluster,
     maintenance: &mut PgConnection,
     release: Release,
@@ -203,7 +203,7 @@ async fn create_era_schema(connection: &mut PgConnection, era: Era) {
 }
 
 /// The SQL that a deploy runs to upgrade a service between two shapes.
-pub fn upgrade(from: SchemaShape, to: SchemaShape) -> String {
+pub fn upgrade_sql(from: SchemaShape, to: SchemaShape) -> String {
     files_between(Some(from), to)
         .map(|(_, text)| text)
         .collect()
@@ -244,7 +244,7 @@ fn restore(cluster: &Cluster, url: &str, release: Release) {
 }
 
 /// All files that a template of an era depends on.
-pub fn sources() -> Vec<PathBuf> {
+pub fn source_files() -> Vec<PathBuf> {
     [
         "migrations/whizbang",
         "migrations/operator",

@@ -199,7 +199,7 @@ impl Terminal {
     }
 
     /// Renders the screen as text, with escape sequences only for colours and styles.
-    pub fn picture(&self) -> String {
+    pub fn render_styled(&self) -> String {
         let screen = self.screen.0.lock().unwrap();
         let screen = screen.emulator.screen();
         let (rows, columns) = screen.size();

@@ -11,7 +11,7 @@ use whizbang::testing::worker;
 use super::data::{GENERATION, WorkTable};
 use super::database::TestDatabase;
 use super::era::Era;
-use super::inbox_chain::{self, Link};
+use super::inbox_chain::{self, ChainOutcome};
 use super::row::{Row, time};
 
 /// The failure reason that the worker reports.
@@ -80,13 +80,13 @@ impl Worker {
     ///
     /// Returns the rows that may run now, and the chain's outcome for each previously unstored
     /// event.
-    pub async fn claim_received(&mut self, era: Era) -> (Vec<Uuid>, Vec<(Uuid, Link)>) {
+    pub async fn claim_received(&mut self, era: Era) -> (Vec<Uuid>, Vec<(Uuid, ChainOutcome)>) {
         let mut claimed = self.claim(WorkTable::Inbox).await;
         let outcomes = inbox_chain::run(self.connection(), era, &claimed).await;
         claimed.retain(|id| {
             outcomes
                 .iter()
-                .all(|(event, outcome)| event != id || *outcome == Link::Stored)
+                .all(|(event, outcome)| event != id || *outcome == ChainOutcome::Stored)
         });
         (claimed, outcomes)
     }
@@ -113,7 +113,7 @@ impl Worker {
         error: Option<&str>,
     ) -> Option<Uuid> {
         self.0
-            .dead_letter(to_crate_table(table), id, error)
+            .move_to_dead_letters(to_crate_table(table), id, error)
             .await
             .unwrap()
     }
@@ -121,14 +121,14 @@ impl Worker {
     /// Claims and processes one batch of rows. Rows that have run out of attempts are dead-lettered
     /// without running, and `step` chooses the outcome of the others. Returns the rows that ran, in
     /// order.
-    pub async fn round(
+    pub async fn process_batch(
         &mut self,
         table: WorkTable,
         mut step: impl FnMut(Uuid) -> RowOutcome,
     ) -> Vec<Uuid> {
         let mut ran = Vec::new();
         for id in self.claim(table).await {
-            if self.past_cap(table, id).await {
+            if self.is_past_cap(table, id).await {
                 self.dead_letter(
                     table,
                     id,
@@ -149,8 +149,12 @@ impl Worker {
     }
 
     /// Whether the service would dead-letter the row without running it.
-    pub async fn past_cap(&mut self, table: WorkTable, id: Uuid) -> bool {
-        self.0.past_cap(to_crate_table(table), &[id]).await.unwrap() == [id]
+    pub async fn is_past_cap(&mut self, table: WorkTable, id: Uuid) -> bool {
+        self.0
+            .find_exhausted(to_crate_table(table), &[id])
+            .await
+            .unwrap()
+            == [id]
     }
 
     /// Runs the service's recovery. Returns each due dead letter and whether its message was
@@ -161,7 +165,7 @@ impl Worker {
 
     /// Simulates a crash: the leases stay, the heartbeat becomes an hour old, and the connection is
     /// closed.
-    pub async fn vanish(mut self) -> Uuid {
+    pub async fn crash(mut self) -> Uuid {
         self.set_heartbeat("-1h").await;
         let instance = self.instance();
         self.0.into_connection().close().await.unwrap();

@@ -10,12 +10,12 @@ use crate::invocation::suggest::command;
 use crate::store::operator::bulk::OperationProgress;
 
 /// Names the approval in the list of requirements that ends a dry run.
-pub const NEEDED: &str = "approval from another database role";
+pub const APPROVAL_REQUIREMENT: &str = "approval from another database role";
 pub const BREAK_GLASS_HINT: &str = "in an emergency, `--break-glass` skips the approval; this is \
                                     recorded permanently in the audit log";
 
 /// The error for an operation that waits for approval, with the next steps.
-pub fn missing(operation: Uuid, action: &str) -> Error {
+pub fn awaiting_approval_error(operation: Uuid, action: &str) -> Error {
     Error::new(
         ExitStatus::Declined,
         format!("{action} is waiting for approval; nothing was changed"),
@@ -32,7 +32,7 @@ pub fn missing(operation: Uuid, action: &str) -> Error {
 }
 
 /// The outcome of an item whose plan waits for approval.
-pub fn waiting(id: &Uuid) -> ItemOutcome {
+pub fn awaiting_approval_outcome(id: &Uuid) -> ItemOutcome {
     ItemOutcome {
         code: Some("awaiting-approval".to_owned()),
         ..ItemOutcome::new(id.to_string(), ItemResult::Pending, "waiting for approval")
@@ -40,7 +40,7 @@ pub fn waiting(id: &Uuid) -> ItemOutcome {
 }
 
 /// Describes the approval status of an operation, or returns `None` if it needs no approval.
-pub fn approval_status(operation: &OperationProgress, now: Instant) -> Option<String> {
+pub fn describe_approval_status(operation: &OperationProgress, now: Instant) -> Option<String> {
     if let Some(bypassed_at) = operation.glass_broken_at {
         return Some(format!("the approval was skipped {}", bypassed_at.ago(now)));
     }
@@ -63,7 +63,7 @@ pub fn approval_status(operation: &OperationProgress, now: Instant) -> Option<St
 }
 
 /// The error for a change that needs approval but cannot be stored as a plan.
-pub fn cannot_wait(action: &str) -> Error {
+pub fn cannot_be_planned_error(action: &str) -> Error {
     Error::new(
         ExitStatus::Declined,
         format!(

@@ -11,8 +11,8 @@ use crate::settings::Sourced;
 pub struct ConfirmationQuestion<'a> {
     pub action: ChangeAction,
     pub service: &'a str,
-    pub ready: u64,
-    pub matched: u64,
+    pub ready_count: u64,
+    pub matched_count: u64,
 }
 
 /// Obtains the operator's confirmation, and returns whether a prompt was shown.
@@ -31,15 +31,15 @@ pub fn confirm_change(
     }
 
     warn_about_target(context, question.service);
-    match approval::status(yes, context.console.is_interactive(), question.ready) {
+    match approval::status(yes, context.console.is_interactive(), question.ready_count) {
         ApprovalStatus::Given => Ok(false),
-        ApprovalStatus::Missing => Err(missing(question.action)),
+        ApprovalStatus::Missing => Err(confirmation_required_error(question.action)),
         ApprovalStatus::Ask => {
             describe_change(context.console);
             if prompt(context, question)? {
                 Ok(true)
             } else {
-                Err(terminal::declined())
+                Err(terminal::declined_error())
             }
         }
     }
@@ -68,7 +68,10 @@ fn warn_about_target(context: &mut Context<'_>, service: &str) {
 /// type the name of the database.
 fn prompt(context: &Context<'_>, question: &ConfirmationQuestion<'_>) -> Result<bool> {
     let action = question.action.name();
-    let text = format!("{action} {} of {}?", question.ready, question.matched);
+    let text = format!(
+        "{action} {} of {}?",
+        question.ready_count, question.matched_count
+    );
     if context.settings.is_production() {
         let database = &context.settings.target.database.value;
         terminal::type_to_confirm(
@@ -81,7 +84,7 @@ fn prompt(context: &Context<'_>, question: &ConfirmationQuestion<'_>) -> Result<
 }
 
 /// The error for an unattended run without `--yes`.
-pub fn missing(action: ChangeAction) -> Error {
+pub fn confirmation_required_error(action: ChangeAction) -> Error {
     Error::new(
         ExitStatus::Declined,
         format!("{} needs confirmation", action.name()),

@@ -79,7 +79,7 @@ pub fn check_expected(count: u64, expected: Option<u64>) -> Result<()> {
 }
 
 /// Warns about flags that have no effect. `when` completes the sentence "FLAG has no effect ..".
-pub fn warn_of_unused<'f>(
+pub fn warn_about_unused_flags<'f>(
     console: &mut Console,
     flags: impl IntoIterator<Item = &'f str>,
     when: &str,
@@ -93,7 +93,7 @@ pub fn warn_of_unused<'f>(
 #[derive(Clone, Debug, Default)]
 pub struct RunRequirements {
     /// How many items would, or might, be changed.
-    pub ready: u64,
+    pub ready_count: u64,
     /// How many more items each set of override flags would allow. Items that no flag helps are not
     /// counted.
     pub ready_with_flags: BTreeMap<String, u64>,
@@ -103,7 +103,7 @@ impl RunRequirements {
     /// Counts an item as ready, or under the override flags that would make it ready.
     pub fn add<F>(&mut self, item: &PlannedItem<F>, overrides: &[&'static str]) {
         if item.is_ready(overrides) {
-            self.ready += 1;
+            self.ready_count += 1;
         } else if item.facts.is_some() {
             // This is `None` if any objection has no override flag.
             let flags: Option<BTreeSet<&str>> = item
@@ -123,7 +123,7 @@ impl RunRequirements {
     /// and `other_needs`, such as an approver.
     pub fn print(&self, console: &mut Console, required_flags: &[String], other_needs: &[&str]) {
         // If nothing would change without one particular set of flags, that set is a requirement.
-        let required_overrides = if self.ready == 0 && self.ready_with_flags.len() == 1 {
+        let required_overrides = if self.ready_count == 0 && self.ready_with_flags.len() == 1 {
             self.ready_with_flags.keys().next()
         } else {
             None
@@ -131,12 +131,12 @@ impl RunRequirements {
 
         // A human-readable preview already names the flags beside the reasons for skipping.
         let preview_names_flags =
-            self.ready > 0 && console.layout().is_for_people() && !console.layout().wide;
+            self.ready_count > 0 && console.layout().is_human_readable() && !console.layout().wide;
         if required_overrides.is_none() && !preview_names_flags {
             self.print_override_flags(console);
         }
 
-        if self.ready == 0 && self.ready_with_flags.is_empty() {
+        if self.ready_count == 0 && self.ready_with_flags.is_empty() {
             console.note(&format!(
                 "{DRY_RUN_NOTE}; the real run would also change nothing"
             ));
@@ -148,7 +148,7 @@ impl RunRequirements {
         let flags = flags.join(" ");
 
         let mut needs = vec![flags.as_str()];
-        if self.ready == 0 && required_overrides.is_none() {
+        if self.ready_count == 0 && required_overrides.is_none() {
             needs.push("some of the flags above");
         }
         needs.extend(other_needs);
@@ -166,7 +166,7 @@ impl RunRequirements {
 
     /// Prints which flags would allow more items.
     pub fn print_override_flags(&self, console: &mut Console) {
-        let more = if self.ready > 0 { " more" } else { "" };
+        let more = if self.ready_count > 0 { " more" } else { "" };
         let flags: BTreeSet<&str> = self
             .ready_with_flags
             .keys()

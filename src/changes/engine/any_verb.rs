@@ -22,7 +22,7 @@ pub struct BatchTerms<'a> {
     /// The override flags.
     pub overrides: &'a [&'static str],
     /// The number of ids that must match a row (`--expect`).
-    pub expected: Option<u64>,
+    pub expected_count: Option<u64>,
     /// The items that the operator saw as refused before agreeing to the others.
     pub left_out: &'a [ItemOutcome],
 }
@@ -36,11 +36,11 @@ pub struct BatchForecast {
 /// The dyn-compatible interface of a [`Verb`]. It is implemented for every verb.
 pub trait AnyVerb {
     fn action(&self) -> ChangeAction;
-    fn begin(&self, table: Option<WorkTable>);
+    fn begin_batch(&self, table: Option<WorkTable>);
     fn overrides(&self) -> Vec<&'static str>;
     fn parameters(&self) -> Value;
-    fn chunk(&self, capabilities: &Capabilities) -> u32;
-    fn is_shared(&self) -> bool;
+    fn default_chunk_size(&self, capabilities: &Capabilities) -> u32;
+    fn supports_concurrency(&self) -> bool;
 
     /// Plans a batch without taking locks.
     ///
@@ -70,8 +70,8 @@ impl<V: Verb> AnyVerb for V {
         Verb::action(self)
     }
 
-    fn begin(&self, table: Option<WorkTable>) {
-        Verb::begin(self, table);
+    fn begin_batch(&self, table: Option<WorkTable>) {
+        Verb::begin_batch(self, table);
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -82,12 +82,12 @@ impl<V: Verb> AnyVerb for V {
         Verb::parameters(self)
     }
 
-    fn chunk(&self, capabilities: &Capabilities) -> u32 {
-        Verb::chunk(self, capabilities)
+    fn default_chunk_size(&self, capabilities: &Capabilities) -> u32 {
+        Verb::default_chunk_size(self, capabilities)
     }
 
-    fn is_shared(&self) -> bool {
-        Verb::is_shared(self)
+    fn supports_concurrency(&self) -> bool {
+        Verb::supports_concurrency(self)
     }
 
     fn forecast<'a>(
@@ -101,13 +101,13 @@ impl<V: Verb> AnyVerb for V {
         Box::pin(async move {
             let mut planned = self.plan(tx, ids).await?;
             let subjects = if with_subjects {
-                self.subjects(tx, &planned).await?
+                self.fetch_subjects(tx, &planned).await?
             } else {
                 BTreeMap::new()
             };
 
             LapsedObjections::take_from(&mut planned, terms.overrides, earlier_ready_ids);
-            items::object_to_count(&mut planned, terms.expected);
+            items::object_to_unexpected_count(&mut planned, terms.expected_count);
             self.judge_batch(&mut planned, terms.overrides);
 
             let items = planned

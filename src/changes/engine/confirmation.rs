@@ -31,7 +31,7 @@ pub(super) struct Consent {
     /// The items that were shown as refused. A change in one transaction skips them even if their
     /// objections have since gone away.
     pub left_out: Vec<ItemOutcome>,
-    pub prompted: bool,
+    pub was_prompted: bool,
 }
 
 pub(super) enum Confirmation {
@@ -43,20 +43,23 @@ pub(super) enum Confirmation {
 impl ChangeRun<'_> {
     pub(super) async fn confirm(&self, context: &mut Context<'_>) -> Result<Confirmation> {
         let proposal = if self.flags.yes {
-            self.unassessed(context).await?
-        } else if let Some(ids) = self.named {
+            self.propose_without_assessment(context).await?
+        } else if let Some(ids) = self.named_ids {
             self.assess_ids(context, ids, &TrialRun::default()).await?
         } else {
             return self.confirm_matches(context).await;
         };
-        self.ask_for_consent(context, &proposal)
+        self.obtain_consent(context, &proposal)
             .map(Confirmation::Given)
     }
 
     /// Builds a proposal without an assessment, for `--yes`. The name of the service is fetched
     /// only in production, where a warning shows it.
-    pub(super) async fn unassessed(&self, context: &mut Context<'_>) -> Result<ChangeProposal> {
-        let service = if self.production {
+    pub(super) async fn propose_without_assessment(
+        &self,
+        context: &mut Context<'_>,
+    ) -> Result<ChangeProposal> {
+        let service = if self.is_production {
             context
                 .store
                 .read(async |tx| Ok(tx.capabilities().service.clone()))
@@ -85,7 +88,7 @@ impl ChangeRun<'_> {
             prompts_for_one_item: self.applies_now && ids.len() == 1,
         };
         let assess = async |tx: &mut ReadTx<'_>| {
-            let malformed = &self.chosen.malformed;
+            let malformed = &self.selected.malformed;
             let expected = self.flags.expect;
             let assessment =
                 Assessment::for_ids(tx, self.verb, ids, malformed, &options, expected).await?;
@@ -104,7 +107,7 @@ impl ChangeRun<'_> {
     async fn confirm_matches(&self, context: &mut Context<'_>) -> Result<Confirmation> {
         let overrides = self.verb.overrides();
         let trial = TrialRun::default();
-        let progress = self.progress(context);
+        let progress = self.start_progress(context);
         let mut shown = BTreeSet::new();
         let assess = async |tx: &mut AuditedTx<'_>| {
             let count = self.select_expected(tx).await?;
@@ -126,7 +129,7 @@ impl ChangeRun<'_> {
 
         let tx_result = context
             .store
-            .operate(&self.request, CommitMode::Apply, assess)
+            .start_operation(&self.spec, CommitMode::Apply, assess)
             .await?;
         drop(progress);
         context.adopt_server_clock();
@@ -139,12 +142,12 @@ impl ChangeRun<'_> {
 
         Ok(Confirmation::Given(Consent {
             shown: Some(shown),
-            ..self.ask_for_consent(context, &proposal)?
+            ..self.obtain_consent(context, &proposal)?
         }))
     }
 
     /// Prompts if necessary, and records the granted overrides and the excluded items.
-    pub(super) fn ask_for_consent(
+    pub(super) fn obtain_consent(
         &self,
         context: &mut Context<'_>,
         proposal: &ChangeProposal,
@@ -154,8 +157,8 @@ impl ChangeRun<'_> {
         let question = ConfirmationQuestion {
             action,
             service: &proposal.service,
-            ready: assessment.map_or(1, Assessment::ready_if_confirmed),
-            matched: assessment.map_or(1, |assessment| assessment.members),
+            ready_count: assessment.map_or(1, Assessment::ready_if_confirmed),
+            matched_count: assessment.map_or(1, |assessment| assessment.member_count),
         };
         let prompted = confirm_change(context, &question, self.flags.yes, |console| {
             if let Some(assessment) = assessment {
@@ -165,7 +168,7 @@ impl ChangeRun<'_> {
 
         let mut consent = Consent {
             overrides: self.verb.overrides(),
-            prompted,
+            was_prompted: prompted,
             ..Consent::default()
         };
         if let Some(assessment) = assessment {
@@ -181,7 +184,7 @@ impl ChangeRun<'_> {
         }
         if let Some(confirmed) = &self.confirmed {
             consent.left_out = self.left_out_by_requester(confirmed);
-            consent.prompted = true;
+            consent.was_prompted = true;
         }
         Ok(consent)
     }
@@ -190,7 +193,7 @@ impl ChangeRun<'_> {
     fn left_out_by_requester(&self, confirmed: &ConfirmedPreview) -> Vec<ItemOutcome> {
         let shown: BTreeSet<&Uuid> = confirmed.shown.iter().map(|(_, id)| id).collect();
         let unseen = self
-            .named
+            .named_ids
             .unwrap_or_default()
             .iter()
             .filter(|id| !shown.contains(id));

@@ -62,14 +62,14 @@ impl ChangeRun<'_> {
         consent: &Consent,
         approval_mode: ApprovalMode,
     ) -> Result<DirectResult> {
-        let progress = self.progress(context);
+        let progress = self.start_progress(context);
         let work = async |tx: &mut AuditedTx<'_>| {
             self.change_or_plan(tx, consent, approval_mode, &progress)
                 .await
         };
         let result = context
             .store
-            .operate(&self.request, CommitMode::Apply, work)
+            .start_operation(&self.spec, CommitMode::Apply, work)
             .await?;
 
         Ok(match result {
@@ -90,7 +90,7 @@ impl ChangeRun<'_> {
         approval_mode: ApprovalMode,
         progress: &ProgressIndicator,
     ) -> Result<TxDecision<ChangeProposal>> {
-        if let Some(ids) = self.named {
+        if let Some(ids) = self.named_ids {
             return self
                 .change_claims(
                     tx,
@@ -144,14 +144,14 @@ impl ChangeRun<'_> {
         }
 
         // The number of a filter's matches is checked when they are selected.
-        let expected = if self.named.is_some() {
+        let expected = if self.named_ids.is_some() {
             self.flags.expect
         } else {
             None
         };
         let terms = BatchTerms {
             overrides: &consent.overrides,
-            expected,
+            expected_count: expected,
             left_out: &consent.left_out,
         };
         let mut ordinals: Vec<i32> = Vec::new();
@@ -171,7 +171,7 @@ impl ChangeRun<'_> {
 
         // Malformed ids are recorded too, with the ordinals that follow those of the items.
         outcomes.extend(
-            self.chosen
+            self.selected
                 .malformed
                 .iter()
                 .map(|argument| malformed(argument)),

@@ -28,7 +28,7 @@ pub async fn change<V: Verb>(
         tx.require_usable_schema().await?;
     }
 
-    verb.begin(claim.table);
+    verb.begin_batch(claim.table);
     let locks = verb.lock(tx, &claim.ids, on_locked).await?;
     let mut planned = verb.plan(tx, &claim.ids).await?;
     tx.resolve_parameters(verb.parameters());
@@ -52,7 +52,7 @@ pub async fn change<V: Verb>(
         tx.begin_chunk(claim.ordinals[first]);
     }
 
-    object_to_count(&mut planned, terms.expected);
+    object_to_unexpected_count(&mut planned, terms.expected_count);
     verb.judge_batch(&mut planned, overrides);
 
     let ready: Vec<(i32, &PlannedItem<V::Facts>)> = claim
@@ -107,7 +107,11 @@ fn object_to_missing_locks<V: Verb>(
     locked_rows: &BTreeSet<Uuid>,
 ) {
     for item in planned {
-        if item.is_ready(overrides) && !verb.rows(item).iter().all(|row| locked_rows.contains(row))
+        if item.is_ready(overrides)
+            && !verb
+                .rows_to_lock(item)
+                .iter()
+                .all(|row| locked_rows.contains(row))
         {
             item.objections
                 .push(locks::objection("the row is locked by another session"));
@@ -129,7 +133,7 @@ async fn apply_ready<V: Verb>(
         return Ok(Vec::new());
     }
     if let Ok(outcomes) = tx
-        .attempt(async |tx| apply_and_observe(tx, verb, ready).await)
+        .try_in_savepoint(async |tx| apply_and_observe(tx, verb, ready).await)
         .await?
     {
         return Ok(outcomes);
@@ -162,7 +166,9 @@ async fn apply_one_by_one<V: Verb>(
         for index in next {
             let (_, item) = ready[index];
             let attempt = tx
-                .attempt(async |tx| apply_and_observe(tx, verb, &ready[index..=index]).await)
+                .try_in_savepoint(async |tx| {
+                    apply_and_observe(tx, verb, &ready[index..=index]).await
+                })
                 .await?;
             let outcome = match attempt {
                 Ok(mut outcome) => outcome.pop().ok_or_else(|| missing_outcome_error(verb))?,
@@ -189,7 +195,7 @@ fn held_back_outcome<F>(item: &PlannedItem<F>, objection: Option<Objection>) -> 
     let waiting = PlannedItem::<()> {
         target: item.target.clone(),
         objections: Vec::from_iter(objection),
-        ..PlannedItem::unknown(item.requested_id, "")
+        ..PlannedItem::not_found(item.requested_id, "")
     };
     refused(&waiting, &[])
 }
@@ -233,7 +239,7 @@ fn object_to_left_out<F>(
 }
 
 /// Objects to every item if the number of ids that name a row differs from `--expect`.
-pub(super) fn object_to_count<F>(planned: &mut [PlannedItem<F>], expected: Option<u64>) {
+pub(super) fn object_to_unexpected_count<F>(planned: &mut [PlannedItem<F>], expected: Option<u64>) {
     let matched = planned.iter().filter(|item| item.target.is_some()).count() as u64;
     if let Some(expected) = expected
         && expected != matched

@@ -44,11 +44,11 @@ use self::bulk::pace::BulkPace;
 use self::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
 use self::confirmation::{Confirmation, Consent};
 use self::direct::DirectResult;
-use self::outcome::status;
-use super::consent::requirements::{check_count, has_implied_count, warn_of_unused};
+use self::outcome::exit_status;
+use super::consent::requirements::{check_count, has_implied_count, warn_about_unused_flags};
 use super::consent::{approver, prompt};
 use super::report::{self, ItemReport, ReportStage};
-use super::{SelectedItems, new_request, reason, requests};
+use super::{SelectedItems, new_operation_spec, requests, resolve_reason};
 use crate::domain::change::{ChangeAction, ItemOutcome};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::request::ConfirmedPreview;
@@ -56,20 +56,20 @@ use crate::error::{Error, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::output::terminal::ProgressIndicator;
 use crate::session::context::Context;
-use crate::store::operator::bulk::{MemberSelection, choose, count_no_ops, keep_members};
+use crate::store::operator::bulk::{MemberSelection, count_no_ops, keep_members, select_members};
 use crate::store::{AuditedTx, OperationResult, OperationSpec};
 
 /// One run of a verb, with its items and flags.
 struct ChangeRun<'a> {
     verb: &'a dyn AnyVerb,
-    chosen: &'a SelectedItems,
+    selected: &'a SelectedItems,
     flags: &'a ChangeArgs,
     bulk: &'a BulkArgs,
-    request: OperationSpec,
+    spec: OperationSpec,
     pace: BulkPace,
     /// The ids, if the change was given by ids and fits into one transaction.
-    named: Option<&'a [Uuid]>,
-    production: bool,
+    named_ids: Option<&'a [Uuid]>,
+    is_production: bool,
     /// False for `--dry-run` and `--plan-only`.
     applies_now: bool,
     /// Whether a large change may run without `--expect` or `--max-items`.
@@ -77,9 +77,9 @@ struct ChangeRun<'a> {
     /// On a runner, what the requester saw before saying yes.
     confirmed: Option<ConfirmedPreview>,
     /// How many items were left out of the plan because the requester saw them refused.
-    left_out: Cell<u64>,
+    left_out_count: Cell<u64>,
     /// How many matches of the filter were not selected, because they need no change.
-    no_ops: u64,
+    no_op_count: u64,
 }
 
 /// Runs a change from selection to exit code.
@@ -95,25 +95,25 @@ pub async fn run(
 ) -> Result<Conclusion> {
     let mut change = ChangeRun::new(context, verb, chosen, flags, bulk)?;
     change.check_flags(context)?;
-    if change.named.is_some_and(<[Uuid]>::is_empty) && chosen.malformed.is_empty() {
+    if change.named_ids.is_some_and(<[Uuid]>::is_empty) && chosen.malformed.is_empty() {
         return change.report_no_ids(context);
     }
 
     // Usage errors are normally reported before a missing approval. But counting and assessing the
     // matches of a filter is slow, so a run that cannot be approved fails first.
     let cannot_be_confirmed = !flags.yes && !context.console.is_interactive();
-    if change.applies_now && change.named.is_none() && cannot_be_confirmed {
-        return Err(prompt::missing(change.action()));
+    if change.applies_now && change.named_ids.is_none() && cannot_be_confirmed {
+        return Err(prompt::confirmation_required_error(change.action()));
     }
 
     change.count_no_ops(context).await?;
 
     requests::with_transcript(context, async |context| {
         if context.is_requester() && !flags.dry_run {
-            change.request(context).await
+            change.submit_to_runner(context).await
         } else if change.applies_now {
             let conclusion = change.apply(context).await?;
-            Ok(change.count_left_out(context, conclusion))
+            Ok(change.report_left_out(context, conclusion))
         } else {
             change.preview(context).await
         }
@@ -132,7 +132,7 @@ impl<'a> ChangeRun<'a> {
         let applies_now = !flags.dry_run && !bulk.plan_only;
         let named = chosen
             .ids_up_to(bulk.chunk.unwrap_or(DEFAULT_CHUNK_SIZE))
-            .filter(|ids| !bulk.plan_only && !bulk.pace.holds_back(ids.len()));
+            .filter(|ids| !bulk.plan_only && !bulk.pace.has_limit_below(ids.len()));
         let ids = named.unwrap_or_default().iter().map(Uuid::to_string);
         let parameters = if named.is_some() {
             verb.parameters()
@@ -142,17 +142,17 @@ impl<'a> ChangeRun<'a> {
         let request = OperationSpec {
             selection: chosen.selection.clone(),
             parameters,
-            named: ids.chain(chosen.malformed.iter().cloned()).collect(),
-            ..new_request(context, verb.action(), &reason(context, flags)?)?
+            requested_ids: ids.chain(chosen.malformed.iter().cloned()).collect(),
+            ..new_operation_spec(context, verb.action(), &resolve_reason(context, flags)?)?
         };
 
-        let pace = match bulk.pace.pace(verb.action(), &Value::Null) {
+        let pace = match bulk.pace.resolve(verb.action(), &Value::Null) {
             Ok(pace) => pace,
             // With a few ids, a pace that makes no sense only draws a warning.
             Err(_) if named.is_some() => BulkPace::default(),
             Err(error) => return Err(error),
         };
-        let confirmed = context.confirmed().cloned();
+        let confirmed = context.confirmed_preview().cloned();
         let count_is_optional = context.console.is_interactive()
             || confirmed.is_some()
             || !applies_now
@@ -160,18 +160,18 @@ impl<'a> ChangeRun<'a> {
 
         Ok(Self {
             pace,
-            production: context.settings.is_production(),
+            is_production: context.settings.is_production(),
             count_is_optional,
             verb,
-            chosen,
+            selected: chosen,
             flags,
             bulk,
-            request,
-            named,
+            spec: request,
+            named_ids: named,
             applies_now,
             confirmed,
-            left_out: Cell::default(),
-            no_ops: 0,
+            left_out_count: Cell::default(),
+            no_op_count: 0,
         })
     }
 
@@ -182,18 +182,18 @@ impl<'a> ChangeRun<'a> {
         } else {
             ReportStage::Preview
         };
-        report::check_layout(context.console.layout(), self.named.is_some(), stage)?;
+        report::check_layout(context.console.layout(), self.named_ids.is_some(), stage)?;
 
-        let Some(ids) = self.named else {
-            self.pace.warn_of_unused(context.console);
+        let Some(ids) = self.named_ids else {
+            self.pace.warn_about_unused_flags(context.console);
             return Ok(());
         };
 
-        let mut unused = Vec::from_iter(self.bulk.pace.between_chunks());
+        let mut unused = Vec::from_iter(self.bulk.pace.chunk_only_flags());
         if self.bulk.reserve {
             unused.push("--reserve");
         }
-        warn_of_unused(
+        warn_about_unused_flags(
             context.console,
             unused,
             "when the items are changed in a single transaction",
@@ -209,7 +209,7 @@ impl<'a> ChangeRun<'a> {
 
     /// Counts the matches that need no change, and prints a note that they are ignored.
     async fn count_no_ops(&mut self, context: &mut Context<'_>) -> Result<()> {
-        let members = &self.chosen.members;
+        let members = &self.selected.members;
         if members.no_ops().is_empty() {
             return Ok(());
         }
@@ -218,19 +218,19 @@ impl<'a> ChangeRun<'a> {
             .store
             .read(async |tx| count_no_ops(tx, members).await)
             .await?;
-        for sentence in counts.sentences() {
+        for sentence in counts.describe() {
             context.console.note(&sentence);
         }
-        self.no_ops = counts.total();
+        self.no_op_count = counts.total();
         Ok(())
     }
 
     /// Refuses a number of selected matches that the operator does not expect.
     ///
     /// `--expect` may include the matches that need no change, as a list with the same filter does.
-    fn check_matches(&self, count: u64, count_is_optional: bool) -> Result<()> {
+    fn check_match_count(&self, count: u64, count_is_optional: bool) -> Result<()> {
         let expected = match self.flags.expect {
-            Some(expected) if expected == count + self.no_ops => Some(count),
+            Some(expected) if expected == count + self.no_op_count => Some(count),
             expected => expected,
         };
         check_count(count, expected, self.bulk.max_items, count_is_optional)
@@ -251,7 +251,7 @@ impl<'a> ChangeRun<'a> {
             DirectResult::Applied(result) => self.report(context, &result, &consent),
             DirectResult::TooLarge(plan) => self.apply_plan(context, &plan, Some(&consent)).await,
             DirectResult::NeedsApprover if !self.action().can_be_planned() => {
-                Err(approver::cannot_wait(self.action().name()))
+                Err(approver::cannot_be_planned_error(self.action().name()))
             }
             DirectResult::NeedsApprover | DirectResult::RowsLocked => {
                 self.apply_as_plan(context, Some(&consent)).await
@@ -264,7 +264,7 @@ impl<'a> ChangeRun<'a> {
     }
 
     fn needs_plan(&self) -> bool {
-        self.named.is_none() && (self.bulk.reserve || self.pace != BulkPace::default())
+        self.named_ids.is_none() && (self.bulk.reserve || self.pace != BulkPace::default())
     }
 
     fn fits_one_transaction(&self, count: u64) -> bool {
@@ -273,7 +273,7 @@ impl<'a> ChangeRun<'a> {
     }
 
     fn require_canary_choice(&self, count: u64) -> Result<()> {
-        if self.production && self.applies_now {
+        if self.is_production && self.applies_now {
             self.bulk
                 .pace
                 .require_canary_choice(self.action(), &self.pace, count)?;
@@ -281,15 +281,15 @@ impl<'a> ChangeRun<'a> {
         Ok(())
     }
 
-    fn progress(&self, context: &mut Context<'_>) -> ProgressIndicator {
+    fn start_progress(&self, context: &mut Context<'_>) -> ProgressIndicator {
         context
             .console
-            .progress(&format!("{}: checking items", self.action().name()), None)
+            .start_progress(&format!("{}: checking items", self.action().name()), None)
     }
 
     /// Selects the members of the transaction's operation, and returns their number.
     async fn select(&self, tx: &mut AuditedTx<'_>) -> Result<u64> {
-        if let Some(argument) = self.chosen.malformed.first() {
+        if let Some(argument) = self.selected.malformed.first() {
             return Err(Error::usage(format!("'{argument}' is not a valid id"))
                 .hint("all ids must be valid to plan them as one operation"));
         }
@@ -299,7 +299,7 @@ impl<'a> ChangeRun<'a> {
             tx.require_usable_schema().await?;
         }
 
-        let count = choose(tx, &self.chosen.members, self.action()).await?;
+        let count = select_members(tx, &self.selected.members, self.action()).await?;
         match &self.confirmed {
             Some(confirmed) => Ok(count - keep_members(tx, &confirmed.shown).await?),
             None => Ok(count),
@@ -310,10 +310,10 @@ impl<'a> ChangeRun<'a> {
     async fn select_expected(&self, tx: &mut AuditedTx<'_>) -> Result<u64> {
         let count = self.select(tx).await?;
         // A requester who saw the matches has already checked their number.
-        if self.named.is_none() && self.confirmed.is_none() {
-            self.check_matches(count, self.count_is_optional)?;
+        if self.named_ids.is_none() && self.confirmed.is_none() {
+            self.check_match_count(count, self.count_is_optional)?;
         }
-        if count == 0 && matches!(self.chosen.members, MemberSelection::Tails(..)) {
+        if count == 0 && matches!(self.selected.members, MemberSelection::Tails(..)) {
             return Err(Error::conflict("no waiting rows match these ids"));
         }
         Ok(count)
@@ -328,16 +328,16 @@ impl<'a> ChangeRun<'a> {
         context.adopt_server_clock();
         let report = ItemReport {
             overrides: &consent.overrides,
-            warn: !consent.prompted,
+            prints_warnings: !consent.was_prompted,
             ..ItemReport::new(self.action(), ReportStage::Result, result)
         };
-        let conclusion = report.print_or_summarize(context, self.named.is_some())?;
+        let conclusion = report.print_or_summarize(context, self.named_ids.is_some())?;
 
         let tally = result.tally();
         let exit_status = if tally.matched() > 0 {
-            status(tally)
+            exit_status(tally)
         } else {
-            context.status_of_list(0)
+            context.list_exit_status(0)
         };
         Ok(conclusion.with_status(exit_status))
     }
@@ -346,10 +346,10 @@ impl<'a> ChangeRun<'a> {
     /// recorded.
     fn report_no_ids(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         if self.flags.expect.is_some_and(|expected| expected > 0) {
-            warn_of_unused(context.console, ["--expect"], "on an empty list of ids");
+            warn_about_unused_flags(context.console, ["--expect"], "on an empty list of ids");
         }
 
-        let empty_result = self.settled(Vec::new());
+        let empty_result = self.to_result(Vec::new());
         let overrides = self.verb.overrides();
         let conclusion = ItemReport::new(
             self.action(),
@@ -358,12 +358,12 @@ impl<'a> ChangeRun<'a> {
         )
         .with_overrides(&overrides)
         .print(context)?;
-        Ok(conclusion.with_status(context.status_of_list(0)))
+        Ok(conclusion.with_status(context.list_exit_status(0)))
     }
 
-    fn settled(&self, outcomes: Vec<ItemOutcome>) -> OperationResult {
+    fn to_result(&self, outcomes: Vec<ItemOutcome>) -> OperationResult {
         OperationResult {
-            operation_id: self.request.operation_id,
+            operation_id: self.spec.operation_id,
             outcomes,
         }
     }

@@ -10,7 +10,7 @@ use crate::changes::consent::prompt::{ConfirmationQuestion, confirm_change};
 use crate::changes::consent::requirements::{DRY_RUN_NOTE, RunRequirements, confirmation_flags};
 use crate::changes::report::{self, ItemReport, ReportStage};
 use crate::changes::requests::{self, RequestAdditions};
-use crate::changes::{check_expected, new_request, reason, warn_of_unused};
+use crate::changes::{check_expected, new_operation_spec, resolve_reason, warn_about_unused_flags};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::request::ConfirmedPreview;
@@ -42,7 +42,7 @@ enum OneStepItems {
 /// A change that is approved and applied as a whole, rather than item by item.
 pub struct OneStepChange {
     flags: ChangeArgs,
-    request: OperationSpec,
+    spec: OperationSpec,
     service: String,
     items: OneStepItems,
     prompt: PromptPolicy,
@@ -56,8 +56,8 @@ impl OneStepChange {
     /// Starts a change of the `whizbang_operator` schema. Fails without a reason, or if the report
     /// lacks a requested column.
     pub fn new(context: &Context<'_>, action: ChangeAction, flags: &ChangeArgs) -> Result<Self> {
-        let request = new_request(context, action, &reason(context, flags)?)?;
-        let step = Self::from_request(request, flags);
+        let request = new_operation_spec(context, action, &resolve_reason(context, flags)?)?;
+        let step = Self::from_spec(request, flags);
         // Validate the requested columns before anything is changed.
         context
             .console
@@ -77,20 +77,20 @@ impl OneStepChange {
             yes,
             ..ChangeArgs::default()
         };
-        Ok(Self::from_request(
-            new_request(context, action, action_reason)?,
+        Ok(Self::from_spec(
+            new_operation_spec(context, action, action_reason)?,
             &flags,
         ))
     }
 
     /// Starts a change of a stored operation, and points the store at its service.
-    pub fn on_operation(
+    pub fn for_operation(
         context: &mut Context<'_>,
         id: Uuid,
         operation: &OperationProgress,
         flags: &ChangeArgs,
     ) -> Result<Self> {
-        let action_reason = reason(context, flags)?;
+        let action_reason = resolve_reason(context, flags)?;
         let action = operation.action().ok_or_else(|| {
             Error::schema(format!(
                 "this version of whizbang doesn't support the action '{}'",
@@ -103,19 +103,19 @@ impl OneStepChange {
         let request = OperationSpec {
             operation_id: id,
             parameters: operation.parameters.clone(),
-            ..new_request(context, action, &action_reason)?
+            ..new_operation_spec(context, action, &action_reason)?
         };
 
         Ok(Self {
             items: OneStepItems::Stored(operation.tally()),
-            ..Self::from_request(request, flags).service(&operation.service)
+            ..Self::from_spec(request, flags).service(&operation.service)
         })
     }
 
-    fn from_request(request: OperationSpec, flags: &ChangeArgs) -> Self {
+    fn from_spec(request: OperationSpec, flags: &ChangeArgs) -> Self {
         Self {
             flags: flags.clone(),
-            request,
+            spec: request,
             service: "whizbang_operator".to_owned(),
             items: OneStepItems::Listed(Vec::new()),
             prompt: PromptPolicy::Always,
@@ -126,7 +126,7 @@ impl OneStepChange {
     }
 
     pub fn action(&self) -> ChangeAction {
-        self.request.action
+        self.spec.action
     }
 
     pub fn service(self, service: &str) -> Self {
@@ -138,7 +138,7 @@ impl OneStepChange {
 
     /// Sets the predicted outcomes. The items that would be changed must be pending.
     pub fn items(mut self, items: Vec<ItemOutcome>) -> Self {
-        self.request.named = items.iter().map(|item| item.requested_id.clone()).collect();
+        self.spec.requested_ids = items.iter().map(|item| item.requested_id.clone()).collect();
         Self {
             items: OneStepItems::Listed(items),
             ..self
@@ -146,12 +146,12 @@ impl OneStepChange {
     }
 
     pub fn selection(mut self, selection: Value) -> Self {
-        self.request.selection = selection;
+        self.spec.selection = selection;
         self
     }
 
     pub fn parameters(mut self, parameters: Value) -> Self {
-        self.request.parameters = parameters;
+        self.spec.parameters = parameters;
         self
     }
 
@@ -222,7 +222,7 @@ impl OneStepChange {
 
         let mut additions = RequestAdditions::default();
         if matches!(self.items, OneStepItems::Stored(_)) {
-            additions.continues = Some(self.request.operation_id);
+            additions.continues = Some(self.spec.operation_id);
         }
         if will_prompt && self.revision.is_some() {
             additions.confirmed = Some(ConfirmedPreview {
@@ -257,14 +257,14 @@ impl OneStepChange {
         if self.flags.dry_run && !context.is_requester() {
             context
                 .store
-                .mutate(&self.request, CommitMode::DryRun, work)
+                .run_operation(&self.spec, CommitMode::DryRun, work)
                 .await?;
         }
 
         self.run(context, async |context, request| {
             let result = context
                 .store
-                .mutate(request, CommitMode::Apply, work)
+                .run_operation(request, CommitMode::Apply, work)
                 .await?;
             Self::report(context, request.action, &result)
         })
@@ -303,17 +303,17 @@ impl OneStepChange {
         if self.flags.allow_unknown_schema && !self.action().changes_the_service() {
             unused.push("--allow-unknown-schema");
         }
-        warn_of_unused(context.console, unused, "on this command");
+        warn_about_unused_flags(context.console, unused, "on this command");
 
         check_expected(self.tally().matched(), self.flags.expect)
     }
 
     fn check_revision(&self, context: &Context<'_>) -> Result<()> {
-        if let Some(confirmed) = context.confirmed()
+        if let Some(confirmed) = context.confirmed_preview()
             && confirmed.revision.is_some()
             && confirmed.revision != self.revision
         {
-            let named = self.request.named.join(", ");
+            let named = self.spec.requested_ids.join(", ");
             let message = format!("{named} has changed since the preview; nothing was changed");
             return Err(
                 Error::conflict(message).hint("run the command again to see its current state")
@@ -335,7 +335,7 @@ impl OneStepChange {
 
     async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         context.adopt_server_clock();
-        let id = self.request.operation_id;
+        let id = self.spec.operation_id;
         let action = self.action();
         let ready = self.tally().pending;
         let conclusion = match &self.items {
@@ -355,7 +355,7 @@ impl OneStepChange {
         if let Err(refusal) = &self.precondition {
             context.console.note(&format!(
                 "{DRY_RUN_NOTE}; the real run would be refused: {}",
-                refusal.with_causes()
+                refusal.message_with_causes()
             ));
             return Ok(conclusion);
         }
@@ -367,12 +367,12 @@ impl OneStepChange {
             confirmation_flags(context.console, ready, count_is_optional)
         };
         let other_needs: &[&str] = if self.waits_for_approver() {
-            &[approver::NEEDED]
+            &[approver::APPROVAL_REQUIREMENT]
         } else {
             &[]
         };
         let requirements = RunRequirements {
-            ready,
+            ready_count: ready,
             ..RunRequirements::default()
         };
         requirements.print(context.console, &flags, other_needs);
@@ -386,8 +386,8 @@ impl OneStepChange {
         if self.waits_for_approver() {
             self.store_plan(context).await?;
             self.print_items(context.console);
-            return Err(approver::missing(
-                self.request.operation_id,
+            return Err(approver::awaiting_approval_error(
+                self.spec.operation_id,
                 self.action().name(),
             ));
         }
@@ -397,8 +397,8 @@ impl OneStepChange {
             let question = ConfirmationQuestion {
                 action: self.action(),
                 service: &self.service,
-                ready: tally.pending,
-                matched: tally.matched(),
+                ready_count: tally.pending,
+                matched_count: tally.matched(),
             };
             let yes = self.is_confirmed(context);
             confirm_change(context, &question, yes, |console| self.print_items(console))?;
@@ -408,11 +408,11 @@ impl OneStepChange {
             self.store_plan(context).await?;
             context
                 .store
-                .break_glass(&self.request, &bulk::attribution(&self.request))
+                .break_glass(&self.spec, &bulk::attribution(&self.spec))
                 .await?;
         }
 
-        Ok(self.request)
+        Ok(self.spec)
     }
 
     fn print_items(&self, console: &mut Console) {
@@ -425,7 +425,7 @@ impl OneStepChange {
     /// be recorded on a plan.
     async fn store_plan(&self, context: &mut Context<'_>) -> Result<()> {
         match self.items {
-            OneStepItems::Listed(_) => context.store.propose(&self.request).await.map(drop),
+            OneStepItems::Listed(_) => context.store.propose(&self.spec).await.map(drop),
             OneStepItems::Stored(_) => Ok(()),
         }
     }

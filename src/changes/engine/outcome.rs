@@ -26,7 +26,7 @@ pub const HANDED_OVER: &str = "handed-over";
 
 /// Marks the items that were handed to the service as pending, because for the operator they are
 /// not done yet.
-pub fn as_reported(result: &OperationResult) -> OperationResult {
+pub fn mark_handed_over_as_pending(result: &OperationResult) -> OperationResult {
     let mut reported = result.clone();
     for outcome in &mut reported.outcomes {
         if outcome.code.as_deref() == Some(HANDED_OVER) {
@@ -76,7 +76,7 @@ pub(super) fn refused_by_server<F>(item: &PlannedItem<F>, error: &Error) -> Item
     ItemOutcome {
         result: ItemResult::Failed,
         code: Some(SERVER_REFUSED.to_owned()),
-        ..done(item, error.with_causes(), Value::Null)
+        ..done(item, error.message_with_causes(), Value::Null)
     }
 }
 
@@ -89,7 +89,7 @@ pub fn malformed(argument: &str) -> ItemOutcome {
 }
 
 /// The exit code of a change: 0 if all items were done, 3 if some were, and 6 if none were.
-pub fn status(tally: ItemTally) -> ExitStatus {
+pub fn exit_status(tally: ItemTally) -> ExitStatus {
     if tally.done == tally.matched() {
         ExitStatus::Ok
     } else if tally.done == 0 {

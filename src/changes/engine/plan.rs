@@ -18,7 +18,7 @@ use crate::session::context::Context;
 use crate::store::operator::bulk::{SavedPlan, choose_canary, drop_members, save_judged_counts};
 use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult, UnfinishedWork};
 
-pub(super) const RESERVED_LATER: &str =
+pub(super) const RESERVED_LATER_NOTE: &str =
     "the dead letters will be held once the plan is approved and applied";
 
 /// The change that the operator is asked to confirm.
@@ -67,7 +67,7 @@ impl ChangeRun<'_> {
         overrides: &[&'static str],
         trial: &TrialRun,
     ) -> Result<StoredPlan> {
-        let progress = self.progress(context);
+        let progress = self.start_progress(context);
         let plan = async |tx: &mut AuditedTx<'_>| {
             let count = self.select_expected(tx).await?;
             let options = JudgeOptions {
@@ -84,7 +84,12 @@ impl ChangeRun<'_> {
         } else {
             CommitMode::Apply
         };
-        StoredPlan::from_tx_result(context.store.operate(&self.request, mode, plan).await?)
+        StoredPlan::from_tx_result(
+            context
+                .store
+                .start_operation(&self.spec, mode, plan)
+                .await?,
+        )
     }
 
     /// Assesses the `count` selected members, and records the options from which the verb can be
@@ -102,10 +107,10 @@ impl ChangeRun<'_> {
         // out of the plan.
         if let Some(confirmed) = &self.confirmed {
             let dropped = drop_members(tx, &confirmed.refused).await?;
-            self.left_out.set(dropped);
+            self.left_out_count.set(dropped);
         }
 
-        let count = count - self.left_out.get();
+        let count = count - self.left_out_count.get();
         if self.applies_now && count == 0 {
             return Ok(ChangeProposal {
                 service,
@@ -122,12 +127,12 @@ impl ChangeRun<'_> {
         // With `--yes` nothing is shown, so the items are judged only as a baseline for
         // `--max-drift`.
         let assessment = if !self.applies_now || self.pace.measures_drift() || !self.flags.yes {
-            let members = &self.chosen.members;
+            let members = &self.selected.members;
             let assessment =
                 Assessment::for_members(tx, self.verb, members, canary_size, options, progress)
                     .await?;
-            let judged = assessment.judged.cast_signed();
-            save_judged_counts(tx, judged, assessment.ready().cast_signed()).await?;
+            let judged = assessment.judged_count.cast_signed();
+            save_judged_counts(tx, judged, assessment.ready_count().cast_signed()).await?;
             Some(assessment)
         } else {
             assessment::resolve_options(tx, self.verb).await?;
@@ -164,7 +169,7 @@ impl ChangeRun<'_> {
         consent: Option<&Consent>,
     ) -> Result<Conclusion> {
         context.adopt_server_clock();
-        let spec = &self.request;
+        let spec = &self.spec;
         let attribution = bulk::attribution(spec);
 
         if plan.members == 0 {
@@ -172,12 +177,15 @@ impl ChangeRun<'_> {
                 overrides: self.verb.overrides(),
                 ..Consent::default()
             };
-            return self.report(context, &self.settled(Vec::new()), &consent);
+            return self.report(context, &self.to_result(Vec::new()), &consent);
         }
 
         if plan.awaits && !self.flags.break_glass {
             self.report_waiting(context, plan, consent).await?;
-            return Err(approver::missing(spec.operation_id, self.action().name()));
+            return Err(approver::awaiting_approval_error(
+                spec.operation_id,
+                self.action().name(),
+            ));
         }
 
         context
@@ -186,7 +194,7 @@ impl ChangeRun<'_> {
             .set_unfinished(Some(UnfinishedWork::Items(spec.operation_id)));
 
         if consent.is_none()
-            && let Err(declined) = self.ask_for_consent(context, proposal)
+            && let Err(declined) = self.obtain_consent(context, proposal)
         {
             context.store.cancel_operation(spec, &attribution).await?;
             return Err(declined);
@@ -210,19 +218,23 @@ impl ChangeRun<'_> {
         consent: Option<&Consent>,
     ) -> Result<()> {
         if self.bulk.reserve {
-            context.console.note(RESERVED_LATER);
+            context.console.note(RESERVED_LATER_NOTE);
         }
 
-        let (Some(ids), Some(consent)) = (self.named, consent) else {
+        let (Some(ids), Some(consent)) = (self.named_ids, consent) else {
             let tally = ItemTally {
                 pending: plan.members.unsigned_abs(),
                 ..ItemTally::default()
             };
-            let operation = self.request.operation_id;
+            let operation = self.spec.operation_id;
             return report::report_recorded(context, operation, self.action().name(), tally).await;
         };
 
-        let waiting = self.settled(ids.iter().map(approver::waiting).collect());
+        let waiting = self.to_result(
+            ids.iter()
+                .map(approver::awaiting_approval_outcome)
+                .collect(),
+        );
         ItemReport::new(self.action(), ReportStage::Result, &waiting)
             .with_overrides(&consent.overrides)
             .print(context)?;

@@ -101,7 +101,7 @@ mod tests {
     fn item(number: u128, waits_for: Option<u128>) -> PlannedItem<()> {
         let id = Uuid::from_u128(number);
         let objection = |earlier| {
-            Objection::unless("--force", "out-of-order", "").lapsing_with(Uuid::from_u128(earlier))
+            Objection::unless("--force", "out-of-order", "").with_lapse_on(Uuid::from_u128(earlier))
         };
 
         PlannedItem {

@@ -3,7 +3,7 @@
 use super::ChangeRun;
 use super::confirmation::Consent;
 use super::direct::ApprovalMode;
-use super::plan::{RESERVED_LATER, StoredPlan};
+use super::plan::{RESERVED_LATER_NOTE, StoredPlan};
 use crate::changes::consent::approver;
 use crate::changes::consent::requirements::{DRY_RUN_NOTE, confirmation_flags, has_implied_count};
 use crate::changes::engine::assessment::Assessment;
@@ -15,7 +15,7 @@ use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::operator::bulk::{MemberClaim, choose, take_all};
+use crate::store::operator::bulk::{MemberClaim, select_members, take_all};
 use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult};
 
 impl ChangeRun<'_> {
@@ -27,7 +27,7 @@ impl ChangeRun<'_> {
         } else {
             TrialRun::default()
         };
-        let (plan, proposal) = match self.named {
+        let (plan, proposal) = match self.named_ids {
             Some(ids) => (None, self.assess_ids(context, ids, &trial).await?),
             None if context.is_requester() => (None, self.assess_matches(context).await?.0),
             None => match self.store_plan(context, &overrides, &trial).await {
@@ -45,22 +45,22 @@ impl ChangeRun<'_> {
             .ok_or_else(|| Error::bug("a preview has no assessment"))?;
 
         let awaits_approval = plan.as_ref().is_some_and(|plan| plan.awaits);
-        let is_saved = self.bulk.plan_only && assessment.members > 0;
+        let is_saved = self.bulk.plan_only && assessment.member_count > 0;
         if is_saved && self.bulk.reserve {
             if awaits_approval {
-                context.console.note(RESERVED_LATER);
+                context.console.note(RESERVED_LATER_NOTE);
             } else {
-                bulk::reserve(context, &self.request).await?;
+                bulk::reserve(context, &self.spec).await?;
             }
         }
 
         let preview = PreviewReport {
             action: self.action(),
             assessment: &assessment,
-            named: self.named.is_some(),
+            selected_by_ids: self.named_ids.is_some(),
             overrides: &overrides,
             digest: plan.as_ref().map(|plan| plan.digest.as_str()),
-            kept: is_saved.then_some(self.request.operation_id),
+            saved_operation: is_saved.then_some(self.spec.operation_id),
         };
         let conclusion = preview.print(context)?;
 
@@ -87,7 +87,7 @@ impl ChangeRun<'_> {
     }
 
     fn print_how_to_apply(&self, context: &mut Context<'_>, awaits_approval: bool) {
-        let operation = self.request.operation_id;
+        let operation = self.spec.operation_id;
         let next_step = if awaits_approval {
             format!(
                 "Someone with a different database role must approve it: {}",
@@ -125,15 +125,15 @@ impl ChangeRun<'_> {
             ..Consent::default()
         };
         let attempt = async |tx: &mut AuditedTx<'_>| {
-            let count = match self.named {
+            let count = match self.named_ids {
                 Some(ids) => ids.len() as u64,
-                None => choose(tx, &self.chosen.members, self.action()).await?,
+                None => select_members(tx, &self.selected.members, self.action()).await?,
             };
             if count > trial::MAX_ITEMS as u64 {
                 return Ok(TxDecision::RollBack(trial::NotTried::TooMany));
             }
 
-            let (claims, on_locked) = match self.named {
+            let (claims, on_locked) = match self.named_ids {
                 Some(ids) => (vec![MemberClaim::from_ids(ids)], OnLocked::Wait),
                 None => (take_all(tx).await?, OnLocked::Defer),
             };
@@ -143,7 +143,7 @@ impl ChangeRun<'_> {
 
         context
             .store
-            .operate(&self.request, CommitMode::DryRun, attempt)
+            .start_operation(&self.spec, CommitMode::DryRun, attempt)
             .await
     }
 
@@ -155,7 +155,7 @@ impl ChangeRun<'_> {
         awaits_approval: bool,
         trial: &TrialRun,
     ) {
-        let count = assessment.members;
+        let count = assessment.member_count;
         let count_is_optional = has_implied_count(self.action())
             || self.flags.expect.is_some()
             || self.bulk.max_items.is_some();
@@ -168,16 +168,16 @@ impl ChangeRun<'_> {
             .bulk
             .pace
             .require_canary_choice(self.action(), &self.pace, count);
-        if self.production && canary_choice.is_err() {
+        if self.is_production && canary_choice.is_err() {
             required_flags.push("--canary 50 or --no-canary".to_owned());
         }
 
         let other_needs: &[&str] = if awaits_approval && !self.flags.break_glass {
-            &[approver::NEEDED]
+            &[approver::APPROVAL_REQUIREMENT]
         } else {
             &[]
         };
-        trial.conclude(
+        trial.print_conclusion(
             context.console,
             &assessment.requirements(),
             &required_flags,
@@ -194,7 +194,7 @@ impl ChangeRun<'_> {
     ) -> Result<Conclusion> {
         let counted = context
             .store
-            .read(async |tx| Assessment::counted(tx, &self.chosen.members).await)
+            .read(async |tx| Assessment::from_counts(tx, &self.selected.members).await)
             .await?;
         let Some(assessment) = counted else {
             return Err(refusal);
@@ -202,9 +202,9 @@ impl ChangeRun<'_> {
 
         context.adopt_server_clock();
         let count_is_optional = true;
-        self.check_matches(assessment.members, count_is_optional)?;
+        self.check_match_count(assessment.member_count, count_is_optional)?;
 
-        let cause = refusal.with_causes();
+        let cause = refusal.message_with_causes();
         context.console.note(&format!(
             "this dry run shows only read-only counts, because creating the plan failed: {cause}"
         ));
@@ -215,10 +215,10 @@ impl ChangeRun<'_> {
         let preview = PreviewReport {
             action: self.action(),
             assessment: &assessment,
-            named: false,
+            selected_by_ids: false,
             overrides: &self.verb.overrides(),
             digest: None,
-            kept: None,
+            saved_operation: None,
         };
         let conclusion = preview.print(context)?;
         context.console.note(&format!(

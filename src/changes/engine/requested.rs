@@ -15,18 +15,18 @@ use crate::domain::request::ConfirmedPreview;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::operator::bulk::{MemberSelection, matches};
+use crate::store::operator::bulk::{MemberSelection, preview_members};
 
 impl ChangeRun<'_> {
     /// Obtains the operator's confirmation, and submits the change to a runner.
-    pub(super) async fn request(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+    pub(super) async fn submit_to_runner(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let mut additions = RequestAdditions::default();
-        match &self.chosen.members {
+        match &self.selected.members {
             MemberSelection::Ids(ids) | MemberSelection::Tails(ids, _) => {
                 additions.ids = ids
                     .iter()
                     .map(Uuid::to_string)
-                    .chain(self.chosen.malformed.iter().cloned())
+                    .chain(self.selected.malformed.iter().cloned())
                     .collect();
             }
             MemberSelection::DoneBy { operation, .. } => additions.undoes = Some(*operation),
@@ -35,32 +35,32 @@ impl ChangeRun<'_> {
 
         if self.applies_now {
             let (proposal, shown) = if self.flags.yes || !context.console.is_interactive() {
-                (self.unassessed(context).await?, Vec::new())
-            } else if let Some(ids) = self.named {
+                (self.propose_without_assessment(context).await?, Vec::new())
+            } else if let Some(ids) = self.named_ids {
                 let proposal = self.assess_ids(context, ids, &TrialRun::default()).await?;
                 (proposal, ids.iter().map(|id| (None, *id)).collect())
             } else {
                 self.assess_matches(context).await?
             };
 
-            additions.overrides = self.ask_for_consent(context, &proposal)?.overrides;
+            additions.overrides = self.obtain_consent(context, &proposal)?.overrides;
             additions.confirmed = proposal.assessment.map(|assessment| ConfirmedPreview {
                 shown,
-                refused: assessment.refused,
+                refused: assessment.refused_ids,
                 revision: None,
             });
         }
 
-        requests::submit(context, &self.request, additions).await
+        requests::submit(context, &self.spec, additions).await
     }
 
     /// Reports the items that stayed out of the plan as if they had been skipped.
-    pub(super) fn count_left_out(
+    pub(super) fn report_left_out(
         &self,
         context: &mut Context<'_>,
         conclusion: Conclusion,
     ) -> Conclusion {
-        let left_out_count = self.left_out.get();
+        let left_out_count = self.left_out_count.get();
         if left_out_count == 0 {
             return conclusion;
         }
@@ -84,15 +84,15 @@ impl ChangeRun<'_> {
     ) -> Result<(ChangeProposal, Vec<MemberKey>)> {
         let overrides = self.verb.overrides();
         let trial = TrialRun::default();
-        let progress = self.progress(context);
+        let progress = self.start_progress(context);
         let assess = async |tx: &mut ReadTx<'_>| {
-            let members = &self.chosen.members;
-            let claims = matches(tx, members, self.action()).await?;
+            let members = &self.selected.members;
+            let claims = preview_members(tx, members, self.action()).await?;
             let ids: Vec<MemberKey> = claims
                 .iter()
                 .flat_map(|claim| claim.ids.iter().map(|id| (claim.table, *id)))
                 .collect();
-            self.check_matches(ids.len() as u64, self.count_is_optional)?;
+            self.check_match_count(ids.len() as u64, self.count_is_optional)?;
             self.require_canary_choice(ids.len() as u64)?;
 
             let options = JudgeOptions {

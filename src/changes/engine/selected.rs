@@ -25,7 +25,7 @@ impl SelectedItems {
         }
     }
 
-    pub fn named(named: NamedIds) -> Self {
+    pub fn from_ids(named: NamedIds) -> Self {
         let count = named.ids.len() + named.malformed.len();
         Self {
             malformed: named.malformed,

@@ -20,7 +20,7 @@ pub(super) async fn observe(
     let before = TableWrites::read(tx).await?;
     let mut outcomes = write(tx).await?;
 
-    let (recorded, warning) = match TableWrites::read(tx).await?.since(&before) {
+    let (recorded, warning) = match TableWrites::read(tx).await?.tables_written_since(&before) {
         Some(tables) if tables.is_empty() => return Ok(outcomes),
         Some(tables) => {
             let warning = format!(
@@ -49,7 +49,7 @@ pub(super) async fn observe(
 }
 
 /// The warning for undoing an item with these recorded side effects.
-pub fn not_undone(recorded: &Value) -> Option<String> {
+pub fn undo_warning(recorded: &Value) -> Option<String> {
     if recorded == UNKNOWN_TABLES {
         return Some(
             "the original change may have written to other tables, which are not restored"

@@ -77,7 +77,7 @@ impl TrialRun {
         }
 
         if let Some(error) = &self.refusal {
-            let cause = error.with_causes();
+            let cause = error.message_with_causes();
             console.note(&format!(
                 "this dry run shows only the plan, because the trial run failed: {cause}"
             ));
@@ -89,7 +89,7 @@ impl TrialRun {
 
     /// Prints the requirements of the real run (see [`RunRequirements::print`]), or the reason why
     /// it would be refused.
-    pub fn conclude(
+    pub fn print_conclusion(
         &self,
         console: &mut Console,
         requirements: &RunRequirements,

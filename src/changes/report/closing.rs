@@ -38,7 +38,7 @@ const MAX_MESSAGES_TO_REPORT: u64 = 10;
 
 /// Formats the totals as a sentence. Counts of zero are left out, except for the done items of a
 /// real run.
-pub(super) fn totals(
+pub(super) fn format_totals(
     action: &str,
     tally: ItemTally,
     subtotals: Subtotals,
@@ -87,7 +87,12 @@ pub(super) fn totals(
 
 /// Suggests commands to check the change and to undo it. An operation with pending items cannot be
 /// undone.
-pub fn follow_up(console: &mut Console, action: ChangeAction, operation: Uuid, tally: ItemTally) {
+pub fn print_follow_up(
+    console: &mut Console,
+    action: ChangeAction,
+    operation: Uuid,
+    tally: ItemTally,
+) {
     if tally.done == 0 {
         return;
     }

@@ -109,7 +109,7 @@ const ITEM_SUMMARY_FIELDS: &[(&str, &str)] = &[
 ];
 
 /// The report of a change that was applied in one transaction.
-pub static KIND: ReportKind<ChangeItemRow> = ReportKind {
+pub static CHANGE: ReportKind<ChangeItemRow> = ReportKind {
     name: "change",
     version: 1,
     doc: "The result of a change for one item",
@@ -147,7 +147,7 @@ pub static PLAN: ReportKind<PlanRow> = ReportKind {
             "all, table, reason, type, canary (changed first), streams, signature, objection (why \
              items would be skipped), warning, would be done, or sample",
         )
-        .with_cell(|row| row.group.by.into()),
+        .with_cell(|row| row.group.property.into()),
         Column::new(
             "value",
             "the value the group shares, such as a table, reason or objection code",
@@ -161,7 +161,7 @@ pub static PLAN: ReportKind<PlanRow> = ReportKind {
             "whether the count is a lower bound, because not all items were checked before the \
              timeout",
         )
-        .with_cell(|row| row.group.at_least.into()),
+        .with_cell(|row| row.group.is_lower_bound.into()),
         Column::new(
             "oldest_at",
             "when the oldest item was dead-lettered or stored",

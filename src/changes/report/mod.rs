@@ -12,17 +12,17 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use self::closing::{Subtotals, follow_up, totals};
+use self::closing::{Subtotals, format_totals, print_follow_up};
+pub use self::kinds::{CHANGE, PLAN, PREVIEW, RESULTS};
 use self::kinds::{ChangeItemRow, ResultRow};
-pub use self::kinds::{KIND, PLAN, PREVIEW, RESULTS};
 pub(super) use self::preview::PreviewReport;
 use self::warnings::ItemWarnings;
 use super::engine::assessment::Assessment;
-use super::engine::outcome::{HANDED_OVER, as_reported, status};
+use super::engine::outcome::{HANDED_OVER, exit_status, mark_handed_over_as_pending};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally, NOT_FOUND};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::group_example::GroupExample;
-use crate::domain::signature::masked;
+use crate::domain::signature::mask_variable_parts;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
@@ -39,14 +39,14 @@ pub(super) const MAX_LISTED_ITEMS: usize = 10;
 const MAX_PREVIEWED_ITEMS: usize = 2;
 
 /// Whether a human-readable preview describes each item individually.
-fn lists_items(assessment: &Assessment, wide: bool) -> bool {
+fn should_list_items(assessment: &Assessment, wide: bool) -> bool {
     let count = assessment.items.len();
     let max_items = if wide {
         MAX_LISTED_ITEMS
     } else {
         MAX_PREVIEWED_ITEMS
     };
-    count as u64 == assessment.members && count <= max_items
+    count as u64 == assessment.member_count && count <= max_items
 }
 
 /// Whether to list the items of a result one by one.
@@ -54,7 +54,7 @@ fn lists_items(assessment: &Assessment, wide: bool) -> bool {
 /// Machine-readable formats and `--columns` keep the reports of version 0.1.0, which differ between
 /// a selection by ids and one by a filter.
 fn should_list_results(layout: &Layout, selected_by_ids: bool, item_count: usize) -> bool {
-    if is_for_people(layout) {
+    if is_default_human_layout(layout) {
         item_count <= MAX_LISTED_ITEMS
     } else {
         selected_by_ids
@@ -62,8 +62,8 @@ fn should_list_results(layout: &Layout, selected_by_ids: bool, item_count: usize
 }
 
 /// Whether the output is human-readable and has the default columns.
-fn is_for_people(layout: &Layout) -> bool {
-    layout.is_for_people() && layout.columns.is_none()
+fn is_default_human_layout(layout: &Layout) -> bool {
+    layout.is_human_readable() && layout.columns.is_none()
 }
 
 /// Rejects output options that the report cannot satisfy, before anything is changed.
@@ -109,7 +109,7 @@ fn print_item_warnings(console: &mut Console, outcomes: &[ItemOutcome]) {
     for outcome in changed {
         warnings.add(&outcome.requested_id, &outcome.warnings);
     }
-    for line in warnings.lines() {
+    for line in warnings.format_lines() {
         console.warn(&line);
     }
 }
@@ -121,11 +121,11 @@ pub(super) fn describe_before_prompt(
     assessment: &Assessment,
 ) {
     let wide = console.layout().wide;
-    let totals = assessment.prompt_totals(action.past_tense());
+    let totals = assessment.format_prompt_totals(action.past_tense());
 
-    if lists_items(assessment, wide) {
+    if should_list_items(assessment, wide) {
         for item in &assessment.items {
-            let line = format!("{}: {}", item.requested_id, assessment.describe(item));
+            let line = format!("{}: {}", item.requested_id, assessment.describe_item(item));
             match item.result {
                 ItemResult::Done => console.note(&line),
                 _ => console.warn(&line),
@@ -134,7 +134,7 @@ pub(super) fn describe_before_prompt(
         print_item_warnings(console, &assessment.items);
         console.note(&totals);
     } else {
-        for line in assessment.common() {
+        for line in assessment.summary_lines() {
             console.note(&format!("  {line}"));
         }
         for line in assessment.warning_lines(wide) {
@@ -166,7 +166,7 @@ impl ReportStage {
     pub fn kind(self) -> &'static ReportKind<ChangeItemRow> {
         match self {
             Self::Preview => &PREVIEW,
-            Self::Result => &KIND,
+            Self::Result => &CHANGE,
         }
     }
 }
@@ -175,10 +175,10 @@ impl ReportStage {
 pub(super) struct ItemReport<'a> {
     pub action: ChangeAction,
     pub stage: ReportStage,
-    pub settled: &'a OperationResult,
+    pub result: &'a OperationResult,
     pub overrides: &'a [&'static str],
     /// Whether to print the items' warnings. A prompt may have shown them already.
-    pub warn: bool,
+    pub prints_warnings: bool,
 }
 
 impl<'a> ItemReport<'a> {
@@ -186,9 +186,9 @@ impl<'a> ItemReport<'a> {
         Self {
             action,
             stage,
-            settled,
+            result: settled,
             overrides: &[],
-            warn: true,
+            prints_warnings: true,
         }
     }
 
@@ -198,7 +198,7 @@ impl<'a> ItemReport<'a> {
 
     /// A change without items is not recorded, so it has no operation id.
     fn recorded_operation(&self) -> Option<Uuid> {
-        (!self.settled.outcomes.is_empty()).then_some(self.settled.operation_id)
+        (!self.result.outcomes.is_empty()).then_some(self.result.operation_id)
     }
 
     /// Prints a result item by item, or in groups if there are many.
@@ -207,7 +207,7 @@ impl<'a> ItemReport<'a> {
         context: &mut Context<'_>,
         selected_by_ids: bool,
     ) -> Result<Conclusion> {
-        let outcomes = &self.settled.outcomes;
+        let outcomes = &self.result.outcomes;
         let layout = context.console.layout();
         if should_list_results(layout, selected_by_ids, outcomes.len()) {
             return self.print(context);
@@ -216,8 +216,8 @@ impl<'a> ItemReport<'a> {
         let run = RunResults {
             action: self.action,
             operation: self.recorded_operation(),
-            groups: group_outcomes(outcomes, is_for_people(layout)),
-            tally: self.settled.tally(),
+            groups: group_outcomes(outcomes, is_default_human_layout(layout)),
+            tally: self.result.tally(),
         };
         report_run(context, run, &ItemWarnings::from_outcomes(outcomes))
     }
@@ -227,30 +227,30 @@ impl<'a> ItemReport<'a> {
     /// If standard output fails, the notes still go to standard error, and the error (74) states
     /// whether the change was made.
     pub fn print(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let tally = self.settled.tally();
-        let reported = as_reported(self.settled);
+        let tally = self.result.tally();
+        let reported = mark_handed_over_as_pending(self.result);
         let outcomes = &reported.outcomes;
 
         let write_result = self.emit(context.console, &reported);
-        if self.warn && context.console.layout().is_for_people() {
+        if self.prints_warnings && context.console.layout().is_human_readable() {
             print_item_warnings(context.console, outcomes);
         }
 
         let subtotals =
             Subtotals::from_codes(outcomes.iter().map(|outcome| (outcome.code.as_deref(), 1)));
-        let totals = totals(self.action.name(), reported.tally(), subtotals, self.stage);
+        let totals = format_totals(self.action.name(), reported.tally(), subtotals, self.stage);
         context.console.note(&totals);
 
         if self.stage == ReportStage::Preview {
             write_result?;
             let unchanged = tally.skipped + tally.failed;
-            return Ok(previewed(tally.pending, unchanged, outcomes).into());
+            return Ok(preview_counts(tally.pending, unchanged, outcomes).into());
         }
         let Some(operation) = self.recorded_operation() else {
             return write_result.map(|()| ExitStatus::Ok.into());
         };
 
-        follow_up(context.console, self.action, operation, tally);
+        print_follow_up(context.console, self.action, operation, tally);
         write_result.map_err(|error| add_change_state(error, operation, tally))?;
         Ok(to_conclusion(operation, tally))
     }
@@ -275,7 +275,7 @@ impl<'a> ItemReport<'a> {
         }
         summary.insert("action".to_owned(), json!(self.action.name()));
         summary.insert("overrides".to_owned(), json!(self.overrides));
-        for (key, value) in reported.tally().fields() {
+        for (key, value) in reported.tally().summary_fields() {
             summary.insert(key.to_owned(), value);
         }
 
@@ -286,7 +286,7 @@ impl<'a> ItemReport<'a> {
 fn to_conclusion(operation: Uuid, tally: ItemTally) -> Conclusion {
     Conclusion {
         operation_id: (tally.done > 0).then_some(operation),
-        ..status(tally).into()
+        ..exit_status(tally).into()
     }
 }
 
@@ -332,7 +332,7 @@ pub(super) fn report_run(
     } = run;
     let tally = count_handed_over_as_pending(&mut groups, stored_tally);
     let subtotals = sum_subtotals(&groups);
-    let is_human_readable = is_for_people(context.console.layout());
+    let is_human_readable = is_default_human_layout(context.console.layout());
     let unchanged_lines: Vec<String> = groups
         .iter()
         .filter(|group| group.result != ItemResult::Done.name())
@@ -354,12 +354,12 @@ pub(super) fn report_run(
 
     // Machine-readable formats have the warnings in the summary.
     let console = &mut *context.console;
-    if console.layout().is_for_people() {
-        for line in warnings.lines() {
+    if console.layout().is_human_readable() {
+        for line in warnings.format_lines() {
             console.warn(&line);
         }
     }
-    console.note(&totals(
+    console.note(&format_totals(
         action.name(),
         tally,
         subtotals,
@@ -379,7 +379,7 @@ pub(super) fn report_run(
         let details = command!("audit show {operation} --result skipped,failed");
         console.note(&format!("  details: {}", details.line()));
     }
-    follow_up(console, action, operation, stored_tally);
+    print_follow_up(console, action, operation, stored_tally);
 
     write_result.map_err(|error| add_change_state(error, operation, stored_tally))?;
     Ok(to_conclusion(operation, stored_tally))
@@ -394,15 +394,18 @@ pub async fn report_recorded(
 ) -> Result<()> {
     let mut groups = context
         .store
-        .read_bare(async |tx| bulk::results(tx, operation).await)
+        .read_without_service(async |tx| bulk::fetch_results(tx, operation).await)
         .await?;
     let tally = count_handed_over_as_pending(&mut groups, tally);
     let subtotals = sum_subtotals(&groups);
 
     let write_result = emit_groups(context, Some(operation), action, groups, tally, None);
-    context
-        .console
-        .note(&totals(action, tally, subtotals, ReportStage::Result));
+    context.console.note(&format_totals(
+        action,
+        tally,
+        subtotals,
+        ReportStage::Result,
+    ));
     write_result
 }
 
@@ -439,7 +442,7 @@ fn group_outcomes(outcomes: &[ItemOutcome], by_reason: bool) -> Vec<ResultGroup>
         BTreeMap::new();
     for outcome in outcomes {
         let reason = if by_reason {
-            masked(&outcome.message)
+            mask_variable_parts(&outcome.message)
         } else {
             String::new()
         };
@@ -478,7 +481,7 @@ fn emit_groups(
         groups.truncate(1);
     }
 
-    let is_human_readable = context.console.layout().is_for_people();
+    let is_human_readable = context.console.layout().is_human_readable();
     let mut rows = Vec::with_capacity(groups.len());
     for mut group in groups {
         group.message = group.example().map(|example| {
@@ -494,10 +497,10 @@ fn emit_groups(
     let mut summary = Summary::new();
     summary.insert("operation_id".to_owned(), json!(operation));
     summary.insert("action".to_owned(), json!(action));
-    for (key, value) in tally.fields() {
+    for (key, value) in tally.summary_fields() {
         summary.insert(key.to_owned(), value);
     }
-    let warnings = warnings.map_or(Value::Null, ItemWarnings::value);
+    let warnings = warnings.map_or(Value::Null, ItemWarnings::to_json);
     summary.insert("warnings".to_owned(), warnings);
 
     context.console.emit(&RESULTS, &rows, None, &summary)
@@ -505,7 +508,7 @@ fn emit_groups(
 
 /// Builds the counts of a preview. `unchanged` counts all items that would not be changed,
 /// including unknown ids.
-fn previewed(ready: u64, unchanged: u64, outcomes: &[ItemOutcome]) -> PreviewCounts {
+fn preview_counts(ready: u64, unchanged: u64, outcomes: &[ItemOutcome]) -> PreviewCounts {
     let unknown = outcomes
         .iter()
         .filter(|outcome| outcome.code.as_deref() == Some(NOT_FOUND))

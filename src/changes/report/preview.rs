@@ -4,7 +4,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::kinds::{PLAN, PlanRow};
-use super::{ItemReport, ReportStage, is_for_people, lists_items, previewed};
+use super::{ItemReport, ReportStage, is_default_human_layout, preview_counts, should_list_items};
 use crate::base::text::escape_terminal;
 use crate::changes::engine::assessment::Assessment;
 use crate::domain::change::{ChangeAction, ItemResult};
@@ -18,57 +18,57 @@ pub(in crate::changes) struct PreviewReport<'a> {
     pub action: ChangeAction,
     pub assessment: &'a Assessment,
     /// Whether ids selected the items.
-    pub named: bool,
+    pub selected_by_ids: bool,
     pub overrides: &'a [&'static str],
     /// Identifies the plan, if one was made.
     pub digest: Option<&'a str>,
     /// The id of the operation, if its plan was saved to be applied later.
-    pub kept: Option<Uuid>,
+    pub saved_operation: Option<Uuid>,
 }
 
 impl PreviewReport<'_> {
     pub fn print(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let Assessment {
-            members,
-            judged,
+            member_count: members,
+            judged_count: judged,
             items,
             ..
         } = self.assessment;
 
         let layout = context.console.layout();
-        let lists_each_item = if is_for_people(layout) {
-            lists_items(self.assessment, layout.wide)
+        let lists_each_item = if is_default_human_layout(layout) {
+            should_list_items(self.assessment, layout.wide)
         } else {
-            self.named && items.len() as u64 == *members
+            self.selected_by_ids && items.len() as u64 == *members
         };
 
-        if self.kept.is_none() && lists_each_item {
+        if self.saved_operation.is_none() && lists_each_item {
             self.print_items(context)?;
-        } else if is_for_people(layout) {
+        } else if is_default_human_layout(layout) {
             self.print_summary(context)?;
         } else {
             self.print_groups(context)?;
         }
 
-        let skipped = judged - self.assessment.ready();
-        let counts = previewed(members.saturating_sub(skipped), skipped, items);
-        let status = if self.named {
+        let skipped = judged - self.assessment.ready_count();
+        let counts = preview_counts(members.saturating_sub(skipped), skipped, items);
+        let status = if self.selected_by_ids {
             ExitStatus::Ok
         } else {
-            context.status_of_list(*members)
+            context.list_exit_status(*members)
         };
         Ok(Conclusion::from(counts).with_status(status))
     }
 
     fn print_items(&self, context: &mut Context<'_>) -> Result<()> {
-        let is_human_readable = is_for_people(context.console.layout());
+        let is_human_readable = is_default_human_layout(context.console.layout());
         let mut outcomes = self.assessment.items.clone();
         for outcome in &mut outcomes {
             if outcome.result == ItemResult::Done {
                 outcome.result = ItemResult::Pending;
             }
             if is_human_readable {
-                outcome.message = self.assessment.describe(outcome);
+                outcome.message = self.assessment.describe_item(outcome);
             }
         }
 
@@ -84,7 +84,7 @@ impl PreviewReport<'_> {
 
     /// Prints the items' shared properties, the warnings and the objections.
     fn print_summary(&self, context: &mut Context<'_>) -> Result<()> {
-        let lines = self.assessment.common();
+        let lines = self.assessment.summary_lines();
         let text: String = lines
             .iter()
             .map(|line| format!("  {}\n", escape_terminal(line)))
@@ -107,7 +107,7 @@ impl PreviewReport<'_> {
             action,
             assessment,
             digest,
-            kept,
+            saved_operation: kept,
             ..
         } = *self;
 
@@ -127,10 +127,10 @@ impl PreviewReport<'_> {
         let mut summary = Summary::new();
         summary.insert("operation_id".to_owned(), json!(kept));
         summary.insert("action".to_owned(), json!(action.name()));
-        summary.insert("matched".to_owned(), json!(assessment.members));
+        summary.insert("matched".to_owned(), json!(assessment.member_count));
         summary.insert("digest".to_owned(), json!(digest));
-        summary.insert("judged".to_owned(), json!(assessment.judged));
-        summary.insert("ready".to_owned(), json!(assessment.ready()));
+        summary.insert("judged".to_owned(), json!(assessment.judged_count));
+        summary.insert("ready".to_owned(), json!(assessment.ready_count()));
 
         context.console.emit(&PLAN, &rows, None, &summary)?;
         context.console.note(&self.format_totals());
@@ -140,14 +140,16 @@ impl PreviewReport<'_> {
     /// Formats the numbers of items that would and would not be changed as a sentence.
     fn format_totals(&self) -> String {
         let Assessment {
-            members, judged, ..
+            member_count: members,
+            judged_count: judged,
+            ..
         } = *self.assessment;
         let action = self.action.name();
-        if self.digest.is_none() && !self.named && judged == 0 && members > 0 {
+        if self.digest.is_none() && !self.selected_by_ids && judged == 0 && members > 0 {
             return format!("{action}: {members} matched; the items were not checked individually");
         }
 
-        let ready = self.assessment.ready();
+        let ready = self.assessment.ready_count();
         let past_tense = self.action.past_tense();
         let mut text = format!("{action}: {members} matched, {ready} would be {past_tense}");
         let skipped = judged - ready;

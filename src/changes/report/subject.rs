@@ -2,7 +2,7 @@
 
 use crate::base::text::{escape_terminal, first_line, truncate_width};
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::signature::{ErrorSignature, normalized, signature};
+use crate::domain::signature::{ErrorSignature, normalize_error, signature};
 use crate::domain::work_row::WorkRow;
 use crate::output::format::{short_error, short_type};
 
@@ -52,7 +52,7 @@ impl ItemSubject {
     /// The signature of the error and its normalized text.
     pub fn signature(&self) -> Option<(ErrorSignature, String)> {
         let error = self.error.as_deref()?;
-        Some((signature(error)?, normalized(error)))
+        Some((signature(error)?, normalize_error(error)))
     }
 }
 

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::domain::group_example::GroupExample;
 use crate::domain::replay::restore::DEFAULTED_COLUMNS;
-use crate::domain::signature::masked;
+use crate::domain::signature::mask_variable_parts;
 
 /// How many kinds of warning a plan records.
 const MAX_RECORDED_KINDS: usize = 8;
@@ -50,7 +50,7 @@ impl ItemWarnings {
         for text in texts {
             let kind = self
                 .kinds
-                .entry(masked(text))
+                .entry(mask_variable_parts(text))
                 .or_insert_with(|| WarningKind {
                     count: 0,
                     first_id: requested_id.to_string(),
@@ -74,7 +74,7 @@ impl ItemWarnings {
     }
 
     /// The most frequent kinds of warnings, each with its count and an example.
-    pub fn counted(&self) -> impl Iterator<Item = (u64, String)> {
+    pub fn top_kinds(&self) -> impl Iterator<Item = (u64, String)> {
         self.most_frequent_first()
             .into_iter()
             .take(MAX_RECORDED_KINDS)
@@ -88,7 +88,7 @@ impl ItemWarnings {
     }
 
     /// Formats one sentence for each kind, the most frequent first.
-    pub fn lines(&self) -> impl Iterator<Item = String> {
+    pub fn format_lines(&self) -> impl Iterator<Item = String> {
         let kinds = self.most_frequent_first();
         let mut lines: Vec<String> = kinds
             .iter()
@@ -105,7 +105,7 @@ impl ItemWarnings {
         lines.into_iter()
     }
 
-    pub fn value(&self) -> Value {
+    pub fn to_json(&self) -> Value {
         self.most_frequent_first()
             .into_iter()
 .map(|kind| {
@@ -164,13 +164,13 @@ mod tests {
 
         let id = Uuid::from_u128(7);
         assert_eq!(
-            warnings.lines().collect::<Vec<_>>(),
+            warnings.format_lines().collect::<Vec<_>>(),
             [
                 format!("2 items, such as {id}: it was seen 3 times"),
                 format!("{id}: it waits"),
                 format!("{id}: it was requeued without its scope"),
             ]
         );
-        assert_eq!(warnings.value()[0]["count"], 2);
+        assert_eq!(warnings.to_json()[0]["count"], 2);
     }
 }

@@ -27,7 +27,7 @@ impl Verb for EraseStreamVerb {
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<()>>> {
         tx.capabilities().require_erasure()?;
-        let purged_streams = erasure::leftovers(tx, Some(ids)).await?;
+        let purged_streams = erasure::count_leftovers(tx, Some(ids)).await?;
 
         let mut warnings = vec![
             "this can't be undone and no copy is kept; ids, reasons and command lines remain in \

@@ -26,7 +26,7 @@ use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::domain::change::ChangeAction;
 use crate::error::{Error, Result};
 use crate::flags::reason::ChangeArgs;
-use crate::flags::recorded::options;
+use crate::flags::recorded::parse_options;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
 
@@ -45,7 +45,7 @@ pub async fn from_plan(
         ChangeAction::Replay => Box::new(replay::from_plan(parameters, &context.settings)?),
         ChangeAction::Erase => Box::new(EraseStreamVerb),
         ChangeAction::Import => Box::new(import::from_plan(parameters, author, context).await?),
-        ChangeAction::Resolve => Box::new(options::<ResolveFindingVerb>(parameters)?),
+        ChangeAction::Resolve => Box::new(parse_options::<ResolveFindingVerb>(parameters)?),
         ChangeAction::Undo => Box::new(undo::from_plan(parameters)?),
         ChangeAction::Promote
         | ChangeAction::Park
@@ -67,28 +67,28 @@ fn work_row_verb(
     Ok(match action {
         ChangeAction::Promote => Box::new(PromoteVerb::new(
             author,
-            options(parameters)?,
-            WorkRowGuardArgs::recorded(parameters)?,
+            parse_options(parameters)?,
+            WorkRowGuardArgs::from_recorded(parameters)?,
         )),
         ChangeAction::Park => {
-            let until = options::<ParkOptions>(parameters)?.moment()?;
+            let until = parse_options::<ParkOptions>(parameters)?.into_future_time()?;
             let reset = ResetFlag::from_recorded(parameters);
-            let guards = WorkRowGuardArgs::recorded(parameters)?;
+            let guards = WorkRowGuardArgs::from_recorded(parameters)?;
             Box::new(ParkVerb::new(until, retention, reset, guards))
         }
         ChangeAction::Unpark => {
-            let attempt_limit = options(parameters)?;
-            let guards = WorkRowGuardArgs::recorded(parameters)?;
+            let attempt_limit = parse_options(parameters)?;
+            let guards = WorkRowGuardArgs::from_recorded(parameters)?;
             Box::new(UnparkVerb::new(attempt_limit, retention, guards, rerun))
         }
         ChangeAction::Retry => {
-            let at = options::<RetryOptions>(parameters)?.moment()?;
-            let attempt_limit = options(parameters)?;
-            let guards = WorkRowGuardArgs::recorded(parameters)?;
+            let at = parse_options::<RetryOptions>(parameters)?.into_future_time()?;
+            let attempt_limit = parse_options(parameters)?;
+            let guards = WorkRowGuardArgs::from_recorded(parameters)?;
             Box::new(RetryVerb::new(at, attempt_limit, retention, guards, rerun))
         }
         ChangeAction::Release => {
-            let guards = WorkRowGuardArgs::recorded(parameters)?;
+            let guards = WorkRowGuardArgs::from_recorded(parameters)?;
             Box::new(release_lease::ReleaseLeaseVerb::new(retention, guards))
         }
         action => return Err(unplannable_action_error(action)),
@@ -102,11 +102,11 @@ fn dead_letter_verb(
     author: NoteAuthor,
 ) -> Result<Box<dyn AnyVerb>> {
     let guard = DispositionGuard::from_recorded(parameters);
-    let handover = HandoverChecks::recorded(parameters, &context.settings);
+    let handover = HandoverChecks::from_recorded(parameters, &context.settings);
 
     Ok(match action {
         ChangeAction::Hold => Box::new(HoldVerb {
-            options: options(parameters)?,
+            options: parse_options(parameters)?,
             guard,
             handover,
             author,
@@ -118,33 +118,33 @@ fn dead_letter_verb(
         }),
         ChangeAction::GiveUp => Box::new(give_up_verb(author)),
         ChangeAction::RetryByService => Box::new(retry_by_service::RetryByServiceVerb {
-            at: options::<RetryOptions>(parameters)?.moment()?,
+            at: parse_options::<RetryOptions>(parameters)?.into_future_time()?,
             guard,
             handover,
             author,
         }),
         ChangeAction::Note => {
-            let options: NoteOptions = options(parameters)?;
+            let options: NoteOptions = parse_options(parameters)?;
             Box::new(NoteVerb {
                 author: NoteAuthor::with_text(context, options.text.clone())?,
                 options,
             })
         }
         ChangeAction::Sweep => Box::new(SweepVerb {
-            options: options(parameters)?,
+            options: parse_options(parameters)?,
             handover,
             author,
         }),
         ChangeAction::ReleaseCohort => Box::new(release_cohort::ReleaseCohortVerb {
-            options: options(parameters)?,
+            options: parse_options(parameters)?,
             handover,
             author,
         }),
         ChangeAction::Purge => Box::new(PurgeVerb {
-            options: options(parameters)?,
+            options: parse_options(parameters)?,
             guard: OwnerGuard::from_recorded(parameters),
         }),
-        ChangeAction::Restore => Box::new(options::<RestoreVerb>(parameters)?),
+        ChangeAction::Restore => Box::new(parse_options::<RestoreVerb>(parameters)?),
         action => return Err(unplannable_action_error(action)),
     })
 }

@@ -25,7 +25,7 @@ impl ResolveFindingVerb {
         known_findings: &[InvariantFinding],
     ) -> PlannedItem<InvariantFinding> {
         match Self::candidates(id, known_findings).as_slice() {
-            [] => PlannedItem::unknown(id, "no finding matches this id"),
+            [] => PlannedItem::not_found(id, "no finding matches this id"),
             [finding] => Self::plan_item(id, finding),
             several => {
                 let candidates: Vec<String> = several
@@ -146,7 +146,7 @@ impl Verb for ResolveFindingVerb {
         Ok(planned)
     }
 
-    fn rows(&self, item: &PlannedItem<InvariantFinding>) -> Vec<Uuid> {
+    fn rows_to_lock(&self, item: &PlannedItem<InvariantFinding>) -> Vec<Uuid> {
         item.facts
             .iter()
             .map(|finding| finding.finding_id)
@@ -159,7 +159,10 @@ impl Verb for ResolveFindingVerb {
             .iter()
             .map(|&id| Self::choose_finding(id, &known_findings))
             .collect();
-        let rows: Vec<Uuid> = planned.iter().flat_map(|item| self.rows(item)).collect();
+        let rows: Vec<Uuid> = planned
+            .iter()
+            .flat_map(|item| self.rows_to_lock(item))
+            .collect();
         Ok(Locks::new(findings::lock(tx, &rows).await?, planned))
     }
 

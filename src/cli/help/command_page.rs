@@ -5,8 +5,8 @@ use std::collections::HashSet;
 use clap::{Arg, Command};
 
 use super::examples::{HelpExample, examples};
-use super::flags::{everyday_flags, own_flags, section, table};
-use super::{PageLength, WIDTH, heading};
+use super::flags::{own_flags, render_section, render_table, select_common_flags};
+use super::{PageLength, WIDTH, format_heading};
 use crate::output::format::wrap;
 
 /// The most examples on a short page.
@@ -17,7 +17,7 @@ const MAX_SUBCOMMAND_EXAMPLES: usize = 2;
 const GLOBAL_FLAGS_HINT: &str = "Global flags (output, connection, timeouts): whizbang --help";
 
 /// Renders the page of a command, which must already be built.
-pub(super) fn page(command: &mut Command, length: PageLength) -> String {
+pub(super) fn render(command: &mut Command, length: PageLength) -> String {
     let usage = command.render_usage().to_string();
     let usage = usage.trim_start_matches("Usage:").trim();
     let full_name = command.get_bin_name().unwrap_or_else(|| command.get_name());
@@ -25,17 +25,17 @@ pub(super) fn page(command: &mut Command, length: PageLength) -> String {
 
     let mut text = about_section(command, length);
     text.push_str(&examples_section(command, path, length));
-    text.push_str(&format!("\n{} {usage}\n", heading("Usage")));
+    text.push_str(&format!("\n{} {usage}\n", format_heading("Usage")));
     text.push_str(&subcommands_section(command));
 
     let mut other_flags = own_flags(command);
-    let everyday = everyday_flags(path, &other_flags);
+    let everyday = select_common_flags(path, &other_flags);
     other_flags.retain(|flag| !everyday.iter().any(|shown| shown.get_id() == flag.get_id()));
-    text.push_str(&section("Flags", &everyday));
+    text.push_str(&render_section("Flags", &everyday));
 
     match length {
         PageLength::Long => {
-            text.push_str(&by_heading(&other_flags));
+            text.push_str(&render_flags_by_heading(&other_flags));
             text.push('\n');
             text.push_str(&extra_help_section(command));
         }
@@ -80,7 +80,7 @@ fn examples_section(command: &Command, path: &str, length: PageLength) -> String
         return String::new();
     }
 
-    let mut text = format!("\n{}\n", heading("Examples"));
+    let mut text = format!("\n{}\n", format_heading("Examples"));
     for example in selected {
         text.push_str(&format!("  {}\n    {}\n", example.purpose, example.line));
     }
@@ -107,7 +107,7 @@ fn subcommands_section(command: &Command) -> String {
         return String::new();
     }
 
-    format!("\n{}\n{}", heading("Commands"), table(&lines))
+    format!("\n{}\n{}", format_heading("Commands"), render_table(&lines))
 }
 
 /// The command's description in one line.
@@ -137,7 +137,7 @@ fn extra_help_section(command: &Command) -> String {
 }
 
 /// Groups flags by heading, in order of first appearance.
-pub(super) fn by_heading(flags: &[&Arg]) -> String {
+pub(super) fn render_flags_by_heading(flags: &[&Arg]) -> String {
     let mut headings: Vec<Option<&str>> = Vec::new();
     for flag in flags {
         let heading = flag.get_help_heading();
@@ -153,7 +153,7 @@ pub(super) fn by_heading(flags: &[&Arg]) -> String {
             .copied()
             .filter(|flag| flag.get_help_heading() == heading)
             .collect();
-        text.push_str(&section(heading.unwrap_or("More"), &group));
+        text.push_str(&render_section(heading.unwrap_or("More"), &group));
     }
     text
 }

@@ -3,9 +3,9 @@
 
 use clap::{Arg, Command};
 
-use super::command_page::{by_heading, summary};
-use super::flags::{is_builtin, table};
-use super::{PageLength, WIDTH, heading};
+use super::command_page::{render_flags_by_heading, summary};
+use super::flags::{is_builtin, render_table};
+use super::{PageLength, WIDTH, format_heading};
 use crate::invocation::catalog::TOPICS;
 use crate::output::format::wrap;
 
@@ -30,12 +30,12 @@ const INCIDENT_COMMANDS: [(&str, &[&str]); 2] = [
 /// Subcommands that repeat a top-level command, as (parent, name). `help all` omits them.
 const DUPLICATE_SUBCOMMANDS: [(&str, &str); 2] = [("dlq", "replay"), ("operation", "undo")];
 
-pub(super) fn page(program: &Command, length: PageLength) -> String {
+pub(super) fn render(program: &Command, length: PageLength) -> String {
     let mut text = program
         .get_about()
         .map(|about| format!("{about}\n"))
         .unwrap_or_default();
-    let usage = heading("Usage");
+    let usage = format_heading("Usage");
     text.push_str(&format!(
         "\n{usage} whizbang [COMMAND]        (default: overview)\n"
     ));
@@ -45,7 +45,11 @@ pub(super) fn page(program: &Command, length: PageLength) -> String {
             .iter()
             .filter_map(|path| name_and_summary(program, path))
             .collect();
-        text.push_str(&format!("\n{}\n{}", heading(title), table(&lines)));
+        text.push_str(&format!(
+            "\n{}\n{}",
+            format_heading(title),
+            render_table(&lines)
+        ));
     }
 
     text.push_str(
@@ -63,7 +67,7 @@ Try it out:    whizbang demo          (no database needed)\n",
         .get_arguments()
         .filter(|arg| !is_builtin(arg) && !arg.is_hide_set())
         .collect();
-    text + &by_heading(&flags)
+    text + &render_flags_by_heading(&flags)
 }
 
 fn name_and_summary(program: &Command, path: &str) -> Option<(String, String)> {
@@ -74,7 +78,7 @@ fn name_and_summary(program: &Command, path: &str) -> Option<(String, String)> {
 }
 
 /// Renders the page of `help all`: every visible command, by topic.
-pub(super) fn every_command(program: &Command) -> String {
+pub(super) fn render_all_commands(program: &Command) -> String {
     let mut text = String::new();
     for (title, commands) in TOPICS {
         let mut names: Vec<&str> = commands
@@ -83,7 +87,7 @@ pub(super) fn every_command(program: &Command) -> String {
             .collect();
         names.dedup();
 
-        text.push_str(&format!("{}\n", heading(title)));
+        text.push_str(&format!("{}\n", format_heading(title)));
         for name in names {
             if let Some(command) =
                 visible_subcommands(program).find(|command| command.get_name() == name)
@@ -102,7 +106,7 @@ fn render_command_entry(command: &Command) -> String {
     const INDENT: usize = 19;
 
     let name = command.get_name();
-    let mut text = table(&[(format!("{name:<13}"), summary(command))]);
+    let mut text = render_table(&[(format!("{name:<13}"), summary(command))]);
 
     let subcommands: Vec<&str> = visible_subcommands(command)
         .map(Command::get_name)

@@ -3,7 +3,7 @@
 use clap::{Arg, ArgAction, Command};
 
 use super::examples::examples;
-use super::{WIDTH, heading};
+use super::{WIDTH, format_heading};
 use crate::output::format::wrap;
 
 /// The column where descriptions start, unless all flags are shorter.
@@ -30,7 +30,7 @@ pub(super) fn is_builtin(arg: &Arg) -> bool {
 
 /// Picks the flags for short help: all if there are few, otherwise the arguments, the flags used in
 /// examples, and the basic change flags.
-pub(super) fn everyday_flags<'c>(path: &str, flags: &[&'c Arg]) -> Vec<&'c Arg> {
+pub(super) fn select_common_flags<'c>(path: &str, flags: &[&'c Arg]) -> Vec<&'c Arg> {
     if flags.len() <= MAX_UNFILTERED_FLAGS {
         return flags.to_vec();
     }
@@ -55,7 +55,7 @@ pub(super) fn everyday_flags<'c>(path: &str, flags: &[&'c Arg]) -> Vec<&'c Arg> 
 }
 
 /// Renders a titled list of flags, preceded by a blank line. Returns nothing if there are no flags.
-pub(super) fn section(title: &str, flags: &[&Arg]) -> String {
+pub(super) fn render_section(title: &str, flags: &[&Arg]) -> String {
     if flags.is_empty() {
         return String::new();
     }
@@ -64,12 +64,12 @@ pub(super) fn section(title: &str, flags: &[&Arg]) -> String {
         .iter()
         .map(|arg| (format_name(arg), format_description(arg)))
         .collect();
-    format!("\n{}\n{}", heading(title), table(&lines))
+    format!("\n{}\n{}", format_heading(title), render_table(&lines))
 }
 
 /// Lays out names and descriptions in two columns. A long name pushes its description to the next
 /// line.
-pub(super) fn table(lines: &[(String, String)]) -> String {
+pub(super) fn render_table(lines: &[(String, String)]) -> String {
     let widest = lines
         .iter()
         .map(|(name, _)| name.len())

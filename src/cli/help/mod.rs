@@ -43,11 +43,11 @@ impl HelpArgs {
     pub fn run(&self, console: &mut Console, program: &mut Command) -> Result<ExitStatus> {
         let words: Vec<&str> = self.command.iter().map(String::as_str).collect();
         let text = match words.as_slice() {
-            [] => first_page::page(program, PageLength::Long),
-            ["all"] => first_page::every_command(program),
+            [] => first_page::render(program, PageLength::Long),
+            ["all"] => first_page::render_all_commands(program),
             words => {
                 let command = find_command(program, words)?;
-                command_page::page(command, PageLength::Long)
+                command_page::render(command, PageLength::Long)
             }
         };
         let text = StyledStr::from(with_program_name(&text));
@@ -62,7 +62,7 @@ impl HelpArgs {
     }
 }
 
-fn heading(title: &str) -> String {
+fn format_heading(title: &str) -> String {
     let bold = Style::new().bold();
     format!("{bold}{title}:{bold:#}")
 }
@@ -94,8 +94,8 @@ fn unknown_command_error(words: &[&str], index: usize) -> Error {
 
 /// Replaces clap's help with our pages. Only commands whose names pass `is_wanted` are rendered.
 pub fn with_pages(program: Command, is_wanted: impl Fn(&str) -> bool) -> Command {
-    let short = first_page::page(&program, PageLength::Short);
-    let long = first_page::page(&program, PageLength::Long);
+    let short = first_page::render(&program, PageLength::Short);
+    let long = first_page::render(&program, PageLength::Long);
     attach_pages(program, short, long, &is_wanted)
 }
 
@@ -116,8 +116,8 @@ fn attach_pages(
             return subcommand;
         }
 
-        let short = command_page::page(&mut subcommand, PageLength::Short);
-        let long = command_page::page(&mut subcommand, PageLength::Long);
+        let short = command_page::render(&mut subcommand, PageLength::Short);
+        let long = command_page::render(&mut subcommand, PageLength::Long);
         attach_pages(subcommand, short, long, is_wanted)
     })
 }

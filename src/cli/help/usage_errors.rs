@@ -43,11 +43,11 @@ fn explain_unknown_command(program: &Command, error: &clap::Error) -> Option<Err
         suggestions = suggest_anagrams(program, &command, &word);
     }
     // Suggest `whizbang dlq groups` for `whizbang groups`.
-    suggest_nested_commands(program, &word, suggest::program(), &mut suggestions);
+    suggest_nested_commands(program, &word, suggest::program_name(), &mut suggestions);
 
     let hint = if !suggestions.is_empty() {
         format!("did you mean {}?", suggestions.join(" or "))
-    } else if command == suggest::program() {
+    } else if command == suggest::program_name() {
         format!("run {} to list all commands", command!("help all"))
     } else {
         format!("run `{command} -h` to list its commands")
@@ -142,7 +142,7 @@ fn failed_command(error: &clap::Error) -> String {
         .split_whitespace()
         .skip(1) // The name of the executable.
         .take_while(|word| word.starts_with(|c: char| c.is_ascii_lowercase()));
-    let mut words = vec![suggest::program()];
+    let mut words = vec![suggest::program_name()];
     words.extend(subcommands);
     words.join(" ")
 }

@@ -5,7 +5,7 @@ use clap::Args;
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::parse_bound;
 use crate::output::format::{Column, Format, ReportKind, ReportShape, Summary};
-use crate::output::terminal::output_failure;
+use crate::output::terminal::output_error;
 use crate::session::context::Context;
 use crate::store::operator::audit::{self, AuditRecord};
 
@@ -29,29 +29,29 @@ impl AuditExportArgs {
 
         let mut records = context
             .store
-            .read_bare(async |tx| audit::records(tx, 0, since.as_ref(), RECORDS_PER_QUERY).await)
+            .read_without_service(async |tx| {
+                audit::fetch_records(tx, 0, since.as_ref(), RECORDS_PER_QUERY).await
+            })
             .await?;
         context.adopt_server_clock();
 
         let Context { console, store, .. } = context;
-        let mut writer = console.report(&KIND)?;
+        let mut writer = console.begin_report(&KIND)?;
         while let Some(last_sequence) = records.last().map(|record| record.sequence) {
             for record in records {
-                writer.row(&KIND, &record).map_err(output_failure)?;
+                writer.write_row(&KIND, &record).map_err(output_error)?;
             }
 
             records = store
-                .read_bare(async |tx| {
-                    audit::records(tx, last_sequence, since.as_ref(), RECORDS_PER_QUERY).await
+                .read_without_service(async |tx| {
+                    audit::fetch_records(tx, last_sequence, since.as_ref(), RECORDS_PER_QUERY).await
                 })
                 .await?;
         }
 
-        let count = writer.count();
-        writer
-            .finish(None, &Summary::new())
-            .map_err(output_failure)?;
-        Ok(context.status_of_list(count))
+        let count = writer.row_count();
+        writer.finish(None, &Summary::new()).map_err(output_error)?;
+        Ok(context.list_exit_status(count))
     }
 }
 

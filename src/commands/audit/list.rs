@@ -89,7 +89,7 @@ impl AuditListArgs {
         let actor = flags.actor.map(|glob| glob.parse()).transpose();
         let is_specific =
             flags.target.is_some() || !flags.actions.is_empty() || !flags.states.is_empty();
-        let hides_idle = context.console.layout().is_for_people() && !flags.all && !is_specific;
+        let hides_idle = context.console.layout().is_human_readable() && !flags.all && !is_specific;
         let filter = OperationFilter {
             services: selected_services(context),
             since: parse_bound("--since", flags.since)?,
@@ -119,14 +119,20 @@ impl AuditListArgs {
         let read_first_hidden = async |tx: &mut ReadTx<'_>| {
             audit::list(tx, &idle_filter, TimeOrder::Newest, None, 1).await
         };
-        if hides_idle && !context.store.read_bare(read_first_hidden).await?.is_empty() {
+        if hides_idle
+            && !context
+                .store
+                .read_without_service(read_first_hidden)
+                .await?
+                .is_empty()
+        {
             context
                 .console
                 .note("unattended runs that changed nothing are hidden; use --all to show them");
         }
 
         if operations.showed_own_change {
-            context.next_step("to undo your last change", &command!("undo"));
+            context.suggest_next_step("to undo your last change", &command!("undo"));
         }
 
         Ok(status)
@@ -134,7 +140,7 @@ impl AuditListArgs {
 }
 
 /// Lists the operations in these states, newest first.
-pub async fn operations(
+pub async fn list_operations_in_states(
     context: &mut Context<'_>,
     states: Vec<String>,
     page: &PageArgs,
@@ -210,16 +216,16 @@ impl OperationListing {
 /// Formats the item counts of a settled operation, or the state of an unsettled one.
 fn format_result(row: &AuditedOperation) -> String {
     if row.state == "settled" {
-        counts(row)
+        format_item_counts(row)
     } else {
         row.state.clone()
     }
 }
 
 /// Formats an operation's item counts, such as `5 replayed, 3 skipped`.
-pub(in crate::commands) fn counts(row: &AuditedOperation) -> String {
+pub(in crate::commands) fn format_item_counts(row: &AuditedOperation) -> String {
     if row.action == ChangeAction::Look.name() {
-        return view_log::count(&row.selection);
+        return view_log::describe_count(&row.selection);
     }
 
     let past_tense = row.action.parse().map_or("done", ChangeAction::past_tense);
@@ -255,7 +261,7 @@ fn detail_lines(row: &AuditedOperation) -> Vec<String> {
         lines.push(format!("repair: {repair}"));
     }
     if row.state != "settled" && row.matched > 0 {
-        lines.push(counts(row));
+        lines.push(format_item_counts(row));
     }
     if let Some(error) = &row.error {
         lines.push(format!("error: {}", first_line(error)));
@@ -295,7 +301,7 @@ impl listing::PagedList for OperationListing {
         Some(self.empty_note)
     }
 
-    async fn page(
+    async fn fetch_page(
         &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<OperationCursor>>,
@@ -310,11 +316,11 @@ impl listing::PagedList for OperationListing {
         OperationCursor::new(self.order, (row.ran_at(), row.operation_id))
     }
 
-    fn in_order(&self, cursor: &OperationCursor) -> bool {
+    fn matches_sort_order(&self, cursor: &OperationCursor) -> bool {
         cursor.order() == self.order
     }
 
-    fn note_shown(&mut self, row: &AuditedOperation) {
+    fn on_row_shown(&mut self, row: &AuditedOperation) {
         self.showed_own_change |=
             row.action != ChangeAction::Look.name() && Some(row.ran_by()) == self.actor.as_deref();
 
@@ -331,7 +337,7 @@ impl listing::PagedList for OperationListing {
         }
     }
 
-    fn line(&self, operation: AuditedOperation) -> DecodedRow<OperationLine> {
+    fn to_line(&self, operation: AuditedOperation) -> DecodedRow<OperationLine> {
         DecodedRow::Read(OperationLine {
             operation,
             with_details: !self.wide,

@@ -132,7 +132,7 @@ async fn prune(
             .collect();
         let spec = OperationSpec {
             operation_id: Uuid::now_v7(),
-            named,
+            requested_ids: named,
             ..spec.clone()
         };
 
@@ -145,7 +145,7 @@ async fn prune(
 
         let result = context
             .store
-            .mutate(&spec, CommitMode::Apply, work)
+            .run_operation(&spec, CommitMode::Apply, work)
             .await
             .map_err(|error| {
                 if operation_ids.is_empty() {
@@ -167,7 +167,7 @@ async fn prune(
     let conclusion = OneStepChange::report(context, ChangeAction::Prune, &result)?;
 
     if operation_ids.is_empty() {
-        return Ok(context.status_of_list(0).into());
+        return Ok(context.list_exit_status(0).into());
     }
     if operation_ids.len() > 1 {
         let ids: Vec<String> = operation_ids.iter().map(Uuid::to_string).collect();
@@ -188,7 +188,7 @@ async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<PrunePla
     };
 
     let mut candidates = Vec::new();
-    for part in retention::parts(tx, older_than).await? {
+    for part in retention::list_prunable_parts(tx, older_than).await? {
         match part.stays.as_deref() {
             Some(code) => {
                 *plan.kept_by_reason.entry(reason_to_keep(code)).or_default() += part.images
@@ -199,7 +199,7 @@ async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<PrunePla
 
     for batch in candidates.chunks(MAX_PARTS_PER_BATCH) {
         let keys: Vec<PartKey> = batch.iter().map(OperationPart::key).collect();
-        let needed_items = retention::needed(tx, &keys).await?;
+        let needed_items = retention::find_needed_images(tx, &keys).await?;
         for part in batch {
             let kept_count = needed_items
                 .get(&part.key())

@@ -111,7 +111,7 @@ impl AuditShowArgs {
             context.console.note(&note);
         }
         if let Some(id) = undoable_id {
-            context.next_step("to undo it", &command!("undo {id}"));
+            context.suggest_next_step("to undo it", &command!("undo {id}"));
         }
 
         Ok(warn_about_unknown_ids(
@@ -181,14 +181,14 @@ impl AuditShowArgs {
                 let id = operation.operation_id;
                 recorded_operations.push(RecordedOperation {
                     operation,
-                    items: audit::items(tx, id, item_limit, self.raw, &self.results).await?,
-                    pruned: retention::pruned(tx, id).await?,
+                    items: audit::fetch_items(tx, id, item_limit, self.raw, &self.results).await?,
+                    pruned: retention::fetch_prune_summary(tx, id).await?,
                     approval: read_approval_status(tx, id).await?,
                 });
             }
             Ok(recorded_operations)
         };
-        context.store.read_bare(read).await
+        context.store.read_without_service(read).await
     }
 
     /// Collects the messages whose saved rows are shown, so that the view can be audited.
@@ -261,21 +261,21 @@ impl AuditItemRow {
     fn new(mut item: AuditedItem, payload: &PayloadFormatter) -> Self {
         // Compare before redacting, because redaction would hide a change to a secret.
         let changes = describe_changes(item.before.as_ref(), item.after.as_ref(), |column| {
-            payload.shown(column)
+            payload.format_document(column)
         });
         for image in [&mut item.before, &mut item.after].into_iter().flatten() {
-            *image = payload.shown(image);
+            *image = payload.format_document(image);
         }
         Self { item, changes }
     }
 }
 
 async fn read_approval_status(tx: &mut ReadTx<'_>, operation_id: Uuid) -> Result<Option<String>> {
-    if !tx.capabilities().approvals {
+    if !tx.capabilities().has_approvals {
         return Ok(None);
     }
-    let operation = bulk::operation(tx, operation_id).await?;
-    Ok(operation.and_then(|operation| approver::approval_status(&operation, tx.now())))
+    let operation = bulk::fetch_operation(tx, operation_id).await?;
+    Ok(operation.and_then(|operation| approver::describe_approval_status(&operation, tx.now())))
 }
 
 /// Returns the id to suggest for `undo`, if exactly one change is shown and it can be undone.
@@ -363,7 +363,7 @@ fn format_command_line(argv: &[String]) -> String {
 const ITEM_COLUMNS: &[Field<AuditItemRow>] = &[
     Column::new("id", "the ID as entered")
         .no_truncate()
-        .with_cell(|row| row.item.named.clone().into()),
+        .with_cell(|row| row.item.requested_id.clone().into()),
     Column::new("result", "done, skipped, failed or pending")
         .with_cell(|row| row.item.result.clone().into()),
     Column::new(

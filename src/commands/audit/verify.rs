@@ -94,7 +94,7 @@ impl AuditVerifyArgs {
     /// Verifies the audit log as it was when the command began, and exits with 1 if it was altered.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut verified = VerifiedRecords::default();
-        let progress = context.console.progress("verifying audit log", None);
+        let progress = context.console.start_progress("verifying audit log", None);
         let alteration = verify(&mut context.store, &mut verified, &progress).await?;
         drop(progress);
 
@@ -117,7 +117,10 @@ async fn verify(
     verified: &mut VerifiedRecords,
     progress: &ProgressIndicator,
 ) -> Result<Option<Alteration>> {
-    let Some(head) = store.read_bare(async |tx| audit::head(tx).await).await? else {
+    let Some(head) = store
+        .read_without_service(async |tx| audit::fetch_head(tx).await)
+        .await?
+    else {
         return Ok(Some(Alteration {
             sequence: None,
             operation_id: None,
@@ -133,8 +136,8 @@ async fn verify(
     while alteration.is_none() {
         // Records added after the head was read are left to the next verification.
         let mut records = store
-            .read_bare(async |tx| {
-                audit::records(tx, chain.sequence(), None, RECORDS_PER_QUERY).await
+            .read_without_service(async |tx| {
+                audit::fetch_records(tx, chain.sequence(), None, RECORDS_PER_QUERY).await
             })
             .await?;
         records.retain(|record| record.sequence <= head.sequence);
@@ -143,7 +146,7 @@ async fn verify(
         }
 
         alteration = extend_chain(&mut chain, &records, verified);
-        progress.set(verified.count.unsigned_abs());
+        progress.set_position(verified.count.unsigned_abs());
     }
 
     // Later records vouch for pruned images, so the chain must be verified before the contents.
@@ -170,7 +173,7 @@ async fn verify(
     }
 
     let unrecorded = store
-        .read_bare(async |tx| audit::unrecorded(tx).await)
+        .read_without_service(async |tx| audit::find_unrecorded_operation(tx).await)
         .await?;
     Ok(unrecorded.map(|operation| Alteration {
         sequence: None,
@@ -213,12 +216,14 @@ async fn find_first_mismatch(
     for first in (1..=last_sequence).step_by(RECORDS_PER_QUERY as usize) {
         let last = last_sequence.min(first + RECORDS_PER_QUERY - 1);
         let mismatch = store
-            .read_bare(async |tx| audit::difference(tx, first, last, valid_up_to).await)
+            .read_without_service(async |tx| {
+                audit::find_mismatch(tx, first, last, valid_up_to).await
+            })
             .await?;
         if mismatch.is_some() {
             return Ok(mismatch);
         }
-        progress.set(last.unsigned_abs());
+        progress.set_position(last.unsigned_abs());
     }
     Ok(None)
 }

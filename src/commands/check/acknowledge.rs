@@ -73,7 +73,7 @@ impl AckArgs {
         let change = OneStepChange::new(context, ChangeAction::Acknowledge, &flags)?
             .prompt(PromptPolicy::OnTerminal);
         // An acknowledgement applies to one service, so reject any wider scope.
-        context.store.scope().single()?;
+        context.store.scope().single_schema()?;
 
         let until = FutureTime::new(
             "--until",
@@ -108,8 +108,8 @@ impl AckRequest {
             "check": name,
             "until": until,
             "at": now,
-            "state": result.state.word(),
-            "numbers": numbers_by_label(&result.measured),
+            "state": result.state.json_name(),
+            "numbers": numbers_by_label(&result.measurements),
         });
 
         let state = result.state.name();

@@ -8,7 +8,7 @@ use crate::base::instant::Instant;
 use crate::domain::alert::{Alert, AlertProblem};
 use crate::domain::check::{
     CheckState, MeasuredValue, Measurement, MeasurementUnit, ThresholdRange, escape_plugin_output,
-    perfdata,
+    format_perfdata,
 };
 use crate::error::{Error, ExitStatus, Result};
 use crate::health::evaluate::CheckResult;
@@ -46,11 +46,11 @@ pub(super) fn print_fleet(fleet: &mut Fleet<'_>, results: Vec<CheckResult>) -> R
     let worst = worst_state(&results);
     let layout = fleet.console.layout();
 
-    if layout.is_for_people() {
-        let text = render_plugin_output(layout.several_services, worst, results);
+    if layout.is_human_readable() {
+        let text = render_plugin_output(layout.has_several_services, worst, results);
         fleet.console.print(&text)?;
     } else if layout.format == Format::Markdown {
-        let table = render_markdown_table(layout.several_services, results);
+        let table = render_markdown_table(layout.has_several_services, results);
         fleet.console.print(&table)?;
     } else {
         let report =
@@ -73,7 +73,7 @@ pub(super) fn build_alert(
         .collect();
     let notes = results
         .iter()
-        .filter(|result| result.acknowledged.is_some())
+        .filter(|result| result.acknowledgement.is_some())
         .map(|result| describe_result(result, several_services))
         .collect();
 
@@ -96,7 +96,7 @@ fn to_alert_problem(result: &CheckResult, several_services: bool) -> AlertProble
     }
 
     let count = result
-        .measured
+        .measurements
         .iter()
         .filter(|measurement| {
             measurement.unit == MeasurementUnit::Count && measurement.state() != CheckState::Ok
@@ -173,7 +173,7 @@ pub fn report_failure(console: &mut Console, error: &Error, unreachable: CheckSt
         let text = format!(
             "WHIZBANG {}: {}\n{hints}",
             state.name(),
-            escape_plugin_output(&error.with_causes())
+            escape_plugin_output(&error.message_with_causes())
         );
 
         // If printing fails, the exit code still carries the state.
@@ -212,7 +212,7 @@ fn render_plugin_output(
     let mut output = format!(
         "WHIZBANG {}: {headline} | {}\n",
         worst.name(),
-        perfdata(&measurements)
+        format_perfdata(&measurements)
     );
     if results.len() > 1 {
         for result in &results {
@@ -248,7 +248,7 @@ fn markdown_row(result: &CheckResult, several_services: bool) -> Vec<String> {
         result.name
     );
     let mut state = result.state.name().to_owned();
-    if result.acknowledged.is_some() {
+    if result.acknowledgement.is_some() {
         state.push_str(" (acknowledged)");
     }
     let command = match result.state {
@@ -267,12 +267,12 @@ fn markdown_row(result: &CheckResult, several_services: bool) -> Vec<String> {
 /// Returns a check's measurements, with labels prefixed by the result's origin.
 fn labelled_measurements(result: &CheckResult, several_services: bool) -> Vec<Measurement> {
     let prefix = origin_prefix(result, several_services, '/');
-    let mut measurements = result.measured.clone();
+    let mut measurements = result.measurements.clone();
     for measurement in &mut measurements {
         measurement.label.insert_str(0, &prefix);
         // Performance data cannot say "at least", so a graph would show a partial count as the
         // total.
-        if result.partial {
+        if result.is_partial {
             measurement.value = MeasuredValue::Unknown;
         }
     }
@@ -285,7 +285,7 @@ fn format_state_counts(results: &[CheckResult]) -> String {
     for state in CheckState::ALL.into_iter().rev() {
         let count = count_unacknowledged(results, state);
         if count > 0 {
-            parts.push(format!("{count} {}", state.word()));
+            parts.push(format!("{count} {}", state.json_name()));
         }
     }
 
@@ -300,14 +300,14 @@ fn format_state_counts(results: &[CheckResult]) -> String {
 fn count_unacknowledged(results: &[CheckResult], state: CheckState) -> usize {
     results
         .iter()
-        .filter(|result| result.acknowledged.is_none() && result.state == state)
+        .filter(|result| result.acknowledgement.is_none() && result.state == state)
         .count()
 }
 
 fn count_acknowledged(results: &[CheckResult]) -> usize {
     results
         .iter()
-        .filter(|result| result.acknowledged.is_some())
+        .filter(|result| result.acknowledgement.is_some())
         .count()
 }
 
@@ -322,11 +322,11 @@ fn format_result_line(result: &CheckResult, several_services: bool) -> String {
 
 fn describe_result(result: &CheckResult, several_services: bool) -> String {
     let service = escape_plugin_output(&origin_prefix(result, several_services, ' '));
-    let acknowledged = result.acknowledged.as_ref().map(|(record, terms)| {
+    let acknowledged = result.acknowledgement.as_ref().map(|(record, terms)| {
         format!(
             " (acknowledged by {} until {}: {})",
             escape_plugin_output(&record.actor),
-            terms.until,
+            terms.expires_at,
             escape_plugin_output(&record.reason)
         )
     });
@@ -354,10 +354,10 @@ fn format_command(result: &CheckResult) -> String {
 
 fn summary(worst: CheckState, results: &[CheckResult]) -> Summary {
     let mut summary = Summary::new();
-    summary.insert("state".to_owned(), json!(worst.word()));
+    summary.insert("state".to_owned(), json!(worst.json_name()));
     for state in CheckState::ALL {
         let count = count_unacknowledged(results, state);
-        summary.insert(state.word().to_owned(), json!(count));
+        summary.insert(state.json_name().to_owned(), json!(count));
     }
 
     let acknowledged = count_acknowledged(results);
@@ -378,17 +378,17 @@ fn range_cell(range: Option<&ThresholdRange>) -> Cell {
 }
 
 fn acknowledged_by(result: &CheckResult) -> Option<String> {
-    let (record, _) = result.acknowledged.as_ref()?;
+    let (record, _) = result.acknowledgement.as_ref()?;
     Some(record.actor.clone())
 }
 
 fn acknowledged_until(result: &CheckResult) -> Option<Instant> {
-    let (_, terms) = result.acknowledged.as_ref()?;
-    Some(terms.until)
+    let (_, terms) = result.acknowledgement.as_ref()?;
+    Some(terms.expires_at)
 }
 
 fn acknowledged_reason(result: &CheckResult) -> Option<String> {
-    let (record, _) = result.acknowledged.as_ref()?;
+    let (record, _) = result.acknowledgement.as_ref()?;
     Some(record.reason.clone())
 }
 
@@ -408,7 +408,7 @@ const MEASUREMENT_COLUMNS: &[Field<Measurement>] = &[
     Column::new("critical", "critical threshold: alerts outside this range")
         .with_cell(|measurement| range_cell(measurement.thresholds.critical.as_ref())),
     Column::new("state", "ok, warning, unknown or critical")
-        .with_cell(|measurement| measurement.state().word().into()),
+        .with_cell(|measurement| measurement.state().json_name().into()),
 ];
 
 /// The report of `check` in machine formats.
@@ -423,7 +423,7 @@ pub static KIND: ReportKind<CheckResult> = ReportKind {
             "state",
             "ok, warning, unknown or critical, whether or not it is acknowledged",
         )
-        .with_cell(|result| result.state.word().into()),
+        .with_cell(|result| result.state.json_name().into()),
         Column::new("message", "the result, or why the check could not run")
             .with_cell(|result| result.message.clone().into()),
         Column::new("command", "command to investigate or fix the problem")
@@ -439,7 +439,7 @@ pub static KIND: ReportKind<CheckResult> = ReportKind {
         Column::new("acknowledged_reason", "reason for the acknowledgement")
             .with_cell(|result| acknowledged_reason(result).into()),
         Column::nested("measures", "the measurements", &MEASUREMENT_COLUMNS)
-            .with_cell(|result| NestedRows::new(MEASUREMENT_COLUMNS, &result.measured).into()),
+            .with_cell(|result| NestedRows::new(MEASUREMENT_COLUMNS, &result.measurements).into()),
     ],
     id: "check",
     shape: ReportShape::Record,

@@ -68,22 +68,22 @@ pub(super) fn check_name_parser() -> PossibleValuesParser {
 
 impl CheckArgs {
     /// The timeout for the whole command, including closing the connection.
-    pub fn limit(&self) -> Option<Duration> {
+    pub fn timeout(&self) -> Option<Duration> {
         self.seconds
             .map(|seconds| Duration::from_secs(seconds.into()))
     }
 
     /// The state to report if the server cannot be reached in time.
     pub fn unreachable(&self) -> CheckState {
-        CheckState::from_word(&self.unreachable).unwrap_or(CheckState::Unknown)
+        CheckState::from_json_name(&self.unreachable).unwrap_or(CheckState::Unknown)
     }
 
-    pub fn acknowledges(&self) -> bool {
+    pub fn is_acknowledgement(&self) -> bool {
         self.acknowledge.check_name().is_some()
     }
 
     /// Returns a key that distinguishes this job from other checks that post to the same webhook.
-    pub fn job(&self) -> String {
+    pub fn job_key(&self) -> String {
         [&self.names, &self.warning, &self.critical]
             .map(|values| values.join(","))
             .join(" ")
@@ -136,14 +136,14 @@ impl CheckArgs {
     }
 
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<Conclusion> {
-        if self.acknowledges() {
-            return Err(fleet.needs_profile("check --ack"));
+        if self.is_acknowledgement() {
+            return Err(fleet.unsupported_error("check --ack"));
         }
 
         let checks = select_checks(&self.names);
         let overrides = ThresholdOverrides::parse(&checks, &self.warning, &self.critical)?;
 
-        let is_human_readable = fleet.console.layout().is_for_people();
+        let is_human_readable = fleet.console.layout().is_human_readable();
         let answers = fleet.run_on_all(async |context| {
             partial_reads::choose_depth(context, is_human_readable)?;
             let results = self
@@ -166,10 +166,10 @@ impl CheckArgs {
             results.push(CheckResult::for_failed_profile(profile, error, state));
         }
 
-        fleet.pass_on_remarks();
+        fleet.print_remarks();
         let alert = report::build_alert(
             format!("fleet {}", fleet.name()),
-            fleet.console.layout().several_services,
+            fleet.console.layout().has_several_services,
             &results,
         );
         Ok(Conclusion::from(report::print_fleet(fleet, results)?).with_alert(alert))
@@ -185,7 +185,7 @@ impl CheckArgs {
         let results = self.evaluate(context, checks, overrides).await?;
         // CRITICAL is the only state that the unread rows cannot change.
         if report::worst_state(&results) == CheckState::Critical
-            || context.store.left_out().is_empty()
+            || context.store.omissions().is_empty()
         {
             return Ok(results);
         }
@@ -202,15 +202,12 @@ impl CheckArgs {
     ) -> Result<Vec<CheckResult>> {
         let options = CheckOptions {
             new_within: self.new_within,
-            named: checks.len() < CHECKS.len(),
+            requested_by_name: checks.len() < CHECKS.len(),
             ..CheckOptions::new(context, self.min_attempts)
         };
         let rounds = run::run_checks(&mut context.store, &options, checks, overrides).await?;
         context.adopt_server_clock();
 
-        Ok(rounds
-            .into_iter()
-            .flat_map(|round| round.findings)
-            .collect())
+        Ok(rounds.into_iter().flat_map(|round| round.results).collect())
     }
 }

@@ -13,7 +13,12 @@ use crate::settings::{ConnectionArgs, Env};
 const DESCRIPTION_WIDTH: usize = 80;
 
 /// Returns the completions for the command line in `argv`, formatted for `shell`.
-pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) -> String {
+pub fn render_completions(
+    shell: &str,
+    program: clap::Command,
+    argv: &[OsString],
+    env: Env,
+) -> String {
     let args: Vec<String> = argv
         .iter()
         .skip(1)
@@ -40,7 +45,7 @@ pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) 
 
     let has_prefix = up_to_cursor.last().is_some_and(|word| !word.is_empty());
     let cursor_index = up_to_cursor.len().saturating_sub(1);
-    let cwd = env.working_folder().to_owned();
+    let cwd = env.cwd().to_owned();
     let mut program = with_value_completion(
         program,
         Completer::new(extract_connection_flags(&words), env),

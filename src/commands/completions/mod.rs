@@ -11,10 +11,10 @@ mod values;
 use clap::Args;
 use clap_complete::Shell;
 
-pub use answer::answer;
+pub use answer::render_completions;
 
 use crate::error::{ExitStatus, Result};
-use crate::invocation::suggest::program;
+use crate::invocation::suggest::program_name;
 use crate::output::terminal::Console;
 
 #[derive(Args, Clone, Debug)]
@@ -27,12 +27,12 @@ pub struct CompletionsArgs {
 impl CompletionsArgs {
     /// Prints the completion script, using the program name that whizbang was invoked with.
     pub fn run(&self, console: &mut Console) -> Result<ExitStatus> {
-        console.print(&script(self.shell, program()))?;
+        console.print(&render_script(self.shell, program_name()))?;
         Ok(ExitStatus::Ok)
     }
 }
 
-pub fn script(shell: Shell, program: &str) -> String {
+pub fn render_script(shell: Shell, program: &str) -> String {
     let script = match shell {
         Shell::Bash => include_str!("scripts/bash"),
         Shell::Zsh => include_str!("scripts/zsh"),
@@ -47,7 +47,7 @@ pub fn script(shell: Shell, program: &str) -> String {
 }
 
 /// The files in the repository's `completions` directory, each with its shell.
-pub const FILES: [(&str, Shell); 5] = [
+pub const SCRIPT_FILES: [(&str, Shell); 5] = [
     ("whizbang.bash", Shell::Bash),
     ("_whizbang", Shell::Zsh),
     ("whizbang.fish", Shell::Fish),

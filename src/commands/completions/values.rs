@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use crate::base::text::first_line;
 use crate::base::time_input::parse_duration;
-use crate::domain::diagnosis::cause;
+use crate::domain::diagnosis::diagnose_row;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::invariant::BuiltInInvariant;
@@ -19,7 +19,9 @@ use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
 use crate::output::format::{short_error, short_type};
-use crate::settings::{ConnectionArgs, Env, Settings, fleet_names, resolve, usable_profiles};
+use crate::settings::{
+    ConnectionArgs, Env, Settings, load_fleet_names, load_profile_names, resolve,
+};
 use crate::store::operator::audit::{self, OperationFilter};
 use crate::store::service::dead_letters::{self, totals};
 use crate::store::service::streams::{self, BlockedFilter};
@@ -129,8 +131,8 @@ impl Completer {
     fn candidates(&self, kind: ValueKind) -> Vec<CompletionCandidate> {
         let settings = || resolve(&self.flags, &self.env).ok();
         match kind {
-            ValueKind::Profiles => candidates_without_help(usable_profiles(&self.env)),
-            ValueKind::Fleets => candidates_without_help(fleet_names(&self.env)),
+            ValueKind::Profiles => candidates_without_help(load_profile_names(&self.env)),
+            ValueKind::Fleets => candidates_without_help(load_fleet_names(&self.env)),
             ValueKind::Invariants => settings()
                 .as_ref()
                 .map(invariant_candidates)
@@ -215,7 +217,10 @@ async fn read_dead_letter_candidates(tx: &mut ReadTx<'_>) -> Result<Vec<Completi
     let now = tx.now();
 
     let mut candidates = Vec::new();
-    for letter in newest.into_iter().filter_map(|(_, letter)| letter.read()) {
+    for letter in newest
+        .into_iter()
+        .filter_map(|(_, letter)| letter.into_read())
+    {
         let error = letter
             .error_text
             .as_deref()
@@ -233,23 +238,23 @@ async fn read_stuck_candidates(
     tx: &mut ReadTx<'_>,
     kind: ValueKind,
 ) -> Result<Vec<CompletionCandidate>> {
-    let circumstances = streams::circumstances(tx).await?;
+    let circumstances = streams::fetch_circumstances(tx).await?;
     let filter = BlockedFilter {
-        stalled: true,
-        hidden_in: Some(Vec::new()),
+        stalled_only: true,
+        tables_with_unindexed_rows: Some(Vec::new()),
         ..BlockedFilter::default()
     };
-    let blocked = streams::blocked(tx, &filter, None, &circumstances, MAX_CANDIDATES).await?;
+    let blocked = streams::find_blocked(tx, &filter, None, &circumstances, MAX_CANDIDATES).await?;
 
     let candidates = blocked.lanes.into_iter().filter_map(|lane| {
         let stream_id = lane.stream_id();
-        let head = lane.head.read()?;
+        let head = lane.head.into_read()?;
         let id = match kind {
             ValueKind::Streams => stream_id?,
             _ => head.row.message_id,
         };
         let help = match head.row.error.as_deref().map(error_summary) {
-            None | Some("") => cause(&head, &circumstances).name(),
+            None | Some("") => diagnose_row(&head, &circumstances).name(),
             Some(error) => error,
         };
         Some(candidate(id.to_string(), help))

@@ -27,7 +27,7 @@ impl ConfigShowArgs {
         console.warn_if_config_ignored(settings.config_file_error.as_deref());
 
         let layout = console.layout_mut();
-        let wrap_width = if layout.is_for_people() && !self.origin {
+        let wrap_width = if layout.is_human_readable() && !self.origin {
             layout.width
         } else {
             None
@@ -39,7 +39,7 @@ impl ConfigShowArgs {
         if !self.origin
             && !globals.output.wide
             && layout.columns.is_none()
-            && layout.is_for_people()
+            && layout.is_human_readable()
         {
             layout.columns = Some(vec!["setting".to_owned(), "value".to_owned()]);
         }

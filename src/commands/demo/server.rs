@@ -10,7 +10,7 @@ use crate::demo::incident;
 use crate::demo::packages::{self, Installation, Package};
 use crate::demo::server::{Binaries, ListenMode, LocalServer, ServerSpec, ServerStatus, status};
 use crate::error::{ExitStatus, Result};
-use crate::invocation::suggest::program;
+use crate::invocation::suggest::program_name;
 use crate::output::format::{Column, ReportKind, ReportShape};
 use crate::output::terminal::{Console, confirm};
 
@@ -29,11 +29,11 @@ impl ServerRow {
             Some(_) => "--profile demo overview",
             None => "demo start",
         };
-        format!("{} {arguments}", program())
+        format!("{} {arguments}", program_name())
     }
 
     fn log_path(&self) -> Option<String> {
-        Some(self.server.as_ref()?.log().display().to_string())
+        Some(self.server.as_ref()?.log_path().display().to_string())
     }
 
     fn pid(&self) -> Option<i64> {
@@ -88,7 +88,7 @@ pub(super) fn ensure_installed(console: &mut Console) -> Result<()> {
         Ok(preapproved || confirm("Install it now?")?)
     };
 
-    packages::ensure(&[Package::Server], Binaries::search, confirm_install).map(drop)
+    packages::find_or_install(&[Package::Server], Binaries::search, confirm_install).map(drop)
 }
 
 /// Starts the server unless it is already running.
@@ -99,10 +99,10 @@ pub(super) async fn start(
     paths: &DemoPaths,
     fresh: bool,
 ) -> Result<LocalServer> {
-    let (server, just_started) = match LocalServer::attach(&paths.folder)? {
+    let (server, just_started) = match LocalServer::attach(&paths.server_dir)? {
         Some(server) => (server, false),
         None => {
-            let dir = paths.folder.display();
+            let dir = paths.server_dir.display();
             console.note(&format!(
                 "Starting a private PostgreSQL server in {dir}. This takes a few seconds."
             ));
@@ -130,18 +130,18 @@ pub(super) async fn start(
 fn server_spec(paths: &DemoPaths) -> ServerSpec {
     let settings = [("max_connections", "30"), ("shared_buffers", "64MB")];
     ServerSpec {
-        folder: paths.folder.clone(),
+        dir: paths.server_dir.clone(),
         listen: ListenMode::SocketOnly,
         settings: settings
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
             .to_vec(),
         // The data can be recreated at any time.
-        durable: false,
+        is_durable: false,
     }
 }
 
 pub(super) fn stop(console: &mut Console, paths: &DemoPaths, delete: bool) -> Result<ExitStatus> {
-    match LocalServer::attach(&paths.folder)? {
+    match LocalServer::attach(&paths.server_dir)? {
         Some(mut server) => {
             server.stop(STOP_TIMEOUT)?;
             console.note("Stopped the demo server.");
@@ -157,16 +157,16 @@ pub(super) fn stop(console: &mut Console, paths: &DemoPaths, delete: bool) -> Re
 }
 
 pub(super) fn print_status(console: &mut Console, paths: &DemoPaths) -> Result<ExitStatus> {
-    let state = status(&paths.folder);
+    let state = status(&paths.server_dir);
     let server = if state == ServerStatus::Running {
-        LocalServer::attach(&paths.folder)?
+        LocalServer::attach(&paths.server_dir)?
     } else {
         None
     };
 
     let row = ServerRow {
         state,
-        data_dir: paths.folder.clone(),
+        data_dir: paths.server_dir.clone(),
         server,
     };
     console.emit(&KIND, &[row], None, &Map::new())?;

@@ -28,7 +28,7 @@ const INHERITED_VARIABLES: [&str; 2] = ["WHIZBANG_DEMO_DIR", "WHIZBANG_NOW"];
 /// On Ctrl-C it waits for the running step to end, so that the user sees whether the step's change
 /// was made.
 pub(super) async fn run(console: &mut Console, server: &LocalServer) -> Result<ExitStatus> {
-    let mut tour_ids = incident::tour_ids(server).await?;
+    let mut tour_ids = incident::fetch_tour_ids(server).await?;
     let program = env::current_exe().context("could not find the whizbang executable")?;
 
     // Listen before the loop, or a signal between two steps would be lost.
@@ -63,14 +63,14 @@ pub(super) async fn run(console: &mut Console, server: &LocalServer) -> Result<E
             failed_steps.push(number);
         }
 
-        tour_ids.last_operation = incident::tour_ids(server).await?.last_operation;
+        tour_ids.last_operation = incident::fetch_tour_ids(server).await?.last_operation;
     }
 
     // Under `cargo run`, whizbang may not be on the PATH.
     let program = if env::var_os("CARGO").is_some() {
         "cargo run --"
     } else {
-        suggest::program()
+        suggest::program_name()
     };
     console.print(&format_closing_text(program))?;
 
@@ -89,7 +89,7 @@ fn spawn_step(program: &Path, args: &[String]) -> Result<Child> {
     let mut command = Command::new(program);
     // A step gets no standard input, so that it cannot wait for an answer.
     command
-        .arg0(suggest::program())
+        .arg0(suggest::program_name())
         .args(args)
         .stdin(Stdio::null());
 
@@ -126,13 +126,13 @@ async fn wait_for_step(step: &mut Child, server: Option<&LocalServer>) -> Result
 
     let (succeeded, worker_result) = tokio::join!(
         waiting,
-        work(server, WorkDuration::Over(TIME_LIMIT), || step_ended.get())
+        work(server, WorkDuration::Fixed(TIME_LIMIT), || step_ended.get())
     );
     worker_result?;
 
     // The step ends as soon as it has replayed its last messages, so they may still be waiting.
     let should_stop = || false;
-    work(server, WorkDuration::Idle(TIME_LIMIT), should_stop).await?;
+    work(server, WorkDuration::UntilIdle(TIME_LIMIT), should_stop).await?;
     Ok(succeeded)
 }
 
@@ -148,7 +148,7 @@ fn format_heading(number: usize, explanation: &str, args: &[String], colour: boo
     format!(
         "{gap}{bold}[{number}/{}] {explanation}{bold:#}\n{command_style}$ {} {}{command_style:#}\n",
         STEPS.len(),
-        suggest::program(),
+        suggest::program_name(),
         line.join(" ")
     )
 }

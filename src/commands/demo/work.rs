@@ -7,7 +7,7 @@ use anyhow::Context;
 use serde_json::Map;
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::base::duration::exact;
+use crate::base::duration::format_exact;
 use crate::demo::files::DemoPaths;
 use crate::demo::server::LocalServer;
 use crate::demo::work::{self, WorkDuration, WorkerTally};
@@ -53,7 +53,7 @@ pub(super) async fn run(
     paths: &DemoPaths,
     time: Option<Duration>,
 ) -> Result<ExitStatus> {
-    let server = LocalServer::attach(&paths.folder)?.ok_or_else(|| {
+    let server = LocalServer::attach(&paths.server_dir)?.ok_or_else(|| {
         Error::new(ExitStatus::Unavailable, "the demo server is not running")
             .hint(format!("start it with {}", command!("demo start")))
     })?;
@@ -61,9 +61,12 @@ pub(super) async fn run(
         signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
 
     let (duration, duration_text) = match time {
-        Some(time) => (WorkDuration::Over(time), format!("for {}", exact(time))),
+        Some(time) => (
+            WorkDuration::Fixed(time),
+            format!("for {}", format_exact(time)),
+        ),
         None => (
-            WorkDuration::Idle(TIME_LIMIT),
+            WorkDuration::UntilIdle(TIME_LIMIT),
             "until none are ready to run".to_owned(),
         ),
     };

@@ -43,7 +43,7 @@ impl DlqCampaignsArgs {
             .read_each(async |tx| {
                 Ok(ServiceCohorts {
                     service: tx.capabilities().service.clone(),
-                    can_release: tx.capabilities().function(campaigns::RELEASE),
+                    can_release: tx.capabilities().has_function(campaigns::RELEASE_FUNCTION),
                     cohorts: campaigns::list(tx, limit).await?,
                 })
             })
@@ -63,7 +63,7 @@ impl DlqCampaignsArgs {
                 continue;
             };
 
-            any_releasable |= can_release && cohorts.iter().any(|cohort| cohort.held > 0);
+            any_releasable |= can_release && cohorts.iter().any(|cohort| cohort.held_count > 0);
             rows.extend(
                 cohorts
                     .into_iter()
@@ -99,7 +99,7 @@ impl DlqCampaignsArgs {
 }
 
 fn describe_status_with_error(cohort: &HeldCohort) -> String {
-    let status = cohort.sentence();
+    let status = cohort.describe();
     match cohort.error.as_deref().map(first_line) {
         Some(error) => format!("{status} ({})", truncate_width(error, ERROR_WIDTH)),
         None => status,
@@ -131,7 +131,7 @@ pub static KIND: ReportKind<InService<HeldCohort>> = ReportKind {
              an operator decision",
         )
         .align_right()
-        .with_cell(|cohort| cohort.held.into()),
+        .with_cell(|cohort| cohort.held_count.into()),
         Column::new("wave", "current release wave")
             .align_right()
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.wave)),
@@ -150,15 +150,15 @@ pub static KIND: ReportKind<InService<HeldCohort>> = ReportKind {
         Column::new("probes", "number of dead letters used as probes")
             .wide_only()
             .align_right()
-            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.probes)),
+            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.probe_count)),
         Column::new("probes_succeeded", "number of probes that succeeded")
             .wide_only()
             .align_right()
-            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.succeeded)),
+            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.succeeded_count)),
         Column::new("probes_failed", "number of probes that failed again")
             .wide_only()
             .align_right()
-            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.failed)),
+            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.failed_count)),
         Column::new("verdict_at", "when the verdict was reached")
             .wide_only()
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.verdict_at)),
@@ -176,7 +176,7 @@ pub static KIND: ReportKind<InService<HeldCohort>> = ReportKind {
             "description of the current status and the next step",
         )
         .wide_only()
-        .with_cell(|cohort| cohort.sentence().into()),
+        .with_cell(|cohort| cohort.describe().into()),
         Column::new(
             "what_happens",
             "status and next step, with the error from one of the held dead letters",

@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use crate::base::ids::parse_uuid;
 use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differences};
-use crate::base::json_path::path_text;
+use crate::base::json_path::format_path;
 use crate::domain::incarnation::Incarnation;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
@@ -33,7 +33,7 @@ pub struct DlqDiffArgs {
     look: ViewReasonArgs,
 }
 
-struct ComparedLetter {
+struct ComparedDeadLetter {
     service: String,
     incarnation: Incarnation,
     stored: StoredBody,
@@ -98,7 +98,7 @@ impl DlqDiffArgs {
     }
 }
 
-impl ComparedLetter {
+impl ComparedDeadLetter {
     fn mark_viewed(&self, viewed: &mut ViewedMessages) {
         let letter = &self.incarnation.letter;
         viewed.add(&self.service, [letter.source_id, letter.dead_letter_id]);
@@ -115,18 +115,18 @@ fn compare(
     differences(
         DiffSide {
             value: &left,
-            shown: &payload.shown(&left),
+            redacted: &payload.format_document(&left),
         },
         DiffSide {
             value: &right,
-            shown: &payload.shown(&right),
+            redacted: &payload.format_document(&right),
         },
         NumberComparison::ByValue,
     )
 }
 
 /// Fetches the dead letter for `id` from the first service that has one.
-async fn fetch_dead_letter(context: &mut Context<'_>, id: Uuid) -> Result<ComparedLetter> {
+async fn fetch_dead_letter(context: &mut Context<'_>, id: Uuid) -> Result<ComparedDeadLetter> {
     let per_service = context
         .store
         .read_each(async |tx| read_dead_letter(tx, id).await)
@@ -140,9 +140,9 @@ async fn fetch_dead_letter(context: &mut Context<'_>, id: Uuid) -> Result<Compar
     })
 }
 
-async fn read_dead_letter(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<ComparedLetter>> {
+async fn read_dead_letter(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<ComparedDeadLetter>> {
     let with_full_errors = false;
-    let rows = incarnations::for_messages(tx, &[id], with_full_errors).await?;
+    let rows = incarnations::fetch_for_messages(tx, &[id], with_full_errors).await?;
     let incarnation_count = rows.len();
     let (readable, unreadable) = DecodedRow::split(rows);
     if let Some(row) = unreadable
@@ -162,9 +162,9 @@ async fn read_dead_letter(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Compar
     };
 
     let letter_id = incarnation.letter.dead_letter_id;
-    let mut bodies = incarnations::envelopes(tx, &[letter_id]).await?;
+    let mut bodies = incarnations::fetch_envelopes(tx, &[letter_id]).await?;
     let stored = bodies.remove(&letter_id).unwrap_or_default();
-    Ok(Some(ComparedLetter {
+    Ok(Some(ComparedDeadLetter {
         service: tx.capabilities().service.clone(),
         incarnation,
         stored,
@@ -173,7 +173,7 @@ async fn read_dead_letter(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Compar
 }
 
 /// Returns a note naming the chosen dead letter, if `id` is a message that has several.
-fn ambiguity_note(letter: &ComparedLetter, id: Uuid) -> Option<String> {
+fn ambiguity_note(letter: &ComparedDeadLetter, id: Uuid) -> Option<String> {
     let chosen = letter.incarnation.letter.dead_letter_id;
     let count = letter.incarnation_count;
     if count <= 1 || chosen == id {
@@ -184,7 +184,7 @@ fn ambiguity_note(letter: &ComparedLetter, id: Uuid) -> Option<String> {
     ))
 }
 
-fn display_name(letter: &ComparedLetter) -> String {
+fn display_name(letter: &ComparedDeadLetter) -> String {
     format!("dead letter {}", letter.incarnation.letter.dead_letter_id)
 }
 
@@ -193,7 +193,7 @@ const METADATA: &str = "metadata";
 
 /// Converts a dead letter to a JSON object for comparison. The keys are those that `--where` uses,
 /// plus `envelope` for the remaining fields and `own_metadata`.
-fn to_document(letter: &ComparedLetter) -> Result<Map<String, Value>> {
+fn to_document(letter: &ComparedDeadLetter) -> Result<Map<String, Value>> {
     let mut document = Map::new();
 
     let mut envelope = parse_body(letter.stored.body.as_deref())?;
@@ -242,7 +242,7 @@ async fn fetch_event_document(
     let id = incarnation.letter.source_id;
     let per_service = context
         .store
-        .read_each(async |tx| bodies::from_event(tx, id).await)
+        .read_each(async |tx| bodies::fetch_from_event(tx, id).await)
         .await?;
     let Some(stored) = per_service.into_iter().flatten().next() else {
         let message = format!("event {id} was not found in the event store");
@@ -291,12 +291,12 @@ pub static KIND: ReportKind<JsonDifference> = ReportKind {
             "path in `--where` syntax, starting with body, metadata, envelope (its other fields) \
              or own_metadata (the dead letter's own metadata)",
         )
-        .with_cell(|difference| path_text(&difference.path).into()),
+        .with_cell(|difference| format_path(&difference.path).into()),
         Column::new(
             "change",
             "added (right only), removed (left only) or changed",
         )
-        .with_cell(|difference| difference.change.name().into()),
+        .with_cell(|difference| difference.kind.name().into()),
         Column::new(
             "left",
             "left value; secrets are redacted unless --raw is used",

@@ -9,17 +9,17 @@ use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
 use crate::domain::filter::DeadLetterFilter;
-use crate::domain::incarnation::scan_note;
+use crate::domain::incarnation::recovery_scan_note;
 use crate::domain::judgement::Judgement;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::RecoveryStatus;
-use crate::domain::tables::table_name;
+use crate::domain::tables::short_table_name;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::command;
 use crate::output::format::{self, Column, ColumnSelection, InService, ReportKind, ReportShape};
 use crate::reporting::listing::{self, PageArgs, PageStart};
-use crate::reporting::verdicts::judge_letters;
+use crate::reporting::verdicts::judge_dead_letters;
 use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
 use crate::store::service::dead_letters::due::{self, DuePosition};
@@ -38,7 +38,7 @@ pub struct DlqDueArgs {
 impl DlqDueArgs {
     /// Lists dead letters in the order in which the service will recover them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let filter = self.filter.filter(&context.settings)?;
+        let filter = self.filter.into_filter(&context.settings)?;
         if let Some(status) = filter
             .statuses
             .iter()
@@ -86,12 +86,12 @@ struct DueListing {
 impl DueListing {
     /// Collects the facts about a service that the notes below the list mention.
     async fn inspect_service(&mut self, tx: &mut ReadTx<'_>) -> Result<()> {
-        if instances::live(tx).await?.is_empty() {
+        if instances::fetch_live_ids(tx).await?.is_empty() {
             self.stopped_services
                 .insert(tx.capabilities().service.clone());
         }
 
-        if tx.capabilities().reads("wh_dlq_probe_campaigns") && campaigns::any(tx).await? {
+        if tx.capabilities().can_read("wh_dlq_probe_campaigns") && campaigns::has_any(tx).await? {
             let cohorts = campaigns::list(tx, MAX_CAMPAIGNS)
                 .await?
                 .unwrap_or_default();
@@ -102,13 +102,13 @@ impl DueListing {
     }
 }
 
-pub struct DueLetter {
+pub struct DueDeadLetterRow {
     letter: DeadLetter,
     due_at: Instant,
     next: NextRecovery,
 }
 
-impl DueLetter {
+impl DueDeadLetterRow {
     fn new(letter: DeadLetter, rules: RecoveryRules, now: Instant) -> Self {
         // A dead letter without a recovery time is due at once, even if its dead-letter time is in
         // the future.
@@ -117,7 +117,7 @@ impl DueLetter {
             .unwrap_or(letter.dead_lettered_at.min(now));
         Self {
             due_at,
-            next: letter.next(rules),
+            next: letter.next_recovery(rules),
             letter,
         }
     }
@@ -128,7 +128,7 @@ impl DueLetter {
 struct DueCursor(DuePosition);
 
 impl CursorKey for DueCursor {
-    fn parts(&self) -> Vec<String> {
+    fn to_parts(&self) -> Vec<String> {
         vec![
             self.0.due_at.to_pg_micros().to_string(),
             self.0.dead_letter_id.to_string(),
@@ -146,15 +146,18 @@ impl CursorKey for DueCursor {
 }
 
 impl listing::PagedList for DueListing {
-    type Row = (DuePosition, DecodedRow<(DueLetter, Option<Judgement>)>);
-    type Line = DueLetter;
+    type Row = (
+        DuePosition,
+        DecodedRow<(DueDeadLetterRow, Option<Judgement>)>,
+    );
+    type Line = DueDeadLetterRow;
     type Key = DueCursor;
 
-    fn kind(&self) -> &'static ReportKind<InService<DueLetter>> {
+    fn kind(&self) -> &'static ReportKind<InService<DueDeadLetterRow>> {
         &KIND
     }
 
-    async fn page(
+    async fn fetch_page(
         &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<DueCursor>>,
@@ -162,8 +165,8 @@ impl listing::PagedList for DueListing {
         _columns: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
         let now = tx.now();
-        let rules = tx.capabilities().recovery();
-        self.scan_notes.insert(scan_note(rules));
+        let rules = tx.capabilities().recovery_rules();
+        self.scan_notes.insert(recovery_scan_note(rules));
         if after.is_none() {
             self.inspect_service(tx).await?;
         }
@@ -174,16 +177,16 @@ impl listing::PagedList for DueListing {
             listed.into_iter().unzip();
 
         let needs_verdicts = !self.filter.messages.verdicts.is_empty();
-        let judgements = judge_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
-        let rows = rows
-            .into_iter()
-            .zip(judgements)
-            .map(|(row, judgement)| row.map(|row| (DueLetter::new(row, rules, now), judgement)));
+        let judgements =
+            judge_dead_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
+        let rows = rows.into_iter().zip(judgements).map(|(row, judgement)| {
+            row.map(|row| (DueDeadLetterRow::new(row, rules, now), judgement))
+        });
 
         Ok(positions.into_iter().zip(rows).collect())
     }
 
-    fn keep(&self, (_, row): &Self::Row) -> bool {
+    fn matches_filter(&self, (_, row): &Self::Row) -> bool {
         match row {
             DecodedRow::Read((row, judgement)) => self
                 .filter
@@ -197,8 +200,8 @@ impl listing::PagedList for DueListing {
         DueCursor(*position)
     }
 
-    fn home(&self, capabilities: &Capabilities) -> String {
-        capabilities.dead_letter_home().to_owned()
+    fn source_schema(&self, capabilities: &Capabilities) -> String {
+        capabilities.dead_letter_schema().to_owned()
     }
 
     fn note_when_empty(&self) -> Option<&'static str> {
@@ -209,7 +212,7 @@ impl listing::PagedList for DueListing {
         vec![("due_at", position.due_at.into())]
     }
 
-    fn line(&self, (_, row): Self::Row) -> DecodedRow<DueLetter> {
+    fn to_line(&self, (_, row): Self::Row) -> DecodedRow<DueDeadLetterRow> {
         row.map(|(due, _)| due)
     }
 
@@ -246,7 +249,7 @@ fn policy_step(letter: &DeadLetter, next: NextRecovery) -> Option<PolicyStep> {
     Some(next_step(letter.failure_reason, letter.recovery_attempts))
 }
 
-fn step_name(due: &DueLetter) -> &'static str {
+fn step_name(due: &DueDeadLetterRow) -> &'static str {
     match due.next {
         NextRecovery::Unknown => "unknown",
         next => policy_step(&due.letter, next).map_or("nothing", PolicyStep::name),
@@ -263,7 +266,7 @@ fn attempt_label(step: PolicyStep) -> Option<String> {
     }
 }
 
-pub static KIND: ReportKind<InService<DueLetter>> = ReportKind {
+pub static KIND: ReportKind<InService<DueDeadLetterRow>> = ReportKind {
     name: "due-dead-letters",
     version: 1,
     doc: "One dead letter that the service will recover automatically",
@@ -296,7 +299,7 @@ pub static KIND: ReportKind<InService<DueLetter>> = ReportKind {
             .with_cell(|due| due.letter.failure_reason.to_string().into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")
             .low_priority()
-            .with_cell(|due| table_name(&due.letter.source_table).into()),
+            .with_cell(|due| short_table_name(&due.letter.source_table).into()),
         Column::new(
             "message_type",
             "message type; perspective_event for a projection",
@@ -321,7 +324,7 @@ pub static KIND: ReportKind<InService<DueLetter>> = ReportKind {
             .wide_only()
             .with_cell(|due| {
                 due.letter
-                    .outlook(due.next, Some(due.service.as_str()))
+                    .describe_outlook(due.next, Some(due.service.as_str()))
                     .into()
             }),
         Column::new("recovery_attempts", "number of recovery attempts")

@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use crate::base::ids::parse_uuid;
 use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differences};
-use crate::base::json_path::path_text;
+use crate::base::json_path::format_path;
 use crate::base::text::{escape_terminal, truncate_width};
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::replay::{EditVerb, ReplayOptions, ReplayVerb, object_to_uneditable};
@@ -19,10 +19,10 @@ use crate::domain::redact::Redactor;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::NamedIds;
 use crate::flags::reason::{ActionReason, ChangeArgs};
-use crate::input::limits::{MESSAGE_BYTES, read_file, read_text};
+use crate::input::limits::{MAX_MESSAGE_BYTES, read_file, read_text};
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::{self, EditorDraft};
-use crate::reporting::payload::redactor;
+use crate::reporting::payload::load_redactor;
 use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -92,9 +92,9 @@ impl DlqEditArgs {
         context: &mut Context<'_>,
         draft: &mut Option<EditorDraft>,
     ) -> Result<Conclusion> {
-        let reason = changes::reason(context, &self.change)?;
+        let reason = changes::resolve_reason(context, &self.change)?;
         let actor = context.actor()?.name;
-        let redactor = redactor(&context.settings)?;
+        let redactor = load_redactor(&context.settings)?;
 
         // The message gets a new id, which has no observations yet.
         let options = ReplayOptions {
@@ -135,11 +135,11 @@ impl DlqEditArgs {
                 old_body: revision.old_body,
                 new_body: revision.new_body,
             },
-            changed: revision.changed_paths,
+            changed_paths: revision.changed_paths,
             actor,
             note,
         };
-        let items = SelectedItems::named(NamedIds {
+        let items = SelectedItems::from_ids(NamedIds {
             ids: vec![self.id],
             malformed: Vec::new(),
         });
@@ -248,7 +248,7 @@ impl DlqEditArgs {
             }
 
             if !terminal::confirm("edit it again?")? {
-                return Err(terminal::declined());
+                return Err(terminal::declined_error());
             }
         }
     }
@@ -261,7 +261,7 @@ async fn read_editable_body(
     id: Uuid,
 ) -> Result<Option<OriginalBody>> {
     let mut planned = replay.plan(tx, &[id]).await?;
-    object_to_uneditable(&mut planned, tx.capabilities().recovery());
+    object_to_uneditable(&mut planned, tx.capabilities().recovery_rules());
     let is_ready = planned.iter().any(|item| {
         item.decisive_objections(&replay.overrides())
             .iter()
@@ -283,18 +283,18 @@ async fn read_editable_body(
         &tx.capabilities().service,
         [target.message_id, dead_letter_id],
     );
-    let body = edits::body(tx, dead_letter_id).await?;
+    let body = edits::fetch_body(tx, dead_letter_id).await?;
     Ok(body.map(|text| OriginalBody { text, viewed }))
 }
 
 /// Reads the body from `file`, or from standard input if it is `-`.
 fn read_body(context: &mut Context<'_>, file: &str) -> Result<Value> {
     let text = if file == "-" {
-        read_text(context.console.stdin(), MESSAGE_BYTES).map_err(|error| {
+        read_text(context.console.stdin(), MAX_MESSAGE_BYTES).map_err(|error| {
             Error::usage("could not read the body from standard input").because(error)
         })?
     } else {
-        read_file(file, MESSAGE_BYTES).map_err(|error| {
+        read_file(file, MAX_MESSAGE_BYTES).map_err(|error| {
             Error::usage(format!("could not read the --body file {file}")).because(error)
         })?
     };
@@ -358,11 +358,11 @@ fn compare(before: &Value, after: &Value, redactor: &Redactor) -> Vec<JsonDiffer
     differences(
         DiffSide {
             value: before,
-            shown: &redacted(before, redactor),
+            redacted: &redacted(before, redactor),
         },
         DiffSide {
             value: after,
-            shown: &redacted(after, redactor),
+            redacted: &redacted(after, redactor),
         },
         NumberComparison::AsWritten,
     )
@@ -379,7 +379,7 @@ fn changed_path(difference: &JsonDifference) -> String {
     if difference.path.is_empty() {
         "body".to_owned()
     } else {
-        path_text(&difference.path)
+        format_path(&difference.path)
     }
 }
 

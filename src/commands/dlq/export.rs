@@ -13,14 +13,14 @@ use crate::domain::filter::DeadLetterFilter;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::ids::{IdArgs, lookup_status};
-use crate::invocation::suggest::{program, quote};
+use crate::invocation::suggest::{program_name, quote};
 use crate::output::format::Format;
 use crate::output::terminal::AtomicFile;
 use crate::reporting::view_log::{self, ViewReasonArgs};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters;
-use crate::store::service::dead_letters::copies::{self, CopyFormat, ExportCursor, csv_line};
+use crate::store::service::dead_letters::copies::{self, CopyFormat, ExportCursor, write_csv_line};
 use crate::store::service::filters::verdict_filter::AdmittedCases;
 
 #[derive(Args, Clone, Debug)]
@@ -66,7 +66,7 @@ impl DlqExportArgs {
             unknown_ids,
             selection,
         } = self.resolve_request(context).await?;
-        let filter = self.filter.clone().filter(&context.settings)?;
+        let filter = self.filter.clone().into_filter(&context.settings)?;
         let mut file = match &self.to {
             Some(path) => Some(AtomicFile::create(path, self.force)?),
             None => None,
@@ -74,7 +74,7 @@ impl DlqExportArgs {
 
         let admitted = context
             .store
-            .read(async |tx| copies::admitted(tx, &filter).await)
+            .read(async |tx| copies::evaluate_filter(tx, &filter).await)
             .await?;
         let source = ExportSource {
             filter,
@@ -94,7 +94,7 @@ impl DlqExportArgs {
 
         self.print_summary(context, count, &unknown_ids);
         Ok(lookup_status(
-            context.status_of_list(count),
+            context.list_exit_status(count),
             count > 0,
             !unknown_ids.is_empty(),
         ))
@@ -105,7 +105,7 @@ impl DlqExportArgs {
             return Ok(ExportRequest {
                 only_ids: None,
                 unknown_ids: Vec::new(),
-                selection: json!({"filter": self.filter.recorded(&context.settings)}),
+                selection: json!({"filter": self.filter.to_recorded(&context.settings)}),
             });
         }
 
@@ -136,7 +136,7 @@ impl DlqExportArgs {
             let file = quote(&path.display().to_string());
             context.console.suggest(&format!(
                 "to import them elsewhere: {} dlq import {file} --profile NAME",
-                program()
+                program_name()
             ));
         }
     }
@@ -179,15 +179,18 @@ impl ExportSource {
         }
 
         // A progress bar would garble an export that goes to the terminal.
-        let progress = (file.is_some() || !context.console.on_terminal())
-            .then(|| context.console.progress("exporting dead letters", expected));
+        let progress = (file.is_some() || !context.console.is_on_terminal()).then(|| {
+            context
+                .console
+                .start_progress("exporting dead letters", expected)
+        });
 
         let mut count = 0;
         let mut next = Some(ExportCursor::default());
         while let Some(cursor) = next {
             let read = async |tx: &mut ReadTx<'_>| {
                 let only_ids = self.only_ids.as_deref();
-                copies::page(
+                copies::fetch_page(
                     tx,
                     &self.filter,
                     only_ids,
@@ -203,7 +206,7 @@ impl ExportSource {
             count += page.count;
             next = page.next;
             if let Some(progress) = &progress {
-                progress.set(count);
+                progress.set_position(count);
             }
         }
         Ok(count)
@@ -224,12 +227,12 @@ fn write_output(
 async fn fetch_csv_header(context: &mut Context<'_>) -> Result<String> {
     let columns = context
         .store
-        .read(async |tx| copies::columns(tx).await)
+        .read(async |tx| copies::list_columns(tx).await)
         .await?;
     let names = columns.iter().map(|column| Some(column.name.as_str()));
 
     let mut header = String::new();
-    csv_line(names, &mut header);
+    write_csv_line(names, &mut header);
     Ok(header)
 }
 
@@ -248,7 +251,7 @@ async fn resolve_ids(context: &mut Context<'_>, ids: &IdArgs) -> Result<ExportRe
     let input = ids.read(context.console)?;
     let matches_by_id = context
         .store
-        .read(async |tx| dead_letters::named(tx, &input.ids).await)
+        .read(async |tx| dead_letters::resolve_ids(tx, &input.ids).await)
         .await?;
 
     let missing = input
@@ -269,11 +272,11 @@ async fn resolve_ids(context: &mut Context<'_>, ids: &IdArgs) -> Result<ExportRe
         );
         dead_letter_ids.extend(
             matches
-                .found
+                .resolved
                 .iter()
                 .map(|found| found.letter.dead_letter_id),
         );
-        viewed_ids.extend(matches.found.iter().map(|found| found.letter.source_id));
+        viewed_ids.extend(matches.resolved.iter().map(|found| found.letter.source_id));
     }
 
     viewed_ids.extend(&dead_letter_ids);

@@ -30,7 +30,7 @@ impl DlqGiveUpArgs {
             .await?;
 
         if conclusion.operation_id.is_some() {
-            context.next_step(
+            context.suggest_next_step(
                 "to delete old ones later",
                 &command!("dlq purge --older-than 90d"),
             );

@@ -7,9 +7,9 @@ use clap::{Args, ValueEnum};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::{
-    HistogramBuilder, HistogramGroup, HistogramOrder, RowHistogram, age_name,
+    HistogramBuilder, HistogramGroup, HistogramOrder, RowHistogram, age_bucket_name,
 };
-use crate::domain::signature::{normalized, signature};
+use crate::domain::signature::{normalize_error, signature};
 use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -90,7 +90,7 @@ impl DeadLetterGroupBy {
     const fn order(self) -> HistogramOrder {
         match self {
             Self::Age => HistogramOrder::Descending,
-            _ => HistogramOrder::MostFirst,
+            _ => HistogramOrder::LargestFirst,
         }
     }
 
@@ -105,7 +105,7 @@ impl DeadLetterGroupBy {
                 .map_or(key, |number| RecoveryStatus::from_i32(number).to_string()),
             Self::Age => key
                 .parse()
-                .map_or(key, |bucket| age_name(bucket).to_owned()),
+                .map_or(key, |bucket| age_bucket_name(bucket).to_owned()),
             _ => key,
         }
     }
@@ -121,13 +121,13 @@ impl DlqHistogramArgs {
             ),
             flag: self.by.flag(),
         };
-        let filter = self.filter.filter(&context.settings)?;
+        let filter = self.filter.into_filter(&context.settings)?;
 
         let mut seen_schemas = BTreeSet::new();
         let histograms = context
             .store
             .read_each(async |tx| {
-                let schema = tx.capabilities().dead_letter_home().to_owned();
+                let schema = tx.capabilities().dead_letter_schema().to_owned();
                 // In era B, every service of the database reads the same table.
                 if !seen_schemas.insert(schema.clone()) {
                     return Ok(None);
@@ -191,7 +191,7 @@ fn to_histogram_group(counted: DeadLetterCount, group_by: DeadLetterGroupBy) -> 
             let key = error
                 .and_then(signature)
                 .map(|signature| signature.to_string());
-            let example = error.map(normalized).filter(|text| !text.is_empty());
+            let example = error.map(normalize_error).filter(|text| !text.is_empty());
             (key, example)
         }
         _ => (counted.key, None),
@@ -207,7 +207,7 @@ fn to_histogram_group(counted: DeadLetterCount, group_by: DeadLetterGroupBy) -> 
     }
 }
 
-pub static KIND: ReportKind<InService<HistogramBar>> = histogram::kind(
+pub static KIND: ReportKind<InService<HistogramBar>> = histogram::report_kind(
     "dead-letter-histogram",
     "Dead letters that share a value of the grouped field",
 );

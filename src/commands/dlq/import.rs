@@ -73,8 +73,8 @@ impl DlqImportArgs {
 
         check_values(context, &self.file, &lines, &ids).await?;
         let verb = ImportVerb {
-            lines,
-            name: absolute_path(self.file),
+            file: lines,
+            file_name: absolute_path(self.file),
             as_they_were: self.as_they_were,
             rerun: self.rerun,
             author,
@@ -87,7 +87,7 @@ impl DlqImportArgs {
         };
         let items = SelectedItems::new(
             MemberSelection::Ids(ids),
-            json!({"file": verb.name, "ids": count}),
+            json!({"file": verb.file_name, "ids": count}),
         );
         changes::run(context, &verb, &items, &self.change, &bulk).await
     }

@@ -46,10 +46,11 @@ impl DlqPurgeArgs {
         }
 
         let selection =
-            json!({"filter": self.filter.recorded(&context.settings), "finished": true});
+            json!({"filter": self.filter.to_recorded(&context.settings), "finished": true});
         self.filter.messages.refuse_empty_text()?;
 
-        let members = MemberSelection::Finished(Box::new(self.filter.filter(&context.settings)?));
+        let members =
+            MemberSelection::Finished(Box::new(self.filter.into_filter(&context.settings)?));
         let verb = PurgeVerb {
             options: PurgeOptions {
                 keep_seconds: self.keep.as_secs(),

@@ -39,7 +39,7 @@ pub struct DlqReleaseCohortArgs {
 
 impl DlqReleaseCohortArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        if self.bulk.splits() {
+        if self.bulk.can_split() {
             return Err(Error::usage(
                 "the service releases a cohort in one step; remove --chunk and any rate-limiting \
                  flags",
@@ -50,7 +50,7 @@ impl DlqReleaseCohortArgs {
         let author = NoteAuthor::for_action(context, ChangeAction::ReleaseCohort, &self.change)?;
         let held_ids = context
             .store
-            .read(async |tx| campaigns::cohort(tx, &fingerprint).await)
+            .read(async |tx| campaigns::fetch_cohort(tx, &fingerprint).await)
             .await?;
         if held_ids.is_empty() {
             return Err(Error::conflict(format!(

@@ -8,11 +8,11 @@ use uuid::Uuid;
 use super::list::{next_at, next_cell};
 use crate::base::text::{counted, first_line};
 use crate::changes::ItemSubject;
-use crate::changes::verbs::replay::{ReplayOutlook, outlooks};
+use crate::changes::verbs::replay::{ReplayOutlook, predict_replays};
 use crate::domain::campaign::HeldCohort;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
-use crate::domain::tables::table_name;
+use crate::domain::tables::short_table_name;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, NamedIds, lookup_status};
 use crate::invocation::suggest::command;
@@ -20,8 +20,8 @@ use crate::output::format::{
     Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, Summary, short_error,
     short_type,
 };
-use crate::output::terminal::output_failure;
-use crate::reporting::listing::placeholder;
+use crate::output::terminal::output_error;
+use crate::reporting::listing::placeholder_cells;
 use crate::reporting::next_steps::{self, NextStep};
 use crate::reporting::other_ids;
 use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
@@ -42,7 +42,7 @@ pub struct DlqShowArgs {
 }
 
 /// The requested dead letters and related data, as read from one service.
-struct ServiceLetters {
+struct ServiceDeadLetters {
     service: String,
     /// The schema that holds the dead-letter table, which several services may share.
     home: String,
@@ -68,7 +68,7 @@ impl DlqShowArgs {
             .await?;
         let replays = fetch_replay_outlooks(context, &services).await?;
 
-        let mut report = LetterReport::default();
+        let mut report = DeadLetterShowReport::default();
         let mut seen_homes = BTreeSet::new();
         for letters in services {
             // In era B, every service of the database reads the same table.
@@ -93,8 +93,8 @@ impl DlqShowArgs {
 
 /// Everything that the command prints and records, collected from all services.
 #[derive(Default)]
-struct LetterReport {
-    rows: Vec<InService<DecodedRow<LetterDetails>>>,
+struct DeadLetterShowReport {
+    rows: Vec<InService<DecodedRow<DeadLetterDetails>>>,
     /// The ids of the dead letters in `rows`, and of their messages.
     found_ids: BTreeSet<Uuid>,
     viewed: ViewedMessages,
@@ -102,10 +102,10 @@ struct LetterReport {
     steps: Vec<NextStep>,
 }
 
-impl LetterReport {
+impl DeadLetterShowReport {
     fn add(
         &mut self,
-        mut letters: ServiceLetters,
+        mut letters: ServiceDeadLetters,
         replays: &BTreeMap<Uuid, ReplayOutlook>,
         payload: Option<&PayloadFormatter>,
     ) {
@@ -119,8 +119,12 @@ impl LetterReport {
                         self.viewed.add(&letters.service, [message_id, id]);
                     }
 
-                    let details =
-                        LetterDetails::new(incarnation, &mut letters, payload, replays.get(&id));
+                    let details = DeadLetterDetails::new(
+                        incarnation,
+                        &mut letters,
+                        payload,
+                        replays.get(&id),
+                    );
                     if self.steps.is_empty() {
                         self.steps = details.suggestions(&letters.service);
                     }
@@ -130,7 +134,7 @@ impl LetterReport {
                     self.found_ids.insert(unreadable.id);
                     self.warnings.push(format!(
                         "dead letter {} could not be read: {}",
-                        unreadable.id, unreadable.why
+                        unreadable.id, unreadable.reason
                     ));
                     DecodedRow::Unreadable(unreadable)
                 }
@@ -150,7 +154,7 @@ impl LetterReport {
 /// Predicts the result of replaying each dead letter, if a selected column needs it.
 async fn fetch_replay_outlooks(
     context: &mut Context<'_>,
-    services: &[ServiceLetters],
+    services: &[ServiceDeadLetters],
 ) -> Result<BTreeMap<Uuid, ReplayOutlook>> {
     let columns = context.console.layout().select_columns(&KIND)?;
     if !columns.needs(ColumnLookup::ReplayPlan) {
@@ -163,7 +167,7 @@ async fn fetch_replay_outlooks(
             ids.push((letters.service.clone(), row.letter.dead_letter_id));
         }
     }
-    outlooks(&mut context.store, &context.settings, &ids).await
+    predict_replays(&mut context.store, &context.settings, &ids).await
 }
 
 /// Builds a warning for each id that is malformed or matches no dead letter.
@@ -178,7 +182,7 @@ async fn unknown_id_warnings(
         .copied()
         .filter(|id| !found_ids.contains(id))
         .collect();
-    let mut explanations = other_ids::sentences(context, &missing).await?;
+    let mut explanations = other_ids::explain_all(context, &missing).await?;
 
     let mut warnings = Vec::new();
     for id in &missing {
@@ -195,9 +199,9 @@ async fn read_dead_letters(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     with_bodies: bool,
-) -> Result<ServiceLetters> {
+) -> Result<ServiceDeadLetters> {
     let with_full_errors = true;
-    let incarnations = incarnations::for_messages(tx, ids, with_full_errors).await?;
+    let incarnations = incarnations::fetch_for_messages(tx, ids, with_full_errors).await?;
     let dead_letter_ids: Vec<Uuid> = incarnations
         .iter()
         .map(|row| match row {
@@ -211,33 +215,34 @@ async fn read_dead_letters(
         if let Some(id) = &row.stack_id
             && !stacks.contains_key(id)
         {
-            stacks.insert(id.clone(), incarnations::stack(tx, id).await?);
+            stacks.insert(id.clone(), incarnations::fetch_stack(tx, id).await?);
         }
     }
 
     let count_whole_cohort = true;
-    Ok(ServiceLetters {
+    Ok(ServiceDeadLetters {
         service: tx.capabilities().service.clone(),
-        home: tx.capabilities().dead_letter_home().to_owned(),
-        recovery: tx.capabilities().recovery(),
-        campaigns: campaigns::by_dead_letter(tx, &dead_letter_ids, count_whole_cohort).await?,
+        home: tx.capabilities().dead_letter_schema().to_owned(),
+        recovery: tx.capabilities().recovery_rules(),
+        campaigns: campaigns::fetch_by_dead_letter(tx, &dead_letter_ids, count_whole_cohort)
+            .await?,
         incarnations,
         stacks,
         envelopes: if with_bodies {
-            incarnations::envelopes(tx, &dead_letter_ids).await?
+            incarnations::fetch_envelopes(tx, &dead_letter_ids).await?
         } else {
             BTreeMap::new()
         },
         other_schemas: if dead_letter_ids.is_empty() {
             OtherSchemaCopies::default()
         } else {
-            incarnations::elsewhere(tx, &dead_letter_ids).await?
+            incarnations::find_in_other_schemas(tx, &dead_letter_ids).await?
         },
     })
 }
 
 /// A dead letter with everything that was looked up about it.
-pub struct LetterDetails {
+pub struct DeadLetterDetails {
     incarnation: Incarnation,
     next: NextRecovery,
     replay: Option<ReplayOutlook>,
@@ -248,10 +253,10 @@ pub struct LetterDetails {
     payload: Option<PayloadFormatter>,
 }
 
-impl LetterDetails {
+impl DeadLetterDetails {
     fn new(
         incarnation: Incarnation,
-        letters: &mut ServiceLetters,
+        letters: &mut ServiceDeadLetters,
         payload: Option<&PayloadFormatter>,
         replay: Option<&ReplayOutlook>,
     ) -> Self {
@@ -262,7 +267,7 @@ impl LetterDetails {
             .and_then(|id| letters.stacks.get(id));
 
         Self {
-            next: incarnation.letter.next(letters.recovery),
+            next: incarnation.letter.next_recovery(letters.recovery),
             replay: replay.cloned(),
             copies: letters.other_schemas.copies.get(&id).cloned(),
             campaign: letters.campaigns.get(&id).cloned(),
@@ -299,7 +304,7 @@ impl LetterDetails {
         if self.incarnation.never_ran() {
             format!("nothing; {NEVER_RAN}")
         } else {
-            self.letter().outlook(self.next, None)
+            self.letter().describe_outlook(self.next, None)
         }
     }
 
@@ -317,7 +322,7 @@ impl LetterDetails {
             "{}, by build {}: {probe}{}",
             campaign.verdict.name(),
             campaign.generation,
-            cohort.sentence()
+            cohort.describe()
         ))
     }
 
@@ -328,7 +333,7 @@ impl LetterDetails {
     /// Formats a stored body, or returns null unless `--payload` or `--raw` was given.
     fn payload_cell(&self, stored: Option<&String>) -> Cell {
         match &self.payload {
-            Some(payload) => payload.cell(stored.cloned()),
+            Some(payload) => payload.to_cell(stored.cloned()),
             None => Cell::None,
         }
     }
@@ -339,7 +344,11 @@ impl LetterDetails {
         let message_id = self.letter().source_id;
 
         let mut steps = Vec::new();
-        if self.replay.as_ref().is_some_and(|replay| replay.replayable) {
+        if self
+            .replay
+            .as_ref()
+            .is_some_and(|replay| replay.is_replayable)
+        {
             steps.push(("replay it", command!("replay {id}").for_service(service)));
         }
         if self.payload.is_none() {
@@ -359,25 +368,23 @@ impl LetterDetails {
 /// Prints the dead letters, with a placeholder for each unreadable one.
 fn print_rows(
     context: &mut Context<'_>,
-    rows: Vec<InService<DecodedRow<LetterDetails>>>,
+    rows: Vec<InService<DecodedRow<DeadLetterDetails>>>,
 ) -> Result<ExitStatus> {
     context.adopt_server_clock();
-    let status = context.status_of_list(rows.len() as u64);
+    let status = context.list_exit_status(rows.len() as u64);
 
-    let mut writer = context.console.report(&KIND)?;
+    let mut writer = context.console.begin_report(&KIND)?;
     for InService { service, row } in rows {
         let written = match row {
-            DecodedRow::Read(details) => writer.row(&KIND, &InService::new(service, details)),
+            DecodedRow::Read(details) => writer.write_row(&KIND, &InService::new(service, details)),
             DecodedRow::Unreadable(unreadable) => {
-                writer.cells(placeholder(&KIND, &unreadable, &service, Vec::new()))
+                writer.write_cells(placeholder_cells(&KIND, &unreadable, &service, Vec::new()))
             }
         };
-        written.map_err(output_failure)?;
+        written.map_err(output_error)?;
     }
 
-    writer
-        .finish(None, &Summary::new())
-        .map_err(output_failure)?;
+    writer.finish(None, &Summary::new()).map_err(output_error)?;
 
     Ok(status)
 }
@@ -391,7 +398,7 @@ fn describe_copy(copy: &OtherSchemaCopy) -> String {
     format!("{} ({state})", copy.schema)
 }
 
-pub static KIND: ReportKind<InService<LetterDetails>> = ReportKind {
+pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
     name: "dead-letter",
     version: 1,
     doc: "One dead letter in full",
@@ -409,7 +416,7 @@ pub static KIND: ReportKind<InService<LetterDetails>> = ReportKind {
         )
         .with_cell(|row| row.letter().source_id.into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")
-            .with_cell(|row| table_name(&row.letter().source_table).into()),
+            .with_cell(|row| short_table_name(&row.letter().source_table).into()),
         Column::new(
             "message_type",
             "message type; perspective_event for a projection",
@@ -426,7 +433,7 @@ pub static KIND: ReportKind<InService<LetterDetails>> = ReportKind {
             "at_most_once",
             "the schedule, if the message is a scheduled occurrence that must run at most once",
         )
-        .with_cell(|row| row.incarnation.at_most_once.clone().into()),
+        .with_cell(|row| row.incarnation.at_most_once_schedule.clone().into()),
         Column::new("failure_reason", "why the message was dead-lettered")
             .with_cell(|row| row.letter().failure_reason.to_string().into()),
         Column::new("attempts", "number of attempts before it was dead-lettered")
@@ -481,7 +488,7 @@ pub static KIND: ReportKind<InService<LetterDetails>> = ReportKind {
         )
         .leading()
         .requires_lookup(ColumnLookup::ReplayPlan)
-        .with_cell(|row| row.replay.as_ref().map(ReplayOutlook::sentence).into()),
+        .with_cell(|row| row.replay.as_ref().map(ReplayOutlook::describe).into()),
         Column::new("recovery_attempts", "number of recovery attempts")
             .wide_only()
             .with_cell(|row| row.letter().recovery_attempts.into()),
@@ -530,7 +537,7 @@ pub static KIND: ReportKind<InService<LetterDetails>> = ReportKind {
         )
         .with_cell(|row| row.describe_campaign().into()),
         Column::new("error", "full error text")
-            .with_cell(|row| row.incarnation.whole_error.clone().into()),
+            .with_cell(|row| row.incarnation.full_error.clone().into()),
         Column::new(
             "stack",
             "stack frames that the service stored separately, innermost first",

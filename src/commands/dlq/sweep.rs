@@ -51,10 +51,10 @@ impl DlqSweepArgs {
 
         let author = NoteAuthor::for_action(context, ChangeAction::Sweep, &self.change)?;
         let selection =
-            json!({"filter": self.filter.recorded(&context.settings), "sweep": generation});
+            json!({"filter": self.filter.to_recorded(&context.settings), "sweep": generation});
         self.filter.messages.refuse_empty_text()?;
 
-        let filter = self.filter.filter(&context.settings)?;
+        let filter = self.filter.into_filter(&context.settings)?;
         let members = MemberSelection::Swept(Box::new(filter), generation.clone());
 
         context.console.warn(&format!(

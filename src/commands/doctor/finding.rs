@@ -90,7 +90,7 @@ pub fn recover_from_error(
 }
 
 fn error_finding(check: &'static str, error: &Error) -> DoctorFinding {
-    let text = format!("could not be checked: {}", error.with_causes());
+    let text = format!("could not be checked: {}", error.message_with_causes());
     DoctorFinding::problem(check, text).with_remedies(error.hints())
 }
 

@@ -14,8 +14,8 @@ pub async fn check(
     tx: &mut ReadTx<'_>,
     configured: &[ConfiguredSql<'_>],
 ) -> Result<Vec<DoctorFinding>> {
-    let role = privileges::role(tx).await?;
-    let required = privileges::needed(tx, configured).await?;
+    let role = privileges::fetch_current_role(tx).await?;
+    let required = privileges::fetch_required(tx, configured).await?;
     let purposes = RolePurpose::for_role(&required);
     let (expected, unexpected): (Vec<&Privilege>, Vec<&Privilege>) =
         required.iter().partition(|privilege| {
@@ -37,7 +37,7 @@ pub async fn check(
     let incomplete = collect_verbs(expected.iter().copied().filter(|privilege| !privilege.held));
     if !incomplete.is_empty() {
         let text = format!("missing grants for: {}", format_verbs(&incomplete));
-        let statements = privileges::missing(expected.into_iter(), &role);
+        let statements = privileges::format_missing_grants(expected.into_iter(), &role);
         findings.push(DoctorFinding::warning(CHECK, text).with_remedies(statements));
     }
 

@@ -10,16 +10,16 @@ use crate::store::service::streams;
 
 pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     let service = tx.capabilities().service.clone();
-    let circumstances = streams::circumstances_and_health(tx).await?;
+    let circumstances = streams::fetch_circumstances_and_prefetch_health(tx).await?;
 
     let mut findings = Vec::new();
-    if let Some(problem) = circumstances.all_instances_idle() {
+    if let Some(problem) = circumstances.diagnose_idle_instances() {
         findings.push(problem_finding("instance-claims", problem, &service));
     }
 
     for topic in HealthTopic::ALL {
         let Some(symptoms) =
-            health::symptoms(tx, topic, CheckupExtent::Quick, &circumstances).await?
+            health::fetch_symptoms(tx, topic, CheckupExtent::Quick, &circumstances).await?
         else {
             continue;
         };
@@ -29,8 +29,10 @@ pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
             findings.push(problem_finding(name, problem, &service));
         } else if symptoms.partial {
             let search_all = command!("check {name}").for_service(service.as_str());
-            let note =
-                DoctorFinding::note(name, format!("{} in the rows searched", topic.all_clear()));
+            let note = DoctorFinding::note(
+                name,
+                format!("{} in the rows searched", topic.all_clear_message()),
+            );
             findings.push(note.with_remedy(format!("run {search_all} to search the whole table")));
         }
     }

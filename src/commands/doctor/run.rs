@@ -14,7 +14,7 @@ use crate::invocation::suggest::command;
 use crate::output::format::Summary;
 use crate::session::context::Context;
 use crate::store::operator::migrate;
-use crate::store::service::schema::capabilities::run_migrations;
+use crate::store::service::schema::capabilities::migration_hint;
 
 #[derive(Args, Clone, Debug)]
 pub struct DoctorArgs {}
@@ -25,7 +25,7 @@ impl DoctorArgs {
         let mut findings = server::check(context).await?;
         let capabilities = context
             .store
-            .read_bare(async |tx| Ok(tx.capabilities().clone()))
+            .read_without_service(async |tx| Ok(tx.capabilities().clone()))
             .await?;
         let services = match context.store.scope() {
             ServiceScope::Named(schemas) => schemas.clone(),
@@ -35,7 +35,11 @@ impl DoctorArgs {
 
         let schema_findings = context
             .store
-            .read_bare(async |tx| Ok(vec![check_operator_schema(&migrate::status(tx).await?)]))
+            .read_without_service(async |tx| {
+                Ok(vec![check_operator_schema(
+                    &migrate::fetch_status(tx).await?,
+                )])
+            })
             .await;
         findings.extend(recover_from_error("operator-schema", schema_findings)?);
 
@@ -48,7 +52,7 @@ impl DoctorArgs {
             );
         }
 
-        context.console.layout_mut().several_services = services.len() > 1;
+        context.console.layout_mut().has_several_services = services.len() > 1;
         findings.sort_by_key(|finding| Reverse(finding.status));
         context.emit(&KIND, &findings, &summary(&findings))
     }
@@ -101,14 +105,14 @@ fn check_operator_schema(status: &migrate::MigrationStatus) -> DoctorFinding {
     }
     if !status.schema_exists {
         let text = "the whizbang_operator schema is missing, so all changes are refused";
-        return DoctorFinding::warning(CHECK, text).with_remedy(run_migrations());
+        return DoctorFinding::warning(CHECK, text).with_remedy(migration_hint());
     }
 
     let pending_count = status.pending().count();
     if pending_count > 0 {
         let pending = counted(pending_count, "pending migration", "pending migrations");
         let text = format!("the whizbang_operator schema has {pending}");
-        return DoctorFinding::warning(CHECK, text).with_remedy(run_migrations());
+        return DoctorFinding::warning(CHECK, text).with_remedy(migration_hint());
     }
 
     let version = status

@@ -9,7 +9,7 @@ use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::settings::Host;
 use crate::store::Store;
-use crate::store::postgres::quoting::quoted;
+use crate::store::postgres::quoting::quote_identifier;
 use crate::store::service::health::doctor::{self, ServerInfo};
 
 /// The largest clock skew that is not reported.
@@ -17,19 +17,23 @@ const CLOCK_TOLERANCE: Duration = Duration::from_secs(2);
 
 pub async fn check(context: &mut Context<'_>) -> Result<Vec<DoctorFinding>> {
     // Connect first, so that the time to connect is not mistaken for clock skew.
-    context.store.read_bare(async |_| Ok(())).await?;
+    context.store.read_without_service(async |_| Ok(())).await?;
 
     let before = local_micros();
     let server = context
         .store
-        .read_bare(async |tx| doctor::server(tx).await)
+        .read_without_service(async |tx| doctor::fetch_server_info(tx).await)
         .await;
     let after = local_micros();
 
     let target = context.store.target();
     let mut findings = vec![DoctorFinding::ok(
         "connection",
-        format!("{target} is {} ({})", target.protection(), target.origins()),
+        format!(
+            "{target} is {} ({})",
+            target.describe_protection(),
+            target.describe_origins()
+        ),
     )];
     let transport_findings = match &server {
         Ok(server) => check_transport(&mut context.store, server).await,
@@ -49,7 +53,7 @@ pub async fn check(context: &mut Context<'_>) -> Result<Vec<DoctorFinding>> {
 
     let standby = context
         .store
-        .read_bare(async |tx| visibility::check_standby(tx).await)
+        .read_without_service(async |tx| visibility::check_standby(tx).await)
         .await;
     findings.extend(recover_from_error("standby", standby)?);
     findings.extend(recover_from_error("pooler", transport_findings)?);
@@ -171,7 +175,7 @@ fn check_sessions(server: &ServerInfo) -> DoctorFinding {
     )
     .with_remedy(format!(
         "GRANT pg_read_all_stats TO {};",
-        quoted(&server.role)
+        quote_identifier(&server.role)
     ))
 }
 

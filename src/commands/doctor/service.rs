@@ -76,7 +76,7 @@ impl ServiceChecker<'_> {
     async fn check_version(&mut self) -> Result<()> {
         let capabilities = self.read(async |tx| Ok(tx.capabilities().clone())).await;
         let unknown_objects = match &capabilities {
-            Ok(capabilities) => capabilities.unknown.join(", "),
+            Ok(capabilities) => capabilities.unknown_objects.join(", "),
             Err(_) => String::new(),
         };
         self.add(
@@ -94,7 +94,7 @@ impl ServiceChecker<'_> {
 
     async fn check_setup(&mut self, configured: &[ConfiguredSql<'_>]) -> Result<()> {
         let has_dead_letters = self
-            .read(async |tx| Ok(tx.capabilities().dead_letters()))
+            .read(async |tx| Ok(tx.capabilities().has_dead_letters()))
             .await
             .unwrap_or_default();
 
@@ -106,7 +106,7 @@ impl ServiceChecker<'_> {
         .await?;
         self.run("functions", async |tx| {
             Ok(function_findings(
-                &doctor::functions(tx).await?,
+                &doctor::fetch_functions(tx).await?,
                 has_dead_letters,
             ))
         })
@@ -114,7 +114,7 @@ impl ServiceChecker<'_> {
         self.run("privileges", async |tx| grants::check(tx, configured).await)
             .await?;
         self.run("indexes", async |tx| {
-            Ok(index_findings(&doctor::indexes(tx).await?))
+            Ok(index_findings(&doctor::check_indexes(tx).await?))
         })
         .await
     }
@@ -137,7 +137,7 @@ impl ServiceChecker<'_> {
         let service = self.service;
 
         self.run("twin-dead-letters", async |tx| {
-            Ok(doctor::twins(tx)
+            Ok(doctor::count_twins(tx)
                 .await?
                 .iter()
                 .map(duplicates_finding)
@@ -146,12 +146,12 @@ impl ServiceChecker<'_> {
         .await?;
         self.run("purged-streams", check_purged_streams).await?;
         self.run("outbox-position", async |tx| {
-            let rows = doctor::unplaced_outbox_rows(tx).await?;
+            let rows = doctor::find_unplaced_outbox_rows(tx).await?;
             Ok(rows.iter().map(missing_position_finding).collect())
         })
         .await?;
         self.run("inbox-state", async |tx| {
-            let rows = doctor::stateless_inbox_rows(tx).await?;
+            let rows = doctor::find_stateless_inbox_rows(tx).await?;
             Ok(rows
                 .iter()
                 .map(|rows| missing_state_finding(rows, service))
@@ -162,8 +162,8 @@ impl ServiceChecker<'_> {
 }
 
 async fn check_delays(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
-    let mut circumstances = streams::circumstances(tx).await?;
-    if partial_reads::bound(tx, TablePart::Outbox).is_some() {
+    let mut circumstances = streams::fetch_circumstances(tx).await?;
+    if partial_reads::row_limit(tx, TablePart::Outbox).is_some() {
         let gap = "the outbox is too large to check quickly for messages that are overdue for \
                    grouping; use `--thorough`";
         return Ok(delay_findings(&circumstances, tx.capabilities(), Some(gap)));
@@ -176,8 +176,9 @@ async fn check_delays(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     };
     // Only the summary is needed, not the lanes themselves.
     let lane_limit = 0;
-    let blocked = streams::blocked(tx, &outbox_filter, None, &circumstances, lane_limit).await?;
-    circumstances.grouped = blocked.grouped;
+    let blocked =
+        streams::find_blocked(tx, &outbox_filter, None, &circumstances, lane_limit).await?;
+    circumstances.overdue_for_grouping = blocked.overdue_for_grouping;
 
     let gap = blocked.gaps.first().map(String::as_str);
     Ok(delay_findings(&circumstances, tx.capabilities(), gap))
@@ -185,12 +186,12 @@ async fn check_delays(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
 
 /// Checks that a runner is alive, if one has ever registered or this role depends on one.
 async fn check_runner(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
-    let runners = requests::runners(tx).await?;
+    let runners = requests::fetch_runner_summary(tx).await?;
     if runners.seen_at.is_none() && !tx.capabilities().is_requester {
         return Ok(Vec::new());
     }
 
-    let text = runners.sentence(tx.now());
+    let text = runners.describe(tx.now());
     let finding = match runners.alive {
         0 => DoctorFinding::warning("runner", text)
             .with_remedy("start the runner; until then, requesters can't make changes"),
@@ -201,21 +202,21 @@ async fn check_runner(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
 
 fn era_finding(capabilities: &Capabilities) -> DoctorFinding {
     let era = capabilities.era();
-    let dead_letters = if !capabilities.dead_letters() {
+    let dead_letters = if !capabilities.has_dead_letters() {
         "no dead-letter support"
     } else if capabilities.dead_letters_in_public {
         "dead letters in public, shared by all services"
     } else {
         "dead letters in the service's schema"
     };
-    let inbox = if capabilities.split_inbox() {
+    let inbox = if capabilities.has_split_inbox() {
         "inbox split across two tables"
     } else {
         "inbox in one table"
     };
 
     let text = format!("era {era}: {dead_letters}, {inbox}");
-    if capabilities.dead_letters() {
+    if capabilities.has_dead_letters() {
         return DoctorFinding::ok("era", text);
     }
 
@@ -307,8 +308,10 @@ fn function_findings(functions: &[ServiceFunction], has_dead_letters: bool) -> V
 fn index_findings(indexes: &IndexReport) -> Vec<DoctorFinding> {
     let mut findings = Vec::new();
     for (wanted, relation) in &indexes.missing {
-        let text = format!("{relation} has no index for: {}", wanted.commands);
-        findings.push(DoctorFinding::note("indexes", text).with_remedy(wanted.statement(relation)));
+        let text = format!("{relation} has no index for: {}", wanted.affected_commands);
+        findings.push(
+            DoctorFinding::note("indexes", text).with_remedy(wanted.create_statement(relation)),
+        );
     }
 
     for name in &indexes.invalid {
@@ -399,7 +402,7 @@ async fn check_purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>>
         return Ok(Vec::new());
     }
 
-    let streams = erasure::leftovers(tx, None).await?;
+    let streams = erasure::count_leftovers(tx, None).await?;
     if streams.is_empty() {
         return Ok(vec![DoctorFinding::ok(
             CHECK,
@@ -465,7 +468,7 @@ fn delay_findings(
 ) -> Vec<DoctorFinding> {
     let mut findings = Vec::new();
 
-    if circumstances.split_inbox {
+    if circumstances.has_split_inbox {
         const CHECK: &str = "inbox-claims";
         findings.push(
             match circumstances.starved_inbox_note(Some(&capabilities.service)) {
@@ -475,7 +478,7 @@ fn delay_findings(
         );
     }
 
-    if capabilities.column("wh_outbox", "sequence_hold_until") {
+    if capabilities.has_column("wh_outbox", "sequence_hold_until") {
         const CHECK: &str = "outbox-sequence";
         findings.push(match circumstances.unstamped_events_note() {
             Some(cause) => DoctorFinding::warning(CHECK, cause),
@@ -486,7 +489,7 @@ fn delay_findings(
         });
     }
 
-    if capabilities.column("wh_outbox", "coalesce_group") {
+    if capabilities.has_column("wh_outbox", "coalesce_group") {
         const CHECK: &str = "outbox-grouping";
         findings.push(match (circumstances.late_grouping_note(), gap) {
             (Some(cause), _) => DoctorFinding::warning(CHECK, cause),

@@ -8,7 +8,7 @@ use crate::store::ReadTx;
 use crate::store::service::health::visibility;
 
 pub async fn check_standby(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
-    let Some(standby) = visibility::standby(tx).await? else {
+    let Some(standby) = visibility::fetch_standby_lag(tx).await? else {
         return Ok(Vec::new());
     };
 
@@ -25,7 +25,7 @@ pub async fn check_standby(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
 }
 
 pub async fn check_row_security(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
-    let tables = visibility::filtered_tables(tx).await?;
+    let tables = visibility::list_row_secured_tables(tx).await?;
     if tables.is_empty() {
         return Ok(Vec::new());
     }
@@ -34,7 +34,7 @@ pub async fn check_row_security(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding
         "row-level security limits what this role can see in {}",
         tables.join(", ")
     );
-    if tx.capabilities().partial_view {
+    if tx.capabilities().has_partial_view {
         return Ok(vec![DoctorFinding::note("row-security", text)]);
     }
 
@@ -54,7 +54,7 @@ pub async fn check_encoding(tx: &mut ReadTx<'_>, timeout: Duration) -> Result<Ve
     }
 
     let text = "the database's encoding is SQL_ASCII, which accepts invalid text";
-    let finding = match visibility::invalid_text(tx, timeout).await? {
+    let finding = match visibility::find_invalid_text(tx, timeout).await? {
         None => DoctorFinding::note(
             "encoding",
             format!("{text}; could not check the rows for invalid text"),

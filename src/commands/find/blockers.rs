@@ -35,7 +35,8 @@ pub async fn add_advice(
         tx.set_timeout(QUERY_TIMEOUT).await?;
         let mut explanations = Vec::new();
         for blockage in read_blockages(tx, stream_ids).await? {
-            let advice = explain::advice(tx, blockage.stream_id, blockage.table, settings).await?;
+            let advice =
+                explain::fetch_advice(tx, blockage.stream_id, blockage.table, settings).await?;
             explanations.push((blockage, advice));
         }
         Ok(explanations)
@@ -60,7 +61,7 @@ pub async fn add_advice(
     for (id, table, group) in failing.take(MAX_EXPLAINED_STREAMS) {
         let read = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(QUERY_TIMEOUT).await?;
-            explain::advice(tx, id, table, settings).await
+            explain::fetch_advice(tx, id, table, settings).await
         };
         let has_followers = false;
         group.add_advice(
@@ -94,14 +95,14 @@ async fn read_blockages(
     tx: &mut ReadTx<'_>,
     stream_ids: BTreeSet<Uuid>,
 ) -> Result<Vec<StreamBlockage>> {
-    let circumstances = streams::circumstances(tx).await?;
+    let circumstances = streams::fetch_circumstances(tx).await?;
     let filter = BlockedFilter {
-        stalled: stream_ids.len() > MAX_EXPLAINED_STREAMS,
+        stalled_only: stream_ids.len() > MAX_EXPLAINED_STREAMS,
         count_followers: true,
         streams: Some(stream_ids.into_iter().collect()),
         ..BlockedFilter::default()
     };
-    let blocked = streams::blocked(
+    let blocked = streams::find_blocked(
         tx,
         &filter,
         None,
@@ -116,7 +117,7 @@ async fn read_blockages(
         let Some(table) = WorkTable::from_wh_name(&lane.position.table) else {
             continue;
         };
-        let has_followers = lane.followers.is_some_and(|count| count > 0);
+        let has_followers = lane.follower_count.is_some_and(|count| count > 0);
         *has_followers_by_lane
             .entry((lane.position.stream, table))
             .or_default() |= has_followers;

@@ -14,12 +14,12 @@ use crate::store::{DecodedRow, ReadTx};
 /// Finds the dead letters, work rows and other objects that have this id.
 pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<HitGroup>> {
     let mut groups = Vec::new();
-    if tx.capabilities().dead_letters() {
+    if tx.capabilities().has_dead_letters() {
         let hits = read_dead_letter_hits(tx, id).await?;
         groups.extend(group::group_hits(tx, SearchPlace::DeadLetters, hits).await?);
     }
 
-    for (key, row) in work_rows::by_id(tx, &[id]).await? {
+    for (key, row) in work_rows::fetch_by_id(tx, &[id]).await? {
         let hit = match row {
             DecodedRow::Read(row) => {
                 let message_type = row
@@ -27,7 +27,7 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<HitGroup>> {
                     .as_deref()
                     .or(row.perspective_name.as_deref());
                 SearchHit {
-                    tenant: tenants::for_work_row(tx, id).await?,
+                    tenant: tenants::fetch_for_work_row(tx, id).await?,
                     ..SearchHit::by_id(id, row.stream_id, message_type, row.created_at)
                 }
             }
@@ -43,12 +43,12 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<HitGroup>> {
         Some(OtherId::Recorded { .. }) if !groups.is_empty() => {}
         Some(other) => {
             let mut next_steps: Vec<String> = other
-                .commands(id)
+                .suggested_commands(id)
                 .into_iter()
                 .map(|command| command.for_service(service.as_str()).line())
                 .collect();
             if next_steps.is_empty() {
-                next_steps.push(other.sentence(id, &service));
+                next_steps.push(other.explain(id, &service));
             }
 
             groups.push(HitGroup::for_other_id(id, other.name(), next_steps));
@@ -59,16 +59,16 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<HitGroup>> {
 }
 
 async fn read_dead_letter_hits(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<SearchHit>> {
-    let matches = dead_letters::named(tx, &[id])
+    let matches = dead_letters::resolve_ids(tx, &[id])
         .await?
         .remove(&id)
         .unwrap_or_default();
-    let letters = matches.found.iter().map(|found| &found.letter);
+    let letters = matches.resolved.iter().map(|found| &found.letter);
     let ids: Vec<Uuid> = letters
         .clone()
         .map(|letter| letter.dead_letter_id)
         .collect();
-    let mut tenants = tenants::by_dead_letter(tx, &ids).await?;
+    let mut tenants = tenants::fetch_by_dead_letter(tx, &ids).await?;
 
     let hits = letters.map(|letter| SearchHit {
         tenant: tenants.remove(&letter.dead_letter_id),

@@ -126,21 +126,21 @@ async fn read_dead_letter_statuses(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, HitStatus>> {
-    let recovery = tx.capabilities().recovery();
-    let letters: Vec<_> = dead_letters::named(tx, ids)
+    let recovery = tx.capabilities().recovery_rules();
+    let letters: Vec<_> = dead_letters::resolve_ids(tx, ids)
         .await?
         .into_values()
-        .flat_map(|named| named.found)
+        .flat_map(|named| named.resolved)
         .map(|found| found.letter)
         .collect();
-    let never_ran = dead_letters::never_ran(tx, &letters).await?;
+    let never_ran = dead_letters::find_never_ran(tx, &letters).await?;
 
     let mut statuses = BTreeMap::new();
     for letter in &letters {
         let name = if never_ran.contains(&letter.dead_letter_id) {
             "never ran"
         } else {
-            letter.next(recovery).label()
+            letter.next_recovery(recovery).label()
         };
         statuses.insert(
             letter.dead_letter_id,
@@ -160,7 +160,7 @@ async fn read_work_row_statuses(
 ) -> Result<BTreeMap<Uuid, HitStatus>> {
     let now = tx.now();
     let mut statuses = BTreeMap::new();
-    for (key, row) in work_rows::by_id(tx, ids).await? {
+    for (key, row) in work_rows::fetch_by_id(tx, ids).await? {
         if place.table() == Some(key.table)
             && let DecodedRow::Read(row) = row
         {
@@ -403,17 +403,17 @@ impl HitGroup {
         let replayable_count = self
             .replays
             .iter()
-            .filter(|replay| replay.replayable)
+            .filter(|replay| replay.is_replayable)
             .count();
 
         match &self.replays[..] {
             [] => None,
-            [only] => Some(only.sentence()),
+            [only] => Some(only.describe()),
             all if replayable_count == all.len() => None,
             [first, ..] if replayable_count == 0 => Some(format!(
                 "a replay would skip all of them; reason for the first: {}{}",
-                first.why,
-                first.remedy()
+                first.explanation,
+                first.format_remedy()
             )),
             _ => Some(format!(
                 "a replay would requeue {replayable_count} of them and explain why it skips the \
@@ -478,7 +478,10 @@ impl HitGroup {
         let mut steps = vec![inspect.for_service(service).line()];
         steps.extend(self.describe_replay());
 
-        let can_replay = self.replays.iter().any(|replay| replay.replayable_in_bulk);
+        let can_replay = self
+            .replays
+            .iter()
+            .any(|replay| replay.is_replayable_in_bulk);
         let can_select_all = filter.is_some() || self.hits.len() <= MAX_NAMED_IDS;
         if can_replay && can_select_all {
             let selection = filter.unwrap_or(&ids);
@@ -497,7 +500,7 @@ impl HitGroup {
 
     /// Builds the flags that select exactly this group's rows, if that is possible.
     fn filter_flags(&self, field: &MatchedField, search: &ContentSearch) -> Option<String> {
-        if self.hits.iter().any(|hit| hit.scattered) {
+        if self.hits.iter().any(|hit| hit.is_scattered) {
             return None;
         }
 

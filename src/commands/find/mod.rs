@@ -11,11 +11,11 @@ use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 
 use self::group::HitGroup;
-use crate::base::duration::{self, exact};
+use crate::base::duration::{self, format_exact};
 use crate::base::ids::parse_uuid;
 use crate::base::text::counted;
 use crate::base::time_input::parse_duration;
-use crate::changes::verbs::replay::outlooks;
+use crate::changes::verbs::replay::predict_replays;
 use crate::domain::scope::ServiceScope;
 use crate::domain::text_search::ContentSearch;
 use crate::error::{Error, ExitStatus, Result};
@@ -144,7 +144,7 @@ impl FindArgs {
             groups.sort_by_key(|group| !group.blocks_others());
         }
 
-        predict_replays(context, &mut results).await?;
+        add_replay_outlooks(context, &mut results).await?;
         let sagas = self.find_sagas(context, &query).await?;
         self.print(context, &query, results, sagas)
     }
@@ -177,7 +177,7 @@ impl FindArgs {
 
             // In era B, every service of the database reads the same table.
             let with_dead_letters =
-                seen_homes.insert(tx.capabilities().dead_letter_home().to_owned());
+                seen_homes.insert(tx.capabilities().dead_letter_schema().to_owned());
             self.search_service(tx, query, Instant::now() + time_share, with_dead_letters)
                 .await
         };
@@ -198,7 +198,7 @@ impl FindArgs {
         };
 
         if self.places.is_empty()
-            && let Some(id) = query.phrase.id()
+            && let Some(id) = query.phrase.to_uuid()
         {
             results.groups = by_id::find(tx, id).await?;
             results.groups.retain(|group| {
@@ -260,7 +260,8 @@ impl FindArgs {
             let library = context
                 .store
                 .read(async |tx| {
-                    library::definitions(tx, &definitions, Some(library::QUICK_TIMEOUT)).await?
+                    library::discover_definitions(tx, &definitions, Some(library::QUICK_TIMEOUT))
+                        .await?
                 })
                 .await;
             definitions.extend(library.unwrap_or_default().definitions);
@@ -308,7 +309,7 @@ impl FindArgs {
         rows.extend(sagas.into_iter().map(|group| to_row("", group)));
         let status = context.emit(&KIND, &rows, &summary)?;
 
-        if rows.is_empty() && context.console.layout().is_for_people() {
+        if rows.is_empty() && context.console.layout().is_human_readable() {
             context.console.print(&format!(
                 "No matches for `{}`.\n{}.\n",
                 query.phrase.text(),
@@ -329,8 +330,8 @@ impl FindArgs {
                 searched.push(json!({
                     "service": results.service,
                     "place": place.name(),
-                    "rows": outcome.rows,
-                    "complete": outcome.complete,
+                    "rows": outcome.searched_rows,
+                    "complete": outcome.is_complete,
                 }));
             }
         }
@@ -359,7 +360,7 @@ impl FindArgs {
 
         format!(
             "could not search all {rows} within {}; to search longer: {}",
-            exact(self.within),
+            format_exact(self.within),
             retry.line()
         )
     }
@@ -367,12 +368,15 @@ impl FindArgs {
     /// The timeout to suggest for a retry.
     fn retry_timeout(&self) -> String {
         let timeout = self.within.saturating_mul(RETRY_TIMEOUT_FACTOR);
-        duration::argument(timeout.max(MIN_RETRY_TIMEOUT))
+        duration::format_as_argument(timeout.max(MIN_RETRY_TIMEOUT))
     }
 }
 
 /// Works out what a replay would do with the dead letters that were found.
-async fn predict_replays(context: &mut Context<'_>, results: &mut [ServiceResults]) -> Result<()> {
+async fn add_replay_outlooks(
+    context: &mut Context<'_>,
+    results: &mut [ServiceResults],
+) -> Result<()> {
     let mut dead_letters = Vec::new();
     for ServiceResults {
         service, groups, ..
@@ -384,7 +388,7 @@ async fn predict_replays(context: &mut Context<'_>, results: &mut [ServiceResult
         dead_letters.extend(ids.map(|id| (service.clone(), id)));
     }
 
-    let outlooks = outlooks(&mut context.store, &context.settings, &dead_letters).await?;
+    let outlooks = predict_replays(&mut context.store, &context.settings, &dead_letters).await?;
     for group in results.iter_mut().flat_map(|results| &mut results.groups) {
         group.set_replay_outlooks(&outlooks);
     }
@@ -406,15 +410,15 @@ fn search_extents(results: &[ServiceResults]) -> Vec<SearchExtent> {
         let area = SearchArea::for_place(*place);
         match extents.iter_mut().find(|extent| extent.area == area) {
             Some(extent) => {
-                extent.rows += outcome.rows;
-                extent.complete &= outcome.complete;
-                extent.reached_hit_limit |= outcome.enough;
+                extent.rows += outcome.searched_rows;
+                extent.complete &= outcome.is_complete;
+                extent.reached_hit_limit |= outcome.reached_max_hits;
             }
             None => extents.push(SearchExtent {
                 area,
-                rows: outcome.rows,
-                complete: outcome.complete,
-                reached_hit_limit: outcome.enough,
+                rows: outcome.searched_rows,
+                complete: outcome.is_complete,
+                reached_hit_limit: outcome.reached_max_hits,
             }),
         }
     }
@@ -464,7 +468,14 @@ pub static KIND: ReportKind<InService<SearchLine>> = ReportKind {
         .with_cell(|line| line.group.found_in().into()),
         Column::new("at", "when the newest match was dead-lettered or stored")
             .wide_only()
-            .with_cell(|line| line.group.hits().iter().map(|hit| hit.at).max().into()),
+            .with_cell(|line| {
+                line.group
+                    .hits()
+                    .iter()
+                    .map(|hit| hit.created_at)
+                    .max()
+                    .into()
+            }),
         Column::new(
             "standing",
             "status of the matches, with counts if they differ",

@@ -86,7 +86,7 @@ impl FindingListArgs {
         let status = listing::run(context, &mut findings, &self.page).await?;
 
         if let Some(id) = findings.first_shown_id {
-            context.next_step(
+            context.suggest_next_step(
                 "to see details of the first one",
                 &command!("finding show {id}"),
             );
@@ -126,7 +126,7 @@ impl listing::PagedList for FindingListing {
         false
     }
 
-    async fn page(
+    async fn fetch_page(
         &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<FindingCursor>>,
@@ -141,15 +141,15 @@ impl listing::PagedList for FindingListing {
         FindingCursor::new(self.order, (row.first_seen_at, row.finding_id))
     }
 
-    fn in_order(&self, cursor: &FindingCursor) -> bool {
+    fn matches_sort_order(&self, cursor: &FindingCursor) -> bool {
         cursor.order() == self.order
     }
 
-    fn note_shown(&mut self, row: &InvariantFinding) {
+    fn on_row_shown(&mut self, row: &InvariantFinding) {
         self.first_shown_id.get_or_insert(row.finding_id);
     }
 
-    fn line(&self, row: InvariantFinding) -> DecodedRow<InvariantFinding> {
+    fn to_line(&self, row: InvariantFinding) -> DecodedRow<InvariantFinding> {
         DecodedRow::Read(row)
     }
 }

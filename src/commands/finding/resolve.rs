@@ -4,7 +4,7 @@ use clap::Args;
 
 use crate::base::text::contains_control;
 use crate::changes::engine::bulk::BulkArgs;
-use crate::changes::selection::check_quotes;
+use crate::changes::selection::check_unquoted_reason;
 use crate::changes::verbs::resolve_finding::ResolveFindingVerb;
 use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
@@ -39,8 +39,8 @@ impl FindingResolveArgs {
                 .hint("use a single line of plain text"));
         }
 
-        check_quotes(context, &self.ids.ids)?;
-        let items = SelectedItems::named(self.ids.read(context.console)?);
+        check_unquoted_reason(context, &self.ids.ids)?;
+        let items = SelectedItems::from_ids(self.ids.read(context.console)?);
 
         // Resolve all findings in one transaction, however many there are.
         let bulk = BulkArgs {

@@ -31,7 +31,7 @@ impl FindingShowArgs {
         let sagas = &context.settings.sagas.or_default().value;
         let rows = context
             .store
-            .read_bare(async |tx| read_findings(tx, &services, &self.ids, sagas).await)
+            .read_without_service(async |tx| read_findings(tx, &services, &self.ids, sagas).await)
             .await?;
         let status = context.emit(&KIND, &rows, &Summary::new())?;
 
@@ -77,7 +77,7 @@ async fn read_findings(
 
     let finding_ids: Vec<_> = matches.iter().map(|finding| finding.finding_id).collect();
     let mut histories: BTreeMap<_, Vec<FindingChange>> = BTreeMap::new();
-    for change in findings::changes(tx, &finding_ids).await? {
+    for change in findings::fetch_history(tx, &finding_ids).await? {
         histories.entry(change.finding_id).or_default().push(change);
     }
 
@@ -116,7 +116,7 @@ fn suggest_remedy(
         .into_iter()
         .find(|built_in| built_in.name() == finding.invariant)
     {
-        return Some(built_in.remedy(&finding.key, &finding.service));
+        return Some(built_in.suggest_remedy(&finding.key, &finding.service));
     }
 
     // `reconcile` skips a saga whose compensation has failed, so it must not be suggested then.

@@ -16,7 +16,7 @@ use crate::output::format::{Cell, Column, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
 use crate::session::single_run::SingleRunArgs;
 use crate::settings::Origin;
-use crate::store::operator::findings::{InvariantCheck, RecordedFinding, unresolved};
+use crate::store::operator::findings::{InvariantCheck, RecordedFinding, without_resolved};
 use crate::store::service::health::invariants::{self, InvariantOutcome};
 
 /// The timeout for a query, unless the invariant or the user sets one.
@@ -79,7 +79,7 @@ impl InvariantCheckArgs {
             let next_round = async {
                 // A restart of the server releases the lock, and another run may have taken it
                 // since.
-                if lock.still_held().await.is_err() {
+                if lock.ensure_held().await.is_err() {
                     let Some(new_lock) = self.alone.lock(context, &round.lock_names()).await?
                     else {
                         return Ok(None);
@@ -96,7 +96,7 @@ impl InvariantCheckArgs {
                 Err(error) if error.status() == ExitStatus::Unavailable => {
                     context
                         .console
-                        .warn(&format!("round skipped: {}", error.with_causes()));
+                        .warn(&format!("round skipped: {}", error.message_with_causes()));
                 }
                 Err(error) => return Err(error),
             }
@@ -230,7 +230,7 @@ async fn check_invariant(
 ///
 /// The inner error means that the query failed. The outer one means that the database is gone or
 /// cannot store findings.
-pub(in crate::commands) async fn violations(
+pub(in crate::commands) async fn check_and_record(
     context: &mut Context<'_>,
     invariant: &Invariant,
     service: &str,
@@ -246,7 +246,7 @@ pub(in crate::commands) async fn violations(
         .outcome
         .map(|outcome| outcome.violations)
         .unwrap_or_default();
-    Ok(Ok(unresolved(violations, &recorded)))
+    Ok(Ok(without_resolved(violations, &recorded)))
 }
 
 impl InvariantResult {
@@ -264,21 +264,21 @@ impl InvariantResult {
             return Ok(true);
         }
 
-        let at = self.outcome.as_ref().map(|outcome| outcome.at);
+        let at = self.outcome.as_ref().map(|outcome| outcome.checked_at);
         let Some(at) = at.or(context.store.server_now()) else {
             return Ok(true);
         };
 
-        let error = self.error.as_ref().map(Error::with_causes);
+        let error = self.error.as_ref().map(Error::message_with_causes);
         let check = InvariantCheck {
             invariant: &self.invariant,
             verdict: self.verdict,
             violations: self.violations(),
-            complete: self
+            is_complete: self
                 .outcome
                 .as_ref()
-                .is_some_and(|outcome| outcome.complete),
-            at,
+                .is_some_and(|outcome| outcome.is_complete),
+            checked_at: at,
             error: error.as_deref(),
         };
 
@@ -290,7 +290,7 @@ impl InvariantResult {
             Err(error) if error.status() == ExitStatus::Forbidden => {
                 context.console.warn(&format!(
                     "findings were not recorded: {}",
-                    error.with_causes()
+                    error.message_with_causes()
                 ));
                 Ok(false)
             }
@@ -325,13 +325,13 @@ impl InvariantResult {
     }
 
     fn checked_at(&self) -> Option<Instant> {
-        self.outcome.as_ref().map(|outcome| outcome.at)
+        self.outcome.as_ref().map(|outcome| outcome.checked_at)
     }
 
     /// Returns the reason why the check failed, or a few violations with unresolved ones first.
     fn notes(&self) -> Vec<String> {
         if let Some(error) = &self.error {
-            return vec![format!("unknown: {}", error.with_causes())];
+            return vec![format!("unknown: {}", error.message_with_causes())];
         }
 
         let findings: BTreeMap<&str, &RecordedFinding> = self
@@ -352,7 +352,7 @@ impl InvariantResult {
         for violation in violations.iter().take(MAX_EXAMPLES) {
             let mut note = format!("{}: {}", violation.key, format_details(&violation.details));
             if let InvariantQuery::BuiltIn(built_in) = self.invariant.query {
-                let remedy = built_in.remedy(&violation.key, &self.service);
+                let remedy = built_in.suggest_remedy(&violation.key, &self.service);
                 note.push_str(&format!("; {remedy}"));
             }
             if was_resolved(violation) {
@@ -368,7 +368,7 @@ impl InvariantResult {
         if self
             .outcome
             .as_ref()
-            .is_some_and(|outcome| !outcome.complete)
+            .is_some_and(|outcome| !outcome.is_complete)
         {
             notes.push("more violations exist but were not read".to_owned());
         }
@@ -461,7 +461,7 @@ fn print_results(
         "invariants: {holds} passed, {violated} violated, {unknown} could not be checked"
     ));
     if unresolved_count > 0 && was_recorded {
-        context.next_step(
+        context.suggest_next_step(
             "to see all open findings",
             &command!("finding list --state open"),
         );
@@ -533,7 +533,7 @@ pub static KIND: ReportKind<InvariantResult> = ReportKind {
             check
                 .outcome
                 .as_ref()
-                .map(|outcome| outcome.complete)
+                .map(|outcome| outcome.is_complete)
                 .into()
         }),
         Column::new("elapsed", "query duration")
@@ -544,7 +544,7 @@ pub static KIND: ReportKind<InvariantResult> = ReportKind {
             .with_cell(|check| check.checked_at().into()),
         Column::new("error", "why the check has no result")
             .wide_only()
-            .with_cell(|check| check.error.as_ref().map(Error::with_causes).into()),
+            .with_cell(|check| check.error.as_ref().map(Error::message_with_causes).into()),
         Column::new("keys", "keys of all violations")
             .wide_only()
             .with_cell(|check| Cell::List(check.keys())),

@@ -20,7 +20,12 @@ impl InvariantListArgs {
         let invariants = context.invariants()?;
         let services = context
             .store
-            .read_each(async |tx| Ok((tx.capabilities().clone(), findings::last_checks(tx).await?)))
+            .read_each(async |tx| {
+                Ok((
+                    tx.capabilities().clone(),
+                    findings::fetch_last_checks(tx).await?,
+                ))
+            })
             .await?;
 
         let mut rows = Vec::new();
@@ -42,7 +47,7 @@ impl InvariantListArgs {
         }
 
         let status = context.emit(&KIND, &rows, &Summary::new())?;
-        context.next_step("to check them now", &command!("invariant check"));
+        context.suggest_next_step("to check them now", &command!("invariant check"));
         Ok(status)
     }
 }

@@ -15,7 +15,7 @@ use crate::base::ids::uuid_v7_millis;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::correlation::Correlation;
-use crate::domain::journey::{JourneyEvidence, JourneyStep, is_failing, steps};
+use crate::domain::journey::{JourneyEvidence, JourneyStep, build_steps, is_failing};
 use crate::domain::trace::MessageTrace;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::lookup_status;
@@ -99,7 +99,7 @@ impl MessageShowArgs {
             fleet.run_on_all(async |context| fetch_evidence(context, &ids, message_id).await)
         {
             for (evidence, problem) in answer.value {
-                for reason in &evidence.unread {
+                for reason in &evidence.read_errors {
                     omissions.push(format!("{}: {reason}", answer.profile));
                 }
                 problems.extend(problem);
@@ -120,9 +120,9 @@ impl MessageShowArgs {
             &omissions,
             Some(next_command),
         );
-        fleet.emit(&KIND, &steps(&services, &ids, message_id), summary)?;
+        fleet.emit(&KIND, &build_steps(&services, &ids, message_id), summary)?;
 
-        if fleet.console.layout().is_for_people() {
+        if fleet.console.layout().is_human_readable() {
             fleet
                 .console
                 .note(&format!("* marks the requested message: {message_id}"));
@@ -175,7 +175,7 @@ fn best_correlation(
         correlations.extend(others.into_iter().filter_map(|message| message.correlation));
     }
 
-    Correlation::best(correlations)
+    Correlation::pick_best(correlations)
 }
 
 /// Fetches the ids of messages with this correlation, and notes incomplete searches in `omissions`.
@@ -196,7 +196,7 @@ fn fetch_related_ids(
         fleet.run_on_all(async |context| search_related(context, correlation, around_millis).await)
     {
         for (source_name, related) in answer.value {
-            if let Some(shortfall) = describe_shortfall(related.reach) {
+            if let Some(shortfall) = describe_shortfall(related.searched_seconds) {
                 omissions.push(format!("{}: {source_name} {shortfall}", answer.profile));
             }
             ids.extend(related.ids);
@@ -216,7 +216,8 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<LocatedMessag
 
             // Other services know only the event's id, not the id of a projection's work row.
             let message_id = trace.event_id().unwrap_or(trace.message_id);
-            let correlation = Correlation::best(journey::correlations(tx, &trace).await?);
+            let correlation =
+                Correlation::pick_best(journey::fetch_correlations(tx, &trace).await?);
             let around_millis = uuid_v7_millis(message_id).or_else(|| oldest_row_millis(&trace));
             let command = command!("message show {id}")
                 .for_service(tx.capabilities().service.as_str())
@@ -236,8 +237,11 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<LocatedMessag
 
 /// Returns the time of the oldest row. This is the fallback for ids that are not UUIDv7.
 fn oldest_row_millis(trace: &MessageTrace) -> Option<i64> {
-    let work = trace.work.iter().map(|row| row.created_at);
-    let dead = trace.dead.iter().map(|row| row.letter.dead_lettered_at);
+    let work = trace.work_rows.iter().map(|row| row.created_at);
+    let dead = trace
+        .dead_letters
+        .iter()
+        .map(|row| row.letter.dead_lettered_at);
     let event = trace.event.iter().map(|event| event.created_at);
 
     work.chain(dead)
@@ -268,13 +272,14 @@ async fn search_related(
         let searched = context
             .store
             .read_each(async |tx| {
-                if source == CorrelationSource::DeadLetters && !tx.capabilities().dead_letters() {
+                if source == CorrelationSource::DeadLetters && !tx.capabilities().has_dead_letters()
+                {
                     return Ok(None);
                 }
 
                 let until = *deadline.get_or_insert_with(|| std::time::Instant::now() + timeout);
                 let related =
-                    journey::related(tx, source, correlation, around_millis, until).await?;
+                    journey::find_related(tx, source, correlation, around_millis, until).await?;
                 let description = format!("the {name} of {}", tx.capabilities().service);
                 Ok(Some((description, related)))
             })
@@ -306,7 +311,7 @@ async fn fetch_evidence(
     context
         .store
         .read_each(async |tx| {
-            let evidence = journey::evidence(tx, ids).await?;
+            let evidence = journey::fetch_evidence(tx, ids).await?;
             let problem = most_relevant_problem(&evidence, message_id);
             Ok((evidence, problem))
         })
@@ -316,7 +321,7 @@ async fn fetch_evidence(
 fn most_relevant_problem(evidence: &JourneyEvidence, message_id: Uuid) -> Option<JourneyProblem> {
     let service = evidence.service.as_str();
     let dead = evidence
-        .dead
+        .dead_letters
         .iter()
         .filter(|row| row.letter.recovered_at.is_none())
         .map(|row| JourneyProblem {
@@ -329,7 +334,7 @@ fn most_relevant_problem(evidence: &JourneyEvidence, message_id: Uuid) -> Option
         });
 
     let work = evidence
-        .work
+        .work_rows
         .iter()
         .filter(|row| row.processed_at.is_none())
         .map(|row| JourneyProblem {
@@ -374,12 +379,12 @@ fn print_search_notes(
 
 fn report_not_found(fleet: &mut Fleet<'_>, id: Uuid) -> Result<ExitStatus> {
     let others = fleet
-        .run_on_all(async |context: &mut Context<'_>| other_ids::sentences(context, &[id]).await);
+        .run_on_all(async |context: &mut Context<'_>| other_ids::explain_all(context, &[id]).await);
     fleet.emit(&KIND, &[], summary(None, None, &[], None))?;
 
     let warning = match others.iter().find_map(|answer| answer.value.get(&id)) {
         Some(other) => other.clone(),
-        None if fleet.is_complete() => other_ids::not_found(id),
+        None if fleet.is_complete() => other_ids::not_found_message(id),
         None => format!("{id} was not found in any database that responded"),
     };
     fleet.console.warn(&warning);
@@ -387,7 +392,7 @@ fn report_not_found(fleet: &mut Fleet<'_>, id: Uuid) -> Result<ExitStatus> {
     let any_known = false;
     let any_unknown = true;
     Ok(lookup_status(
-        fleet.status_of_list(0),
+        fleet.list_exit_status(0),
         any_known,
         any_unknown,
     ))
@@ -488,6 +493,6 @@ pub static KIND: ReportKind<JourneyStep> = ReportKind {
             "command",
             "command to inspect the problem, or to inspect the message if there is no problem",
         ),
-        crate::session::fleet::SUMMARY,
+        crate::session::fleet::SUMMARY_FIELD,
     ],
 };

@@ -18,7 +18,7 @@ use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::output::format::{Cell, Format, markdown};
 use crate::reporting::other_ids;
-use crate::reporting::payload::{PayloadFormatter, redactor};
+use crate::reporting::payload::{PayloadFormatter, load_redactor};
 use crate::reporting::view_log::{ViewReasonArgs, ViewedMessages};
 use crate::session::context::Context;
 use crate::store::service::dead_letters::incarnations;
@@ -68,7 +68,7 @@ impl MessageReportArgs {
         let input = self.ids.read(context.console)?;
         let raw = false;
         let payload = PayloadFormatter::new(context, raw)?;
-        let redactor = redactor(&context.settings)?;
+        let redactor = load_redactor(&context.settings)?;
 
         let mut reports = Vec::new();
         let mut warnings = input.malformed;
@@ -110,22 +110,22 @@ pub(super) async fn read_full_error(
 ) -> Result<Option<String>> {
     let id = newest.letter.dead_letter_id;
     let with_full_errors = true;
-    let rows = incarnations::for_messages(tx, &[id], with_full_errors).await?;
+    let rows = incarnations::fetch_for_messages(tx, &[id], with_full_errors).await?;
     let is_newest = |row: &Incarnation| row.letter.dead_letter_id == id;
     let Some(row) = rows
         .into_iter()
-        .filter_map(DecodedRow::read)
+        .filter_map(DecodedRow::into_read)
         .find(is_newest)
     else {
         return Ok(None);
     };
 
     let stack = match &row.stack_id {
-        Some(stack) => incarnations::stack(tx, stack).await?,
+        Some(stack) => incarnations::fetch_stack(tx, stack).await?,
         None => Vec::new(),
     };
 
-    let Some(mut error) = row.whole_error else {
+    let Some(mut error) = row.full_error else {
         return Ok(None);
     };
     for frame in stack {
@@ -137,7 +137,7 @@ pub(super) async fn read_full_error(
 
 fn render(message: TracedMessage, payload: &PayloadFormatter, redactor: &Redactor) -> String {
     let trace = &message.trace;
-    let error = trace.dead.first().and_then(|newest| {
+    let error = trace.dead_letters.first().and_then(|newest| {
         message
             .full_error
             .as_deref()
@@ -154,7 +154,7 @@ fn render(message: TracedMessage, payload: &PayloadFormatter, redactor: &Redacto
     }
 
     text.push_str(&error_block("Error", error, redactor));
-    for row in &trace.work {
+    for row in &trace.work_rows {
         let title = format!("Error ({})", describe_row(row));
         text.push_str(&error_block(&title, row.error.as_deref(), redactor));
     }
@@ -188,7 +188,7 @@ fn summary_fields(message: &TracedMessage, error: Option<&str>) -> Vec<(&'static
     }
     fields.push(("location", trace.locations().join("; ")));
 
-    if let Some(Incarnation { letter, .. }) = trace.dead.first() {
+    if let Some(Incarnation { letter, .. }) = trace.dead_letters.first() {
         let time = letter.dead_lettered_at.rfc3339();
         let attempts = counted(letter.attempts, "attempt", "attempts");
         fields.extend([
@@ -218,7 +218,7 @@ fn body_blocks(stored: StoredBody, payload: &PayloadFormatter) -> String {
         ("Metadata", stored.metadata),
         ("Scope", stored.scope),
     ] {
-        match payload.cell(document) {
+        match payload.to_cell(document) {
             Cell::Json(value) => {
                 let pretty = serde_json::to_string_pretty(&value).unwrap_or_default();
                 // Keys and numbers can be email addresses and card numbers too.

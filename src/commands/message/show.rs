@@ -5,7 +5,7 @@ use uuid::Uuid;
 
 use super::report::read_full_error;
 use crate::base::instant::Instant;
-use crate::changes::verbs::replay::outlooks;
+use crate::changes::verbs::replay::predict_replays;
 use crate::domain::correlation::Correlation;
 use crate::domain::tables::WorkTable;
 use crate::domain::trace::{MessageTrace, TimelineEntry};
@@ -70,10 +70,10 @@ impl MessageShowArgs {
                 audit_only,
             } = find_messages(context, id, payload.is_some()).await?;
             if messages.is_empty() {
-                match other_ids::sentences(context, &[id]).await?.remove(&id) {
+                match other_ids::explain_all(context, &[id]).await?.remove(&id) {
                     Some(other) => warnings.push(other),
                     None if !audit_only.is_empty() => messages = audit_only,
-                    None => warnings.push(other_ids::not_found(id)),
+                    None => warnings.push(other_ids::not_found_message(id)),
                 }
             }
 
@@ -119,7 +119,7 @@ async fn suggest_next(
     trace: &MessageTrace,
 ) -> Result<Option<String>> {
     match (trace.next_command(service), trace.open_dead_letter()) {
-        (None, Some(id)) if context.console.layout().is_for_people() => {
+        (None, Some(id)) if context.console.layout().is_human_readable() => {
             suggest_replay(context, service, id).await
         }
         (suggestion, _) => Ok(suggestion),
@@ -133,7 +133,7 @@ async fn suggest_replay(
     id: Uuid,
 ) -> Result<Option<String>> {
     let letters = [(service.to_owned(), id)];
-    let mut outlooks = outlooks(&mut context.store, &context.settings, &letters).await?;
+    let mut outlooks = predict_replays(&mut context.store, &context.settings, &letters).await?;
     let Some(outlook) = outlooks.remove(&id) else {
         return Ok(None);
     };
@@ -147,10 +147,10 @@ async fn suggest_replay(
             let replay = command!("replay {id} {}", flags.join(" ")).for_service(service);
             format!(
                 "next: {replay} replays it despite this risk: {}",
-                outlook.why
+                outlook.explanation
             )
         }
-        None => outlook.sentence(),
+        None => outlook.describe(),
     };
     Ok(Some(suggestion))
 }
@@ -165,17 +165,17 @@ impl TracedMessage {
         let trace = messages::trace(tx, id).await?;
         let trace_url = match url_template {
             Some(template) if trace.is_found() => {
-                Correlation::link(template, &journey::correlations(tx, &trace).await?)
+                Correlation::format_url(template, &journey::fetch_correlations(tx, &trace).await?)
             }
             _ => None,
         };
 
         let body = if with_body {
-            messages::body(tx, &trace).await?
+            messages::fetch_body(tx, &trace).await?
         } else {
             None
         };
-        let full_error = match trace.dead.first() {
+        let full_error = match trace.dead_letters.first() {
             Some(newest) if with_body => read_full_error(tx, newest).await?,
             _ => None,
         };
@@ -184,7 +184,7 @@ impl TracedMessage {
         let delays = read_indirect_delays(tx, &trace, &service).await?;
         Ok(Self {
             service,
-            dead_letter_home: tx.capabilities().dead_letter_home().to_owned(),
+            dead_letter_home: tx.capabilities().dead_letter_schema().to_owned(),
             trace,
             body,
             full_error,
@@ -196,7 +196,11 @@ impl TracedMessage {
     /// Adds the message to the audit log entry for this view, if its body was fetched.
     pub(super) fn mark_viewed(&self, viewed: &mut ViewedMessages) {
         if self.body.is_some() {
-            let dead_letter_ids = self.trace.dead.iter().map(|row| row.letter.dead_letter_id);
+            let dead_letter_ids = self
+                .trace
+                .dead_letters
+                .iter()
+                .map(|row| row.letter.dead_letter_id);
             viewed.add(
                 &self.service,
                 std::iter::once(self.trace.message_id).chain(dead_letter_ids),
@@ -206,7 +210,7 @@ impl TracedMessage {
 
     fn notes(&self) -> impl Iterator<Item = &String> {
         self.trace
-            .unread()
+            .read_errors()
             .chain(&self.trace.not_searched)
             .chain(&self.delays)
     }
@@ -242,7 +246,7 @@ pub(super) async fn find_messages(
 ) -> Result<MessageSearch> {
     let mut search = find_message(context, id, with_body).await?;
     if search.messages.is_empty() {
-        for message_id in messages_of_operation(context, id).await? {
+        for message_id in fetch_operation_message_ids(context, id).await? {
             let message_search = find_message(context, message_id, with_body).await?;
             search.messages.extend(message_search.messages);
         }
@@ -301,7 +305,7 @@ async fn read_indirect_delays(
     service: &str,
 ) -> Result<Vec<String>> {
     let waiting: Vec<&WorkRow> = trace
-        .work
+        .work_rows
         .iter()
         .filter(|row| row.processed_at.is_none())
         .collect();
@@ -311,7 +315,7 @@ async fn read_indirect_delays(
         return Ok(Vec::new());
     }
 
-    let circumstances = streams::circumstances(tx).await?;
+    let circumstances = streams::fetch_circumstances(tx).await?;
     let mut notes = Vec::new();
     if in_inbox {
         notes.extend(circumstances.starved_inbox_note(Some(service)));
@@ -325,10 +329,10 @@ async fn read_indirect_delays(
         || !circumstances.partitions.is_empty()
     {
         let ids: Vec<Uuid> = waiting.iter().map(|row| row.message_id).collect();
-        let rows = streams::rows_with_context(tx, &ids, None).await?;
+        let rows = streams::fetch_rows_with_context(tx, &ids, None).await?;
         notes.extend(
             rows.into_iter()
-                .filter_map(|(_, row)| circumstances.explain_hidden_wait(&row.read()?)),
+                .filter_map(|(_, row)| circumstances.explain_hidden_wait(&row.into_read()?)),
         );
     }
 
@@ -336,11 +340,11 @@ async fn read_indirect_delays(
 }
 
 /// Fetches the message ids that the audit log has for an operation or a deleted dead letter.
-pub async fn messages_of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uuid>> {
+pub async fn fetch_operation_message_ids(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uuid>> {
     let per_service = context
         .store
         .read_each(async |tx| {
-            messages::ids_in_audit_log(tx, id, MAX_PER_OPERATION as i64 + 1).await
+            messages::find_ids_in_audit_log(tx, id, MAX_PER_OPERATION as i64 + 1).await
         })
         .await?;
 
@@ -396,7 +400,7 @@ impl MessageDetails {
     /// One part of the stored message, redacted unless `--raw` was given.
     fn stored_cell(&self, part: fn(&StoredBody) -> &Option<String>) -> Cell {
         match (&self.payload, &self.body) {
-            (Some(payload), Some(body)) => payload.cell(part(&body.stored).clone()),
+            (Some(payload), Some(body)) => payload.to_cell(part(&body.stored).clone()),
             _ => Cell::None,
         }
     }
@@ -446,7 +450,7 @@ const WORK_ROW_COLUMNS: &[Field<WorkRow>] = &[
         .with_cell(|row| row.coalesce_group.clone().into()),
     Column::new("at_most_once", "the at-most-once schedule it belongs to")
         .wide_only()
-        .with_cell(|row| row.at_most_once.clone().into()),
+        .with_cell(|row| row.at_most_once_schedule.clone().into()),
     Column::new("error", "the latest error, truncated to 4,000 characters")
         .with_cell(|row| row.error.clone().into()),
 ];
@@ -505,7 +509,7 @@ pub static KIND: ReportKind<InService<MessageDetails>> = ReportKind {
             "its work rows, including projection rows if it is an event",
             &WORK_ROW_COLUMNS,
         )
-        .with_cell(|message| NestedRows::new(WORK_ROW_COLUMNS, &message.trace.work).into()),
+        .with_cell(|message| NestedRows::new(WORK_ROW_COLUMNS, &message.trace.work_rows).into()),
         Column::nested(
             "timeline",
             "what happened and what is planned, oldest first",

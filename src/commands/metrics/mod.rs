@@ -25,7 +25,7 @@ use crate::session::fleet::{Fleet, FleetAnswer};
 use crate::store::operator::activity::{self, OperationCount};
 use crate::store::operator::findings::{self, LastCheck};
 use crate::store::service::dead_letters::counts::{self, DeadLetterCountBy};
-use crate::store::service::dead_letters::totals::unrecovered;
+use crate::store::service::dead_letters::totals::unrecovered_statuses;
 use crate::store::{ReadTx, Store};
 
 #[derive(Args, Clone, Debug)]
@@ -76,7 +76,7 @@ impl MetricsArgs {
 
         let is_up = matches!(status, Ok(ExitStatus::Ok));
         let mut liveness = Exposition::new(FAMILIES);
-        liveness.count(
+        liveness.add_count(
             "whizbang_up",
             &[("database", &context.settings.target.database.value)],
             is_up.into(),
@@ -110,13 +110,13 @@ impl MetricsArgs {
             let (exposition, profile_status) = value;
             let is_up = profile_status == ExitStatus::Ok;
             combined.append(&exposition);
-            combined.count("whizbang_up", &[("profile", &profile)], is_up.into());
+            combined.add_count("whizbang_up", &[("profile", &profile)], is_up.into());
             if !is_up {
                 status = ExitStatus::Partial;
             }
         }
         for (profile, _) in fleet.failures() {
-            combined.count("whizbang_up", &[("profile", profile)], 0);
+            combined.add_count("whizbang_up", &[("profile", profile)], 0);
         }
 
         write_exposition(fleet.console, file, &combined)?;
@@ -158,16 +158,18 @@ impl MetricsArgs {
         for metrics in &services {
             metrics.expose(&mut exposition, partial_view);
         }
-        exposition.comments.extend(partial_reads::warning(context));
+        exposition
+            .comments
+            .extend(partial_reads::format_warning(context));
 
         for error in services.iter().flat_map(|metrics| &metrics.vitals.errors) {
             context.console.warn(&format!(
                 "some metrics were omitted: {}",
-                error.with_causes()
+                error.message_with_causes()
             ));
         }
 
-        let status = ServiceVitals::status(services.iter().map(|metrics| &metrics.vitals));
+        let status = ServiceVitals::exit_status(services.iter().map(|metrics| &metrics.vitals));
         Ok((exposition, status))
     }
 
@@ -185,11 +187,11 @@ impl MetricsArgs {
             None
         };
         let operations = vitals
-            .try_read(store, async |tx| activity::operations(tx).await)
+            .try_read(store, async |tx| activity::count_operations(tx).await)
             .await
             .flatten();
         let checks = vitals
-            .try_read(store, async |tx| findings::last_checks(tx).await)
+            .try_read(store, async |tx| findings::fetch_last_checks(tx).await)
             .await
             .unwrap_or_default();
 
@@ -203,7 +205,7 @@ impl MetricsArgs {
 
     async fn count_types(&self, tx: &mut ReadTx<'_>) -> Result<TypeCounts> {
         let filter = DeadLetterFilter {
-            statuses: unrecovered(tx.capabilities().recovery()),
+            statuses: unrecovered_statuses(tx.capabilities().recovery_rules()),
             ..DeadLetterFilter::default()
         };
         // The total comes with each row, so at least one row is needed.
@@ -233,9 +235,9 @@ fn write_exposition(
     exposition: &Exposition,
 ) -> Result<()> {
     let Some(mut file) = file else {
-        return console.print(&exposition.text());
+        return console.print(&exposition.render());
     };
-    file.readable_by_all()?;
-    file.write(&exposition.text())?;
+    file.make_world_readable()?;
+    file.write(&exposition.render())?;
     file.finish()
 }

@@ -58,20 +58,20 @@ impl ServiceMetrics {
         for table in WorkTable::ALL {
             expose_table(out, service, vitals, table);
         }
-        for result in &vitals.findings {
+        for result in &vitals.check_results {
             expose_check(out, service, result);
         }
-        if partial_view || !vitals.parts.is_empty() {
-            out.count("whizbang_partial", &[service], 1);
+        if partial_view || !vitals.partial_tables.is_empty() {
+            out.add_count("whizbang_partial", &[service], 1);
         }
 
         expose_dead_letters(out, service, vitals);
         if let Some(types) = &self.types {
             expose_types(out, service, types);
         }
-        if let Some((live, gone)) = vitals.instances() {
-            out.count("whizbang_instances", &[service, ("state", "live")], live);
-            out.count("whizbang_instances", &[service, ("state", "gone")], gone);
+        if let Some((live, gone)) = vitals.instance_counts() {
+            out.add_count("whizbang_instances", &[service, ("state", "live")], live);
+            out.add_count("whizbang_instances", &[service, ("state", "gone")], gone);
         }
         expose_invariants(out, service, &self.checks);
         if let Some(operations) = &self.operations {
@@ -89,18 +89,18 @@ fn expose_table(
     let table_label = ("table", table.name());
     let labels = [service, table_label];
 
-    if let Some(states) = vitals.table(table) {
+    if let Some(states) = vitals.table_counts(table) {
         for (state, name) in WORK_STATES {
             // Only the outbox has rows that wait for the coalesce worker.
             if state != WorkState::Coalescing || table == WorkTable::Outbox {
                 let labels = [service, table_label, ("state", name)];
-                let rows = vitals.rows(table, state).unwrap_or_default();
-                out.count("whizbang_work_rows", &labels, rows);
+                let rows = vitals.row_count(table, state).unwrap_or_default();
+                out.add_count("whizbang_work_rows", &labels, rows);
             }
         }
 
-        out.count("whizbang_failed_work_rows", &labels, states.failed);
-        out.count("whizbang_poison_candidates", &labels, states.poison);
+        out.add_count("whizbang_failed_work_rows", &labels, states.failed);
+        out.add_count("whizbang_poison_candidates", &labels, states.poison);
         if let Some(age) = age_seconds(vitals.now, vitals.oldest_waiting(table)) {
             out.add("whizbang_oldest_waiting_row_age_seconds", &labels, age);
         }
@@ -109,12 +109,12 @@ fn expose_table(
     // Omit counts that are incomplete.
     if let Some(streams) = &vitals.streams
         && let Some(survey) = streams.surveys.get(&table)
-        && !survey.partial
+        && !survey.is_incomplete
     {
         if table != WorkTable::Inbox {
-            out.count("whizbang_blocked_streams", &labels, survey.blocked);
+            out.add_count("whizbang_blocked_streams", &labels, survey.blocked);
         }
-        out.count("whizbang_stalled_streams", &labels, survey.stalled);
+        out.add_count("whizbang_stalled_streams", &labels, survey.stalled);
     }
 }
 
@@ -126,18 +126,18 @@ fn expose_check(out: &mut Exposition, service: MetricLabel<'_>, result: &CheckRe
         CheckState::Critical => 2,
         CheckState::Unknown => 3,
     };
-    let acknowledged = result.acknowledged.is_some().into();
-    out.count("whizbang_check_state", &[service, check], state);
-    out.count(
+    let acknowledged = result.acknowledgement.is_some().into();
+    out.add_count("whizbang_check_state", &[service, check], state);
+    out.add_count(
         "whizbang_check_acknowledged",
         &[service, check],
         acknowledged,
     );
 
-    if result.partial {
+    if result.is_partial {
         return;
     }
-    for measurement in &result.measured {
+    for measurement in &result.measurements {
         if let Some(value) = measurement.value.number() {
             let labels = [service, check, ("measure", measurement.label.as_str())];
             out.add("whizbang_check_value", &labels, value);
@@ -157,12 +157,12 @@ fn expose_dead_letters(out: &mut Exposition, service: MetricLabel<'_>, vitals: &
             .find(|total| total.status == status)
             .map_or(0, |total| total.count);
         let labels = [service, ("status", &status.to_string())];
-        out.count("whizbang_dead_letters", &labels, count);
+        out.add_count("whizbang_dead_letters", &labels, count);
     }
 
     for (reason, count) in count_by_reason_label(&totals.unrecovered_by_reason()) {
         let labels = [service, ("reason", reason.as_str())];
-        out.count(
+        out.add_count(
             "whizbang_unrecovered_dead_letters_by_reason",
             &labels,
             count,
@@ -175,10 +175,10 @@ fn expose_types(out: &mut Exposition, service: MetricLabel<'_>, types: &TypeCoun
 
     let mut other_count = types.total;
     for (name, count) in &types.top_types {
-        out.count(METRIC, &[service, ("type", name)], *count);
+        out.add_count(METRIC, &[service, ("type", name)], *count);
         other_count -= count;
     }
-    out.count(METRIC, &[service, ("type", OTHER_LABEL)], other_count);
+    out.add_count(METRIC, &[service, ("type", OTHER_LABEL)], other_count);
 }
 
 fn expose_invariants(out: &mut Exposition, service: MetricLabel<'_>, checks: &[LastCheck]) {
@@ -195,7 +195,7 @@ fn expose_invariants(out: &mut Exposition, service: MetricLabel<'_>, checks: &[L
         ("critical", critical_count),
         ("warning", open_count - critical_count),
     ] {
-        out.count(
+        out.add_count(
             "whizbang_open_findings",
             &[service, ("severity", severity)],
             count,
@@ -270,13 +270,13 @@ fn expose_operations(
         }
     }
 
-    out.count("whizbang_open_operations", &[service], open_count);
+    out.add_count("whizbang_open_operations", &[service], open_count);
     for ((action, state), count) in ended {
         let labels = [service, ("action", action), ("state", state)];
-        out.count("whizbang_operations_total", &labels, count);
+        out.add_count("whizbang_operations_total", &labels, count);
     }
     for ((action, result), count) in items {
         let labels = [service, ("action", action), ("result", result)];
-        out.count("whizbang_operation_items_total", &labels, count);
+        out.add_count("whizbang_operation_items_total", &labels, count);
     }
 }

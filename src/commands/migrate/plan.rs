@@ -19,7 +19,7 @@ impl MigratePlanArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         super::require_table_format(context, "plan")?;
         let (status, stand_alone) = super::run::fetch_status(context, self.stand_alone).await?;
-        let script = migrate::script(&status, stand_alone.as_ref())?;
+        let script = migrate::render_script(&status, stand_alone.as_ref())?;
         context.console.print(&script)?;
         Ok(ExitStatus::Ok)
     }

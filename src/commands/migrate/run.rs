@@ -3,7 +3,7 @@
 use clap::Args;
 use serde_json::json;
 
-use crate::changes::{OneStepChange, check_expected, warn_of_unused};
+use crate::changes::{OneStepChange, check_expected, warn_about_unused_flags};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
@@ -40,7 +40,7 @@ impl MigrateRunArgs {
             // Deploy scripts rerun the same command, so an unmet `--expect` is only a warning here.
             let expects_some = self.change.expect.is_some_and(|expected| expected > 0);
             let unused_flag = expects_some.then_some("--expect");
-            warn_of_unused(context.console, unused_flag, "when no migration is pending");
+            warn_about_unused_flags(context.console, unused_flag, "when no migration is pending");
             context
                 .console
                 .note("The whizbang_operator schema is up to date.");
@@ -117,17 +117,17 @@ pub(super) async fn fetch_status(
     stand_alone: bool,
 ) -> Result<(MigrationStatus, Option<StandAlonePlan>)> {
     let schema = if stand_alone {
-        context.store.scope().single()?.map(str::to_owned)
+        context.store.scope().single_schema()?.map(str::to_owned)
     } else {
         None
     };
 
     context
         .store
-        .read_bare(async |tx| {
-            let status = migrate::status(tx).await?;
+        .read_without_service(async |tx| {
+            let status = migrate::fetch_status(tx).await?;
             let plan = if stand_alone {
-                Some(migrate::stand_alone(tx, schema.as_deref(), &status).await?)
+                Some(migrate::plan_stand_alone(tx, schema.as_deref(), &status).await?)
             } else {
                 None
             };

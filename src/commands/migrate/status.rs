@@ -7,7 +7,7 @@ use crate::error::{ExitStatus, Result};
 use crate::output::format::{Column, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
 use crate::store::operator::migrate::{self, Migration, MigrationState};
-use crate::store::service::schema::capabilities::run_migrations;
+use crate::store::service::schema::capabilities::migration_hint;
 
 #[derive(Args, Clone, Debug)]
 pub struct MigrateStatusArgs {}
@@ -16,7 +16,7 @@ impl MigrateStatusArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let status = context
             .store
-            .read_bare(async |tx| migrate::status(tx).await)
+            .read_without_service(async |tx| migrate::fetch_status(tx).await)
             .await?;
 
         let up_to_date = status
@@ -31,7 +31,7 @@ impl MigrateStatusArgs {
         let note = if up_to_date {
             "The whizbang_operator schema is up to date."
         } else if status.pending().next().is_some() {
-            &run_migrations()
+            &migration_hint()
         } else {
             "The whizbang_operator schema was created by a different version of whizbang."
         };

@@ -9,7 +9,7 @@ use super::show::{fetch_open_operation, inherit_reason, repeat_warnings};
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk::pace::{BulkPace, PaceArgs};
 use crate::changes::engine::bulk::{self, PlanOptions};
-use crate::changes::{OneStepChange, report, verbs, warn_of_unused};
+use crate::changes::{OneStepChange, report, verbs, warn_about_unused_flags};
 use crate::commands::saga;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
@@ -44,10 +44,10 @@ impl OperationApplyArgs {
         let operation = fetch_open_operation(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
 
-        let change = OneStepChange::on_operation(context, self.id, &operation, &self.change)?;
+        let change = OneStepChange::for_operation(context, self.id, &operation, &self.change)?;
         let action = change.action();
         let pending_count = operation.tally().pending;
-        let pace = self.pace.pace(action, &operation.parameters)?;
+        let pace = self.pace.resolve(action, &operation.parameters)?;
         let canary_choice = if context.settings.is_production() {
             self.pace
                 .require_canary_choice(action, &pace, pending_count)
@@ -55,9 +55,9 @@ impl OperationApplyArgs {
             Ok(())
         };
 
-        let plan: PlanOptions = recorded::options(&operation.parameters)?;
+        let plan: PlanOptions = recorded::parse_options(&operation.parameters)?;
         repeat_warnings(context, &plan);
-        pace.warn_of_unused(context.console);
+        pace.warn_about_unused_flags(context.console);
 
         change
             .needs_approver(operation.awaits)
@@ -79,9 +79,9 @@ impl OperationApplyArgs {
         pace: BulkPace,
     ) -> Result<Conclusion> {
         if spec.action.is_repair() {
-            warn_of_unused(
+            warn_about_unused_flags(
                 context.console,
-                self.pace.between_chunks(),
+                self.pace.chunk_only_flags(),
                 "on a saga repair",
             );
             return saga::manual_repair::apply(context, spec).await;

@@ -6,7 +6,7 @@ use uuid::Uuid;
 use super::show::{fetch_open_operation, inherit_reason};
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk;
-use crate::changes::{OneStepChange, PromptPolicy, check_expected, follow_up, report};
+use crate::changes::{OneStepChange, PromptPolicy, check_expected, print_follow_up, report};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
@@ -43,7 +43,7 @@ impl OperationCancelArgs {
 
         let operation = fetch_open_operation(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
-        let change = OneStepChange::on_operation(context, self.id, &operation, &self.change)?;
+        let change = OneStepChange::for_operation(context, self.id, &operation, &self.change)?;
         check_expected(operation.tally().matched(), self.change.expect)?;
 
         // Abandoning takes effect immediately, whereas the cancellation itself needs a runner.
@@ -78,11 +78,11 @@ async fn cancel(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Concl
         fetch_open_operation(context, id).await?;
         context
             .store
-            .read_bare(async |tx| repairs::require_no_effect(tx, spec).await)
+            .read_without_service(async |tx| repairs::require_no_effect(tx, spec).await)
             .await?;
     };
 
     let reported = report::report_recorded(context, id, spec.action.name(), tally).await;
-    follow_up(context.console, spec.action, id, tally);
+    print_follow_up(context.console, spec.action, id, tally);
     reported.map(|()| ExitStatus::Ok.into())
 }

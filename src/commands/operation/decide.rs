@@ -39,10 +39,10 @@ impl OperationDecideArgs {
         decision: ApprovalDecision,
     ) -> Result<Conclusion> {
         // Validate the reason and `--columns` before connecting.
-        changes::reason(context, &self.change)?;
+        changes::resolve_reason(context, &self.change)?;
         context.console.layout().select_columns(&report::RESULTS)?;
         let operation = fetch_open_operation(context, self.id).await?;
-        let change = OneStepChange::on_operation(context, self.id, &operation, &self.change)?;
+        let change = OneStepChange::for_operation(context, self.id, &operation, &self.change)?;
 
         // An approved plan can still be rejected, which withdraws the approval.
         let can_decide = operation.awaits
@@ -90,7 +90,7 @@ fn print_plan(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress
     }
     console.note(&format!("items: {}", command!("audit show {id}")));
 
-    repeat_warnings(context, &recorded::options(&operation.parameters)?);
+    repeat_warnings(context, &recorded::parse_options(&operation.parameters)?);
     Ok(())
 }
 

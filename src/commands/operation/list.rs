@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use crate::commands::audit::list::operations;
+use crate::commands::audit::list::list_operations_in_states;
 use crate::error::{ExitStatus, Result};
 use crate::reporting::listing::PageArgs;
 use crate::session::context::Context;
@@ -25,6 +25,6 @@ impl OperationListArgs {
                 .map(str::to_owned)
                 .to_vec()
         };
-        operations(context, states, &self.page).await
+        list_operations_in_states(context, states, &self.page).await
     }
 }

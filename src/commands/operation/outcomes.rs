@@ -87,7 +87,7 @@ pub async fn report(
     context.store.narrow_to_service(&operation.service)?;
     let items = context
         .store
-        .read(async |tx| outcomes::item_fates(tx, id, None).await)
+        .read(async |tx| outcomes::fetch_item_fates(tx, id, None).await)
         .await?;
     context.adopt_server_clock();
 
@@ -106,7 +106,7 @@ pub async fn report(
     context.console.emit(&KIND, &groups, None, &summary)?;
     context.console.note(&note);
     if let Some(group) = groups.iter().find(|group| group.first.fate.failed_again()) {
-        context.next_step("see the first failure", &details_command(&group.first));
+        context.suggest_next_step("see the first failure", &details_command(&group.first));
     }
     if any_maybe_deleted {
         context.console.note(

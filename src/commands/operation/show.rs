@@ -18,8 +18,8 @@ use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::reporting::next_steps;
 use crate::session::context::Context;
-use crate::store::operator::bulk::{OperationProgress, operation};
-use crate::store::operator::outcomes::item_fates;
+use crate::store::operator::bulk::{self, OperationProgress};
+use crate::store::operator::outcomes::fetch_item_fates;
 use crate::store::operator::{requests, retention};
 
 #[derive(Args, Clone, Debug)]
@@ -79,13 +79,13 @@ impl OperationShowArgs {
             "{action}, {state}; planned {planned_ago} by {actor} (role {database_role}): {reason}"
         ));
 
-        if let Some(approval) = approver::approval_status(operation, context.now()) {
+        if let Some(approval) = approver::describe_approval_status(operation, context.now()) {
             context.console.note(&approval);
         }
 
         let pruned = context
             .store
-            .read_bare(async |tx| retention::pruned(tx, self.id).await)
+            .read_without_service(async |tx| retention::fetch_prune_summary(tx, self.id).await)
             .await?;
         if let Some(pruned) = pruned {
             let items = counted(pruned.images, "item", "items");
@@ -121,7 +121,7 @@ async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operati
     let items = context
         .store
         .read_service(&operation.service, async |tx| {
-            item_fates(tx, id, None).await
+            fetch_item_fates(tx, id, None).await
         })
         .await;
 
@@ -208,7 +208,7 @@ pub(in crate::commands) async fn fetch_operation(
 ) -> Result<OperationProgress> {
     let progress = context
         .store
-        .read_bare(async |tx| operation(tx, id).await)
+        .read_without_service(async |tx| bulk::fetch_operation(tx, id).await)
         .await?;
     context.adopt_server_clock();
 
@@ -226,7 +226,7 @@ pub(in crate::commands) async fn fetch_operation(
 
     let request = context
         .store
-        .read_bare(async |tx| requests::status(tx, id).await)
+        .read_without_service(async |tx| requests::fetch_status(tx, id).await)
         .await
         .ok()
         .flatten();

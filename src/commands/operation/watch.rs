@@ -14,7 +14,7 @@ use crate::base::time_input::parse_duration;
 use crate::domain::outcome::MessageFate;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
-use crate::store::operator::outcomes::{ItemFate, item_fates};
+use crate::store::operator::outcomes::{ItemFate, fetch_item_fates};
 
 const DEFAULT_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -54,7 +54,7 @@ impl OperationWatchArgs {
             context.store.narrow_to_service(&operation.service)?;
             let items = context
                 .store
-                .read(async |tx| item_fates(tx, id, None).await)
+                .read(async |tx| fetch_item_fates(tx, id, None).await)
                 .await?;
 
             if !operation.is_open() && !items.iter().any(|item| self.should_wait_for(item.fate)) {

@@ -5,7 +5,7 @@ mod report;
 mod screen;
 
 pub use report::KIND;
-pub(super) use screen::{live_instances, table};
+pub(super) use screen::{describe_live_instances, render_work_table};
 
 use clap::Args;
 
@@ -44,7 +44,7 @@ impl OverviewArgs {
         context.console.layout().select_columns(&KIND)?;
         let options = CheckOptions {
             dead_letters_by_hour: true,
-            ..ServiceVitals::options(context, self.min_attempts)
+            ..ServiceVitals::check_options(context, self.min_attempts)
         };
         let services = ServiceVitals::fetch(&mut context.store, &options).await?;
         context.adopt_server_clock();
@@ -57,7 +57,7 @@ impl OverviewArgs {
         }
 
         let layout = context.console.layout();
-        if layout.is_for_people() && !layout.wide && layout.columns.is_none() {
+        if layout.is_human_readable() && !layout.wide && layout.columns.is_none() {
             // Don't repeat in a note what the screen already says.
             for on_screen in services.iter().filter_map(starvation_note) {
                 notes.retain(|note| *note != on_screen);
@@ -70,7 +70,7 @@ impl OverviewArgs {
         for note in &notes {
             context.console.note(note);
         }
-        Ok(ServiceVitals::status(&services))
+        Ok(ServiceVitals::exit_status(&services))
     }
 }
 

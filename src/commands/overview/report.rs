@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::base::instant::Instant;
 use crate::commands::stream::blocked::{SURVEY_FIELDS, survey_fields};
 use crate::domain::diagnosis::{LaneSurvey, SurveyScope, WaitCause};
-use crate::domain::tables::{WorkTable, table_name};
+use crate::domain::tables::{WorkTable, short_table_name};
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
 use crate::health::attention;
@@ -45,16 +45,18 @@ pub(super) fn print(context: &mut Context<'_>, services: &[ServiceVitals]) -> Re
 
 fn describe_verdict(service: &ServiceVitals) -> Option<String> {
     let standstill = match &service.circumstances {
-        Some(circumstances) if service.instances().is_some() => circumstances.standstill(),
+        Some(circumstances) if service.instance_counts().is_some() => {
+            circumstances.standstill_reason()
+        }
         _ => Some("the instances are unknown"),
     };
-    Some(service.survey()?.sentence(standstill, SurveyScope::All))
+    Some(service.survey()?.summary(standstill, SurveyScope::All))
 }
 
 fn work_table_rows(service: &ServiceVitals) -> Option<NestedRows> {
     let row = |table: WorkTable| OverviewTableRow {
         table,
-        counts: service.table(table),
+        counts: service.table_counts(table),
         survey: service
             .streams
             .as_ref()
@@ -63,7 +65,7 @@ fn work_table_rows(service: &ServiceVitals) -> Option<NestedRows> {
     };
 
     service
-        .states
+        .work_counts
         .is_some()
         .then(|| NestedRows::new(WORK_TABLE_COLUMNS, WorkTable::ALL.map(row)))
 }
@@ -92,7 +94,7 @@ struct OverviewTableRow {
 
 impl OverviewTableRow {
     fn count(&self, state: WorkState) -> Option<i64> {
-        Some(self.counts?.rows(state))
+        Some(self.counts?.count_in(state))
     }
 
     /// Counts coalescing rows, which only the outbox has.
@@ -194,7 +196,7 @@ const STREAM_COLUMNS: &[Field<DiagnosedLane>] = &[
     Column::new("stream_id", "the stream; null if the row has none")
         .with_cell(|row| row.lane.stream_id().into()),
     Column::new("table", "the work table: outbox, inbox or perspective")
-        .with_cell(|row| table_name(&row.lane.position.table).into()),
+        .with_cell(|row| short_table_name(&row.lane.position.table).into()),
     Column::new(
         "perspective_name",
         "which perspective, for perspective events",
@@ -210,7 +212,7 @@ const STREAM_COLUMNS: &[Field<DiagnosedLane>] = &[
         "whether the head is stuck until someone intervenes",
     )
     .low_priority()
-    .with_cell(|row| row.cause.as_ref().map(WaitCause::stalls).into()),
+    .with_cell(|row| row.cause.as_ref().map(WaitCause::is_stalled).into()),
     Column::new("since", "when the head was stored")
         .with_cell(|row| row.lane.position.since.into()),
     Column::new(
@@ -225,7 +227,7 @@ const STREAM_COLUMNS: &[Field<DiagnosedLane>] = &[
         "unprocessed rows behind the head; null if it blocks none",
     )
     .align_right()
-    .with_cell(|row| row.lane.followers.into()),
+    .with_cell(|row| row.lane.follower_count.into()),
     Column::new("oldest_follower_at", "when the oldest of them was stored")
         .low_priority()
         .with_cell(|row| row.lane.oldest_follower_at.into()),
@@ -249,14 +251,14 @@ pub static KIND: ReportKind<ServiceVitals> = ReportKind {
             "instances_live",
             "instances that the service considers live",
         )
-        .with_cell(|vitals| vitals.instances().map(|(live, _)| live).into()),
+        .with_cell(|vitals| vitals.instance_counts().map(|(live, _)| live).into()),
         Column::new(
             "instances_gone",
             "registered instances that are no longer live",
         )
-        .with_cell(|vitals| vitals.instances().map(|(_, gone)| gone).into()),
+        .with_cell(|vitals| vitals.instance_counts().map(|(_, gone)| gone).into()),
         Column::new("last_heartbeat_at", "time of the latest instance heartbeat")
-            .with_cell(|vitals| vitals.last_heartbeat().into()),
+            .with_cell(|vitals| vitals.last_heartbeat_at().into()),
         Column::new(
             "blocked_streams",
             "stream heads that block later rows, counted per table and perspective; excludes rows \
@@ -275,7 +277,7 @@ pub static KIND: ReportKind<ServiceVitals> = ReportKind {
             &attention::COLUMNS,
         )
         .with_label("Needs attention")
-        .with_cell(|vitals| attention::rows(&vitals.findings).into()),
+        .with_cell(|vitals| attention::to_rows(&vitals.check_results).into()),
         Column::nested(
             "tables",
             "the work tables; null if they could not be read",
@@ -297,10 +299,14 @@ pub static KIND: ReportKind<ServiceVitals> = ReportKind {
         Column::nested(
             "on_hold",
             "dead letters held by operators, and acknowledged checks",
-            &attention::POSTPONED,
+            &attention::POSTPONED_COLUMNS,
         )
         .with_cell(|vitals| {
-            NestedRows::new(attention::POSTPONED, attention::postponed(vitals)).into()
+            NestedRows::new(
+                attention::POSTPONED_COLUMNS,
+                attention::list_postponed(vitals),
+            )
+            .into()
         }),
     ],
     id: "service",

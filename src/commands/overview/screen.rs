@@ -5,14 +5,16 @@ use anstyle::{AnsiColor, Style};
 use unicode_width::UnicodeWidthStr;
 use uuid::Uuid;
 
-use crate::base::duration::coarse;
+use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::base::text::{counted, escape_terminal, truncate_width};
 use crate::domain::check::CheckState;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::health::CheckResult;
-use crate::health::attention::{automatic, needs, not_applicable, postponed, unknown};
+use crate::health::attention::{
+    describe_automatic_retries, inapplicable_results, list_items, list_postponed, unknown_results,
+};
 use crate::health::vitals::ServiceVitals;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{Layout, sparkline, wrap};
@@ -42,8 +44,8 @@ fn render_top(service: &ServiceVitals, database: &str, layout: &Layout) -> Overv
         width: layout.width.unwrap_or(DEFAULT_WIDTH),
         colour: layout.colour,
     };
-    let problems = needs(&service.findings);
-    let on_hold = postponed(service);
+    let problems = list_items(&service.check_results);
+    let on_hold = list_postponed(service);
 
     let verdict = if !problems.is_empty() {
         ""
@@ -58,7 +60,7 @@ fn render_top(service: &ServiceVitals, database: &str, layout: &Layout) -> Overv
         &format!("{} on {database}{verdict}", service.service),
         &describe_instances(service, layout),
     );
-    if let Some(standby) = service.standby()
+    if let Some(standby) = service.standby_result()
         && standby.effective_state() == CheckState::Ok
     {
         screen.write_line(DIMMED, &standby.message);
@@ -66,7 +68,7 @@ fn render_top(service: &ServiceVitals, database: &str, layout: &Layout) -> Overv
 
     let mut attention = Vec::from_iter(starved_inbox_line(service));
     for problem in problems {
-        let style = match problem.finding.state {
+        let style = match problem.result.state {
             CheckState::Critical => URGENT,
             _ => WARNING,
         };
@@ -87,7 +89,7 @@ fn render_top(service: &ServiceVitals, database: &str, layout: &Layout) -> Overv
     screen.write_section(
         WARNING,
         "UNKNOWN",
-        lines_for_checks_without_result(unknown(&service.findings)),
+        lines_for_checks_without_result(unknown_results(&service.check_results)),
     );
 
     let on_hold = on_hold.into_iter().map(|item| SectionLine {
@@ -111,10 +113,10 @@ pub(super) fn render_full(service: &ServiceVitals, database: &str, layout: &Layo
     screen.write_section(
         DIMMED,
         "NOT AVAILABLE IN THIS DATABASE",
-        lines_for_checks_without_result(not_applicable(&service.findings)),
+        lines_for_checks_without_result(inapplicable_results(&service.check_results)),
     );
 
-    if let Some(automatic) = automatic(service) {
+    if let Some(automatic) = describe_automatic_retries(service) {
         screen.text.push('\n');
         for line in wrap(&format!("No action needed: {automatic}."), screen.width) {
             screen.write_line(DIMMED, &line);
@@ -123,7 +125,7 @@ pub(super) fn render_full(service: &ServiceVitals, database: &str, layout: &Layo
 
     // The problems must not scroll away, so leave out the figures if the prompt would not fit below
     // them.
-    let is_partial = !service.parts.is_empty();
+    let is_partial = !service.partial_tables.is_empty();
     let lines_below = if is_partial { 2 } else { 1 };
     let available_lines = layout
         .height
@@ -154,9 +156,9 @@ pub(super) fn render_full(service: &ServiceVitals, database: &str, layout: &Layo
 /// Returns the message that starves the inbox, but only if the `oldest` check reports a long wait.
 pub(super) fn starving_row(service: &ServiceVitals) -> Option<Uuid> {
     let starving_row = *service.circumstances.as_ref()?.starving_rows.first()?;
-    needs(&service.findings)
+    list_items(&service.check_results)
         .iter()
-        .any(|problem| problem.finding.name == "oldest")
+        .any(|problem| problem.result.name == "oldest")
         .then_some(starving_row)
 }
 
@@ -171,8 +173,8 @@ fn starved_inbox_line(service: &ServiceVitals) -> Option<SectionLine> {
     })
 }
 
-pub(in crate::commands) fn live_instances(service: &ServiceVitals) -> String {
-    let Some((live, gone)) = service.instances() else {
+pub(in crate::commands) fn describe_live_instances(service: &ServiceVitals) -> String {
+    let Some((live, gone)) = service.instance_counts() else {
         return "instances unknown".to_owned();
     };
 
@@ -185,9 +187,9 @@ pub(in crate::commands) fn live_instances(service: &ServiceVitals) -> String {
 }
 
 fn describe_instances(service: &ServiceVitals, layout: &Layout) -> String {
-    let mut text = live_instances(service);
-    if service.instances().is_some()
-        && let Some(last) = service.last_heartbeat()
+    let mut text = describe_live_instances(service);
+    if service.instance_counts().is_some()
+        && let Some(last) = service.last_heartbeat_at()
     {
         text.push_str(&format!(", last heartbeat {}", last.ago(layout.now)));
     }
@@ -306,7 +308,7 @@ impl OverviewScreen {
     }
 
     fn write_table(&mut self, service: &ServiceVitals, layout: &Layout) {
-        let lines = table(service, layout.now);
+        let lines = render_work_table(service, layout.now);
         let Some((heading, rows)) = lines.split_first() else {
             return;
         };
@@ -326,13 +328,13 @@ impl OverviewScreen {
         let hours = totals.by_hour();
         let peak = hours.into_iter().max().unwrap_or_default();
         let last = totals
-            .last()
+            .newest_at()
             .map(|last| format!("last: {}", last.ago(layout.now)));
         let text = match (peak, last) {
             (_, None) => "No dead letters".to_owned(),
             (0, Some(last)) => format!("No dead letters in the last 24h ({last})"),
             // Draw no chart, because the hours that were not read would look quiet.
-            (_, Some(last)) if service.parts.contains(&TablePart::DeadLetters) => {
+            (_, Some(last)) if service.partial_tables.contains(&TablePart::DeadLetters) => {
                 format!(
                     "At least {} dead letters in the last 24h ({last})",
                     hours.iter().sum::<i64>()
@@ -354,8 +356,8 @@ const HEADINGS: [&str; 6] = [
 ];
 
 /// Renders the table of work rows as lines, starting with the heading.
-pub(in crate::commands) fn table(service: &ServiceVitals, now: Instant) -> Vec<String> {
-    if service.states.is_none() {
+pub(in crate::commands) fn render_work_table(service: &ServiceVitals, now: Instant) -> Vec<String> {
+    if service.work_counts.is_none() {
         return Vec::new();
     }
 
@@ -391,7 +393,8 @@ fn table_cells(
     table: WorkTable,
     now: Instant,
 ) -> [String; HEADINGS.len()] {
-    let is_partial = table == WorkTable::Outbox && service.parts.contains(&TablePart::Outbox);
+    let is_partial =
+        table == WorkTable::Outbox && service.partial_tables.contains(&TablePart::Outbox);
     let suffix = if is_partial { "+" } else { "" };
     let count = |count: Option<i64>| format!("{}{suffix}", count.unwrap_or_default());
 
@@ -399,17 +402,17 @@ fn table_cells(
         .oldest_waiting(table)
         .and_then(|oldest| now.since(oldest));
     let oldest = match age {
-        Some(age) => format!("{}{suffix}", coarse(age)),
+        Some(age) => format!("{}{suffix}", format_coarse(age)),
         None if is_partial => "?".to_owned(),
         None => "-".to_owned(),
     };
 
     [
-        count(service.rows(table, WorkState::Waiting)),
-        count(service.rows(table, WorkState::Leased)),
-        count(service.rows(table, WorkState::Retrying)),
-        count(service.rows(table, WorkState::Parked)),
-        count(service.poison(table)),
+        count(service.row_count(table, WorkState::Waiting)),
+        count(service.row_count(table, WorkState::Leased)),
+        count(service.row_count(table, WorkState::Retrying)),
+        count(service.row_count(table, WorkState::Parked)),
+        count(service.poison_count(table)),
         oldest,
     ]
 }

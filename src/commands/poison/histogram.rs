@@ -3,8 +3,8 @@
 use clap::{Args, ValueEnum};
 
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::histogram::{HistogramBuilder, HistogramGroup, HistogramOrder, age_name};
-use crate::domain::signature::{normalized, signature};
+use crate::domain::histogram::{HistogramBuilder, HistogramGroup, HistogramOrder, age_bucket_name};
+use crate::domain::signature::{normalize_error, signature};
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::WorkFilterArgs;
@@ -83,7 +83,7 @@ impl PoisonGroupBy {
         match self {
             Self::Attempts => HistogramOrder::Ascending,
             Self::Age => HistogramOrder::Descending,
-            _ => HistogramOrder::MostFirst,
+            _ => HistogramOrder::LargestFirst,
         }
     }
 
@@ -95,7 +95,7 @@ impl PoisonGroupBy {
                 .map_or(key, |number| FailureReason::from_i32(number).to_string()),
             Self::Age => key
                 .parse()
-                .map_or(key, |bucket| age_name(bucket).to_owned()),
+                .map_or(key, |bucket| age_bucket_name(bucket).to_owned()),
             Self::Table => {
                 WorkTable::from_wh_name(&key).map_or(key, |table| table.name().to_owned())
             }
@@ -119,7 +119,7 @@ impl PoisonHistogramArgs {
             flag: group_by.flag(),
         };
 
-        let filter = self.filter.filter(&context.settings)?;
+        let filter = self.filter.into_filter(&context.settings)?;
         let limit = self.groups.limit as usize;
         let histograms = context
             .store
@@ -155,7 +155,7 @@ fn to_histogram_group(counted: FailedRowCount, group_by: PoisonGroupBy) -> Histo
             let key = error
                 .and_then(signature)
                 .map(|signature| signature.to_string());
-            let example = error.map(normalized).filter(|text| !text.is_empty());
+            let example = error.map(normalize_error).filter(|text| !text.is_empty());
             (key, example)
         }
         _ => (counted.key, None),
@@ -172,4 +172,4 @@ fn to_histogram_group(counted: FailedRowCount, group_by: PoisonGroupBy) -> Histo
 }
 
 pub static KIND: ReportKind<InService<HistogramBar>> =
-    histogram::kind("poison-histogram", "A group of failed work rows");
+    histogram::report_kind("poison-histogram", "A group of failed work rows");

@@ -11,7 +11,7 @@ use uuid::Uuid;
 use crate::base::cursor::CursorKey;
 use crate::base::instant::Instant;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, time_until_dead_lettered};
-use crate::domain::diagnosis::cause;
+use crate::domain::diagnosis::diagnose_row;
 use crate::domain::filter::WorkFilter;
 use crate::domain::sort_order::{CandidateOrder, TimeOrder, TimePosition};
 use crate::domain::tables::WorkTable;
@@ -72,10 +72,10 @@ pub struct PoisonListArgs {
 
 impl PoisonListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        self.filter.messages.warn_of_empty_text(context.console);
+        self.filter.messages.warn_about_empty_text(context.console);
 
         let mut promote_flags = self.filter.format_flags(&[]);
-        let mut filter = self.filter.filter(&context.settings)?;
+        let mut filter = self.filter.into_filter(&context.settings)?;
 
         // Earlier failures of the same message count too, so `--by-signature` sets no minimum of
         // attempts.
@@ -85,13 +85,13 @@ impl PoisonListArgs {
             if filter.messages.error_contains.is_empty() {
                 filter.messages.error_contains.push(String::new());
             }
-        } else if !filter.messages.counts_attempts() {
-            filter.messages.attempts.least = Some(DEFAULT_MAX_ATTEMPTS);
+        } else if !filter.messages.has_attempt_conditions() {
+            filter.messages.attempts.min = Some(DEFAULT_MAX_ATTEMPTS);
             promote_flags.push_str(&format!(" --min-attempts {DEFAULT_MAX_ATTEMPTS}"));
         }
 
         // With a minimum of zero, the list has healthy messages too.
-        let can_promote_all = !self.by_signature && filter.messages.attempts.least > Some(0);
+        let can_promote_all = !self.by_signature && filter.messages.attempts.min > Some(0);
         let mut list = PoisonListing {
             promote_flags: can_promote_all.then_some(promote_flags),
             filter,
@@ -190,13 +190,13 @@ impl PoisonCursor {
             tries,
             created_at,
             message_id,
-            inclusive: inclusive_tables,
+            inclusive_tables,
         }
     }
 }
 
 impl CursorKey for PoisonCursor {
-    fn parts(&self) -> Vec<String> {
+    fn to_parts(&self) -> Vec<String> {
         let mut parts = Vec::new();
         let table = match self {
             Self::Attempts {
@@ -205,11 +205,11 @@ impl CursorKey for PoisonCursor {
                 table,
             } => {
                 parts.push(tries.0.to_string());
-                parts.extend(position.parts());
+                parts.extend(position.to_parts());
                 table
             }
             Self::Time { position, table } => {
-                parts.extend(position.parts());
+                parts.extend(position.to_parts());
                 table
             }
         };
@@ -243,7 +243,7 @@ impl listing::PagedList for PoisonListing {
         &KIND
     }
 
-    async fn page(
+    async fn fetch_page(
         &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<PoisonCursor>>,
@@ -254,10 +254,10 @@ impl listing::PagedList for PoisonListing {
         // is then faster to filter by signature and verdict before paging.
         let messages = &self.filter.messages;
         let judged = messages.has_client_side_conditions()
-            && messages.attempts.least.is_none_or(|least| least == 0);
+            && messages.attempts.min.is_none_or(|least| least == 0);
         let candidates = PoisonSelection {
             filter: &self.filter,
-            judged,
+            judge_up_front: judged,
             order: self.order,
         };
         let start = after.map(|PageStart { key, inclusive }| key.to_page_start(*inclusive));
@@ -267,7 +267,7 @@ impl listing::PagedList for PoisonListing {
 
         let now = tx.now();
         let stalled = read_stalled_rows(tx, &rows).await?;
-        let has_dead_letters = tx.capabilities().dead_letters();
+        let has_dead_letters = tx.capabilities().has_dead_letters();
         let readable: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
         let needs_verdicts = columns.needs(ColumnLookup::Verdict)
             || !messages.verdicts.is_empty()
@@ -299,13 +299,13 @@ impl listing::PagedList for PoisonListing {
         Ok(page)
     }
 
-    fn keep(&self, (_, candidate): &Self::Row) -> bool {
+    fn matches_filter(&self, (_, candidate): &Self::Row) -> bool {
         match candidate {
             DecodedRow::Read(PoisonRow { work, judged, .. }) => {
                 self.filter
                     .messages
                     .admits(work.error.as_deref(), judged.judgement.as_ref())
-                    && (!self.by_signature || judged.repeats)
+                    && (!self.by_signature || judged.is_repeating)
             }
             DecodedRow::Unreadable(_) => {
                 !self.filter.messages.has_client_side_conditions() && !self.by_signature
@@ -317,7 +317,7 @@ impl listing::PagedList for PoisonListing {
         PoisonCursor::new(key, self.order)
     }
 
-    fn in_order(&self, cursor: &PoisonCursor) -> bool {
+    fn matches_sort_order(&self, cursor: &PoisonCursor) -> bool {
         cursor.order() == self.order
     }
 
@@ -354,7 +354,7 @@ impl listing::PagedList for PoisonListing {
         self.filter.messages.note_when_nothing_found()
     }
 
-    fn line(&self, (_, candidate): Self::Row) -> DecodedRow<PoisonRow> {
+    fn to_line(&self, (_, candidate): Self::Row) -> DecodedRow<PoisonRow> {
         candidate
     }
 }
@@ -377,11 +377,11 @@ async fn read_stalled_rows(
         return Ok(BTreeSet::new());
     }
 
-    let circumstances = streams::circumstances(tx).await?;
+    let circumstances = streams::fetch_circumstances(tx).await?;
     let mut stalled = BTreeSet::new();
-    for (key, facts) in streams::rows_with_context(tx, &waiting_ids, None).await? {
+    for (key, facts) in streams::fetch_rows_with_context(tx, &waiting_ids, None).await? {
         if let DecodedRow::Read(facts) = facts
-            && cause(&facts, &circumstances).stalls()
+            && diagnose_row(&facts, &circumstances).is_stalled()
         {
             stalled.insert(key);
         }
@@ -400,7 +400,7 @@ fn time_to_dead_letter(row: &WorkRow, max_attempts: i32, now: Instant) -> Option
         WorkState::Waiting | WorkState::Retrying | WorkState::Scheduled => {
             time_until_dead_lettered(
                 row.table,
-                row.counter(),
+                row.retry_counter(),
                 row.tries(),
                 max_attempts,
                 row.scheduled_for,
@@ -525,7 +525,7 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
             .wide_only()
             .with_cell(|row| row.work.lease_expiry.into()),
         Column::new("at_most_once", "the at-most-once schedule it belongs to")
-            .with_cell(|row| row.work.at_most_once.clone().into()),
+            .with_cell(|row| row.work.at_most_once_schedule.clone().into()),
         VERDICT.with_cell(|row| verdict_cell(row.judged.judgement.as_ref())),
         RULE.with_cell(|row| rule_cell(row.judged.judgement.as_ref())),
         ATTEMPTS_USED_UP.with_cell(|row| attempts_used_up_cell(row.judged.judgement.as_ref())),

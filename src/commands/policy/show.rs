@@ -15,7 +15,7 @@ impl PolicyShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let rules = context
             .store
-            .read_bare(async |tx| approvals::rules(tx).await)
+            .read_without_service(async |tx| approvals::list_rules(tx).await)
             .await?;
         let status = context.emit(&KIND, &rules, &Summary::new())?;
 
@@ -27,8 +27,8 @@ impl PolicyShowArgs {
             "A rule for `look` doesn't require approval. It records payload views over the limit \
              in the audit log.",
         );
-        context.next_step("list pending approvals", &command!("operation list"));
-        context.next_step("change a rule", &command!("policy set replay --over 1000"));
+        context.suggest_next_step("list pending approvals", &command!("operation list"));
+        context.suggest_next_step("change a rule", &command!("policy set replay --over 1000"));
         Ok(status)
     }
 }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::ReconcileLimits;
 use crate::base::instant::Instant;
-use crate::commands::invariant::check::violations;
+use crate::commands::invariant::check::check_and_record;
 use crate::domain::change::ItemResult;
 use crate::domain::invariant::{InvariantSeverity, RepairPolicy, Violation};
 use crate::domain::saga::ledger::{self, LedgerDifference, ProviderLedger};
@@ -55,17 +55,17 @@ pub struct SagaCase {
     pub saga_id: String,
     /// The saga, or `None` if no saga has this id.
     pub saga: Option<Saga>,
-    pub standing: Option<SagaStatus>,
+    pub status: Option<SagaStatus>,
     pub problems: Vec<SagaProblem>,
     /// When the saga passed its deadline plus the settle time, if it has.
-    pub overdue: Option<Instant>,
+    pub overdue_since: Option<Instant>,
     pub open_repair: Option<RecordedRepair>,
     /// The participants' answers to the probes.
     pub answers: Vec<ParticipantAnswer>,
     /// The proposed action, or `None` until the saga has been probed.
     pub proposal: Option<RepairProposal>,
     /// The outcome of the repair, if this run attempted one.
-    pub repaired: Option<RepairReport>,
+    pub repair_report: Option<RepairReport>,
 }
 
 impl SagaCase {
@@ -91,7 +91,7 @@ impl SagaCase {
     }
 
     /// Whether a new repair is proposed.
-    pub fn is_repair(&self) -> bool {
+    pub fn has_proposed_repair(&self) -> bool {
         matches!(
             self.proposal,
             Some(RepairProposal::Make(_) | RepairProposal::NotUndone)
@@ -102,11 +102,11 @@ impl SagaCase {
     ///
     /// Either the participants can tell how it ended, or it was interrupted before its effect and
     /// can be made or abandoned.
-    pub fn resumable(&self) -> Option<&RecordedRepair> {
+    pub fn resumable_repair(&self) -> Option<&RecordedRepair> {
         self.open_repair.as_ref().filter(|open_repair| {
             matches!(
-                open_repair.next(),
-                NextRepairStep::Ask | NextRepairStep::Make
+                open_repair.next_step(),
+                NextRepairStep::Probe | NextRepairStep::Retry
             )
         })
     }
@@ -118,7 +118,7 @@ impl SagaCase {
             .map(|problem| problem.urgency)
             .min()
             .unwrap_or(Urgency::Late);
-        if self.resumable().is_some() {
+        if self.resumable_repair().is_some() {
             most_urgent.min(Urgency::Inconsistent)
         } else {
             most_urgent
@@ -130,31 +130,31 @@ impl SagaCase {
             let repair = open_repair.repair;
             let state = open_repair.state.name();
             let invariant = &open_repair.invariant;
-            match open_repair.next() {
-                NextRepairStep::Ask => {
+            match open_repair.next_step() {
+                NextRepairStep::Probe => {
                     return RepairProposal::Wait(format!("{repair} for {invariant} is {state}"));
                 }
                 NextRepairStep::Human => {
                     let why = open_repair.why.as_deref().unwrap_or("it failed");
                     return RepairProposal::Human(format!(
                         "{state}: {why}; remaining: {}",
-                        open_repair.remains.join(", ")
+                        open_repair.remaining.join(", ")
                     ));
                 }
-                NextRepairStep::Make if self.problems.is_empty() => {
+                NextRepairStep::Retry if self.problems.is_empty() => {
                     return RepairProposal::Wait(format!(
                         "{repair} for {invariant} was interrupted before it took effect, \
      and the saga has no problems now"
                     ));
                 }
-                NextRepairStep::Make | NextRepairStep::Nothing => {}
+                NextRepairStep::Retry | NextRepairStep::Nothing => {}
             }
         }
 
         let Some(saga) = &self.saga else {
             return RepairProposal::Human("saga not found".to_owned());
         };
-        let is_overdue = self.overdue.is_some();
+        let is_overdue = self.overdue_since.is_some();
         definition.propose(
             self.policy(),
             definition.status(saga),
@@ -171,15 +171,15 @@ pub(super) struct Reconciliation {
     /// then the longest overdue.
     pub cases: Vec<SagaCase>,
     /// The number of cases beyond the limit.
-    pub left_out: u64,
+    pub over_limit_count: u64,
     /// Sagas that have no id, or that may or may not be overdue.
-    pub unknown: u64,
+    pub overdue_unknown_count: u64,
     /// Sagas that could not be compared with the ledger.
-    pub uncompared: u64,
+    pub uncompared_count: u64,
     /// Sagas that differ from the ledger, but changed after it was made.
-    pub not_yet_reported: u64,
+    pub not_yet_reported_count: u64,
     /// Invariants that could not be checked, and why.
-    pub unchecked: Vec<(String, Error)>,
+    pub unchecked_invariants: Vec<(String, Error)>,
 }
 
 /// The state of a single pass over all sagas.
@@ -217,7 +217,7 @@ impl<'s> SagaScan<'s> {
             .store
             .read(async |tx| {
                 let now = fixed_now.unwrap_or(tx.now());
-                sagas::each(tx, definition, |saga| scan.add(saga, now)).await
+                sagas::for_each(tx, definition, |saga| scan.add(saga, now)).await
             })
             .await?;
 
@@ -231,14 +231,14 @@ impl<'s> SagaScan<'s> {
         let definition = self.definition;
         // A saga without an id cannot be probed.
         if saga.saga_id.is_empty() {
-            self.reconciliation.unknown += 1;
+            self.reconciliation.overdue_unknown_count += 1;
             return;
         }
 
         if definition.is_overdue_unknown(&saga, now) {
-            self.reconciliation.unknown += 1;
+            self.reconciliation.overdue_unknown_count += 1;
         }
-        let overdue = definition.overdue(&saga, now);
+        let overdue = definition.overdue_since(&saga, now);
         if let Some(since) = overdue {
             let details = json!({
                 "state": saga.state,
@@ -256,8 +256,8 @@ impl<'s> SagaScan<'s> {
             .as_mut()
             .and_then(|ledger| ledger.compare(definition, &saga));
         let differs_from_ledger = match comparison {
-            Some(comparison) if comparison.difference == LedgerDifference::NotYetReported => {
-                self.reconciliation.not_yet_reported += 1;
+            Some(comparison) if comparison.kind == LedgerDifference::NotYetReported => {
+                self.reconciliation.not_yet_reported_count += 1;
                 false
             }
             Some(comparison) => {
@@ -271,7 +271,7 @@ impl<'s> SagaScan<'s> {
             let saga_id = saga.saga_id.clone();
             let case = SagaCase {
                 saga: Some(saga),
-                overdue,
+                overdue_since: overdue,
                 ..SagaCase::default()
             };
             self.sagas.insert(saga_id, case);
@@ -280,10 +280,10 @@ impl<'s> SagaScan<'s> {
 
     /// Adds the payments that matched no saga.
     fn add_orphans(&mut self, ledger: ProviderLedger) -> Result<()> {
-        self.reconciliation.uncompared = ledger.uncompared;
+        self.reconciliation.uncompared_count = ledger.uncompared_count;
 
         let name = ledger.name.clone();
-        let orphans = ledger.orphans().map_err(|why| {
+        let orphans = ledger.into_orphans().map_err(|why| {
             Error::usage(format!("{name}: {why}"))
                 .hint("nothing was changed, and findings were not updated")
         })?;
@@ -294,7 +294,7 @@ impl<'s> SagaScan<'s> {
     }
 
     fn add_difference(&mut self, saga_id: &str, comparison: ledger::SagaDifference) {
-        let name = comparison.difference.name();
+        let name = comparison.kind.name();
         let expected = comparison.expected;
         let reported = comparison.reported;
         let description = format!("{name}: reported {reported}, expected {expected}");
@@ -348,7 +348,13 @@ pub(super) async fn find(
         problems.extend(differences);
     }
     problems.extend(
-        check_invariants(context, definition, service, &mut reconciliation.unchecked).await?,
+        check_invariants(
+            context,
+            definition,
+            service,
+            &mut reconciliation.unchecked_invariants,
+        )
+        .await?,
     );
 
     let mut cases: BTreeMap<String, SagaCase> = BTreeMap::new();
@@ -361,7 +367,7 @@ pub(super) async fn find(
     }
     add_repairs_and_sagas(context, definition, &mut cases).await?;
 
-    reconciliation.left_out = cases.len().saturating_sub(limit) as u64;
+    reconciliation.over_limit_count = cases.len().saturating_sub(limit) as u64;
     reconciliation.cases = into_sorted_cases(definition, cases);
     reconciliation.cases.truncate(limit);
     Ok(reconciliation)
@@ -376,13 +382,13 @@ fn into_sorted_cases(
         .into_iter()
         .map(|(saga_id, case)| SagaCase {
             saga_id,
-            standing: case.saga.as_ref().map(|saga| definition.status(saga)),
+            status: case.saga.as_ref().map(|saga| definition.status(saga)),
             ..case
         })
         .collect();
 
     cases.sort_by_key(|case| {
-        let overdue = case.overdue.unwrap_or(Instant::NegInfinity);
+        let overdue = case.overdue_since.unwrap_or(Instant::NegInfinity);
         (case.urgency(), overdue, case.saga_id.clone())
     });
     cases
@@ -423,7 +429,7 @@ async fn record_findings(
     let mut problems = Vec::new();
     for violation in unresolved {
         let problem = SagaProblem {
-            invariant: definition.own_invariant(check),
+            invariant: definition.built_in_invariant_name(check),
             policy,
             description: descriptions
                 .get(&violation.key)
@@ -466,7 +472,7 @@ async fn check_invariants(
                 InvariantSeverity::Warning => Urgency::Inconsistent,
             },
         };
-        match violations(context, invariant, service).await? {
+        match check_and_record(context, invariant, service).await? {
             Ok(violations) => {
                 for violation in violations {
                     problems.push((violation, problem.clone()));
@@ -487,7 +493,7 @@ async fn add_repairs_and_sagas(
 ) -> Result<()> {
     let open_repairs = context
         .store
-        .read(async |tx| repairs::for_sagas(tx, &definition.name, None).await)
+        .read(async |tx| repairs::fetch_for_sagas(tx, &definition.name, None).await)
         .await?;
     for open_repair in open_repairs {
         let case = cases.entry(open_repair.saga_id.clone()).or_default();
@@ -517,7 +523,7 @@ impl Reconciliation {
     pub(super) fn any_repaired(&self) -> bool {
         self.cases
             .iter()
-            .filter_map(|case| case.repaired.as_ref())
+            .filter_map(|case| case.repair_report.as_ref())
             .any(|repaired| repaired.outcome.result == ItemResult::Done)
     }
 
@@ -536,7 +542,7 @@ impl Reconciliation {
         let mut remaining_probes = saga_count * probes_per_saga;
         let progress = context
             .console
-            .progress("probing participants", Some(remaining_probes));
+            .start_progress("probing participants", Some(remaining_probes));
 
         for case in &mut self.cases {
             if limits.too_many_unanswered(*prober, remaining_probes) {
@@ -546,7 +552,7 @@ impl Reconciliation {
             if case.saga.is_some() {
                 case.answers = prober.probe_all(context, definition, &case.saga_id).await?;
                 remaining_probes -= probes_per_saga;
-                progress.add(probes_per_saga);
+                progress.advance(probes_per_saga);
             }
 
             case.proposal = Some(case.propose(definition));
@@ -555,7 +561,7 @@ impl Reconciliation {
         Ok(())
     }
 
-    pub(super) fn unprobed(&self) -> usize {
+    pub(super) fn unprobed_count(&self) -> usize {
         self.cases
             .iter()
             .filter(|case| case.proposal.is_none())

@@ -10,8 +10,8 @@ use crate::base::time_input::parse_time;
 use crate::domain::saga::ledger::ProviderLedger;
 use crate::error::{Error, Result};
 use crate::input::amounts::{AmountColumn, DecimalMark, parse};
-use crate::input::limits::LEDGER_ROW_BYTES;
-use crate::input::records::{RecordReader, error_at, unreadable};
+use crate::input::limits::MAX_LEDGER_ROW_BYTES;
+use crate::input::records::{RecordReader, error_at, read_error};
 use crate::input::table::TableHeader;
 use crate::input::unicode::utf8_reader;
 use crate::session::context::Context;
@@ -116,8 +116,8 @@ impl LedgerFlags {
     ) -> Result<Vec<LedgerLine>> {
         let source = File::open(path)
             .and_then(utf8_reader)
-            .map_err(|error| unreadable(file_name, error))?;
-        let mut records = RecordReader::new(file_name, source, LEDGER_ROW_BYTES)?;
+            .map_err(|error| read_error(file_name, error))?;
+        let mut records = RecordReader::new(file_name, source, MAX_LEDGER_ROW_BYTES)?;
 
         let mut required = vec![self.key.as_str(), self.amount.as_str()];
         required.extend(self.currency.as_deref());
@@ -132,7 +132,7 @@ impl LedgerFlags {
 
         let mut lines = Vec::new();
         while records.next_record()? {
-            let row = records.text().and_then(|text| header.fields(text));
+            let row = records.text().and_then(|text| header.parse_row(text));
             let Some(row) = row.map_err(|problem| records.error(None, &problem))? else {
                 continue;
             };

@@ -12,7 +12,7 @@ use self::cases::Reconciliation;
 use self::ledger::LedgerFlags;
 use crate::base::text::counted;
 use crate::changes::engine::bulk::pace::parse_percent;
-use crate::changes::{self, OneStepChange, PromptPolicy, check_expected, warn_of_unused};
+use crate::changes::{self, OneStepChange, PromptPolicy, check_expected, warn_about_unused_flags};
 use crate::commands::saga::sources::{SagaFlags, SagaSource};
 use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::saga::SagaDefinition;
@@ -24,7 +24,7 @@ use crate::sagas::{findings, repair};
 use crate::session::context::Context;
 use crate::session::single_run::SingleRunArgs;
 use crate::store::ReadTx;
-use crate::store::service::configured::query_failure;
+use crate::store::service::configured::explain_query_failure;
 
 const DEFAULT_MAX_UNKNOWN: &str = "10%";
 const DEFAULT_LIMIT: u32 = 500;
@@ -75,18 +75,19 @@ pub struct ReconcileArgs {
 #[derive(Clone, Copy, Debug)]
 struct ReconcileLimits {
     /// The maximum number of new repairs.
-    repairs: u64,
+    max_repairs: u64,
     /// The percentage of probes that may go unanswered.
-    unknown: u32,
+    max_unanswered_percent: u32,
     /// The maximum number of sagas to examine.
-    cases: usize,
+    max_cases: usize,
 }
 
 impl ReconcileLimits {
     /// Whether too many probes are unanswered to repair anything, even if the `remaining` ones all
     /// get answers.
     fn too_many_unanswered(self, prober: Prober, remaining: u64) -> bool {
-        prober.unknown * 100 > u64::from(self.unknown) * (prober.probes_run + remaining)
+        prober.unknown_count * 100
+            > u64::from(self.max_unanswered_percent) * (prober.probe_count + remaining)
     }
 }
 
@@ -103,18 +104,18 @@ enum RepairIntent {
 impl ReconcileArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definition = SagaFlags::from(self.name.as_str())
-            .definitions(context, Some(SagaSource::Configured))
+            .load_definitions(context, Some(SagaSource::Configured))
             .await?
             .swap_remove(0);
         let apply = self.apply && !self.change.dry_run;
         let reason = if apply {
-            Some(changes::reason(context, &self.change)?)
+            Some(changes::resolve_reason(context, &self.change)?)
         } else {
             None
         };
         // Reject unknown columns before doing any work.
         context.console.layout().select_columns(&report::KIND)?;
-        warn_of_unused(
+        warn_about_unused_flags(
             context.console,
             self.change.break_glass.then_some("--break-glass"),
             "on this command",
@@ -131,8 +132,9 @@ impl ReconcileArgs {
         };
 
         let limits = self.limits();
-        let mut result = cases::find(context, &definition, &service, ledger, limits.cases).await?;
-        if apply && let Some((invariant, error)) = result.unchecked.pop() {
+        let mut result =
+            cases::find(context, &definition, &service, ledger, limits.max_cases).await?;
+        if apply && let Some((invariant, error)) = result.unchecked_invariants.pop() {
             return Err(unchecked_invariant_error(&invariant, error));
         }
 
@@ -141,17 +143,21 @@ impl ReconcileArgs {
             .probe(context, &definition, &mut prober, limits)
             .await?;
         if limits.too_many_unanswered(prober, 0) {
-            report::report(context, &definition, &result, prober, RepairIntent::Refuse)?;
+            report::print(context, &definition, &result, prober, RepairIntent::Refuse)?;
             context
                 .console
                 .warn(&self.participant_down_warning(&result, prober));
             return Ok(ExitStatus::Failed);
         }
 
-        let proposed = result.cases.iter().filter(|case| case.is_repair()).count() as u64;
+        let proposed = result
+            .cases
+            .iter()
+            .filter(|case| case.has_proposed_repair())
+            .count() as u64;
         check_expected(proposed, self.change.expect)?;
         let Some(reason) = reason else {
-            return report::report(context, &definition, &result, prober, RepairIntent::Propose);
+            return report::print(context, &definition, &result, prober, RepairIntent::Propose);
         };
 
         OneStepChange::with_reason(context, ChangeAction::Reconcile, &reason, self.change.yes)?
@@ -160,7 +166,7 @@ impl ReconcileArgs {
             .prompt(PromptPolicy::OnTerminal)
             .approve(context)
             .await?;
-        repairs::make(
+        repairs::apply(
             context,
             &definition,
             &mut result,
@@ -175,21 +181,21 @@ impl ReconcileArgs {
         if result.any_repaired() {
             refresh_findings(context, &definition, &service).await;
         }
-        report::report(context, &definition, &result, prober, RepairIntent::Apply)
+        report::print(context, &definition, &result, prober, RepairIntent::Apply)
     }
 
     fn limits(&self) -> ReconcileLimits {
         ReconcileLimits {
-            repairs: self.max_repairs,
-            unknown: self.max_unknown,
-            cases: usize::try_from(self.limit).unwrap_or(usize::MAX),
+            max_repairs: self.max_repairs,
+            max_unanswered_percent: self.max_unknown,
+            max_cases: usize::try_from(self.limit).unwrap_or(usize::MAX),
         }
     }
 
     fn participant_down_warning(&self, result: &Reconciliation, prober: Prober) -> String {
         let Prober {
-            probes_run,
-            unknown,
+            probe_count: probes_run,
+            unknown_count: unknown,
             ..
         } = prober;
         let mut warning = format!(
@@ -198,7 +204,7 @@ impl ReconcileArgs {
             self.max_unknown
         );
 
-        let unprobed_count = result.unprobed();
+        let unprobed_count = result.unprobed_count();
         if unprobed_count > 0 {
             let sagas = counted(unprobed_count, "remaining saga was", "remaining sagas were");
             warning.push_str(&format!("; {sagas} not probed"));
@@ -220,7 +226,7 @@ fn require_service(tx: &ReadTx<'_>, apply: bool) -> Result<String> {
 
 fn unchecked_invariant_error(invariant: &str, error: Error) -> Error {
     let unknown = format!("which sagas violate {invariant}, which affects how they are repaired");
-    query_failure(error, &unknown, &format!("the invariant {invariant}"))
+    explain_query_failure(error, &unknown, &format!("the invariant {invariant}"))
 }
 
 /// Checks a kind of saga again after a repair, which closes the findings that no longer apply.
@@ -233,7 +239,7 @@ pub(super) async fn refresh_findings(
 ) {
     // Only the findings are needed, so there is no ledger and no case is kept.
     if let Err(error) = cases::find(context, definition, service, None, 0).await {
-        let cause = error.with_causes();
+        let cause = error.message_with_causes();
         context.console.warn(&format!(
             "findings for repaired sagas stay open until the next check: {cause}"
         ));
@@ -242,8 +248,8 @@ pub(super) async fn refresh_findings(
 
 /// Computes the exit status for these repair results. Skipping every repair counts as a partial
 /// success rather than as a conflict.
-fn status(results: &[ItemResult]) -> ExitStatus {
-    match repair::status(results) {
+fn exit_status(results: &[ItemResult]) -> ExitStatus {
+    match repair::exit_status(results) {
         ExitStatus::Conflict => ExitStatus::Partial,
         status => status,
     }

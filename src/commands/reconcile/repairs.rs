@@ -18,11 +18,11 @@ fn select_due_cases(reconciliation: &Reconciliation, limits: ReconcileLimits) ->
     let mut new_repair_count = 0;
     let mut due = Vec::new();
     for (index, case) in reconciliation.cases.iter().enumerate() {
-        let is_due = if case.is_repair() {
+        let is_due = if case.has_proposed_repair() {
             new_repair_count += 1;
-            new_repair_count <= limits.repairs
+            new_repair_count <= limits.max_repairs
         } else {
-            case.resumable().is_some()
+            case.resumable_repair().is_some()
         };
         if is_due {
             due.push(index);
@@ -31,7 +31,7 @@ fn select_due_cases(reconciliation: &Reconciliation, limits: ReconcileLimits) ->
     due
 }
 
-/// Describes the repairs that [`make`] would attempt, followed by those that exceed the limit.
+/// Describes the repairs that [`apply`] would attempt, followed by those that exceed the limit.
 pub(super) fn preview(
     definition: &SagaDefinition,
     reconciliation: &Reconciliation,
@@ -42,7 +42,7 @@ pub(super) fn preview(
     for &index in &due {
         let case = &reconciliation.cases[index];
         if let Some(task) = build_task(definition, case) {
-            let message = format!("{} ({})", task.repair, super::report::message(case));
+            let message = format!("{} ({})", task.repair, super::report::describe_case(case));
             outcomes.push(ItemOutcome::new(
                 &case.saga_id,
                 ItemResult::Pending,
@@ -53,10 +53,10 @@ pub(super) fn preview(
 
     let why = format!(
         "left for the next run (--max-repairs is {})",
-        limits.repairs
+        limits.max_repairs
     );
     for (index, case) in reconciliation.cases.iter().enumerate() {
-        if case.is_repair() && !due.contains(&index) {
+        if case.has_proposed_repair() && !due.contains(&index) {
             outcomes.push(ItemOutcome::new(
                 &case.saga_id,
                 ItemResult::Skipped,
@@ -71,7 +71,7 @@ pub(super) fn preview(
 ///
 /// Fails with `ExitStatus::Unavailable` if the connection or the lock is lost. The next run resumes
 /// any repair that was interrupted.
-pub(super) async fn make(
+pub(super) async fn apply(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
     reconciliation: &mut Reconciliation,
@@ -86,13 +86,13 @@ pub(super) async fn make(
             return Ok(());
         }
 
-        lock.still_held().await?;
+        lock.ensure_held().await?;
         let Some(task) = build_task(definition, case) else {
             continue;
         };
 
         let repaired = repair::run(context, &task, reason, prober).await?;
-        case.repaired = Some(repaired);
+        case.repair_report = Some(repaired);
     }
     Ok(())
 }
@@ -102,14 +102,14 @@ fn build_task<'c>(definition: &'c SagaDefinition, case: &'c SagaCase) -> Option<
     let deciding_problem = case.deciding_problem();
     let initiator = RepairInitiator::Job {
         policy: case.policy(),
-        overdue: case.overdue.is_some(),
+        overdue: case.overdue_since.is_some(),
     };
     let proposed = match case.proposal {
         Some(RepairProposal::Make(repair)) => Some(repair),
         Some(RepairProposal::NotUndone) => Some(SagaRepair::Compensate),
         _ => None,
     };
-    let (invariant, repair) = match (case.resumable(), proposed) {
+    let (invariant, repair) = match (case.resumable_repair(), proposed) {
         (Some(open_repair), proposed)
             if proposed.is_none_or(|repair| repair == open_repair.repair) =>
         {

@@ -17,7 +17,7 @@ use crate::sagas::probe::Prober;
 use crate::session::context::Context;
 
 /// Prints the cases with their warnings and next steps, and returns the exit status.
-pub(super) fn report(
+pub(super) fn print(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
     reconciliation: &Reconciliation,
@@ -39,8 +39,8 @@ pub(super) fn report(
     } else {
         Vec::new()
     };
-    Ok(match super::status(&results) {
-        ExitStatus::Ok if !reconciliation.unchecked.is_empty() => ExitStatus::Partial,
+    Ok(match super::exit_status(&results) {
+        ExitStatus::Ok if !reconciliation.unchecked_invariants.is_empty() => ExitStatus::Partial,
         ExitStatus::Ok => status,
         status => status,
     })
@@ -55,12 +55,12 @@ fn build_summary(reconciliation: &Reconciliation, prober: Prober, applied: bool)
         );
     }
     for (name, number) in [
-        ("left_out", reconciliation.left_out),
-        ("asked", prober.probes_run),
-        ("unanswered", prober.unknown),
-        ("overdue_unknown", reconciliation.unknown),
-        ("not_yet_reported", reconciliation.not_yet_reported),
-        ("uncompared", reconciliation.uncompared),
+        ("left_out", reconciliation.over_limit_count),
+        ("asked", prober.probe_count),
+        ("unanswered", prober.unknown_count),
+        ("overdue_unknown", reconciliation.overdue_unknown_count),
+        ("not_yet_reported", reconciliation.not_yet_reported_count),
+        ("uncompared", reconciliation.uncompared_count),
     ] {
         summary.insert(name.to_owned(), json!(number));
     }
@@ -82,17 +82,17 @@ fn repair_results(reconciliation: &Reconciliation) -> Vec<ItemResult> {
     reconciliation
         .cases
         .iter()
-        .filter_map(|case| match &case.repaired {
+        .filter_map(|case| match &case.repair_report {
             Some(repaired) => Some(repaired.outcome.result),
-            None if case.is_repair() => Some(ItemResult::Skipped),
+            None if case.has_proposed_repair() => Some(ItemResult::Skipped),
             None => None,
         })
         .collect()
 }
 
 fn print_warnings(context: &mut Context<'_>, reconciliation: &Reconciliation) {
-    for (invariant, error) in &reconciliation.unchecked {
-        let why = error.with_causes();
+    for (invariant, error) in &reconciliation.unchecked_invariants {
+        let why = error.message_with_causes();
         context.console.warn(&format!(
             "no sagas can be repaired because invariant {invariant} could not be checked: {why}"
         ));
@@ -101,7 +101,7 @@ fn print_warnings(context: &mut Context<'_>, reconciliation: &Reconciliation) {
     for repaired in reconciliation
         .cases
         .iter()
-        .filter_map(|case| case.repaired.as_ref())
+        .filter_map(|case| case.repair_report.as_ref())
     {
         let outcome = &repaired.outcome;
         for warning in &outcome.warnings {
@@ -121,11 +121,13 @@ fn print_next_steps(
     let repair_count = reconciliation
         .cases
         .iter()
-        .filter(|case| case.is_repair() && case.repaired.is_none())
+        .filter(|case| case.has_proposed_repair() && case.repair_report.is_none())
         .count();
     match intent {
         // While an invariant cannot be checked, `--apply` would be refused, so it is not suggested.
-        RepairIntent::Propose if repair_count > 0 && reconciliation.unchecked.is_empty() => {
+        RepairIntent::Propose
+            if repair_count > 0 && reconciliation.unchecked_invariants.is_empty() =>
+        {
             // Suggest the same command, because another ledger or other limits could propose more.
             context.console.note(&format!(
                 "Nothing was repaired. To apply all proposed repairs, rerun this command with \
@@ -165,19 +167,19 @@ fn print_omissions(context: &mut Context<'_>, reconciliation: &Reconciliation) {
     };
 
     note(
-        reconciliation.left_out,
+        reconciliation.over_limit_count,
         "not examined; raise `--limit` to include more",
     );
     note(
-        reconciliation.unknown,
+        reconciliation.overdue_unknown_count,
         "not checked for delays because the id or a timestamp is missing",
     );
     note(
-        reconciliation.not_yet_reported,
+        reconciliation.not_yet_reported_count,
         "not in the ledger yet (changed after it was generated)",
     );
     note(
-        reconciliation.uncompared,
+        reconciliation.uncompared_count,
         "not compared with the ledger because of a missing amount, a missing timestamp or a \
          duplicate id",
     );
@@ -218,8 +220,8 @@ fn describe_problems(case: &SagaCase) -> Vec<String> {
 }
 
 /// Describes the repair's outcome or, if there was none, the problems and the probes' answers.
-pub(super) fn message(case: &SagaCase) -> String {
-    if let Some(repaired) = &case.repaired {
+pub(super) fn describe_case(case: &SagaCase) -> String {
+    if let Some(repaired) = &case.repair_report {
         return repaired.outcome.message.clone();
     }
 
@@ -245,15 +247,15 @@ fn currency(case: &SagaCase) -> Option<String> {
 }
 
 fn repair_result(case: &SagaCase) -> Option<&'static str> {
-    Some(case.repaired.as_ref()?.outcome.result.name())
+    Some(case.repair_report.as_ref()?.outcome.result.name())
 }
 
 fn repair_state(case: &SagaCase) -> Option<&'static str> {
-    Some(case.repaired.as_ref()?.state?.name())
+    Some(case.repair_report.as_ref()?.state?.name())
 }
 
 fn repair_operation(case: &SagaCase) -> Option<Uuid> {
-    Some(case.repaired.as_ref()?.operation_id)
+    Some(case.repair_report.as_ref()?.operation_id)
 }
 
 pub static KIND: ReportKind<SagaCase> = ReportKind {
@@ -314,10 +316,10 @@ pub static KIND: ReportKind<SagaCase> = ReportKind {
             }),
         Column::new("standing", "its standing, as in `saga list`")
             .wide_only()
-            .with_cell(|case| case.standing.map(|standing| standing.name()).into()),
+            .with_cell(|case| case.status.map(|standing| standing.name()).into()),
         Column::new("overdue_since", "when it became overdue")
             .wide_only()
-            .with_cell(|case| case.overdue.into()),
+            .with_cell(|case| case.overdue_since.into()),
         Column::new("operation_id", "the repair's operation in the audit log")
             .wide_only()
             .with_cell(|case| repair_operation(case).into()),
@@ -327,7 +329,7 @@ pub static KIND: ReportKind<SagaCase> = ReportKind {
              repair",
         )
         .no_truncate()
-        .with_cell(|case| message(case).into()),
+        .with_cell(|case| describe_case(case).into()),
     ],
     id: "saga_id",
     shape: ReportShape::List,

@@ -5,7 +5,7 @@
 
 use super::html::{Html, Markup, html};
 use super::time_format::ReportZone;
-use crate::base::duration::exact;
+use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::base::time_window::{PeriodCounts, TimeWindow};
 
@@ -31,7 +31,7 @@ pub(super) struct ChartLayer<'a> {
 }
 
 /// Draws the layers, with a mark at each time of `changes`.
-pub(super) fn chart(
+pub(super) fn render_chart(
     window: &TimeWindow,
     layers: &[ChartLayer<'_>],
     changes: &[Instant],
@@ -63,9 +63,9 @@ pub(super) fn chart(
 
     let caption = html!(
         "Each bar covers {}. The peak is {}, starting at {}.",
-        exact(window.step),
+        format_exact(window.step),
         peak_count,
-        zone.short(window.edges[peak_period])
+        zone.format_short(window.edges[peak_period])
     );
     html!(
         "<ul class='legend'>{0}</ul>\
@@ -144,7 +144,7 @@ fn render_bars(
                 top,
                 width,
                 height,
-                zone.short(edges[0]),
+                zone.format_short(edges[0]),
                 count,
                 layer.name,
             ));

@@ -8,20 +8,20 @@ use super::incident::{
     ErrorGroup, Incident, ReportGap, ReportPart, ReportedChange, ReportedHold, ReportedProblem,
     StuckStreamSeries, TopRows,
 };
-use super::summary::counted;
+use super::summary::format_count;
 use super::{ReportArgs, money};
-use crate::base::duration::exact;
+use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
 use crate::base::time_input::parse_time;
 use crate::base::time_window::{PeriodCounts, TimeWindow};
-use crate::commands::audit::list::counts;
+use crate::commands::audit::list::format_item_counts;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::ChangeAction;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::redact::Redactor;
 use crate::domain::replay::holder;
-use crate::domain::signature::{masked, normalized};
+use crate::domain::signature::{mask_variable_parts, normalize_error};
 use crate::domain::sort_order::TimeOrder;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
@@ -51,15 +51,15 @@ const TIME_RESOLUTION: Duration = Duration::from_micros(1);
 impl ReportArgs {
     /// Reads the report of each service in scope, without printing anything.
     pub async fn gather(&self, context: &mut Context<'_>) -> Result<Vec<Incident>> {
-        let previous_timeout = context.store.limits().statement;
+        let previous_timeout = context.store.timeouts().statement;
         let timeout = self.within.unwrap_or(previous_timeout.min(DEFAULT_TIMEOUT));
 
         // Allow at least a millisecond, because PostgreSQL reads zero as no limit.
         context
             .store
-            .limit_statements(timeout.max(Duration::from_millis(1)));
+            .set_statement_timeout(timeout.max(Duration::from_millis(1)));
         let incidents = self.read_services(context).await;
-        context.store.limit_statements(previous_timeout);
+        context.store.set_statement_timeout(previous_timeout);
 
         context.adopt_server_clock();
         incidents
@@ -83,7 +83,7 @@ impl ReportArgs {
                 .hint("`--since` must be in the past and before `--until`")
         })?;
 
-        let options = ServiceVitals::options(context, DEFAULT_MAX_ATTEMPTS);
+        let options = ServiceVitals::check_options(context, DEFAULT_MAX_ATTEMPTS);
         let vitals = ServiceVitals::fetch(&mut context.store, &options).await;
         let redactor = &context.settings.redactor();
         let mut summed = money::SummedSagas::new();
@@ -115,8 +115,8 @@ impl ReportArgs {
         vitals: &Result<Vec<ServiceVitals>>,
         summed: &mut money::SummedSagas,
     ) -> Incident {
-        if reader.capabilities.partial_view {
-            reader.left_out(
+        if reader.capabilities.has_partial_view {
+            reader.note_omission(
                 ReportPart::DeadLetters,
                 "All figures are partial: row-level security may hide rows.",
             );
@@ -125,13 +125,14 @@ impl ReportArgs {
         let window = reader.window;
         let dead_letters = reader
             .read(ReportPart::DeadLetters, "the dead letters", async |tx| {
-                incident::deaths(tx, window).await
+                incident::count_dead_letters(tx, window).await
             })
             .await;
-        let (tenants, customers) = reader.affected().await.unzip();
+        let (tenants, customers) = reader.read_affected().await.unzip();
         let mut sums =
-            money::in_bodies(&mut reader, self.amount.as_ref(), self.currency.as_ref()).await;
-        sums.extend(money::in_sagas(&mut reader, settings, summed).await);
+            money::sum_dead_letters(&mut reader, self.amount.as_ref(), self.currency.as_ref())
+                .await;
+        sums.extend(money::sum_sagas(&mut reader, settings, summed).await);
 
         Incident {
             service: reader.service.to_owned(),
@@ -143,17 +144,17 @@ impl ReportArgs {
             read_at: reader.read_at,
             window: window.clone(),
             shared_dead_letters: reader.capabilities.dead_letters_in_public,
-            deaths: dead_letters,
-            stuck: reader.stuck().await,
-            backlog: reader.backlog().await,
-            errors: reader.errors().await,
+            dead_letter_series: dead_letters,
+            stuck_streams: reader.read_stuck_streams().await,
+            backlog: reader.read_backlog().await,
+            errors: reader.read_errors().await,
             tenants,
             customers,
             money: sums,
-            changes: reader.changes().await,
-            needs: reader.needs(vitals),
-            on_hold: reader.on_hold(vitals).await,
-            left_out: reader.gaps,
+            changes: reader.read_changes().await,
+            problems: reader.collect_problems(vitals),
+            on_hold: reader.read_holds(vitals).await,
+            gaps: reader.gaps,
         }
     }
 }
@@ -171,8 +172,8 @@ pub(super) struct IncidentReader<'r> {
 }
 
 impl IncidentReader<'_> {
-    pub fn within(&self) -> Duration {
-        self.store.limits().statement
+    pub fn timeout(&self) -> Duration {
+        self.store.timeouts().statement
     }
 
     /// Reads one part, and notes a gap if that fails. `subject` completes the sentence
@@ -193,7 +194,12 @@ impl IncidentReader<'_> {
     }
 
     pub fn note_error(&mut self, part: ReportPart, subject: &str, error: &Error) {
-        self.note_failure(part, subject, Some(error.status()), &error.with_causes());
+        self.note_failure(
+            part,
+            subject,
+            Some(error.status()),
+            &error.message_with_causes(),
+        );
     }
 
     fn note_failure(
@@ -205,11 +211,11 @@ impl IncidentReader<'_> {
     ) {
         let why = match status {
             Some(ExitStatus::Timeout) => {
-                let seconds = self.within().as_secs().saturating_mul(4).max(60);
+                let seconds = self.timeout().as_secs().saturating_mul(4).max(60);
                 format!(
                     "Could not read {subject} within {}. \
                      Use `--within {seconds}s` to allow more time.",
-                    exact(self.within())
+                    format_exact(self.timeout())
                 )
             }
             None | Some(ExitStatus::Schema | ExitStatus::Forbidden) => {
@@ -218,32 +224,34 @@ impl IncidentReader<'_> {
             // Mask the error, because the server may quote a value from a row in it.
             Some(_) => format!(
                 "Could not read {subject}: {}",
-                masked(&self.redactor.redact_text(error))
+                mask_variable_parts(&self.redactor.redact_text(error))
             ),
         };
 
         self.gaps.push(ReportGap {
             part,
-            why,
-            failed: status != Some(ExitStatus::Schema),
+            explanation: why,
+            is_failure: status != Some(ExitStatus::Schema),
         });
     }
 
     /// Records a gap that is not a failure, such as a truncated list.
-    pub fn left_out(&mut self, part: ReportPart, why: impl Into<String>) {
+    pub fn note_omission(&mut self, part: ReportPart, why: impl Into<String>) {
         self.gaps.push(ReportGap {
             part,
-            why: why.into(),
-            failed: false,
+            explanation: why.into(),
+            is_failure: false,
         });
     }
 
     /// Reads the most affected tenants and the most affected customers, in that order.
-    async fn affected(&mut self) -> Option<(TopRows<AffectedCustomer>, TopRows<AffectedCustomer>)> {
+    async fn read_affected(
+        &mut self,
+    ) -> Option<(TopRows<AffectedCustomer>, TopRows<AffectedCustomer>)> {
         let window = self.window;
         let rows = self
             .read(ReportPart::Customers, "the customers", async |tx| {
-                incident::affected(tx, window, MAX_LISTED).await
+                incident::list_affected_customers(tx, window, MAX_LISTED).await
             })
             .await?;
 
@@ -258,14 +266,14 @@ impl IncidentReader<'_> {
         Some((to_top_rows(tenants), to_top_rows(customers)))
     }
 
-    async fn backlog(&mut self) -> Vec<(WorkTable, PeriodCounts)> {
+    async fn read_backlog(&mut self) -> Vec<(WorkTable, PeriodCounts)> {
         let window = self.window;
         let mut tables = Vec::new();
         for table in WorkTable::ALL {
             let subject = format!("the {} backlog", table.name());
             let series = self
                 .read(ReportPart::Backlog, &subject, async |tx| {
-                    incident::backlog(tx, window, table).await
+                    incident::count_backlog(tx, window, table).await
                 })
                 .await;
             tables.extend(series.map(|series| (table, series)));
@@ -273,15 +281,15 @@ impl IncidentReader<'_> {
         tables
     }
 
-    async fn stuck(&mut self) -> Option<StuckStreamSeries> {
+    async fn read_stuck_streams(&mut self) -> Option<StuckStreamSeries> {
         let filter = BlockedFilter {
-            stalled: true,
-            scan_limit: Some(self.within()),
+            stalled_only: true,
+            scan_limit: Some(self.timeout()),
             ..BlockedFilter::default()
         };
         let search = async |tx: &mut ReadTx<'_>| {
-            let circumstances = streams::circumstances(tx).await?;
-            streams::blocked(tx, &filter, None, &circumstances, MAX_CHARTED_STREAMS).await
+            let circumstances = streams::fetch_circumstances(tx).await?;
+            streams::find_blocked(tx, &filter, None, &circumstances, MAX_CHARTED_STREAMS).await
         };
         let blocked = self
             .read(ReportPart::StuckStreams, "the stuck streams", search)
@@ -298,13 +306,13 @@ impl IncidentReader<'_> {
             .lanes
             .iter()
             .filter(|lane| seen.insert(lane.stream_id().unwrap_or(lane.position.head)));
-        let series = self
-            .window
-            .series(oldest_lanes.map(|lane| (self.window.period_of(lane.position.since), 1)));
+        let series = self.window.sum_by_period(
+            oldest_lanes.map(|lane| (self.window.period_of(lane.position.since), 1)),
+        );
 
-        if series.total() < blocked.streams.stuck || blocked.streams.more {
+        if series.total() < blocked.streams.stuck || blocked.streams.is_lower_bound {
             let list_command = command!("stream blocked --stalled").for_service(self.service);
-            self.left_out(
+            self.note_omission(
                 ReportPart::StuckStreams,
                 format!(
                     "The chart shows only the oldest stuck streams ({}). \
@@ -320,7 +328,7 @@ impl IncidentReader<'_> {
         })
     }
 
-    async fn errors(&mut self) -> Option<TopRows<ErrorGroup>> {
+    async fn read_errors(&mut self) -> Option<TopRows<ErrorGroup>> {
         let messages = MessageFilter {
             newer_than: Some(TimeBound::from_instant(
                 self.window.since.saturating_sub(TIME_RESOLUTION),
@@ -334,13 +342,13 @@ impl IncidentReader<'_> {
         };
         let grouped = self
             .read(ReportPart::Errors, "the errors", async |tx| {
-                groups::groups(tx, &filter, MAX_LISTED, GroupDetails::default()).await
+                groups::group_by_signature(tx, &filter, MAX_LISTED, GroupDetails::default()).await
             })
             .await?;
 
         let rows = grouped.groups.into_iter().map(|group| ErrorGroup {
             signature: group.signature.map(|signature| signature.to_string()),
-            error: normalized(&self.redactor.redact_text(&group.error.unwrap_or_default())),
+            error: normalize_error(&self.redactor.redact_text(&group.error.unwrap_or_default())),
             count: group.count,
             needs_decision: group.needs_decision,
             first_seen: group.oldest,
@@ -356,7 +364,7 @@ impl IncidentReader<'_> {
         })
     }
 
-    async fn changes(&mut self) -> Option<Vec<ReportedChange>> {
+    async fn read_changes(&mut self) -> Option<Vec<ReportedChange>> {
         let actions = ChangeAction::ALL
             .iter()
             .map(|action| action.name())
@@ -385,7 +393,7 @@ impl IncidentReader<'_> {
             operations.truncate(MAX_CHANGES);
             let list_command =
                 command!("audit list --since {}", self.window.since).for_service(self.service);
-            self.left_out(
+            self.note_omission(
                 ReportPart::Changes,
                 format!(
                     "Showing {MAX_CHANGES} changes (each actor's most recent). \
@@ -396,7 +404,7 @@ impl IncidentReader<'_> {
 
         operations.sort_by_key(|operation| (operation.ran_at(), operation.operation_id));
         let changes = operations.into_iter().map(|operation| ReportedChange {
-            result: counts(&operation),
+            result: format_item_counts(&operation),
             command: command!("audit show {}", operation.operation_id)
                 .for_service(self.service)
                 .line(),
@@ -416,23 +424,23 @@ impl IncidentReader<'_> {
     }
 
     /// Lists held dead letters, parked messages and acknowledged checks.
-    async fn on_hold(&mut self, vitals: &Result<Vec<ServiceVitals>>) -> Vec<ReportedHold> {
+    async fn read_holds(&mut self, vitals: &Result<Vec<ServiceVitals>>) -> Vec<ReportedHold> {
         let service = self.service;
         let held = self
             .read(ReportPart::OnHold, "the held dead letters", async |tx| {
-                incident::held(tx, MAX_LISTED + 1).await
+                incident::count_held(tx, MAX_LISTED + 1).await
             })
             .await;
         let parked = self
             .read(ReportPart::OnHold, "the parked messages", async |tx| {
-                checks::parked(tx, MAX_LISTED + 1).await
+                checks::list_parking_operations(tx, MAX_LISTED + 1).await
             })
             .await;
         let held = held.unwrap_or_default();
         let parked = parked.unwrap_or_default();
 
         if held.len().max(parked.len()) > MAX_LISTED as usize {
-            self.left_out(
+            self.note_omission(
                 ReportPart::OnHold,
                 format!("Showing the latest {MAX_LISTED} holds and parks."),
             );
@@ -453,7 +461,10 @@ impl IncidentReader<'_> {
         holds
     }
 
-    fn needs(&mut self, vitals: &Result<Vec<ServiceVitals>>) -> Option<Vec<ReportedProblem>> {
+    fn collect_problems(
+        &mut self,
+        vitals: &Result<Vec<ServiceVitals>>,
+    ) -> Option<Vec<ReportedProblem>> {
         let services = match vitals {
             Ok(services) => services,
             Err(error) => {
@@ -464,24 +475,24 @@ impl IncidentReader<'_> {
         let findings = &services
             .iter()
             .find(|vitals| vitals.service == self.service)?
-            .findings;
+            .check_results;
 
-        for finding in attention::unknown(findings) {
+        for finding in attention::unknown_results(findings) {
             let check = command!("check {name}", name = finding.name).for_service(self.service);
             let subject = format!("the result of {check}");
             self.note_failure(
                 ReportPart::Needs,
                 &subject,
-                finding.failed,
+                finding.error_status,
                 &finding.message,
             );
         }
 
-        let problems = attention::needs(findings)
+        let problems = attention::list_items(findings)
             .into_iter()
             .map(|need| ReportedProblem {
-                check: need.finding.name,
-                state: need.finding.state.word(),
+                check: need.result.name,
+                state: need.result.state.json_name(),
                 text: need.text.to_owned(),
                 command: need.command.line(),
             });
@@ -494,7 +505,7 @@ impl IncidentReader<'_> {
 fn describe_held_dead_letters(service: &str, note: &str, count: i64) -> ReportedHold {
     let decision = holder::parse_decision(note);
     ReportedHold {
-        what: counted(count, "held dead letter", "held dead letters"),
+        description: format_count(count, "held dead letter", "held dead letters"),
         actor: decision.map(|(_, actor, _)| actor.to_owned()),
         since: decision.and_then(|(since, ..)| parse_time(since, Instant::Infinity).ok()),
         reason: decision.map_or(note, |(.., reason)| reason).to_owned(),
@@ -506,7 +517,7 @@ fn describe_held_dead_letters(service: &str, note: &str, count: i64) -> Reported
 
 fn describe_parked_messages(service: &str, operation: checks::ParkingOperation) -> ReportedHold {
     ReportedHold {
-        what: counted(operation.count, "parked message", "parked messages"),
+        description: format_count(operation.count, "parked message", "parked messages"),
         actor: Some(operation.actor),
         since: Some(operation.started_at),
         reason: operation.reason,
@@ -518,13 +529,13 @@ fn describe_parked_messages(service: &str, operation: checks::ParkingOperation) 
 
 fn describe_acknowledged_checks(vitals: &ServiceVitals) -> Vec<ReportedHold> {
     let mut holds = Vec::new();
-    for finding in &vitals.findings {
-        if let Some((acknowledgement, terms)) = &finding.acknowledged {
-            let until = terms.until.rfc3339();
+    for finding in &vitals.check_results {
+        if let Some((acknowledgement, terms)) = &finding.acknowledgement {
+            let until = terms.expires_at.rfc3339();
             holds.push(ReportedHold {
-                what: format!("Acknowledged until {until}: {}", finding.message),
+                description: format!("Acknowledged until {until}: {}", finding.message),
                 actor: Some(acknowledgement.actor.clone()),
-                since: Some(terms.at),
+                since: Some(terms.acknowledged_at),
                 reason: acknowledgement.reason.clone(),
                 command: SuggestedCommand::new(&finding.command)
                     .for_service(vitals.service.as_str())

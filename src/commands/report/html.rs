@@ -38,7 +38,7 @@ impl Markup for str {
 /// An integer is a count, and gets thousands separators.
 impl Markup for i64 {
     fn markup(&self) -> String {
-        super::summary::grouped(self)
+        super::summary::format_number(self)
     }
 }
 
@@ -65,7 +65,7 @@ macro_rules! html {
 pub(super) use html;
 
 /// Renders text in which backquotes mark code.
-pub(super) fn prose(text: &str) -> Html {
+pub(super) fn render_prose(text: &str) -> Html {
     text.split('`')
         .enumerate()
         .map(|(index, part)| {

@@ -19,8 +19,8 @@ pub struct Incident {
     pub window: TimeWindow,
     /// Whether all services in the database share one dead-letter table.
     pub shared_dead_letters: bool,
-    pub deaths: Option<DeadLetterSeries>,
-    pub stuck: Option<StuckStreamSeries>,
+    pub dead_letter_series: Option<DeadLetterSeries>,
+    pub stuck_streams: Option<StuckStreamSeries>,
     /// The unprocessed rows of each table that could be read.
     pub backlog: Vec<(WorkTable, PeriodCounts)>,
     pub errors: Option<TopRows<ErrorGroup>>,
@@ -29,9 +29,9 @@ pub struct Incident {
     pub money: Vec<MoneySum>,
     /// The changes, oldest first.
     pub changes: Option<Vec<ReportedChange>>,
-    pub needs: Option<Vec<ReportedProblem>>,
+    pub problems: Option<Vec<ReportedProblem>>,
     pub on_hold: Vec<ReportedHold>,
-    pub left_out: Vec<ReportGap>,
+    pub gaps: Vec<ReportGap>,
 }
 
 /// The first rows of a longer list.
@@ -65,9 +65,9 @@ pub struct MoneySum {
     /// An exact decimal.
     pub amount: Option<String>,
     /// The number of messages or sagas whose amount is in the sum.
-    pub counted: i64,
+    pub summed_count: i64,
     /// The number of messages or sagas without an amount.
-    pub unknown: i64,
+    pub unknown_count: i64,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
@@ -117,7 +117,7 @@ pub struct ReportedProblem {
 
 /// Work that an operator has postponed.
 pub struct ReportedHold {
-    pub what: String,
+    pub description: String,
     pub actor: Option<String>,
     pub since: Option<Instant>,
     pub reason: String,
@@ -126,7 +126,7 @@ pub struct ReportedHold {
 
 impl ReportedHold {
     /// A summary, such as `3 held dead letters (maria: waiting for the fix)`.
-    pub fn sentence(&self) -> String {
+    pub fn summary(&self) -> String {
         let actor = self
             .actor
             .as_ref()
@@ -138,17 +138,17 @@ impl ReportedHold {
             &self.reason
         };
 
-        format!("{} ({actor}{reason})", self.what)
+        format!("{} ({actor}{reason})", self.description)
     }
 }
 
 /// Something that is missing from the report, and the reason.
 pub struct ReportGap {
     pub part: ReportPart,
-    pub why: String,
+    pub explanation: String,
     /// Whether reading failed. This is false if there was nothing to read, the data was not
     /// requested, or a list was truncated.
-    pub failed: bool,
+    pub is_failure: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
@@ -194,18 +194,18 @@ impl Incident {
             texts.extend([&mut change.actor, &mut change.reason]);
             texts.extend(&mut change.ticket);
         }
-        for problem in self.needs.iter_mut().flatten() {
+        for problem in self.problems.iter_mut().flatten() {
             texts.extend([&mut problem.text, &mut problem.command]);
         }
         for hold in &mut self.on_hold {
-            texts.extend([&mut hold.what, &mut hold.reason]);
+            texts.extend([&mut hold.description, &mut hold.reason]);
             texts.extend(&mut hold.actor);
         }
         for sum in &mut self.money {
             texts.extend(&mut sum.currency);
         }
-        for gap in &mut self.left_out {
-            texts.push(&mut gap.why);
+        for gap in &mut self.gaps {
+            texts.push(&mut gap.explanation);
         }
 
         for text in texts {
@@ -226,31 +226,31 @@ impl Incident {
         }
     }
 
-    pub fn dead_letters(&self) -> Option<i64> {
-        self.deaths
+    pub fn dead_letter_count(&self) -> Option<i64> {
+        self.dead_letter_series
             .as_ref()
             .map(|deaths| deaths.recovered.total() + deaths.not_recovered.total())
     }
 
-    pub fn not_recovered(&self) -> Option<i64> {
-        self.deaths
+    pub fn not_recovered_count(&self) -> Option<i64> {
+        self.dead_letter_series
             .as_ref()
             .map(|deaths| deaths.not_recovered.total())
     }
 
     /// The unprocessed messages, if all tables could be read.
-    pub fn unprocessed(&self) -> Option<i64> {
-        if self.lacks(ReportPart::Backlog) {
+    pub fn unprocessed_count(&self) -> Option<i64> {
+        if self.has_gap(ReportPart::Backlog) {
             return None;
         }
         Some(self.backlog.iter().map(|(_, series)| series.total()).sum())
     }
 
-    pub fn lacks(&self, part: ReportPart) -> bool {
-        self.left_out.iter().any(|gap| gap.part == part)
+    pub fn has_gap(&self, part: ReportPart) -> bool {
+        self.gaps.iter().any(|gap| gap.part == part)
     }
 
     pub fn failures(&self) -> impl Iterator<Item = &ReportGap> {
-        self.left_out.iter().filter(|gap| gap.failed)
+        self.gaps.iter().filter(|gap| gap.is_failure)
     }
 }

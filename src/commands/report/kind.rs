@@ -49,7 +49,7 @@ fn timeline_row(incident: &Incident, index: usize) -> TimelineRow {
     // Dead letters are counted only within the window.
     let is_in_window = from.is_some() && until.is_some();
     let dead_letters = if is_in_window {
-        incident.deaths.as_ref()
+        incident.dead_letter_series.as_ref()
     } else {
         None
     };
@@ -59,7 +59,10 @@ fn timeline_row(incident: &Incident, index: usize) -> TimelineRow {
         until,
         recovered: dead_letters.map(|dead_letters| count(&dead_letters.recovered)),
         not_recovered: dead_letters.map(|dead_letters| count(&dead_letters.not_recovered)),
-        stuck_streams: incident.stuck.as_ref().map(|stuck| count(&stuck.series)),
+        stuck_streams: incident
+            .stuck_streams
+            .as_ref()
+            .map(|stuck| count(&stuck.series)),
         outbox: backlog(WorkTable::Outbox),
         inbox: backlog(WorkTable::Inbox),
         perspective: backlog(WorkTable::Perspective),
@@ -86,7 +89,10 @@ fn change_rows(incident: &Incident) -> Option<NestedRows> {
 }
 
 fn problem_rows(incident: &Incident) -> Option<NestedRows> {
-    Some(NestedRows::new(PROBLEM_COLUMNS, incident.needs.as_ref()?))
+    Some(NestedRows::new(
+        PROBLEM_COLUMNS,
+        incident.problems.as_ref()?,
+    ))
 }
 
 const TIMELINE_COLUMNS: &[Field<TimelineRow>] = &[
@@ -179,9 +185,9 @@ const MONEY_COLUMNS: &[Field<MoneySum>] = &[
     )
     .with_cell(|row| row.amount.clone().into()),
     Column::new("counted", "messages or sagas whose amount is in the sum")
-        .with_cell(|row| row.counted.into()),
+        .with_cell(|row| row.summed_count.into()),
     Column::new("unknown", "messages or sagas without an amount")
-        .with_cell(|row| row.unknown.into()),
+        .with_cell(|row| row.unknown_count.into()),
 ];
 
 const CHANGE_COLUMNS: &[Field<ReportedChange>] = &[
@@ -217,7 +223,7 @@ const PROBLEM_COLUMNS: &[Field<ReportedProblem>] = &[
 ];
 
 const HOLD_COLUMNS: &[Field<ReportedHold>] = &[
-    Column::new("what", "what is on hold").with_cell(|row| row.what.clone().into()),
+    Column::new("what", "what is on hold").with_cell(|row| row.description.clone().into()),
     Column::new("actor", "who put it on hold; null if unknown")
         .with_cell(|row| row.actor.clone().into()),
     Column::new("since", "when it was put on hold; null if unknown")
@@ -233,8 +239,9 @@ const GAP_COLUMNS: &[Field<ReportGap>] = &[
     )
     .with_cell(|row| row.part.name().into()),
     Column::new("failed", "whether reading failed, which sets exit code 3")
-        .with_cell(|row| row.failed.into()),
-    Column::new("why", "what is missing and how to get it").with_cell(|row| row.why.clone().into()),
+        .with_cell(|row| row.is_failure.into()),
+    Column::new("why", "what is missing and how to get it")
+        .with_cell(|row| row.explanation.clone().into()),
 ];
 
 pub static KIND: ReportKind<Incident> = ReportKind {
@@ -253,9 +260,9 @@ pub static KIND: ReportKind<Incident> = ReportKind {
             "dead_letters",
             "dead letters from this period that are still stored",
         )
-        .with_cell(|row| row.dead_letters().into()),
+        .with_cell(|row| row.dead_letter_count().into()),
         Column::new("not_recovered", "how many of them were not recovered")
-            .with_cell(|row| row.not_recovered().into()),
+            .with_cell(|row| row.not_recovered_count().into()),
         Column::new(
             "shared_dead_letters",
             "whether the dead letters are shared by all services in the database",
@@ -265,9 +272,9 @@ pub static KIND: ReportKind<Incident> = ReportKind {
             "stuck_streams",
             "currently stuck streams; there may be more if left_out lists this part",
         )
-        .with_cell(|row| row.stuck.as_ref().map(|stuck| stuck.count).into()),
+        .with_cell(|row| row.stuck_streams.as_ref().map(|stuck| stuck.count).into()),
         Column::new("backlog", "work rows that are unprocessed now")
-            .with_cell(|row| row.unprocessed().into()),
+            .with_cell(|row| row.unprocessed_count().into()),
         Column::new(
             "error_count",
             "number of distinct errors among the dead letters",
@@ -323,7 +330,7 @@ pub static KIND: ReportKind<Incident> = ReportKind {
         )
         .with_cell(|row| NestedRows::new(HOLD_COLUMNS, &row.on_hold).into()),
         Column::nested("left_out", "what is missing from the report", &GAP_COLUMNS)
-            .with_cell(|row| NestedRows::new(GAP_COLUMNS, &row.left_out).into()),
+            .with_cell(|row| NestedRows::new(GAP_COLUMNS, &row.gaps).into()),
     ],
     id: "service",
     shape: ReportShape::Record,

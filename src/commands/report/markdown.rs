@@ -1,11 +1,11 @@
 //! Renders the report as Markdown, without charts, for a ticket or a job summary.
 
 use super::incident::{ErrorGroup, Incident, ReportPart, ReportedChange, ReportedHold};
-use super::summary::{self, grouped};
+use super::summary::{self, format_number};
 use super::time_format::ReportZone;
 use crate::output::format::markdown::{code, table, text};
 
-pub(super) fn document(incidents: &[Incident], unreachable: &[String], zone: ReportZone) -> String {
+pub(super) fn render(incidents: &[Incident], unreachable: &[String], zone: ReportZone) -> String {
     let mut blocks: Vec<String> = unreachable
         .iter()
         .map(|why| format!("> {}\n", text(why)))
@@ -22,7 +22,7 @@ fn render_service(incident: &Incident, zone: ReportZone) -> String {
     let mut document = format!(
         "# Incident report: {}\n\n{}\n",
         text(&incident.name()),
-        zone.window(&incident.window)
+        zone.format_window(&incident.window)
     );
 
     let impact_parts = [
@@ -61,9 +61,9 @@ fn render_service(incident: &Incident, zone: ReportZone) -> String {
     ];
     for (title, body, parts) in sections {
         document += &format!("\n## {title}\n\n{body}");
-        for gap in &incident.left_out {
+        for gap in &incident.gaps {
             if parts.contains(&gap.part) {
-                document += &format!("\n> {}\n", text(&gap.why));
+                document += &format!("\n> {}\n", text(&gap.explanation));
             }
         }
     }
@@ -90,7 +90,7 @@ fn table_or_message(
 
 fn render_problems(incident: &Incident) -> String {
     let verdict = summary::verdict(incident).text;
-    let rows = incident.needs.iter().flatten().map(|problem| {
+    let rows = incident.problems.iter().flatten().map(|problem| {
         vec![
             problem.state.to_owned(),
             text(&problem.text),
@@ -102,16 +102,16 @@ fn render_problems(incident: &Incident) -> String {
 
 fn render_holds(incident: &Incident, zone: ReportZone) -> String {
     table_or_message(
-        summary::no_holds(incident),
+        summary::no_holds_message(incident),
         &["What", "By", "Since", "Reason", "Command"],
         incident.on_hold.iter().map(|hold| hold_row(hold, zone)),
     )
 }
 
 fn hold_row(hold: &ReportedHold, zone: ReportZone) -> Vec<String> {
-    let since = hold.since.map(|since| zone.short(since));
+    let since = hold.since.map(|since| zone.format_short(since));
     vec![
-        text(&hold.what),
+        text(&hold.description),
         text(hold.actor.as_deref().unwrap_or_default()),
         since.unwrap_or_default(),
         text(&hold.reason),
@@ -148,7 +148,7 @@ fn change_row(change: &ReportedChange, zone: ReportZone) -> Vec<String> {
     };
 
     vec![
-        zone.short(change.started_at),
+        zone.format_short(change.started_at),
         text(&change.action),
         text(&change.actor),
         text(&remarks.join("; ")),
@@ -184,10 +184,10 @@ fn render_errors(incident: &Incident, zone: ReportZone) -> String {
 
 fn error_row(group: &ErrorGroup, zone: ReportZone) -> Vec<String> {
     vec![
-        grouped(group.count),
-        grouped(group.needs_decision),
+        format_number(group.count),
+        format_number(group.needs_decision),
         text(summary::error_text(group)),
-        zone.short(group.last_seen),
+        zone.format_short(group.last_seen),
         code(&group.command),
     ]
 }
@@ -199,8 +199,8 @@ fn render_tenants(incident: &Incident) -> String {
     let rows = tenants.rows.iter().map(|row| {
         vec![
             text(row.tenant.as_deref().unwrap_or("(no tenant)")),
-            grouped(row.count),
-            grouped(row.not_recovered),
+            format_number(row.count),
+            format_number(row.not_recovered),
         ]
     });
     table_or_message(

@@ -96,7 +96,9 @@ impl ReportArgs {
 
         let unreachable: Vec<String> = fleet
             .failures()
-            .map(|(profile, error)| format!("{profile} did not respond: {}", error.with_causes()))
+            .map(|(profile, error)| {
+                format!("{profile} did not respond: {}", error.message_with_causes())
+            })
             .map(|text| Redactor::default().redact_text(&text))
             .collect();
         if incidents.is_empty() {
@@ -115,7 +117,7 @@ impl ReportArgs {
         unreachable: &[String],
     ) -> Result<Conclusion> {
         let layout = console.layout();
-        let zone = if layout.absolute && !layout.local {
+        let zone = if layout.absolute_times && !layout.local_times {
             ReportZone::Utc
         } else {
             ReportZone::Local
@@ -126,23 +128,23 @@ impl ReportArgs {
 
         if let Some(mut file) = self.create_output_file()? {
             let document = if self.writes_markdown() {
-                markdown::document(incidents, unreachable, zone)
+                markdown::render(incidents, unreachable, zone)
             } else {
-                page::page(incidents, unreachable, zone)
+                page::render(incidents, unreachable, zone)
             };
             file.write(&document)?;
             file.finish()?;
         }
 
         if prints_markdown {
-            console.print(&markdown::document(incidents, unreachable, zone))?;
+            console.print(&markdown::render(incidents, unreachable, zone))?;
         }
 
         if has_summary {
             let has_several_services = incidents.len() + unreachable.len() > 1;
             let texts: Vec<String> = incidents
                 .iter()
-                .map(|incident| summary::text(incident, zone, width, has_several_services))
+                .map(|incident| summary::render_text(incident, zone, width, has_several_services))
                 .collect();
             console.print(&texts.join("\n"))?;
         }
@@ -154,7 +156,7 @@ impl ReportArgs {
                     "{}: incomplete section ({}): {}",
                     incident.name(),
                     gap.part.name(),
-                    gap.why
+                    gap.explanation
                 ));
                 status = ExitStatus::Partial;
             }
@@ -211,15 +213,15 @@ fn build_alert(incidents: &[Incident], unreachable: &[String]) -> Alert {
 
 /// Adds one service to the alert. Each of its texts starts with `prefix`.
 fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
-    for problem in incident.needs.iter().flatten() {
-        let state = CheckState::from_word(problem.state).unwrap_or(CheckState::Unknown);
+    for problem in incident.problems.iter().flatten() {
+        let state = CheckState::from_json_name(problem.state).unwrap_or(CheckState::Unknown);
         let text = format!("{prefix}{}", problem.text);
         alert
             .problems
             .push(alert_problem(state, text, Some(problem.command.clone())));
     }
     for gap in incident.failures() {
-        let text = format!("{prefix}{}", gap.why);
+        let text = format!("{prefix}{}", gap.explanation);
         alert
             .problems
             .push(alert_problem(CheckState::Unknown, text, None));
@@ -228,7 +230,7 @@ fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
     for hold in &incident.on_hold {
         alert
             .notes
-            .push(format!("{prefix}On hold: {}", hold.sentence()));
+            .push(format!("{prefix}On hold: {}", hold.summary()));
     }
     let figures =
         summary::figures(incident).map(|figure| format!("{}: {}", figure.label, figure.value));
@@ -260,5 +262,5 @@ fn prints_fields(layout: &Layout) -> bool {
 
 /// Whether standard output gets the short human-readable summary rather than all fields.
 fn prints_summary(layout: &Layout) -> bool {
-    layout.is_for_people() && !layout.wide && layout.columns.is_none()
+    layout.is_human_readable() && !layout.wide && layout.columns.is_none()
 }

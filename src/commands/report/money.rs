@@ -50,27 +50,28 @@ impl BodyPath {
 }
 
 /// Sums the amounts at the `amount` path in the window's dead letters.
-pub(super) async fn in_bodies(
+pub(super) async fn sum_dead_letters(
     reader: &mut IncidentReader<'_>,
     amount: Option<&BodyPath>,
     currency: Option<&BodyPath>,
 ) -> Vec<MoneySum> {
     let Some(amount) = amount else {
-        reader.left_out(ReportPart::Money, NO_PATH_NOTE);
+        reader.note_omission(ReportPart::Money, NO_PATH_NOTE);
         return Vec::new();
     };
 
     let window = reader.window;
     let amount = amount.0.clone();
     let currency = currency.map(|path| path.0.clone());
-    let sum = async move |tx: &mut ReadTx<'_>| incident::money(tx, window, amount, currency).await;
+    let sum =
+        async move |tx: &mut ReadTx<'_>| incident::sum_amounts(tx, window, amount, currency).await;
     let rows = reader
         .read(ReportPart::Money, "the amounts in dead letters", sum)
         .await
         .unwrap_or_default();
 
     if !rows.is_empty() && rows.iter().all(|row| row.counted == 0) {
-        reader.left_out(
+        reader.note_omission(
             ReportPart::Money,
             "No dead letter has a number at the `--amount` path.",
         );
@@ -85,8 +86,8 @@ pub(super) async fn in_bodies(
         saga: None,
         currency: row.currency,
         amount: row.amount,
-        counted: row.counted,
-        unknown: row.unknown,
+        summed_count: row.counted,
+        unknown_count: row.unknown,
     });
 
     sums.collect()
@@ -107,7 +108,7 @@ pub(super) struct SagaIdentity {
 pub(super) type SummedSagas = BTreeSet<SagaIdentity>;
 
 /// Sums the amounts in the open and the stuck sagas of each configured kind.
-pub(super) async fn in_sagas(
+pub(super) async fn sum_sagas(
     reader: &mut IncidentReader<'_>,
     settings: &Settings,
     summed: &mut SummedSagas,
@@ -120,7 +121,7 @@ pub(super) async fn in_sagas(
         }
     };
     if definitions.is_empty() {
-        reader.left_out(ReportPart::Money, NO_SAGAS_NOTE);
+        reader.note_omission(ReportPart::Money, NO_SAGAS_NOTE);
     }
 
     let until = reader.window.until;
@@ -128,7 +129,7 @@ pub(super) async fn in_sagas(
     for mut definition in definitions {
         definition.timeout = definition
             .timeout
-            .map(|timeout| timeout.min(reader.within()));
+            .map(|timeout| timeout.min(reader.timeout()));
         let name = &definition.name;
         let subject = format!("the {name} sagas");
         let read = async |tx: &mut ReadTx<'_>| sum_open_sagas(tx, &definition, until, summed).await;
@@ -145,17 +146,17 @@ pub(super) async fn in_sagas(
             let why = format!(
                 "An earlier service's totals already include {repeated_count} of {subject}."
             );
-            reader.left_out(ReportPart::Money, why);
+            reader.note_omission(ReportPart::Money, why);
         }
-        if !totals.sums.is_empty() && totals.sums.iter().all(|sum| sum.counted == 0) {
+        if !totals.sums.is_empty() && totals.sums.iter().all(|sum| sum.summed_count == 0) {
             let why = format!("The `[saga.{name}]` query returns no `amount`.");
-            reader.left_out(ReportPart::Money, why);
+            reader.note_omission(ReportPart::Money, why);
         }
         if unknown_count > 0 {
             let why = format!(
                 "Excluded {unknown_count} of {subject} because they may or may not have ended."
             );
-            reader.left_out(ReportPart::Money, why);
+            reader.note_omission(ReportPart::Money, why);
         }
 
         sums.extend(totals.sums);
@@ -187,14 +188,14 @@ async fn sum_open_sagas(
     let mut stuck = SagaStatistics::default();
     let mut newly_summed = SummedSagas::new();
 
-    sagas::each(tx, definition, |saga| {
+    sagas::for_each(tx, definition, |saga| {
         if saga
             .started_at
             .is_some_and(|started_at| started_at >= until)
         {
             return;
         }
-        if definition.status(&saga).terminal().is_none() {
+        if definition.status(&saga).is_terminal().is_none() {
             totals.unknown_count += 1;
         }
         let Some(judgement) = definition.judge(&saga, now) else {
@@ -235,14 +236,18 @@ fn sums_by_currency(
 ) -> Vec<MoneySum> {
     let mut sums = Vec::new();
     for (currency, money) in statistics.at_risk {
-        let amount = if money.sagas > 0 { money.amount } else { None };
+        let amount = if money.saga_count > 0 {
+            money.amount
+        } else {
+            None
+        };
         sums.push(MoneySum {
             source,
             saga: Some(definition.name.clone()),
             currency,
             amount: amount.map(|amount| amount.to_string()),
-            counted: money.sagas,
-            unknown: money.unknown,
+            summed_count: money.saga_count,
+            unknown_count: money.unknown_amount_count,
         });
     }
     sums

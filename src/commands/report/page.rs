@@ -1,18 +1,18 @@
 //! Renders the report as a self-contained HTML file, with no scripts or external resources.
 
-use super::chart::{ChartLayer, chart};
-use super::html::{Html, Markup, html, prose};
+use super::chart::{ChartLayer, render_chart};
+use super::html::{Html, Markup, html, render_prose};
 use super::incident::{
     ErrorGroup, Incident, MoneySum, ReportPart, ReportedChange, ReportedHold, ReportedProblem,
     TopRows,
 };
-use super::summary::{self, Figure, ReportVerdict, UNKNOWN, counted};
+use super::summary::{self, Figure, ReportVerdict, UNKNOWN, format_count};
 use super::time_format::ReportZone;
-use crate::base::duration::exact;
+use crate::base::duration::format_exact;
 use crate::domain::tables::WorkTable;
 use crate::store::service::health::incident::AffectedCustomer;
 
-pub(super) fn page(incidents: &[Incident], unreachable: &[String], zone: ReportZone) -> String {
+pub(super) fn render(incidents: &[Incident], unreachable: &[String], zone: ReportZone) -> String {
     let names: Vec<String> = incidents.iter().map(Incident::name).collect();
     let has_several_services = incidents.len() + unreachable.len() > 1;
     let index = has_several_services.then(|| render_index(incidents, unreachable));
@@ -107,9 +107,9 @@ fn render_service(number: i64, incident: &Incident, zone: ReportZone) -> Html {
          {}<nav>{}</nav>\n{}</article>",
         number,
         incident.name(),
-        zone.window(&incident.window),
-        exact(incident.window.length()),
-        zone.long(incident.read_at),
+        zone.format_window(&incident.window),
+        format_exact(incident.window.length()),
+        zone.format_long(incident.read_at),
         render_summary(number, incident),
         links.collect::<Html>(),
         bodies.collect::<Html>(),
@@ -179,15 +179,15 @@ fn render_fact(label: &str, text: &str) -> Html {
 }
 
 fn render_note(text: &str) -> Html {
-    html!("<p class='gap'>{}</p>", prose(text))
+    html!("<p class='gap'>{}</p>", render_prose(text))
 }
 
 fn render_gaps(incident: &Incident, part: ReportPart) -> Html {
     incident
-        .left_out
+        .gaps
         .iter()
         .filter(|gap| gap.part == part)
-        .map(|gap| render_note(&gap.why))
+        .map(|gap| render_note(&gap.explanation))
         .collect()
 }
 
@@ -242,7 +242,7 @@ fn render_timeline(incident: &Incident, zone: ReportZone) -> Html {
             title,
             introduction,
             render_gaps(incident, part),
-            chart(&incident.window, &layers, &changes, zone),
+            render_chart(&incident.window, &layers, &changes, zone),
         )
     };
 
@@ -277,7 +277,7 @@ fn render_timeline(incident: &Incident, zone: ReportZone) -> Html {
 }
 
 fn dead_letter_layers(incident: &Incident) -> Vec<ChartLayer<'_>> {
-    let Some(dead_letters) = &incident.deaths else {
+    let Some(dead_letters) = &incident.dead_letter_series else {
         return Vec::new();
     };
     vec![
@@ -295,7 +295,7 @@ fn dead_letter_layers(incident: &Incident) -> Vec<ChartLayer<'_>> {
 }
 
 fn stuck_layers(incident: &Incident) -> Vec<ChartLayer<'_>> {
-    let Some(stuck) = &incident.stuck else {
+    let Some(stuck) = &incident.stuck_streams else {
         return Vec::new();
     };
     vec![ChartLayer {
@@ -348,7 +348,7 @@ fn render_errors(incident: &Incident, zone: ReportZone) -> Html {
 
 fn error_row(group: &ErrorGroup, max_count: i64, zone: ReportZone) -> Html {
     let tag = if group.needs_decision > 0 {
-        let undecided = counted(group.needs_decision, "needs a decision", "need a decision");
+        let undecided = format_count(group.needs_decision, "needs a decision", "need a decision");
         html!("<span class='tag warning'>{}</span> ", undecided)
     } else {
         Html::default()
@@ -366,8 +366,8 @@ fn error_row(group: &ErrorGroup, max_count: i64, zone: ReportZone) -> Html {
         render_meter(group.count, max_count),
         summary::error_text(group),
         tag,
-        zone.short(group.first_seen),
-        zone.short(group.last_seen),
+        zone.format_short(group.first_seen),
+        zone.format_short(group.last_seen),
         signature,
         group.command,
     )
@@ -451,7 +451,7 @@ fn render_table(headings: [&str; 3], rows: Html) -> Html {
 }
 
 fn render_money(incident: &Incident) -> Html {
-    if incident.money.is_empty() && !incident.lacks(ReportPart::Money) {
+    if incident.money.is_empty() && !incident.has_gap(ReportPart::Money) {
         return html!(
             "<p class='empty'>No dead letters were found in this period, \
              and all sagas have ended.</p>"
@@ -468,7 +468,7 @@ fn render_money(incident: &Incident) -> Html {
              Saga totals reflect current status and include older sagas.</p>"
         )
     };
-    let tables: Html = summary::by_source(incident).map(money_table).collect();
+    let tables: Html = summary::sums_by_source(incident).map(money_table).collect();
 
     html!(
         "{}{}{}",
@@ -480,7 +480,7 @@ fn render_money(incident: &Incident) -> Html {
 
 /// Renders the sums of one source, with a row for each currency.
 fn money_table(sums: &[MoneySum]) -> Html {
-    let title = format!("In {}", summary::source(&sums[0]));
+    let title = format!("In {}", summary::describe_source(&sums[0]));
     let unit = if sums[0].saga.is_some() {
         "Sagas"
     } else {
@@ -489,9 +489,9 @@ fn money_table(sums: &[MoneySum]) -> Html {
     let rows = sums.iter().map(|sum| {
         html!(
             "<tr><td><b>{}</b></td><td>{}</td><td>{}</td></tr>",
-            summary::amount(sum),
-            sum.counted,
-            sum.unknown
+            summary::format_amount(sum),
+            sum.summed_count,
+            sum.unknown_count
         )
     });
 
@@ -535,7 +535,7 @@ fn change_row(change: &ReportedChange, zone: ReportZone) -> Html {
          <div><p><b>{}</b> by <bdi>{}</bdi>: {}{}</p>\
          <blockquote dir='auto'>{}</blockquote>\
          <code class='command quiet'>{}</code></div></li>\n",
-        zone.short(change.started_at),
+        zone.format_short(change.started_at),
         change.action,
         change.actor,
         change.result,
@@ -546,7 +546,7 @@ fn change_row(change: &ReportedChange, zone: ReportZone) -> Html {
 }
 
 fn render_holds(incident: &Incident, zone: ReportZone) -> Html {
-    let empty_message = summary::no_holds(incident);
+    let empty_message = summary::no_holds_message(incident);
     let rows = render_list("steps", &incident.on_hold, empty_message, |hold| {
         hold_row(hold, zone)
     });
@@ -554,7 +554,7 @@ fn render_holds(incident: &Incident, zone: ReportZone) -> Html {
 }
 
 fn hold_row(hold: &ReportedHold, zone: ReportZone) -> Html {
-    let since = hold.since.map(|since| zone.short(since));
+    let since = hold.since.map(|since| zone.format_short(since));
     let actor = hold
         .actor
         .as_ref()
@@ -566,7 +566,7 @@ fn hold_row(hold: &ReportedHold, zone: ReportZone) -> Html {
          <blockquote dir='auto'>{}</blockquote>\
          <code class='command quiet'>{}</code></div></li>\n",
         since.unwrap_or_default(),
-        hold.what,
+        hold.description,
         actor,
         hold.reason,
         hold.command,
@@ -575,7 +575,7 @@ fn hold_row(hold: &ReportedHold, zone: ReportZone) -> Html {
 
 fn render_problems(incident: &Incident) -> Html {
     let verdict = summary::verdict(incident).text;
-    let problems = incident.needs.as_deref().unwrap_or_default();
+    let problems = incident.problems.as_deref().unwrap_or_default();
 
     html!(
         "<p class='about'>Current problems, regardless of when they started. \
@@ -590,7 +590,7 @@ fn problem_row(problem: &ReportedProblem) -> Html {
         "<li><div><span class='tag {0}'>{0}</span></div>\
          <div><p>{1}</p><code class='command'>{2}</code></div></li>\n",
         problem.state,
-        prose(&problem.text),
+        render_prose(&problem.text),
         problem.command,
     )
 }

@@ -29,8 +29,8 @@ impl Figure {
     ) -> Self {
         let value = match count {
             None => UNKNOWN.to_owned(),
-            Some(count) if incident.lacks(part) => grouped(count) + "+",
-            Some(count) => grouped(count),
+            Some(count) if incident.has_gap(part) => format_number(count) + "+",
+            Some(count) => format_number(count),
         };
         let detail = match count {
             Some(1..) => detail.unwrap_or_default(),
@@ -45,7 +45,7 @@ impl Figure {
 }
 
 /// Adds thousands separators, as in `1,234,567.50`.
-pub(super) fn grouped(number: impl ToString) -> String {
+pub(super) fn format_number(number: impl ToString) -> String {
     let mut text = number.to_string();
     let sign_length = if text.starts_with('-') { 1 } else { 0 };
     let mut group_end = text.find('.').unwrap_or(text.len());
@@ -57,10 +57,10 @@ pub(super) fn grouped(number: impl ToString) -> String {
 }
 
 /// Formats a count with thousands separators, followed by the matching form of its noun.
-pub(super) fn counted(count: i64, singular: &str, plural: &str) -> String {
+pub(super) fn format_count(count: i64, singular: &str, plural: &str) -> String {
     format!(
         "{} {}",
-        grouped(count),
+        format_number(count),
         if count == 1 { singular } else { plural }
     )
 }
@@ -73,8 +73,8 @@ pub(super) struct ReportVerdict {
 }
 
 pub(super) fn verdict(incident: &Incident) -> ReportVerdict {
-    match incident.needs.as_deref() {
-        Some([]) if !incident.lacks(ReportPart::Needs) => ReportVerdict {
+    match incident.problems.as_deref() {
+        Some([]) if !incident.has_gap(ReportPart::Needs) => ReportVerdict {
             state: "ok",
             text: "The checks found nothing that needs attention.".to_owned(),
         },
@@ -88,12 +88,12 @@ pub(super) fn verdict(incident: &Incident) -> ReportVerdict {
             } else {
                 "warning"
             };
-            let at_least = if incident.lacks(ReportPart::Needs) {
+            let at_least = if incident.has_gap(ReportPart::Needs) {
                 "At least "
             } else {
                 ""
             };
-            let subject = counted(problems.len() as i64, "problem needs", "problems need");
+            let subject = format_count(problems.len() as i64, "problem needs", "problems need");
             ReportVerdict {
                 state,
                 text: format!("{at_least}{subject} attention."),
@@ -103,8 +103,8 @@ pub(super) fn verdict(incident: &Incident) -> ReportVerdict {
 }
 
 /// The message to show in place of an empty list of holds.
-pub(super) fn no_holds(incident: &Incident) -> &'static str {
-    if incident.lacks(ReportPart::OnHold) {
+pub(super) fn no_holds_message(incident: &Incident) -> &'static str {
+    if incident.has_gap(ReportPart::OnHold) {
         "Nothing is known to be on hold."
     } else {
         "Nothing is on hold."
@@ -123,8 +123,8 @@ pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
     let figure = |label, part, count, detail| Figure::new(incident, label, part, count, detail);
 
     let not_recovered = incident
-        .not_recovered()
-        .map(|count| format!("{} not recovered", grouped(count)));
+        .not_recovered_count()
+        .map(|count| format!("{} not recovered", format_number(count)));
     let errors = incident.errors.as_ref().map(|errors| errors.total);
 
     // Dead letters that name no tenant do not prove that none was affected.
@@ -137,29 +137,29 @@ pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
         .customers
         .as_ref()
         .filter(|customers| customers.total > 0)
-        .map(|customers| counted(customers.total, "customer", "customers"));
+        .map(|customers| format_count(customers.total, "customer", "customers"));
 
-    let stuck = incident.stuck.as_ref().map(|stuck| stuck.count);
-    let backlog = incident.unprocessed();
+    let stuck = incident.stuck_streams.as_ref().map(|stuck| stuck.count);
+    let backlog = incident.unprocessed_count();
     let older_count: i64 = incident
         .backlog
         .iter()
         .map(|(_, series)| series.before)
         .sum();
-    let older = format!("{} from before this period", grouped(older_count));
+    let older = format!("{} from before this period", format_number(older_count));
 
     let changes = incident.changes.as_ref();
     let change_count = changes.map(|changes| changes.len() as i64);
     let items = changes.map(|changes| {
         let items = changes.iter().map(ReportedChange::items_changed).sum();
-        counted(items, "item changed", "items changed")
+        format_count(items, "item changed", "items changed")
     });
 
     [
         figure(
             "Dead letters",
             ReportPart::DeadLetters,
-            incident.dead_letters(),
+            incident.dead_letter_count(),
             not_recovered,
         ),
         figure("Distinct errors", ReportPart::Errors, errors, None),
@@ -198,26 +198,26 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
         .as_ref()
         .and_then(|errors| errors.rows.first());
     if let Some(group) = most_frequent.filter(|group| !group.error.is_empty()) {
-        let count = counted(group.count, "dead letter", "dead letters");
+        let count = format_count(group.count, "dead letter", "dead letters");
         facts.push((
             "Most frequent error",
             format!("{} ({count})", short_error(&group.error)),
         ));
     }
 
-    let with_amounts: Vec<&[MoneySum]> = by_source(incident)
+    let with_amounts: Vec<&[MoneySum]> = sums_by_source(incident)
         .filter(|sums| sums.iter().any(|sum| sum.amount.is_some()))
         .collect();
     for (index, sums) in with_amounts.iter().enumerate() {
         let amounts: Vec<String> = sums
             .iter()
             .filter(|sum| sum.amount.is_some())
-            .map(amount)
+            .map(format_amount)
             .collect();
 
         let is_partial = sums
             .iter()
-            .any(|sum| sum.unknown > 0 || sum.amount.is_none());
+            .any(|sum| sum.unknown_count > 0 || sum.amount.is_none());
         let caveat = if is_partial {
             "; some have no amount"
         } else {
@@ -226,11 +226,15 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
         let label = if index == 0 { "Money" } else { "" };
         facts.push((
             label,
-            format!("{} in {}{caveat}", amounts.join(" + "), source(&sums[0])),
+            format!(
+                "{} in {}{caveat}",
+                amounts.join(" + "),
+                describe_source(&sums[0])
+            ),
         ));
     }
 
-    if with_amounts.is_empty() && incident.lacks(ReportPart::Money) {
+    if with_amounts.is_empty() && incident.has_gap(ReportPart::Money) {
         facts.push(("Money", UNKNOWN.to_owned()));
     }
 
@@ -238,13 +242,13 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
 }
 
 /// Groups the sums by source and kind of saga.
-pub(super) fn by_source(incident: &Incident) -> impl Iterator<Item = &[MoneySum]> {
+pub(super) fn sums_by_source(incident: &Incident) -> impl Iterator<Item = &[MoneySum]> {
     incident
         .money
         .chunk_by(|a, b| a.source == b.source && a.saga == b.saga)
 }
 
-pub(super) fn source(sum: &MoneySum) -> String {
+pub(super) fn describe_source(sum: &MoneySum) -> String {
     let saga = sum.saga.as_deref().unwrap_or_default();
     match sum.source {
         MoneySource::DeadLetters => "dead letters".to_owned(),
@@ -254,24 +258,28 @@ pub(super) fn source(sum: &MoneySum) -> String {
     }
 }
 
-pub(super) fn amount(sum: &MoneySum) -> String {
+pub(super) fn format_amount(sum: &MoneySum) -> String {
     match (&sum.amount, &sum.currency) {
-        (Some(amount), Some(currency)) => format!("{} {currency}", grouped(amount)),
-        (Some(amount), None) => format!("{} (currency {UNKNOWN})", grouped(amount)),
+        (Some(amount), Some(currency)) => format!("{} {currency}", format_number(amount)),
+        (Some(amount), None) => format!("{} (currency {UNKNOWN})", format_number(amount)),
         (None, Some(currency)) => format!("{UNKNOWN} ({currency})"),
         (None, None) => UNKNOWN.to_owned(),
     }
 }
 
 /// Renders the summary for a terminal. With several services, the verdict names its service.
-pub(super) fn text(
+pub(super) fn render_text(
     incident: &Incident,
     zone: ReportZone,
     width: usize,
     has_several_services: bool,
 ) -> String {
     let mut lines = vec![
-        format!("{}, {}", incident.name(), zone.window(&incident.window)),
+        format!(
+            "{}, {}",
+            incident.name(),
+            zone.format_window(&incident.window)
+        ),
         String::new(),
     ];
 
@@ -281,7 +289,7 @@ pub(super) fn text(
     } else {
         verdict
     });
-    for problem in incident.needs.iter().flatten() {
+    for problem in incident.problems.iter().flatten() {
         lines.push(format!("  {}", problem.text));
         lines.push(format!("      {}", problem.command));
     }
@@ -290,17 +298,17 @@ pub(super) fn text(
         lines.push("On hold:".to_owned());
     }
     for hold in &incident.on_hold {
-        for line in wrap(&hold.sentence(), width.saturating_sub(INDENT)) {
+        for line in wrap(&hold.summary(), width.saturating_sub(INDENT)) {
             lines.push(format!("  {line}"));
         }
     }
     lines.push(String::new());
 
     let mut rows = figures_and_facts(incident);
-    for gap in &incident.left_out {
+    for gap in &incident.gaps {
         // If the schema lacks a table for the holds, another part has already noted that.
-        if !gap.failed && gap.part != ReportPart::OnHold {
-            rows.push(("Note", gap.why.clone()));
+        if !gap.is_failure && gap.part != ReportPart::OnHold {
+            rows.push(("Note", gap.explanation.clone()));
         }
     }
     for (mut label, value) in rows {

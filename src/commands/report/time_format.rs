@@ -14,26 +14,26 @@ pub(super) enum ReportZone {
 
 impl ReportZone {
     /// Formats a time like `24 Dec 22:00`.
-    pub fn short(self, time: Instant) -> String {
+    pub fn format_short(self, time: Instant) -> String {
         self.format(time, "%-d %b %H:%M")
     }
 
     /// Formats a time like `24 Dec 2026, 22:00 UTC+01:00`.
-    pub fn long(self, time: Instant) -> String {
+    pub fn format_long(self, time: Instant) -> String {
         self.format(time, "%-d %b %Y, %H:%M UTC%:z")
             .replace("+00:00", "")
     }
 
     /// Formats a period. The start omits its year and offset if they match those of the end.
-    pub fn window(self, window: &TimeWindow) -> String {
+    pub fn format_window(self, window: &TimeWindow) -> String {
         let same_year_and_offset =
             self.format(window.since, "%Y%z") == self.format(window.until, "%Y%z");
         let since = if same_year_and_offset {
             self.format(window.since, "%-d %b, %H:%M")
         } else {
-            self.long(window.since)
+            self.format_long(window.since)
         };
-        format!("{since} to {}", self.long(window.until))
+        format!("{since} to {}", self.format_long(window.until))
     }
 
     pub fn format(self, time: Instant, format: &str) -> String {

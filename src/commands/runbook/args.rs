@@ -17,7 +17,7 @@ use crate::output::terminal::Console;
 use crate::session::child_process;
 use crate::session::context::Context;
 use crate::session::single_run::SingleRunArgs;
-use crate::settings::{Env, PARENT_OPERATION, configured_redactor};
+use crate::settings::{Env, PARENT_OPERATION, load_redactor};
 
 #[derive(Args, Clone, Debug)]
 #[command(after_long_help = concat!(include_str!("format.txt"), include_str!("example.toml")))]
@@ -85,13 +85,13 @@ impl RunbookArgs {
             counted(runbook.steps.len(), "step", "steps")
         ));
 
-        let Some(redactor) = configured_redactor(env) else {
+        let Some(redactor) = load_redactor(env) else {
             console.warn("the steps are not shown because the redaction settings are invalid");
             return Ok(Some(ExitStatus::Ok));
         };
 
         for (number, step) in (1..).zip(&runbook.steps) {
-            let args: Vec<String> = redact_argv(&step.run, &redactor)
+            let args: Vec<String> = redact_argv(&step.args, &redactor)
                 .iter()
                 .map(|arg| quote_argument(arg))
                 .collect();
@@ -129,7 +129,7 @@ impl RunbookArgs {
         };
 
         let run = RunbookRun {
-            book: &runbook,
+            runbook: &runbook,
             dry_run: self.dry_run,
             yes: self.yes || runbook.yes,
             redactor: context.settings.redactor(),
@@ -164,7 +164,7 @@ impl RunbookArgs {
 }
 
 /// Creates the launcher that passes the runbook's settings on to its steps.
-pub fn launcher(
+pub fn create_launcher(
     context: &Context<'_>,
     runbook: &Runbook,
     parent: Option<uuid::Uuid>,
@@ -188,5 +188,5 @@ pub fn launcher(
     }
     flags.extend(std::iter::repeat_n("--verbose", output.verbose.into()));
 
-    StepLauncher::new(flags, child_process::environment(context, variables))
+    StepLauncher::new(flags, child_process::build_environment(context, variables))
 }

@@ -14,7 +14,7 @@ use crate::domain::runbook::{
 };
 use crate::error::{Error, Result};
 use crate::flags::global::{GlobalArgs, innermost_command};
-use crate::input::limits::{REPORTED_MISTAKES, SETTINGS_BYTES, read_file};
+use crate::input::limits::{MAX_REPORTED_ERRORS, MAX_SETTINGS_BYTES, read_file};
 use crate::invocation::catalog::is_change;
 use crate::invocation::suggest::command;
 use crate::output::format::Format;
@@ -156,7 +156,7 @@ impl RunbookMistake {
 /// Reads a runbook and validates all of it before anything runs.
 pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
     let name = path.display();
-    let text = read_file(path, SETTINGS_BYTES)
+    let text = read_file(path, MAX_SETTINGS_BYTES)
         .map_err(|cause| Error::config(format!("could not read runbook {name}")).because(cause))?;
     let line_at = |offset: usize| text[..offset].matches('\n').count() + 1;
 
@@ -170,7 +170,7 @@ pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
 
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     validate(file, &stem, &program).map_err(|mistakes| {
-        let mut descriptions = mistakes.iter().take(REPORTED_MISTAKES).map(|mistake| {
+        let mut descriptions = mistakes.iter().take(MAX_REPORTED_ERRORS).map(|mistake| {
             format!(
                 "line {}: {}",
                 line_at(mistake.offset),
@@ -316,20 +316,20 @@ fn validate_step(
 
     RunbookStep {
         access,
-        when,
-        allow: step.allow.0.into_iter().collect(),
+        conditions: when,
+        allowed_exit_codes: step.allow.0.into_iter().collect(),
         allow_skipped: step.allow_skipped,
         timeout: step.timeout,
-        reports: matches!(step.output, OutputFile::Json),
+        has_json_report: matches!(step.output, OutputFile::Json),
         name,
-        run,
+        args: run,
     }
 }
 
 fn to_step_condition(file: ConditionFile) -> StepCondition {
     StepCondition {
         step: file.step,
-        exit: file.exit.0.into_iter().collect::<BTreeSet<u8>>(),
+        exit_codes: file.exit.0.into_iter().collect::<BTreeSet<u8>>(),
         rows: file.rows,
         summary: file.summary,
     }
@@ -436,7 +436,7 @@ fn step_access(matches: &ArgMatches) -> StepAccess {
     };
 
     StepAccess {
-        changes: makes_changes,
+        makes_change: makes_changes,
         dry_run_flag,
         lacks_yes: makes_changes && flag("yes") != Some(true),
     }
@@ -478,12 +478,15 @@ mod tests {
         assert_eq!(runbook.steps.len(), 2);
 
         let step = &runbook.steps[1];
-        assert_eq!(step.allow.iter().copied().collect::<Vec<_>>(), [4]);
+        assert_eq!(
+            step.allowed_exit_codes.iter().copied().collect::<Vec<_>>(),
+            [4]
+        );
         assert_eq!(step.timeout, Some(Duration::from_secs(120)));
-        assert_eq!(step.when.len(), 1);
-        assert_eq!(step.when[0].exit, BTreeSet::from([0, 3]));
-        assert!(step.when[0].rows.unwrap().holds(1));
-        assert!(step.when[0].summary["done"].holds(2));
+        assert_eq!(step.conditions.len(), 1);
+        assert_eq!(step.conditions[0].exit_codes, BTreeSet::from([0, 3]));
+        assert!(step.conditions[0].rows.unwrap().holds(1));
+        assert!(step.conditions[0].summary["done"].holds(2));
     }
 
     #[test]

@@ -15,7 +15,7 @@ use tokio::process::{Child, Command};
 use crate::base::duration;
 use crate::domain::runbook::{RunbookStep, StepOutput};
 use crate::error::{Error, ExitStatus, Result};
-use crate::invocation::suggest::program;
+use crate::invocation::suggest::program_name;
 use crate::session::child_process::{ChildGuard, GRACE_PERIOD};
 use crate::settings::{Env, PARENT_OPERATION};
 
@@ -73,7 +73,7 @@ impl StepLauncher {
         };
         let Ok(result) = result else {
             let output = StepOutput {
-                exit: ExitStatus::Timeout as u8,
+                exit_code: ExitStatus::Timeout as u8,
                 ..StepOutput::default()
             };
             return Ok(FinishedStep {
@@ -89,23 +89,25 @@ impl StepLauncher {
     fn build_command(&self, step: &RunbookStep, extra_flags: &[&str]) -> Command {
         // The added flags must precede any `--`, or they would be parsed as values.
         let end_of_flags = step
-            .run
+            .args
             .iter()
             .position(|arg| arg == "--")
-            .unwrap_or(step.run.len());
-        let (args, values) = step.run.split_at(end_of_flags);
+            .unwrap_or(step.args.len());
+        let (args, values) = step.args.split_at(end_of_flags);
 
         let mut command = Command::new(&self.program);
         command
-            .arg0(program())
+            .arg0(program_name())
             .args(args)
             .args(extra_flags)
             .args(&self.flags);
-        if step.reports {
+        if step.has_json_report {
             command.args(["-o", "json"]);
         }
         if let Some(timeout) = step.timeout {
-            command.arg("--timeout").arg(duration::argument(timeout));
+            command
+                .arg("--timeout")
+                .arg(duration::format_as_argument(timeout));
         }
         command.args(values);
 
@@ -139,14 +141,14 @@ fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) 
         .and_then(|code| u8::try_from(code).ok())
         .unwrap_or(ExitStatus::Failed as u8);
     let mut output = StepOutput {
-        exit,
+        exit_code: exit,
         ..StepOutput::default()
     };
 
-    if step.reports
+    if step.has_json_report
         && let Ok(report) = serde_json::from_slice::<Value>(stdout)
     {
-        output.rows = report["data"]
+        output.row_count = report["data"]
             .as_array()
             .and_then(|rows| i64::try_from(rows.len()).ok());
         output.summary = report["summary"].as_object().cloned().unwrap_or_default();

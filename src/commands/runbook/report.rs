@@ -14,7 +14,7 @@ pub struct StepReport {
     pub command: String,
     /// The step's output, or `None` if it did not run.
     pub output: Option<StepOutput>,
-    pub took: Option<Duration>,
+    pub elapsed: Option<Duration>,
     /// Why the step was not done, or its output if that is not a report.
     pub message: Option<String>,
 }
@@ -22,7 +22,7 @@ pub struct StepReport {
 impl StepReport {
     /// The duration, truncated to whole milliseconds.
     fn duration(&self) -> Option<Duration> {
-        self.took
+        self.elapsed
             .map(|took| Duration::from_millis(u64::try_from(took.as_millis()).unwrap_or(u64::MAX)))
     }
 
@@ -34,10 +34,10 @@ impl StepReport {
     }
 
     /// The result as it is stored in the operation's item.
-    pub fn after(&self) -> Value {
+    pub fn to_audit_json(&self) -> Value {
         match &self.output {
             Some(output) => {
-                json!({"exit_code": output.exit, "rows": output.rows, "summary": output.summary})
+                json!({"exit_code": output.exit_code, "rows": output.row_count, "summary": output.summary})
             }
             None => Value::Null,
         }
@@ -63,7 +63,7 @@ pub static KIND: ReportKind<StepReport> = ReportKind {
         .with_cell(|step| {
             step.output
                 .as_ref()
-                .map(|output| i32::from(output.exit))
+                .map(|output| i32::from(output.exit_code))
                 .into()
         }),
         Column::new("duration", "how long it ran")
@@ -74,7 +74,12 @@ pub static KIND: ReportKind<StepReport> = ReportKind {
             "number of rows in its report; null if there was no report",
         )
         .align_right()
-        .with_cell(|step| step.output.as_ref().and_then(|output| output.rows).into()),
+        .with_cell(|step| {
+            step.output
+                .as_ref()
+                .and_then(|output| output.row_count)
+                .into()
+        }),
         Column::new("command", "the command it runs")
             .low_priority()
             .with_cell(|step| step.command.clone().into()),

@@ -5,7 +5,7 @@ use std::time::Instant;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::args::launcher;
+use super::args::create_launcher;
 use super::process::{FinishedStep, StepLauncher};
 use super::report::{KIND, StepReport};
 use crate::base::text::counted;
@@ -16,7 +16,7 @@ use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::{
-    Runbook, RunbookStep, StepOutput, StepResult, step_exit_status, worst,
+    Runbook, RunbookStep, StepOutput, StepResult, step_exit_status, worst_exit_status,
 };
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::shell::quote_argument;
@@ -33,7 +33,7 @@ const FOUND_MESSAGE: &str =
 
 /// One execution of a runbook.
 pub struct RunbookRun<'b> {
-    pub book: &'b Runbook,
+    pub runbook: &'b Runbook,
     pub dry_run: bool,
     /// Whether to skip the steps' confirmation prompts.
     pub yes: bool,
@@ -57,24 +57,28 @@ enum ConditionCheck {
 
 impl RunbookRun<'_> {
     pub async fn run(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let makes_changes = self.book.steps.iter().any(|step| step.access.changes);
+        let makes_changes = self
+            .runbook
+            .steps
+            .iter()
+            .any(|step| step.access.makes_change);
         let spec = if makes_changes && !self.dry_run {
             Some(self.operation_spec(context)?)
         } else {
             None
         };
         if let Some(spec) = &spec {
-            context.store.begin_operation(spec).await?;
+            context.store.begin_parent_operation(spec).await?;
         }
 
         let operation_id = spec.as_ref().map(|spec| spec.operation_id);
-        let launcher = launcher(context, self.book, operation_id)?;
+        let launcher = create_launcher(context, self.runbook, operation_id)?;
         let (reports, status) = self.run_steps(context, &launcher).await;
 
         // Print the report even if the result can't be recorded.
         let outcomes: Vec<ItemOutcome> = reports.iter().map(to_item_outcome).collect();
         let record_result = match &spec {
-            Some(spec) => context.store.end_operation(spec, &outcomes).await,
+            Some(spec) => context.store.end_parent_operation(spec, &outcomes).await,
             None => Ok(()),
         };
         self.print_report(
@@ -95,9 +99,9 @@ impl RunbookRun<'_> {
         context: &mut Context<'_>,
         launcher: &StepLauncher,
     ) -> (Vec<StepReport>, ExitStatus) {
-        let mut reports: Vec<StepReport> = Vec::with_capacity(self.book.steps.len());
+        let mut reports: Vec<StepReport> = Vec::with_capacity(self.runbook.steps.len());
         let mut statuses = Vec::new();
-        for (number, step) in (1..).zip(&self.book.steps) {
+        for (number, step) in (1..).zip(&self.runbook.steps) {
             let has_failed = reports
                 .iter()
                 .any(|report| report.result == StepResult::Failed);
@@ -113,14 +117,14 @@ impl RunbookRun<'_> {
             reports.push(report);
             statuses.push(status);
         }
-        (reports, worst(statuses))
+        (reports, worst_exit_status(statuses))
     }
 
     /// Builds the alert for `--notify`, which names the failed step and its command.
     fn build_alert(&self, context: &Context<'_>, reports: &[StepReport]) -> Alert {
         let database = &context.settings.target.database.value;
-        let mut alert = Alert::new("runbook", format!("{} on {database}", self.book.name));
-        for (step, report) in self.book.steps.iter().zip(reports) {
+        let mut alert = Alert::new("runbook", format!("{} on {database}", self.runbook.name));
+        for (step, report) in self.runbook.steps.iter().zip(reports) {
             if report.result == StepResult::Failed {
                 alert.problems.push(self.build_problem(step, report));
             }
@@ -131,7 +135,9 @@ impl RunbookRun<'_> {
     fn build_problem(&self, step: &RunbookStep, report: &StepReport) -> AlertProblem {
         let name = &report.name;
         let output = report.output.as_ref();
-        let count = output.and_then(|output| output.rows).unwrap_or_default();
+        let count = output
+            .and_then(|output| output.row_count)
+            .unwrap_or_default();
 
         // Use only whizbang's own messages. Any other message is the step's output, which may
         // contain a payload.
@@ -147,20 +153,23 @@ impl RunbookRun<'_> {
                 counted(count, "match", "matches")
             )
         } else if let Some(output) = output {
-            format!("Step `{name}` failed with exit code {}. {why}", output.exit)
+            format!(
+                "Step `{name}` failed with exit code {}. {why}",
+                output.exit_code
+            )
         } else {
             format!("Step `{name}` failed. {why}")
         };
 
         // Pasting `--fail-if-new` would write its file, or find nothing new.
         let repeatable = without_fail_if_new(step);
-        let args: Vec<String> = redact_argv(&repeatable.run, &self.redactor)
+        let args: Vec<String> = redact_argv(&repeatable.args, &self.redactor)
             .iter()
             .map(|arg| quote_argument(arg))
             .collect();
 
         // New matches are reported only once, so their problem gets no key to track it by.
-        let is_only_new = found_matches && repeatable.run != step.run;
+        let is_only_new = found_matches && repeatable.args != step.args;
         AlertProblem {
             key: (!is_only_new).then(|| name.clone()),
             state: CheckState::Critical,
@@ -171,7 +180,7 @@ impl RunbookRun<'_> {
     }
 
     fn operation_spec(&self, context: &Context<'_>) -> Result<OperationSpec> {
-        let Some(reason) = self.book.reason.clone() else {
+        let Some(reason) = self.runbook.reason.clone() else {
             return Err(
                 Error::usage("the runbook makes changes, so it needs a reason")
                     .hint("set `reason` in the file, pass `--reason TEXT`, or set WHIZBANG_REASON"),
@@ -179,10 +188,10 @@ impl RunbookRun<'_> {
         };
 
         let steps: Vec<Value> = self
-            .book
+            .runbook
             .steps
             .iter()
-            .map(|step| json!({"step": step.name, "run": redact_argv(&step.run, &self.redactor)}))
+            .map(|step| json!({"step": step.name, "run": redact_argv(&step.args, &self.redactor)}))
             .collect();
 
         Ok(OperationSpec {
@@ -190,12 +199,12 @@ impl RunbookRun<'_> {
             action: ChangeAction::Runbook,
             actor: context.actor()?,
             reason,
-            ticket: self.book.ticket.clone(),
-            selection: json!({"runbook": self.book.name}),
+            ticket: self.runbook.ticket.clone(),
+            selection: json!({"runbook": self.runbook.name}),
             parameters: json!({"steps": steps}),
             argv: context.argv.clone(),
-            named: self
-                .book
+            requested_ids: self
+                .runbook
                 .steps
                 .iter()
                 .map(|step| step.name.clone())
@@ -229,7 +238,7 @@ impl RunbookRun<'_> {
             }
         };
 
-        let total = self.book.steps.len();
+        let total = self.runbook.steps.len();
         context
             .console
             .note(&format!("step {number}/{total}: {}", step.name));
@@ -247,7 +256,7 @@ impl RunbookRun<'_> {
         };
 
         let status = step_exit_status(step, &output);
-        let (result, explanation) = if step.allows(&output) {
+        let (result, explanation) = if step.is_success(&output) {
             (StepResult::Done, None)
         } else {
             (StepResult::Failed, explain_failure(&output))
@@ -255,7 +264,7 @@ impl RunbookRun<'_> {
         let message = explanation.map(str::to_owned).or(printed).or(assumption);
         let report = StepReport {
             output: Some(output),
-            took: Some(started_at.elapsed()),
+            elapsed: Some(started_at.elapsed()),
             ..self.step_report(step, result, message)
         };
         (report, status)
@@ -267,14 +276,14 @@ impl RunbookRun<'_> {
         earlier_reports: &[StepReport],
     ) -> ConditionCheck {
         let mut assumption = None;
-        for condition in &step.when {
+        for condition in &step.conditions {
             let name = &condition.step;
             let was_previewed = self.dry_run
                 && self
-                    .book
+                    .runbook
                     .steps
                     .iter()
-                    .any(|step| step.name == *name && step.access.changes);
+                    .any(|step| step.name == *name && step.access.makes_change);
             let effective = if was_previewed {
                 condition.for_preview()
             } else {
@@ -330,9 +339,9 @@ impl RunbookRun<'_> {
         StepReport {
             name: step.name.clone(),
             result,
-            command: redact_argv(&step.run, &self.redactor).join(" "),
+            command: redact_argv(&step.args, &self.redactor).join(" "),
             output: None,
-            took: None,
+            elapsed: None,
             message,
         }
     }
@@ -346,17 +355,17 @@ impl RunbookRun<'_> {
         status: ExitStatus,
     ) -> Result<()> {
         let mut summary = Summary::new();
-        summary.insert("runbook".to_owned(), json!(self.book.name));
+        summary.insert("runbook".to_owned(), json!(self.runbook.name));
         summary.insert("dry_run".to_owned(), json!(self.dry_run));
         summary.insert("operation_id".to_owned(), json!(operation_id));
         summary.insert("exit_code".to_owned(), json!(status as u8));
-        for (key, value) in tally.fields() {
+        for (key, value) in tally.summary_fields() {
             summary.insert(key.to_owned(), value);
         }
 
         // Cron mails whatever is printed, so a quiet run that succeeds prints no report.
         let is_quiet_success = context.globals.output.quiet && status == ExitStatus::Ok;
-        if is_quiet_success && context.console.layout().is_for_people() {
+        if is_quiet_success && context.console.layout().is_human_readable() {
             return Ok(());
         }
 
@@ -364,7 +373,7 @@ impl RunbookRun<'_> {
 
         let mut totals = format!(
             "runbook {}: {} steps, {} done, {} skipped, {} failed, {} not run",
-            self.book.name,
+            self.runbook.name,
             tally.matched(),
             tally.done,
             tally.skipped,
@@ -385,9 +394,9 @@ impl RunbookRun<'_> {
 
 /// Explains an exit code that the step's own output doesn't.
 fn explain_failure(output: &StepOutput) -> Option<&'static str> {
-    if output.only_skipped() {
+    if output.has_only_skipped_items() {
         Some(SKIPPED_MESSAGE)
-    } else if output.exit == ExitStatus::Found as u8 {
+    } else if output.exit_code == ExitStatus::Found as u8 {
         Some(FOUND_MESSAGE)
     } else {
         None
@@ -396,8 +405,8 @@ fn explain_failure(output: &StepOutput) -> Option<&'static str> {
 
 /// Replaces `--fail-if-new` with `--fail-if-found`, which doesn't record its matches as reported.
 fn without_fail_if_new(step: &RunbookStep) -> RunbookStep {
-    let mut run = Vec::with_capacity(step.run.len());
-    let mut args = step.run.iter();
+    let mut run = Vec::with_capacity(step.args.len());
+    let mut args = step.args.iter();
     while let Some(arg) = args.next() {
         if arg == "--fail-if-new" {
             args.next(); // Skip the flag's file name.
@@ -410,7 +419,7 @@ fn without_fail_if_new(step: &RunbookStep) -> RunbookStep {
     }
 
     RunbookStep {
-        run,
+        args: run,
         ..step.clone()
     }
 }
@@ -433,6 +442,6 @@ fn to_item_outcome(report: &StepReport) -> ItemOutcome {
             .clone()
             .unwrap_or_else(|| report.command.clone()),
         warnings: Vec::new(),
-        after: report.after(),
+        after: report.to_audit_json(),
     }
 }

@@ -37,7 +37,7 @@ pub struct SagaListArgs {
 
 impl SagaListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.definitions_in_fleet(context, None).await?;
+        let definitions = self.sagas.load_definitions_in_fleet(context, None).await?;
         let mut collector = PageCollector::new(context, &self.page, "newest")?;
         let since = parse_bound("--since", self.since.clone())?;
         let until = parse_bound("--until", self.until.clone())?;
@@ -46,41 +46,42 @@ impl SagaListArgs {
         let mut matched_count = 0_u64;
         let mut unreadable_count = 0_u64;
         let mut undated_count = 0_u64;
-        let query_status = sources::each(context, &definitions, |definition, saga, now| {
-            let status = definition.status(&saga);
-            if !self.matches_state(&saga, status) {
-                return;
-            }
-            if has_time_filter {
-                let Some(started_at) = saga.started_at else {
-                    undated_count += 1;
-                    return;
-                };
-                if since
-                    .as_ref()
-                    .is_some_and(|since| started_at <= since.resolve(now))
-                    || until
-                        .as_ref()
-                        .is_some_and(|until| started_at >= until.resolve(now))
-                {
+        let query_status =
+            sources::for_each_saga(context, &definitions, |definition, saga, now| {
+                let status = definition.status(&saga);
+                if !self.matches_state(&saga, status) {
                     return;
                 }
-            }
+                if has_time_filter {
+                    let Some(started_at) = saga.started_at else {
+                        undated_count += 1;
+                        return;
+                    };
+                    if since
+                        .as_ref()
+                        .is_some_and(|since| started_at <= since.resolve(now))
+                        || until
+                            .as_ref()
+                            .is_some_and(|until| started_at >= until.resolve(now))
+                    {
+                        return;
+                    }
+                }
 
-            matched_count += 1;
-            if !saga.problems.is_empty() {
-                unreadable_count += 1;
-            }
-            let key = sort_key(definition, &saga);
-            let row = SagaRow {
-                kind: definition.name.clone(),
-                saga,
-                standing: status,
-                details: (),
-            };
-            collector.add(key, row);
-        })
-        .await?;
+                matched_count += 1;
+                if !saga.problems.is_empty() {
+                    unreadable_count += 1;
+                }
+                let key = sort_key(definition, &saga);
+                let row = SagaRow {
+                    kind: definition.name.clone(),
+                    saga,
+                    status,
+                    details: (),
+                };
+                collector.add(key, row);
+            })
+            .await?;
 
         let summary = Summary::from_iter([("matched".to_owned(), json!(matched_count))]);
         let shown_count = collector.print(context, &KIND, &summary)?;
@@ -93,7 +94,7 @@ impl SagaListArgs {
         }
 
         Ok(if query_status == ExitStatus::Ok {
-            self.page.status(context, shown_count)
+            self.page.exit_status(context, shown_count)
         } else {
             query_status
         })
@@ -119,20 +120,20 @@ fn sort_key(definition: &SagaDefinition, saga: &Saga) -> SagaSortKey {
         rank: saga
             .started_at
             .map_or(i64::MAX, |time| !time.to_pg_micros()),
-        saga: definition.name.clone(),
+        kind: definition.name.clone(),
         saga_id: saga.saga_id.clone(),
     }
 }
 
-/// A saga in a report. `details` holds what a command shows beyond the common [`columns`].
+/// A saga in a report. `details` holds what a command shows beyond the common [`common_columns`].
 pub struct SagaRow<T> {
     pub kind: String,
     pub saga: Saga,
-    pub standing: SagaStatus,
+    pub status: SagaStatus,
     pub details: T,
 }
 
-pub(super) fn odd_cell(saga: &Saga) -> Cell {
+pub(super) fn unreadable_values_cell(saga: &Saga) -> Cell {
     if saga.problems.is_empty() {
         Cell::None
     } else {
@@ -141,7 +142,7 @@ pub(super) fn odd_cell(saga: &Saga) -> Cell {
 }
 
 /// The columns that `saga list` and `saga show` share.
-pub(super) const fn columns<T>() -> [Field<SagaRow<T>>; 12] {
+pub(super) const fn common_columns<T>() -> [Field<SagaRow<T>>; 12] {
     [
         Column::new(
             "saga",
@@ -160,7 +161,7 @@ pub(super) const fn columns<T>() -> [Field<SagaRow<T>>; 12] {
         )
         .with_label("Status")
         .low_priority()
-        .with_cell(|row| row.standing.name().into()),
+        .with_cell(|row| row.status.name().into()),
         Column::new("progress", "its progress, as returned by the query")
             .low_priority()
             .with_cell(|row| row.saga.progress.clone().into()),
@@ -188,7 +189,7 @@ pub(super) const fn columns<T>() -> [Field<SagaRow<T>>; 12] {
             .wide_only()
             .with_cell(|row| row.saga.version.clone().into()),
         Column::new("odd", "values in its row that could not be read")
-            .with_cell(|row| odd_cell(&row.saga)),
+            .with_cell(|row| unreadable_values_cell(&row.saga)),
     ]
 }
 
@@ -196,7 +197,7 @@ pub static KIND: ReportKind<SagaRow<()>> = ReportKind {
     name: "sagas",
     version: 1,
     doc: "One saga; fields that its query doesn't return are null",
-    columns: &columns(),
+    columns: &common_columns(),
     id: "saga_id",
     shape: ReportShape::List,
     summary: &[(

@@ -68,14 +68,14 @@ impl RepairHistory {
         let service = tx.capabilities().service.clone();
         let ids = [saga_id.to_owned()];
 
-        let repairs = repairs::for_sagas(tx, &definition.name, Some(&ids)).await?;
+        let repairs = repairs::fetch_for_sagas(tx, &definition.name, Some(&ids)).await?;
         let violated_invariants = findings::look_up(tx, std::slice::from_ref(&service), &[], &ids)
             .await?
             .into_iter()
             .filter(|finding| finding.is_open() && finding.saga.as_ref() == Some(&definition.name))
             .map(|finding| finding.invariant)
             .collect();
-        let needs_approval = approvals::needed(tx, repair.action(), environment).await?;
+        let needs_approval = approvals::is_required(tx, repair.action(), environment).await?;
 
         Ok(Self {
             service,
@@ -109,8 +109,8 @@ impl RepairHistory {
         match (earlier, self.violated_invariants.as_slice()) {
             (Some(earlier), _) => earlier.invariant.clone(),
             (None, [invariant]) => invariant.clone(),
-            _ if is_overdue => definition.own_invariant(PAST_DEADLINE),
-            _ => definition.own_invariant(MANUAL_INVARIANT),
+            _ if is_overdue => definition.built_in_invariant_name(PAST_DEADLINE),
+            _ => definition.built_in_invariant_name(MANUAL_INVARIANT),
         }
     }
 }
@@ -121,7 +121,7 @@ impl ManualRepairArgs {
     /// Fails with [`ExitStatus::Conflict`] if no saga has the id or `--expect` is not 1, and with
     /// [`ExitStatus::Usage`] if sagas of several kinds have the id.
     pub async fn run(self, context: &mut Context<'_>, repair: SagaRepair) -> Result<Conclusion> {
-        let reason = changes::reason(context, &self.change)?;
+        let reason = changes::resolve_reason(context, &self.change)?;
         let change = OneStepChange::new(context, repair.action(), &self.change)?;
         let SagaWithDefinition { definition, saga } = self.find(context).await?;
 
@@ -174,7 +174,7 @@ impl ManualRepairArgs {
             Ok(())
         };
 
-        let mut recorded = task.recorded(&task.key(history.service.clone()));
+        let mut recorded = task.to_options(&task.key(history.service.clone()));
         recorded.revision = Some(saga.revision());
         let conclusion = change
             .service(&history.service)
@@ -202,7 +202,7 @@ impl ManualRepairArgs {
     async fn find(&self, context: &mut Context<'_>) -> Result<SagaWithDefinition> {
         let definitions = self
             .sagas
-            .definitions_in_fleet(context, Some(SagaSource::Configured))
+            .load_definitions_in_fleet(context, Some(SagaSource::Configured))
             .await?;
         let mut matches =
             sources::find(context, &definitions, &SagaIds::from(self.id.as_str())).await?;
@@ -211,7 +211,7 @@ impl ManualRepairArgs {
             1 => Ok(matches.sagas.swap_remove(0)),
             // A query that failed may hide the saga.
             0 if matches.status != ExitStatus::Ok => Err(Error::conflict(
-                repair::no_unique_saga(&self.id, &[]).to_string(),
+                repair::no_unique_saga_error(&self.id, &[]).to_string(),
             )),
             _ => {
                 let kinds: Vec<String> = matches
@@ -219,7 +219,7 @@ impl ManualRepairArgs {
                     .into_iter()
                     .map(|candidate| candidate.definition.name)
                     .collect();
-                Err(repair::no_unique_saga(&self.id, &kinds))
+                Err(repair::no_unique_saga_error(&self.id, &kinds))
             }
         }
     }
@@ -237,7 +237,7 @@ fn runs_probe_commands(definition: &SagaDefinition) -> bool {
 /// Fails with [`ExitStatus::Conflict`] if the saga or the participants' answers have changed; the
 /// approval then stays valid. Fails with [`ExitStatus::Declined`] if the approval was already used.
 pub async fn apply(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Conclusion> {
-    let options: RepairOptions = recorded::options(&spec.parameters)?;
+    let options: RepairOptions = recorded::parse_options(&spec.parameters)?;
     let saga_id = options.saga_id.as_str();
     let repair = SagaRepair::from_name(&options.repair).ok_or_else(|| {
         Error::schema(format!(
@@ -247,11 +247,11 @@ pub async fn apply(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Co
     })?;
 
     let definitions = SagaFlags::from(options.saga.as_str())
-        .definitions(context, Some(SagaSource::Configured))
+        .load_definitions(context, Some(SagaSource::Configured))
         .await?;
     let mut matches = sources::find(context, &definitions, &SagaIds::from(saga_id)).await?;
     let Some(mut target) = matches.sagas.pop() else {
-        return Err(repair::no_unique_saga(saga_id, &[]));
+        return Err(repair::no_unique_saga_error(saga_id, &[]));
     };
 
     // The approval covers this version only, so the repair does not start if the saga has changed
@@ -268,7 +268,7 @@ pub async fn apply(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Co
     };
 
     let planned_spec = OperationSpec {
-        named: vec![saga_id.to_owned()],
+        requested_ids: vec![saga_id.to_owned()],
         ..spec.clone()
     };
     let revision = options.revision.as_deref();
@@ -295,14 +295,14 @@ async fn finish(
         let saga_id = &report.outcome.requested_id;
         let (saga_findings, _) = context
             .store
-            .read(async |tx| findings::for_saga(tx, &definition.name, saga_id).await)
+            .read(async |tx| findings::fetch_for_saga(tx, &definition.name, saga_id).await)
             .await?;
         if saga_findings.iter().any(InvariantFinding::is_open) {
             refresh_findings(context, definition, &service).await;
         }
     }
 
-    let status = repair::status(&[report.outcome.result]);
+    let status = repair::exit_status(&[report.outcome.result]);
     let result = OperationResult {
         operation_id: report.operation_id,
         outcomes: vec![report.outcome],
@@ -325,7 +325,7 @@ async fn predict_outcome(
         .call()
         .err()
         .or_else(|| task.check_earlier_repairs(&history.repairs, key.id()).err())
-        .or_else(|| task.objection(&answers));
+        .or_else(|| task.check_answers(&answers));
 
     let mut messages_to_hold = 0;
     if task.repair == SagaRepair::Compensate && refusal.is_none() {
@@ -338,7 +338,7 @@ async fn predict_outcome(
     }
 
     Ok(match refusal {
-        Some(RepairRefusal { code, why }) => ItemOutcome {
+        Some(RepairRefusal { code, reason: why }) => ItemOutcome {
             code: Some(code.to_owned()),
             ..ItemOutcome::new(key.saga_id, ItemResult::Skipped, why)
         },

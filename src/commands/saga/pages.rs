@@ -5,7 +5,7 @@ use crate::base::cursor::{CursorKey, PageCursor};
 use crate::error::{Error, Result};
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::{PageInfo, ReportKind, Summary};
-use crate::output::terminal::output_failure;
+use crate::output::terminal::output_error;
 use crate::reporting::listing::PageArgs;
 use crate::session::context::Context;
 
@@ -20,16 +20,16 @@ pub struct SagaSortKey {
     /// Smaller ranks come first.
     pub rank: i64,
     /// The kind of saga.
-    pub saga: String,
+    pub kind: String,
     pub saga_id: String,
 }
 
 impl CursorKey for SagaSortKey {
-    fn parts(&self) -> Vec<String> {
+    fn to_parts(&self) -> Vec<String> {
         vec![
             self.order.clone(),
             self.rank.to_string(),
-            self.saga.clone(),
+            self.kind.clone(),
             self.saga_id.clone(),
         ]
     }
@@ -42,7 +42,7 @@ impl CursorKey for SagaSortKey {
         Some(Self {
             order: (*order).to_owned(),
             rank: rank.parse().ok()?,
-            saga: (*saga).to_owned(),
+            kind: (*saga).to_owned(),
             saga_id: (*saga_id).to_owned(),
         })
     }
@@ -132,19 +132,17 @@ impl<R> PageCollector<R> {
             next,
         };
 
-        let mut writer = context.console.report(kind)?;
+        let mut writer = context.console.begin_report(kind)?;
         for (key, row) in &self.rows {
             writer.record_position(key, &self.prefix);
-            writer.row(kind, row).map_err(output_failure)?;
+            writer.write_row(kind, row).map_err(output_error)?;
         }
-        writer
-            .finish(Some(&page), summary)
-            .map_err(output_failure)?;
+        writer.finish(Some(&page), summary).map_err(output_error)?;
 
         context.console.offer_next_page(&page);
         if let Some((first, _)) = self.rows.first() {
             let show = command!("saga show {}", quote(&first.saga_id));
-            context.next_step("show the first saga", &show);
+            context.suggest_next_step("show the first saga", &show);
         }
 
         Ok(page.count)

@@ -31,7 +31,7 @@ impl SagaProbeArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self
             .sagas
-            .definitions(context, Some(sources::SagaSource::Configured))
+            .load_definitions(context, Some(sources::SagaSource::Configured))
             .await?;
         self.validate_probe_names(&definitions)?;
 
@@ -54,7 +54,7 @@ impl SagaProbeArgs {
         }
 
         let emit_status = context.emit(&KIND, &rows, &summary(&rows))?;
-        sources::warn_unknown(context, &matches.unknown_ids);
+        sources::warn_unknown_ids(context, &matches.unknown_ids);
 
         if matches.status != ExitStatus::Ok {
             return Ok(matches.status);
@@ -132,13 +132,13 @@ pub static KIND: ReportKind<ProbeRow> = ReportKind {
         .with_cell(|row| row.reply.answer.name().into()),
         Column::new("took", "how long the probe took")
             .align_right()
-            .with_cell(|row| row.reply.took.into()),
+            .with_cell(|row| row.reply.duration.into()),
         Column::new("details", "additional data from the participant, as JSON")
             .wide_only()
             .with_cell(|row| row.reply.details.clone().into()),
         Column::new("why", "why the answer is unknown")
             .no_truncate()
-            .with_cell(|row| row.reply.answer.why().into()),
+            .with_cell(|row| row.reply.answer.unknown_reason().into()),
     ],
     id: "saga_id",
     shape: ReportShape::List,

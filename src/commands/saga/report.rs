@@ -57,25 +57,26 @@ struct KindStatistics {
 
 impl SagaReportArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.definitions(context, None).await?;
+        let definitions = self.sagas.load_definitions(context, None).await?;
         let since = parse_bound("--since", self.since.clone())?;
 
         let mut by_kind: BTreeMap<String, KindStatistics> = BTreeMap::new();
-        let query_status = sources::each(context, &definitions, |definition, saga, now| {
-            let kind_statistics = by_kind.entry(definition.name.clone()).or_default();
-            let since = since.as_ref().map(|since| since.resolve(now));
-            if !is_counted(&saga, definition.status(&saga), since) {
-                return;
-            }
+        let query_status =
+            sources::for_each_saga(context, &definitions, |definition, saga, now| {
+                let kind_statistics = by_kind.entry(definition.name.clone()).or_default();
+                let since = since.as_ref().map(|since| since.resolve(now));
+                if !is_counted(&saga, definition.status(&saga), since) {
+                    return;
+                }
 
-            if let Some(by) = self.by {
-                let period = saga.started_at.and_then(|time| by.period().start_of(time));
-                let statistics = kind_statistics.periods.entry(period).or_default();
-                statistics.add(definition, &saga, now);
-            }
-            kind_statistics.total.add(definition, &saga, now);
-        })
-        .await?;
+                if let Some(by) = self.by {
+                    let period = saga.started_at.and_then(|time| by.period().start_of(time));
+                    let statistics = kind_statistics.periods.entry(period).or_default();
+                    statistics.add(definition, &saga, now);
+                }
+                kind_statistics.total.add(definition, &saga, now);
+            })
+            .await?;
 
         let rows: Vec<KindRow> = by_kind
             .into_iter()
@@ -113,7 +114,7 @@ fn is_counted(saga: &Saga, status: SagaStatus, since: Option<Instant>) -> bool {
     let ended_before = since
         .zip(saga.updated_at)
         .is_some_and(|(since, ended_at)| ended_at < since);
-    status.terminal() != Some(true) || !ended_before
+    status.is_terminal() != Some(true) || !ended_before
 }
 
 pub struct KindRow {
@@ -159,14 +160,14 @@ impl SagaFigures {
     fn ended_count(&self) -> i64 {
         SagaStatus::ALL
             .into_iter()
-            .filter(|status| status.terminal() == Some(true))
+            .filter(|status| status.is_terminal() == Some(true))
             .map(|status| self.statistics.count(status))
             .sum()
     }
 
     fn success_rate(&self) -> Option<f64> {
         self.statistics
-            .success()
+            .success_ratio()
             .map(|(succeeded, total)| ratio(succeeded, total))
     }
 
@@ -181,7 +182,7 @@ impl SagaFigures {
 
 /// The total, if the amount of any saga is known.
 fn known_amount(money: &MoneyAtRisk) -> Option<String> {
-    if money.sagas <= 0 {
+    if money.saga_count <= 0 {
         return None;
     }
     money.amount.map(|amount| amount.to_string())
@@ -244,15 +245,15 @@ macro_rules! figure_columns {
                  excludes late sagas that are still making progress",
             )
             .align_right()
-            .with_cell(|row| row.figures.statistics.late.into()),
+            .with_cell(|row| row.figures.statistics.late_count.into()),
             Column::new("past_sla_unknown", "unfinished sagas that could not be checked for delays")
                 .align_right()
                 .low_priority()
-                .with_cell(|row| row.figures.statistics.late_unknown.into()),
+                .with_cell(|row| row.figures.statistics.maybe_late_count.into()),
             Column::new("untimed", "ended sagas with an unknown duration")
                 .align_right()
                 .low_priority()
-                .with_cell(|row| row.figures.statistics.untimed.into()),
+                .with_cell(|row| row.figures.statistics.untimed_count.into()),
             Column::new("unknown", "sagas that may or may not have ended")
                 .align_right()
                 .low_priority()
@@ -274,13 +275,13 @@ const AT_RISK_COLUMNS: &[Field<(Option<String>, MoneyAtRisk)>] = &[
     .with_cell(|(_, money)| known_amount(money).into()),
     Column::new("sagas", "sagas whose amount is in the sum")
         .align_right()
-        .with_cell(|(_, money)| money.sagas.into()),
+        .with_cell(|(_, money)| money.saga_count.into()),
     Column::new(
         "unknown",
         "sagas excluded from the total because their amount is unknown",
     )
     .align_right()
-    .with_cell(|(_, money)| money.unknown.into()),
+    .with_cell(|(_, money)| money.unknown_amount_count.into()),
 ];
 
 const PERIOD_COLUMNS: &[Field<PeriodRow>] = &figure_columns!(

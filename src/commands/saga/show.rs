@@ -32,7 +32,7 @@ pub struct SagaShowArgs {
 
 impl SagaShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.definitions(context, None).await?;
+        let definitions = self.sagas.load_definitions(context, None).await?;
         let matches = sources::find(context, &definitions, &self.ids).await?;
         let next = match matches.sagas.as_slice() {
             [only] => next_step(only),
@@ -55,9 +55,9 @@ impl SagaShowArgs {
             context.console.note(note);
         }
         if let Some((purpose, command)) = next {
-            context.next_step(purpose, &command);
+            context.suggest_next_step(purpose, &command);
         }
-        sources::warn_unknown(context, &matches.unknown_ids);
+        sources::warn_unknown_ids(context, &matches.unknown_ids);
 
         if status != ExitStatus::Ok {
             return Ok(status);
@@ -78,7 +78,7 @@ fn next_step(
             "retry the compensation",
             command!("saga compensate {id} --again"),
         )),
-        status if status.terminal() != Some(true) && !definition.probes.is_empty() => {
+        status if status.is_terminal() != Some(true) && !definition.probes.is_empty() => {
             Some(("check with the participants", command!("saga probe {id}")))
         }
         _ => None,
@@ -103,13 +103,13 @@ async fn load_saga(
     let mut is_complete = true;
     let steps = context
         .store
-        .read(async |tx| sagas::steps(tx, &definition, &saga.saga_id).await)
+        .read(async |tx| sagas::fetch_steps(tx, &definition, &saga.saga_id).await)
         .await;
     let steps = match steps {
         Ok(steps) => steps,
         Err(error) if sources::is_query_error(&error) => {
             is_complete = false;
-            context.console.warn(&error.with_causes());
+            context.console.warn(&error.message_with_causes());
             None
         }
         Err(error) => return Err(error),
@@ -127,7 +127,7 @@ async fn load_saga(
     if definition.is_library_saga() {
         items = Some(load_items(context, &mut saga, notes).await?);
         if !judgement.reasons.is_empty() {
-            next = Some(library::next_step(&saga));
+            next = Some(library::stuck_advice(&saga));
         }
     }
 
@@ -136,7 +136,7 @@ async fn load_saga(
     }
     let details = SagaDetails {
         judgement,
-        next,
+        next_step: next,
         completion: steps
             .as_ref()
             .map(|steps| SagaCompletion::from_steps(&definition.expected_steps, steps)),
@@ -147,7 +147,7 @@ async fn load_saga(
     let row = SagaRow {
         kind: definition.name,
         saga,
-        standing: status,
+        status,
         details,
     };
     Ok(LoadedSaga { row, is_complete })
@@ -160,12 +160,12 @@ async fn load_finding_and_repair_entries(
 ) -> Result<Vec<timeline::SagaTimelineEntry>> {
     let (findings, changes) = context
         .store
-        .read(async |tx| findings::for_saga(tx, &definition.name, &saga.saga_id).await)
+        .read(async |tx| findings::fetch_for_saga(tx, &definition.name, &saga.saga_id).await)
         .await?;
     let ids = [saga.saga_id.clone()];
     let repairs = context
         .store
-        .read(async |tx| repairs::for_sagas(tx, &definition.name, Some(&ids)).await)
+        .read(async |tx| repairs::fetch_for_sagas(tx, &definition.name, Some(&ids)).await)
         .await?;
 
     let mut entries = timeline::finding_entries(&findings, changes);
@@ -190,13 +190,14 @@ async fn load_message_entries(
     };
 
     let read = async |tx: &mut ReadTx<'_>| {
-        let circumstances = streams::circumstances(tx).await?;
+        let circumstances = streams::fetch_circumstances(tx).await?;
         let messages =
-            sagas::messages::for_saga(tx, location, saga, SagaItemScope::FirstInTrouble).await?;
+            sagas::messages::fetch_for_saga(tx, location, saga, SagaItemScope::FirstInTrouble)
+                .await?;
         Ok((messages, circumstances))
     };
     let (messages, circumstances) = context.store.read(read).await?;
-    for omitted in &messages.left_out {
+    for omitted in &messages.omissions {
         notes.push(format!("{} is shown without {omitted}", saga.saga_id));
     }
 
@@ -215,11 +216,11 @@ async fn load_items(
     notes: &mut Vec<String>,
 ) -> Result<Vec<LibrarySagaItem>> {
     let read = async |tx: &mut ReadTx<'_>| {
-        let tables = SagaTables::required(tx).await?;
+        let tables = SagaTables::require(tx).await?;
         tables.items(tx, &saga.saga_id, ITEMS_PER_STATE).await
     };
     let mut items = context.store.read(read).await?;
-    saga.progress = Some(count_items(saga, &items).sentence(Some(context.now())));
+    saga.progress = Some(count_items(saga, &items).summary(Some(context.now())));
 
     items.retain(|item| !matches!(item.state.as_str(), "completed" | "skipped"));
     if items.iter().any(|item| item.in_state > ITEMS_PER_STATE) {
@@ -261,12 +262,12 @@ fn count_items(saga: &Saga, items: &[LibrarySagaItem]) -> SagaItemCounts {
 fn explain_judgement(judgement: &SagaJudgement) -> Vec<String> {
     let mut lines = Vec::new();
     for reason in &judgement.reasons {
-        lines.push(format!("{}: {}", reason.test.name(), reason.why));
+        lines.push(format!("{}: {}", reason.criterion.name(), reason.why));
     }
-    if judgement.slow {
+    if judgement.is_slow {
         lines.push("past its SLA but still making progress, so not stuck".to_owned());
     }
-    for test in &judgement.unknown {
+    for test in &judgement.unknown_criteria {
         lines.push(format!("{}: could not be tested", test.name()));
     }
     lines
@@ -276,7 +277,7 @@ fn explain_judgement(judgement: &SagaJudgement) -> Vec<String> {
 pub struct SagaDetails {
     judgement: SagaJudgement,
     /// The recommended action for a stuck library saga.
-    next: Option<&'static str>,
+    next_step: Option<&'static str>,
     completion: Option<SagaCompletion>,
     steps: Option<Vec<SagaStep>>,
     items: Option<Vec<LibrarySagaItem>>,
@@ -285,7 +286,7 @@ pub struct SagaDetails {
 
 impl SagaDetails {
     fn completion_sentence(&self) -> Option<String> {
-        self.completion.as_ref()?.sentence()
+        self.completion.as_ref()?.summary()
     }
 
     fn problem_rows(&self) -> Option<NestedRows> {
@@ -297,7 +298,7 @@ impl SagaDetails {
         if problems.is_empty() {
             return None;
         }
-        Some(NestedRows::new(timeline::PROBLEMS, problems))
+        Some(NestedRows::new(timeline::PROBLEM_COLUMNS, problems))
     }
 
     fn item_rows(&self) -> Option<NestedRows> {
@@ -340,13 +341,13 @@ const DETAIL_COLUMNS: [Field<SagaRow<SagaDetails>>; 7] = [
     Column::new("next", "recommended action (stuck library sagas only)")
         .leading()
         .with_label("What to do")
-        .with_cell(|row| row.details.next.into()),
+        .with_cell(|row| row.details.next_step.into()),
     Column::new("completion", "which steps are done, and which are missing")
         .with_cell(|row| row.details.completion_sentence().into()),
     Column::nested(
         "problems",
         "its unrecovered dead letters and blocking messages, including those of its items",
-        &timeline::PROBLEMS,
+        &timeline::PROBLEM_COLUMNS,
     )
     .with_cell(|row| row.details.problem_rows().into()),
     Column::nested(
@@ -374,7 +375,7 @@ const COLUMN_COUNT: usize = 19;
 
 /// Concatenates the two arrays of columns. Iterators aren't available in a `const fn`.
 const fn columns() -> [Field<SagaRow<SagaDetails>>; COLUMN_COUNT] {
-    let common = list::columns::<SagaDetails>();
+    let common = list::common_columns::<SagaDetails>();
     let mut columns = [common[0]; COLUMN_COUNT];
     let mut index = 0;
     while index < columns.len() {

@@ -40,7 +40,7 @@ pub enum SagaSource {
 impl SagaFlags {
     /// Returns the named kinds, or all kinds if none is named. Only configured kinds can be probed
     /// and repaired.
-    pub async fn definitions(
+    pub async fn load_definitions(
         &self,
         context: &mut Context<'_>,
         source: Option<SagaSource>,
@@ -74,13 +74,13 @@ impl SagaFlags {
 
     /// Like [`Self::definitions`], but in a fleet a missing kind is not an error, because services
     /// have different sagas or none.
-    pub async fn definitions_in_fleet(
+    pub async fn load_definitions_in_fleet(
         &self,
         context: &mut Context<'_>,
         source: Option<SagaSource>,
     ) -> Result<Vec<SagaDefinition>> {
         if context.fleet_member().is_none() {
-            return self.definitions(context, source).await;
+            return self.load_definitions(context, source).await;
         }
 
         let selected = self.select(self.load_available(context, source).await?);
@@ -122,7 +122,7 @@ impl SagaFlags {
         {
             let library = context
                 .store
-                .read(async |tx| library::definitions(tx, &configured, None).await)
+                .read(async |tx| library::discover_definitions(tx, &configured, None).await)
                 .await?;
             match library {
                 Ok(library)
@@ -130,11 +130,11 @@ impl SagaFlags {
                         && library.definitions.is_empty()
                         && !library.unreadable.is_empty() =>
                 {
-                    context.warn_of_schema();
+                    context.warn_about_schema();
                 }
                 Ok(library) => from_library = library.definitions,
                 Err(error) if configured.is_empty() || source.is_some() => return Err(error),
-                Err(error) => context.console.warn(&error.with_causes()),
+                Err(error) => context.console.warn(&error.message_with_causes()),
             }
         }
 
@@ -179,7 +179,7 @@ pub fn note_unreadable(context: &mut Context<'_>, count: u64) {
 ///
 /// A failed query does not stop the others: it causes a warning and [`ExitStatus::Partial`]. If all
 /// queries fail, the first error is returned.
-pub async fn each(
+pub async fn for_each_saga(
     context: &mut Context<'_>,
     definitions: &[SagaDefinition],
     mut visit: impl FnMut(&SagaDefinition, Saga, Instant),
@@ -191,7 +191,7 @@ pub async fn each(
             .store
             .read(async |tx| {
                 let now = fixed_now.unwrap_or(tx.now());
-                sagas::each(tx, definition, |saga| visit(definition, saga, now)).await
+                sagas::for_each(tx, definition, |saga| visit(definition, saga, now)).await
             })
             .await;
 
@@ -217,7 +217,7 @@ fn report_failed_queries(
     }
 
     for error in &errors {
-        context.console.warn(&error.with_causes());
+        context.console.warn(&error.message_with_causes());
     }
     Ok(if errors.is_empty() {
         ExitStatus::Ok
@@ -355,7 +355,7 @@ fn strip_json_quotes(text: &str) -> &str {
     unquoted.unwrap_or(text)
 }
 
-pub fn warn_unknown(context: &mut Context<'_>, ids: &[String]) {
+pub fn warn_unknown_ids(context: &mut Context<'_>, ids: &[String]) {
     for id in ids {
         context.console.warn(&format!("saga {id} not found"));
     }

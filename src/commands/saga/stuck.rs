@@ -1,6 +1,6 @@
 //! `whizbang saga stuck`: lists stuck sagas, longest stuck first.
 //!
-//! A saga is stuck if it fails one of three *tests* (see [`StuckTest`]): it is too old, it makes no
+//! A saga is stuck if it fails one of three *tests* (see [`StuckCriterion`]): it is too old, it makes no
 //! progress, or it is in a state that it can't leave.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,12 +9,12 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use serde_json::json;
 
-use super::list::odd_cell;
+use super::list::unreadable_values_cell;
 use super::pages::{PageCollector, SagaSortKey};
 use super::sources::{self, SagaFlags, SagaSource};
 use crate::base::text::counted;
 use crate::domain::invariant::RepairPolicy;
-use crate::domain::saga::stuck::{SagaJudgement, StuckTest};
+use crate::domain::saga::stuck::{SagaJudgement, StuckCriterion};
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus, library};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
@@ -31,7 +31,7 @@ pub struct SagaStuckArgs {
     source: Option<SagaSource>,
     /// Only sagas that fail this test: too old, no progress, or in a dead-end state
     #[arg(long = "test", value_name = "TEST",
-          value_parser = PossibleValuesParser::new(StuckTest::ALL.map(StuckTest::name)))]
+          value_parser = PossibleValuesParser::new(StuckCriterion::ALL.map(StuckCriterion::name)))]
     tests: Vec<String>,
     #[command(flatten)]
     page: PageArgs,
@@ -45,52 +45,54 @@ struct StuckCounts {
     /// The sagas that are past their SLA but still making progress.
     slow: i64,
     /// The sagas that may or may not have ended, by kind.
-    unknown_standing: BTreeMap<String, i64>,
-    by_test: BTreeMap<StuckTest, i64>,
+    unknown_status: BTreeMap<String, i64>,
+    by_test: BTreeMap<StuckCriterion, i64>,
     /// The sagas on which a test could not run, by test and kind.
-    unknown: BTreeMap<(StuckTest, String), i64>,
+    untested: BTreeMap<(StuckCriterion, String), i64>,
     /// The selected sagas that have unreadable values.
-    odd: u64,
+    unreadable: u64,
     /// The kinds with stuck sagas that `reconcile` may repair.
-    repairable: BTreeSet<String>,
+    repairable_kinds: BTreeSet<String>,
 }
 
 impl SagaStuckArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self
             .sagas
-            .definitions_in_fleet(context, self.source)
+            .load_definitions_in_fleet(context, self.source)
             .await?;
         let mut collector = PageCollector::new(context, &self.page, "stuck")?;
 
         let mut counts = StuckCounts::default();
-        let query_status = sources::each(context, &definitions, |definition, saga, now| {
-            let judgement = definition.judge(&saga, now);
-            counts.add(definition, &saga, judgement.as_ref());
-            let Some(judgement) = judgement.filter(|judgement| self.matches_test_filter(judgement))
-            else {
-                return;
-            };
+        let query_status =
+            sources::for_each_saga(context, &definitions, |definition, saga, now| {
+                let judgement = definition.judge(&saga, now);
+                counts.add(definition, &saga, judgement.as_ref());
+                let Some(judgement) =
+                    judgement.filter(|judgement| self.matches_test_filter(judgement))
+                else {
+                    return;
+                };
 
-            if !saga.problems.is_empty() {
-                counts.odd += 1;
-            }
-            let key = sort_key(definition, &saga, &judgement);
-            let row = StuckSaga {
-                kind: definition.name.clone(),
-                next: definition
-                    .is_library_saga()
-                    .then(|| library::next_step(&saga)),
-                saga,
-                judgement,
-            };
-            collector.add(key, row);
-        })
-        .await?;
+                if !saga.problems.is_empty() {
+                    counts.unreadable += 1;
+                }
+                let key = sort_key(definition, &saga, &judgement);
+                let row = StuckSaga {
+                    kind: definition.name.clone(),
+                    next_step: definition
+                        .is_library_saga()
+                        .then(|| library::stuck_advice(&saga)),
+                    saga,
+                    judgement,
+                };
+                collector.add(key, row);
+            })
+            .await?;
 
         let shown_count = collector.print(context, &KIND, &counts.summary())?;
-        for name in &counts.repairable {
-            context.next_step(
+        for name in &counts.repairable_kinds {
+            context.suggest_next_step(
                 "repair them",
                 &command!("reconcile {} --apply", quote(name)),
             );
@@ -98,23 +100,23 @@ impl SagaStuckArgs {
         for note in counts.notes(&definitions) {
             context.console.note(&note);
         }
-        sources::note_unreadable(context, counts.odd);
+        sources::note_unreadable(context, counts.unreadable);
 
         Ok(if query_status == ExitStatus::Ok {
-            self.page.status(context, shown_count)
+            self.page.exit_status(context, shown_count)
         } else {
             query_status
         })
     }
 
     fn matches_test_filter(&self, judgement: &SagaJudgement) -> bool {
-        let is_wanted = |test: StuckTest| {
+        let is_wanted = |test: StuckCriterion| {
             self.tests.is_empty() || self.tests.iter().any(|name| name == test.name())
         };
         judgement
             .reasons
             .iter()
-            .any(|reason| is_wanted(reason.test))
+            .any(|reason| is_wanted(reason.criterion))
     }
 }
 
@@ -123,9 +125,9 @@ fn sort_key(definition: &SagaDefinition, saga: &Saga, judgement: &SagaJudgement)
     SagaSortKey {
         order: "stuck".to_owned(),
         rank: judgement
-            .since()
+            .stuck_since()
             .map_or(i64::MAX, |since| since.to_pg_micros()),
-        saga: definition.name.clone(),
+        kind: definition.name.clone(),
         saga_id: saga.saga_id.clone(),
     }
 }
@@ -136,7 +138,7 @@ impl StuckCounts {
         let Some(judgement) = judgement else {
             if definition.status(saga) == SagaStatus::Unknown {
                 *self
-                    .unknown_standing
+                    .unknown_status
                     .entry(definition.name.clone())
                     .or_default() += 1;
             }
@@ -149,27 +151,27 @@ impl StuckCounts {
                 .repair
                 .is_some_and(|policy| policy != RepairPolicy::Human);
             if is_automatic && definition.status(saga) != SagaStatus::CompensationFailed {
-                self.repairable.insert(definition.name.clone());
+                self.repairable_kinds.insert(definition.name.clone());
             }
         }
-        if judgement.slow {
+        if judgement.is_slow {
             self.slow += 1;
         }
 
         for reason in &judgement.reasons {
-            *self.by_test.entry(reason.test).or_default() += 1;
+            *self.by_test.entry(reason.criterion).or_default() += 1;
         }
-        for &test in &judgement.unknown {
+        for &test in &judgement.unknown_criteria {
             *self
-                .unknown
+                .untested
                 .entry((test, definition.name.clone()))
                 .or_default() += 1;
         }
     }
 
     fn summary(&self) -> Summary {
-        let untested_count = |wanted: StuckTest| {
-            self.unknown
+        let untested_count = |wanted: StuckCriterion| {
+            self.untested
                 .iter()
                 .filter(|((test, _), _)| *test == wanted)
                 .map(|(_, count)| count)
@@ -179,18 +181,18 @@ impl StuckCounts {
         let mut summary = Summary::new();
         summary.insert("looked_at".to_owned(), json!(self.examined));
         summary.insert("stuck".to_owned(), json!(self.stuck));
-        for test in StuckTest::ALL {
+        for test in StuckCriterion::ALL {
             let count = self.by_test.get(&test).copied().unwrap_or(0);
             summary.insert(format!("by_{}", test.name()), json!(count));
         }
         summary.insert("slow".to_owned(), json!(self.slow));
-        for test in StuckTest::ALL {
+        for test in StuckCriterion::ALL {
             summary.insert(
                 format!("{}_unknown", test.name()),
                 json!(untested_count(test)),
             );
         }
-        let unknown_status_count: i64 = self.unknown_standing.values().sum();
+        let unknown_status_count: i64 = self.unknown_status.values().sum();
         summary.insert("standing_unknown".to_owned(), json!(unknown_status_count));
         summary
     }
@@ -206,7 +208,7 @@ impl StuckCounts {
             )),
         }
 
-        for (name, count) in &self.unknown_standing {
+        for (name, count) in &self.unknown_status {
             notes.push(format!(
                 "saga.{name}: can't tell whether {} ended; list the final states in `terminal`, \
                  or return a `terminal` column from the query",
@@ -214,7 +216,7 @@ impl StuckCounts {
             ));
         }
 
-        for ((test, name), count) in &self.unknown {
+        for ((test, name), count) in &self.untested {
             let definition = definitions
                 .iter()
                 .find(|definition| definition.name == *name);
@@ -230,15 +232,16 @@ impl StuckCounts {
     }
 }
 
-fn why_untested(test: StuckTest, definition: Option<&SagaDefinition>) -> &'static str {
+fn why_untested(test: StuckCriterion, definition: Option<&SagaDefinition>) -> &'static str {
     let lacks_sla = definition.is_some_and(|definition| definition.sla.is_none());
-    let lacks_no_progress = definition.is_some_and(|definition| definition.no_progress.is_none());
+    let lacks_no_progress =
+        definition.is_some_and(|definition| definition.no_progress_limit.is_none());
     match test {
-        StuckTest::Age if lacks_sla => "no deadline is set and `sla` is not configured",
-        StuckTest::Age => "neither deadline nor started_at is set",
-        StuckTest::Progress if lacks_no_progress => "`no_progress` is not configured",
-        StuckTest::Progress => "updated_at is not set and progress is not a timestamp",
-        StuckTest::State => "no state is set",
+        StuckCriterion::Age if lacks_sla => "no deadline is set and `sla` is not configured",
+        StuckCriterion::Age => "neither deadline nor started_at is set",
+        StuckCriterion::Progress if lacks_no_progress => "`no_progress` is not configured",
+        StuckCriterion::Progress => "updated_at is not set and progress is not a timestamp",
+        StuckCriterion::State => "no state is set",
     }
 }
 
@@ -246,10 +249,10 @@ pub struct StuckSaga {
     kind: String,
     saga: Saga,
     judgement: SagaJudgement,
-    next: Option<&'static str>,
+    next_step: Option<&'static str>,
 }
 
-fn test_names_cell(tests: impl Iterator<Item = StuckTest>) -> Cell {
+fn test_names_cell(tests: impl Iterator<Item = StuckCriterion>) -> Cell {
     Cell::List(tests.map(|test| test.name().to_owned()).collect())
 }
 
@@ -279,10 +282,12 @@ pub static KIND: ReportKind<StuckSaga> = ReportKind {
              progress (no recent progress), state (a dead end, abandoned, or without a watchdog)",
         )
         .wide_only()
-        .with_cell(|row| test_names_cell(row.judgement.reasons.iter().map(|reason| reason.test))),
+        .with_cell(|row| {
+            test_names_cell(row.judgement.reasons.iter().map(|reason| reason.criterion))
+        }),
         Column::new("since", "when it became stuck")
             .medium_priority()
-            .with_cell(|row| row.judgement.since().into()),
+            .with_cell(|row| row.judgement.stuck_since().into()),
         Column::new("amount", "money at risk, as an exact decimal string")
             .align_right()
             .medium_priority()
@@ -308,15 +313,15 @@ pub static KIND: ReportKind<StuckSaga> = ReportKind {
             .with_cell(|row| row.saga.version.clone().into()),
         Column::new("unknown", "the tests that could not run")
             .wide_only()
-            .with_cell(|row| test_names_cell(row.judgement.unknown.iter().copied())),
+            .with_cell(|row| test_names_cell(row.judgement.unknown_criteria.iter().copied())),
         Column::new("odd", "values in its row that could not be read")
-            .with_cell(|row| odd_cell(&row.saga)),
+            .with_cell(|row| unreadable_values_cell(&row.saga)),
         Column::new("why", "why it is stuck")
             .no_truncate()
             .with_cell(reasons_cell),
         Column::new("next", "recommended action (library sagas only)")
             .no_truncate()
-            .with_cell(|row| row.next.into()),
+            .with_cell(|row| row.next_step.into()),
     ],
     id: "saga_id",
     shape: ReportShape::List,

@@ -6,13 +6,13 @@ use crate::base::instant::Instant;
 use crate::base::text::{counted, first_line};
 use crate::commands::stream::show::entry_status;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::diagnosis::{ServiceCircumstances, cause};
+use crate::domain::diagnosis::{ServiceCircumstances, diagnose_row};
 use crate::domain::finding::{FindingChange, InvariantFinding};
 use crate::domain::replay::choice::is_unrecovered;
 use crate::domain::saga::Saga;
 use crate::domain::saga::repair::RecordedRepair;
 use crate::domain::saga::steps::SagaStep;
-use crate::domain::tables::table_name;
+use crate::domain::tables::short_table_name;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{Column, Field, short_error, short_type};
@@ -77,7 +77,7 @@ pub(super) const COLUMNS: &[Field<SagaTimelineEntry>] = &[
     .with_cell(|entry| entry.detail().into()),
 ];
 
-pub(super) const PROBLEMS: &[Field<SagaTimelineEntry>] = &[
+pub(super) const PROBLEM_COLUMNS: &[Field<SagaTimelineEntry>] = &[
     Column::new("at", "when it was stored or dead-lettered").with_cell(|entry| entry.at.into()),
     Column::new("what", "outbox, inbox, perspective or dead letter")
         .with_cell(|entry| entry.kind.into()),
@@ -161,8 +161,8 @@ pub fn repair_entries(repairs: &[RecordedRepair]) -> Vec<SagaTimelineEntry> {
         ));
 
         let mut status = format!("{repair} is {}", recorded.state.name());
-        if !recorded.remains.is_empty() {
-            status.push_str(&format!("; remaining: {}", recorded.remains.join(", ")));
+        if !recorded.remaining.is_empty() {
+            status.push_str(&format!("; remaining: {}", recorded.remaining.join(", ")));
         }
         entries.push(SagaTimelineEntry::new(
             Some(recorded.changed_at),
@@ -203,9 +203,9 @@ fn suggest_remedy(
             Some(command!("dlq show {}", dead_letter.dead_letter_id))
         }
         EntryContent::Row(facts) => {
-            let cause = cause(facts, circumstances);
+            let cause = diagnose_row(facts, circumstances);
             let is_problem =
-                cause.stalls() || (cause.needs_attention() && facts.row.status.is_failed());
+                cause.is_stalled() || (cause.needs_attention() && facts.row.status.is_failed());
             if !is_problem {
                 return None;
             }
@@ -263,7 +263,7 @@ fn work_row_entry(row: &WorkRow, state: &str) -> SagaTimelineEntry {
         .as_deref()
         .or(row.perspective_name.as_deref())
         .unwrap_or_default();
-    let state = if row.is_waiting_tick() && state == "retry-scheduled" {
+    let state = if row.is_untried_watchdog_tick() && state == "retry-scheduled" {
         "waiting normally"
     } else {
         state
@@ -285,7 +285,7 @@ fn dead_letter_entry(dead_letter: &DeadLetter, state: &str) -> SagaTimelineEntry
     let detail = format!(
         "{} from the {}, {state}{}",
         short_type(name),
-        table_name(&dead_letter.source_table),
+        short_table_name(&dead_letter.source_table),
         error_suffix(dead_letter.error_text.as_deref())
     );
     SagaTimelineEntry::new(Some(dead_letter.dead_lettered_at), "dead letter", detail)

@@ -42,7 +42,7 @@ impl StreamEraseArgs {
         if self.all {
             let leftovers = context
                 .store
-                .read(async |tx| erasure::leftovers(tx, None).await)
+                .read(async |tx| erasure::count_leftovers(tx, None).await)
                 .await?;
             streams.extend(leftovers.iter().map(|stream| stream.stream_id));
         }

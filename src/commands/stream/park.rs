@@ -39,7 +39,7 @@ pub struct StreamParkArgs {
 
 impl StreamParkArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let stream = stream_of(context, self.id).await?;
+        let stream = resolve_stream(context, self.id).await?;
         let filter = WorkFilter {
             messages: MessageFilter {
                 stream_ids: vec![stream],
@@ -50,7 +50,7 @@ impl StreamParkArgs {
 
         let verb = ParkVerb::new(FutureTime::none(), self.retention, self.reset, self.guards);
         let items = SelectedItems::new(
-            verb.members(MemberSelection::work_rows(filter)),
+            verb.adjust_selection(MemberSelection::work_rows(filter)),
             json!({"quarantine": stream}),
         );
         let conclusion = changes::run(context, &verb, &items, &self.change, &self.bulk).await?;
@@ -59,13 +59,13 @@ impl StreamParkArgs {
             "Parked messages block the stream's later messages. In the inbox, only events that \
              aren't stored yet do.",
         );
-        context.next_step("to let them run again", &command!("stream unpark {stream}"));
+        context.suggest_next_step("to let them run again", &command!("stream unpark {stream}"));
         Ok(conclusion)
     }
 }
 
 /// Resolves a stream id or a message id to the stream.
-pub(super) async fn stream_of(context: &mut Context<'_>, id: Uuid) -> Result<Uuid> {
+pub(super) async fn resolve_stream(context: &mut Context<'_>, id: Uuid) -> Result<Uuid> {
     let resolved = context.store.read(async |tx| resolve(tx, id).await).await?;
     Ok(match resolved.subject(id) {
         DiagnosisSubject::Stream(stream) => stream,

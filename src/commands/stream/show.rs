@@ -11,8 +11,8 @@ use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::base::text::first_line;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::diagnosis::{ServiceCircumstances, WaitCause, blocks, cause};
-use crate::domain::tables::table_name;
+use crate::domain::diagnosis::{ServiceCircumstances, WaitCause, diagnose_row, is_blocking};
+use crate::domain::tables::short_table_name;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::with_tenant;
@@ -64,7 +64,7 @@ impl StreamShowArgs {
         let status = listing::run(context, &mut list, &self.page).await?;
 
         if let Some(id) = list.first_blocked_stream {
-            context.next_step(
+            context.suggest_next_step(
                 "to see why messages are waiting and what you can do",
                 &command!("stream blocked {id}"),
             );
@@ -128,8 +128,8 @@ impl StreamRows {
             });
         }
 
-        let matches = streams::matching(tx, &self.conditions, stream, MAX_MATCHES).await?;
-        if matches.more {
+        let matches = streams::find_matching(tx, &self.conditions, stream, MAX_MATCHES).await?;
+        if matches.is_truncated {
             self.notes.insert(truncation_note(MAX_MATCHES));
         }
 
@@ -151,13 +151,13 @@ pub(super) fn truncation_note(limit: i64) -> String {
 }
 
 impl CursorKey for EntryKey {
-    fn parts(&self) -> Vec<String> {
+    fn to_parts(&self) -> Vec<String> {
         vec![
             self.stream_id.to_string(),
             self.table_number.to_string(),
             self.perspective.clone(),
             self.at.to_pg_micros().to_string(),
-            self.tie.to_string(),
+            self.tiebreaker.to_string(),
             self.dead_letter_id.to_string(),
         ]
     }
@@ -172,7 +172,7 @@ impl CursorKey for EntryKey {
             table_number: table.parse().ok()?,
             perspective: (*perspective).to_owned(),
             at: Instant::from_pg_micros(at.parse().ok()?),
-            tie: parse_uuid(tie).ok()?,
+            tiebreaker: parse_uuid(tie).ok()?,
             dead_letter_id: parse_uuid(dead_letter).ok()?,
         })
     }
@@ -193,10 +193,11 @@ pub(in crate::commands) fn entry_status(
 ) -> EntryStatus {
     match &entry.content {
         Some(DecodedRow::Read(EntryContent::Row(facts))) => {
-            let cause = cause(facts, circumstances);
-            let blocks = blocks(&facts.row, circumstances);
-            let waits_for_earlier =
-                !blocks && entry.before > 0 && !matches!(cause, WaitCause::LiveLease { .. });
+            let cause = diagnose_row(facts, circumstances);
+            let blocks = is_blocking(&facts.row, circumstances);
+            let waits_for_earlier = !blocks
+                && entry.earlier_blocker_count > 0
+                && !matches!(cause, WaitCause::LiveLease { .. });
             let state = match &cause {
                 _ if facts.row.was_refused() => "refused",
                 WaitCause::NotBlocked if facts.row.processed_at.is_some() => "done",
@@ -207,7 +208,7 @@ pub(in crate::commands) fn entry_status(
             };
             EntryStatus {
                 state: state.to_owned(),
-                next_at: cause.next_at(),
+                next_at: cause.next_change_at(),
                 blocks,
             }
         }
@@ -259,7 +260,7 @@ impl ExplainedEntry {
     fn table(&self) -> Option<String> {
         self.map_content(
             |work_row| work_row.table.name().to_owned(),
-            |dead_letter| table_name(&dead_letter.source_table),
+            |dead_letter| short_table_name(&dead_letter.source_table),
         )
     }
 
@@ -334,7 +335,7 @@ impl listing::PagedList for StreamRows {
         &KIND
     }
 
-    async fn page(
+    async fn fetch_page(
         &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<EntryKey>>,
@@ -346,9 +347,10 @@ impl listing::PagedList for StreamRows {
             return Ok(Vec::new());
         }
 
-        let circumstances = streams::circumstances(tx).await?;
+        let circumstances = streams::fetch_circumstances(tx).await?;
         let after = after.map(|after| (&after.key, after.inclusive));
-        let entries = streams::timeline(tx, &streams, messages.as_deref(), after, limit).await?;
+        let entries =
+            streams::fetch_timeline(tx, &streams, messages.as_deref(), after, limit).await?;
         self.is_id_known |= !entries.is_empty();
 
         let rows = entries.into_iter().map(|entry| ExplainedEntry {
@@ -363,7 +365,7 @@ impl listing::PagedList for StreamRows {
     }
 
     fn note_when_empty(&self) -> Option<&'static str> {
-        WhereClause::note_when_nothing_found(&self.conditions)
+        WhereClause::empty_result_hint(&self.conditions)
     }
 
     fn known_cells(&self, row: &ExplainedEntry) -> Vec<(&'static str, Cell)> {
@@ -382,13 +384,13 @@ impl listing::PagedList for StreamRows {
         cells
     }
 
-    fn note_shown(&mut self, row: &ExplainedEntry) {
+    fn on_row_shown(&mut self, row: &ExplainedEntry) {
         if row.status.blocks && self.first_blocked_stream.is_none() {
             self.first_blocked_stream = Some(row.entry.key.stream_id);
         }
     }
 
-    fn line(&self, row: ExplainedEntry) -> DecodedRow<ExplainedEntry> {
+    fn to_line(&self, row: ExplainedEntry) -> DecodedRow<ExplainedEntry> {
         match &row.entry.content {
             Some(DecodedRow::Unreadable(unreadable)) => DecodedRow::Unreadable(unreadable.clone()),
             _ => DecodedRow::Read(row),

@@ -5,7 +5,7 @@ use clap::Args;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::park::stream_of;
+use super::park::resolve_stream;
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::guards::rerun::RerunGuard;
@@ -42,7 +42,7 @@ pub struct StreamUnparkArgs {
 impl StreamUnparkArgs {
     /// Unparks the stream. Messages that were parked individually stay parked.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let stream = stream_of(context, self.id).await?;
+        let stream = resolve_stream(context, self.id).await?;
         let verb = UnparkVerb::new(self.cap, self.retention, self.guards, self.rerun);
         let items = SelectedItems::new(
             MemberSelection::Quarantined(stream),

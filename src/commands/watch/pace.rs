@@ -29,7 +29,7 @@ impl SamplePace {
         }
     }
 
-    pub fn sampled(&mut self, elapsed: Duration) {
+    pub fn record_sample(&mut self, elapsed: Duration) {
         self.started_at = Instant::now().checked_sub(elapsed);
         self.sample_time = elapsed;
         self.total_read_time = elapsed;
@@ -37,11 +37,11 @@ impl SamplePace {
 
     /// Records a read other than a sample. This stretches the interval, so that the total load is
     /// no more than the samples alone would cause.
-    pub fn spent(&mut self, elapsed: Duration) {
+    pub fn record_read(&mut self, elapsed: Duration) {
         self.total_read_time += elapsed;
     }
 
-    pub fn hurry(&mut self) {
+    pub fn make_due(&mut self) {
         self.started_at = None;
     }
 
@@ -56,7 +56,7 @@ impl SamplePace {
     }
 
     /// The time until the next sample.
-    pub fn wait(&self) -> Duration {
+    pub fn time_until_due(&self) -> Duration {
         self.started_at.map_or(Duration::ZERO, |started_at| {
             self.interval().saturating_sub(started_at.elapsed())
         })
@@ -69,8 +69,8 @@ mod tests {
 
     fn interval_millis(sample_millis: u64, list_millis: u64) -> u128 {
         let mut pace = SamplePace::new(Duration::from_secs(5), Instant::now());
-        pace.sampled(Duration::from_millis(sample_millis));
-        pace.spent(Duration::from_millis(list_millis));
+        pace.record_sample(Duration::from_millis(sample_millis));
+        pace.record_read(Duration::from_millis(list_millis));
         pace.interval().as_millis()
     }
 

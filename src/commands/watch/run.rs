@@ -15,7 +15,7 @@ use crate::flags::at_least::at_least;
 use crate::health::CheckOptions;
 use crate::invocation::suggest::command;
 use crate::output::format::Format;
-use crate::output::terminal::output_failure;
+use crate::output::terminal::output_error;
 use crate::reporting::partial_reads;
 use crate::session::context::Context;
 
@@ -53,7 +53,7 @@ impl WatchArgs {
         }
 
         // Fail unless exactly one service is selected.
-        context.store.scope().single()?;
+        context.store.scope().single_schema()?;
         match context.console.layout().format {
             Format::Table => self.run_triage_screen(context).await,
             Format::Ndjson => self.stream_samples(context).await,
@@ -74,8 +74,8 @@ impl WatchArgs {
 
     fn check_options(self, context: &Context<'_>) -> CheckOptions {
         CheckOptions {
-            streams: MAX_LISTED,
-            for_people: true,
+            max_streams: MAX_LISTED,
+            is_human_readable: true,
             ..CheckOptions::new(context, self.min_attempts)
         }
     }
@@ -99,19 +99,19 @@ impl WatchArgs {
                 {
                     context
                         .console
-                        .warn(&format!("sample skipped: {}", error.with_causes()));
+                        .warn(&format!("sample skipped: {}", error.message_with_causes()));
                     tokio::time::sleep(self.every).await;
                     continue;
                 }
                 fetched => fetched?,
             };
 
-            let sample = sample.after(previous.as_ref());
-            let mut writer = context.console.report(&KIND)?;
-            writer.row(&KIND, &sample).map_err(output_failure)?;
+            let sample = sample.with_baseline(previous.as_ref());
+            let mut writer = context.console.begin_report(&KIND)?;
+            writer.write_row(&KIND, &sample).map_err(output_error)?;
             writer
                 .finish(None, &sample::summary(1))
-                .map_err(output_failure)?;
+                .map_err(output_error)?;
             previous = Some(sample);
 
             // The warning about partial counts is normally printed when the command ends, which an
@@ -125,7 +125,7 @@ impl WatchArgs {
                 return Ok(ExitStatus::Ok);
             }
 
-            tokio::time::sleep(pace.wait()).await;
+            tokio::time::sleep(pace.time_until_due()).await;
         }
     }
 
@@ -138,16 +138,16 @@ impl WatchArgs {
         let samples = self.samples.unwrap_or(1);
         loop {
             let (sample, pace) = self.fetch_sample(context).await?;
-            rows.push(sample.after(rows.last()));
+            rows.push(sample.with_baseline(rows.last()));
             if rows.len() as u64 >= samples {
                 return context.emit(&KIND, &rows, &sample::summary(samples));
             }
-            tokio::time::sleep(pace.wait()).await;
+            tokio::time::sleep(pace.time_until_due()).await;
         }
     }
 
     async fn run_triage_screen(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        if !context.console.on_terminal()
+        if !context.console.is_on_terminal()
             || context.env.var("TERM").is_none_or(|term| term == "dumb")
         {
             let hint = format!(

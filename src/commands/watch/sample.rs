@@ -26,7 +26,7 @@ pub struct Sample {
     pub vitals: ServiceVitals,
     counters: Vec<TableCounter>,
     /// The time of the previous sample.
-    pub since: Option<Instant>,
+    pub previous_sample_at: Option<Instant>,
     previous_counters: Vec<TableCounter>,
     /// The open operations, or `None` if the role can't read the audit log.
     pub operations: Option<Vec<OpenOperation>>,
@@ -44,12 +44,12 @@ impl Sample {
         let service = ServiceVitals::fetch(store, options).await?.pop();
         let mut vitals = service.ok_or_else(|| Error::bug("no service was sampled"))?;
         let counters = vitals
-            .try_read(store, async |tx| throughput::counters(tx).await)
+            .try_read(store, async |tx| throughput::fetch_counters(tx).await)
             .await
             .unwrap_or_default();
         let operations = vitals
             .try_read(store, async |tx| {
-                activity::open_operations(tx, MAX_LISTED).await
+                activity::list_open_operations(tx, MAX_LISTED).await
             })
             .await
             .flatten();
@@ -57,20 +57,20 @@ impl Sample {
         Ok(Self {
             vitals,
             counters,
-            since: None,
+            previous_sample_at: None,
             previous_counters: Vec::new(),
             operations,
         })
     }
 
     /// Makes `previous` the baseline for [`Self::flow`].
-    pub fn after(self, previous: Option<&Self>) -> Self {
+    pub fn with_baseline(self, previous: Option<&Self>) -> Self {
         let Some(previous) = previous else {
             return self;
         };
 
         Self {
-            since: Some(previous.vitals.now),
+            previous_sample_at: Some(previous.vitals.now),
             previous_counters: previous.counters.clone(),
             ..self
         }
@@ -92,11 +92,11 @@ impl Sample {
 
     fn work_table_rows(&self) -> Option<NestedRows> {
         // The work tables could not be read.
-        self.vitals.states.as_ref()?;
+        self.vitals.work_counts.as_ref()?;
 
         let rows = WorkTable::ALL.map(|table| WorkTableSample {
             table,
-            counts: self.vitals.table(table),
+            counts: self.vitals.table_counts(table),
             flow: self.flow(table.wh_name()),
         });
         Some(NestedRows::new(TABLE_COLUMNS, rows))
@@ -109,7 +109,8 @@ impl Sample {
     }
 
     pub(super) fn dead_letters_per_minute(&self) -> Option<i64> {
-        let millis = i64::try_from(self.vitals.now.since(self.since?)?.as_millis()).ok()?;
+        let millis =
+            i64::try_from(self.vitals.now.since(self.previous_sample_at?)?.as_millis()).ok()?;
         (self.new_dead_letters()? * 60_000).checked_div(millis)
     }
 
@@ -119,7 +120,9 @@ impl Sample {
     }
 
     fn is_partial(&self) -> bool {
-        self.vitals.survey().is_none_or(|survey| survey.partial)
+        self.vitals
+            .survey()
+            .is_none_or(|survey| survey.is_incomplete)
     }
 
     fn operation_rows(&self) -> Option<NestedRows> {
@@ -138,7 +141,7 @@ struct WorkTableSample {
 
 impl WorkTableSample {
     fn count(&self, state: WorkState) -> Option<i64> {
-        Some(self.counts?.rows(state))
+        Some(self.counts?.count_in(state))
     }
 }
 
@@ -221,7 +224,7 @@ const STREAM_COLUMNS: &[Field<DiagnosedLane>] = &[
         "stalled",
         "whether the head is stuck until someone intervenes",
     )
-    .with_cell(|row| row.cause.as_ref().map(WaitCause::stalls).into()),
+    .with_cell(|row| row.cause.as_ref().map(WaitCause::is_stalled).into()),
     Column::new("since", "when the head was stored")
         .with_cell(|row| row.lane.position.since.into()),
     Column::new("message_id", "the message at the head of the stream")
@@ -267,13 +270,13 @@ pub static KIND: ReportKind<Sample> = ReportKind {
             "since",
             "when the previous sample was taken; null for the first sample",
         )
-        .with_cell(|sample| sample.since.into()),
+        .with_cell(|sample| sample.previous_sample_at.into()),
         Column::nested(
             "needs",
             "problems that need attention, most urgent first, followed by checks with no result",
             &attention::COLUMNS,
         )
-        .with_cell(|sample| attention::rows(&sample.vitals.findings).into()),
+        .with_cell(|sample| attention::to_rows(&sample.vitals.check_results).into()),
         Column::nested(
             "tables",
             "the work tables; null if they could not be read",
@@ -314,12 +317,12 @@ pub static KIND: ReportKind<Sample> = ReportKind {
             NestedRows::new(STREAM_COLUMNS, sample.vitals.diagnosed_lanes()).into()
         }),
         Column::new("instances_live", "live instances")
-            .with_cell(|sample| sample.vitals.instances().map(|(live, _)| live).into()),
+            .with_cell(|sample| sample.vitals.instance_counts().map(|(live, _)| live).into()),
         Column::new(
             "instances_gone",
             "registered instances that are no longer live",
         )
-        .with_cell(|sample| sample.vitals.instances().map(|(_, gone)| gone).into()),
+        .with_cell(|sample| sample.vitals.instance_counts().map(|(_, gone)| gone).into()),
         Column::nested(
             "operations",
             "the ten latest planned or running operations; null if the role can't read the audit \

@@ -41,7 +41,7 @@ impl ServerAccount {
     }
 
     /// Makes `command` run as this user (std drops root's supplementary groups along with the uid).
-    pub fn apply(&self, command: &mut Command) {
+    pub fn apply_to(&self, command: &mut Command) {
         if let Some((uid, gid)) = self.run_as {
             command.uid(uid.as_raw()).gid(gid.as_raw());
         }
@@ -49,7 +49,7 @@ impl ServerAccount {
 
     /// Creates a private directory for this user. Fails if another user owns the directory, because
     /// that user could plant their own server there.
-    pub fn own_folder(&self, dir: &Path) -> io::Result<()> {
+    pub fn create_private_dir(&self, dir: &Path) -> io::Result<()> {
         fs::create_dir_all(dir)?;
 
         let metadata = fs::symlink_metadata(dir)?;
@@ -63,11 +63,11 @@ impl ServerAccount {
         }
 
         fs::set_permissions(dir, fs::Permissions::from_mode(0o700))?;
-        self.own(dir)
+        self.take_ownership(dir)
     }
 
     /// Makes this user the owner of `path`.
-    pub fn own(&self, path: &Path) -> io::Result<()> {
+    pub fn take_ownership(&self, path: &Path) -> io::Result<()> {
         match self.run_as {
             Some((uid, gid)) => chown(path, Some(uid), Some(gid)).map_err(io::Error::from),
             None => Ok(()),

@@ -38,11 +38,11 @@ impl Binaries {
             let path = env::var_os("PATH").unwrap_or_default();
             return Ok(env::split_paths(&path)
                 .chain(package_dirs())
-                .find_map(|dir| Self::in_folder(&dir)));
+                .find_map(|dir| Self::from_dir(&dir)));
         };
 
         let dir = PathBuf::from(dir);
-        Self::in_folder(&dir).map(Some).ok_or_else(|| {
+        Self::from_dir(&dir).map(Some).ok_or_else(|| {
             Error::new(
                 ExitStatus::Unavailable,
                 format!(
@@ -59,7 +59,7 @@ impl Binaries {
     /// Returns the programs in `dir`, or `None` unless it has both `postgres` and `initdb`.
     ///
     /// Symlinks are followed, because `psql` and the other programs are next to the real files.
-    pub fn in_folder(dir: &Path) -> Option<Self> {
+    pub fn from_dir(dir: &Path) -> Option<Self> {
         if !has_server_programs(dir) {
             return None;
         }
@@ -76,7 +76,7 @@ impl Binaries {
     }
 
     /// The path of the program `name`, which need not exist.
-    pub fn program(&self, name: &str) -> PathBuf {
+    pub fn program_path(&self, name: &str) -> PathBuf {
         self.dir.join(name)
     }
 }
@@ -110,12 +110,12 @@ mod tests {
     fn a_dir_needs_both_programs() {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("postgres"), "").unwrap();
-        assert_eq!(Binaries::in_folder(dir.path()), None);
+        assert_eq!(Binaries::from_dir(dir.path()), None);
 
         std::fs::write(dir.path().join("initdb"), "").unwrap();
-        let binaries = Binaries::in_folder(dir.path()).unwrap();
+        let binaries = Binaries::from_dir(dir.path()).unwrap();
         assert_eq!(
-            binaries.program("psql"),
+            binaries.program_path("psql"),
             dir.path().canonicalize().unwrap().join("psql")
         );
     }
@@ -129,9 +129,9 @@ mod tests {
             std::os::unix::fs::symlink(real.path().join(name), links.path().join(name)).unwrap();
         }
 
-        let binaries = Binaries::in_folder(links.path()).unwrap();
+        let binaries = Binaries::from_dir(links.path()).unwrap();
         assert_eq!(
-            binaries.program("psql"),
+            binaries.program_path("psql"),
             real.path().canonicalize().unwrap().join("psql")
         );
     }

@@ -26,7 +26,7 @@ const LOG_TAIL_LINES: usize = 5;
 
 /// Creates the cluster, unless it exists. `initdb` writes to a temporary directory that is then
 /// renamed, so that an interruption leaves no partial cluster.
-pub(super) fn initialise(
+pub(super) fn init_cluster(
     binaries: &Binaries,
     account: ServerAccount,
     dir: &Path,
@@ -46,7 +46,7 @@ pub(super) fn initialise(
     // The directory is already private when the password is written.
     let password = format!("{}{}", Uuid::now_v7().simple(), Uuid::now_v7().simple());
     fs::write(&password_file, password)
-        .and_then(|()| account.own(&password_file))
+        .and_then(|()| account.take_ownership(&password_file))
         .map_err(|error| dir_error(dir, error))?;
 
     let mut command = server_command(binaries, account, dir, "initdb");
@@ -133,7 +133,7 @@ fn try_launch(
         .args(["-p", &port.to_string()])
         .args(["-c", &format!("listen_addresses={addresses}")])
         .args(["-c", "unix_socket_permissions=0700"]);
-    if !spec.durable {
+    if !spec.is_durable {
         command
             .args(["-c", "fsync=off"])
             .args(["-c", "synchronous_commit=off"])
@@ -157,7 +157,7 @@ fn wait_until_ready(mut child: Child, dir: &Path) -> Result<(Child, PidFile)> {
     let deadline = Instant::now() + START_TIMEOUT;
     while Instant::now() < deadline && matches!(child.try_wait(), Ok(None)) {
         if let Some(pid_file) = PidFile::read(&data_dir(dir))
-            && pid_file.ready
+            && pid_file.is_ready
             && pid_file.pid.as_raw().unsigned_abs() == child.id()
         {
             return Ok((child, pid_file));
@@ -178,7 +178,7 @@ fn wait_until_ready(mut child: Child, dir: &Path) -> Result<(Child, PidFile)> {
 
 /// Builds a command for the server program `name`, isolated from the caller's `PG*` variables.
 fn server_command(binaries: &Binaries, account: ServerAccount, dir: &Path, name: &str) -> Command {
-    let mut command = Command::new(binaries.program(name));
+    let mut command = Command::new(binaries.program_path(name));
     command.env_clear().env("LC_ALL", "C").current_dir(dir);
     for variable in ["PATH", "LD_LIBRARY_PATH", "DYLD_LIBRARY_PATH"] {
         if let Some(value) = std::env::var_os(variable) {
@@ -186,7 +186,7 @@ fn server_command(binaries: &Binaries, account: ServerAccount, dir: &Path, name:
         }
     }
 
-    account.apply(&mut command);
+    account.apply_to(&mut command);
     command
 }
 

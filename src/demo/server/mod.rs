@@ -45,12 +45,12 @@ pub enum ListenMode {
 pub struct ServerSpec {
     /// The directory for the data, log, socket and password. It is created with mode 0700 if it is
     /// missing.
-    pub folder: PathBuf,
+    pub dir: PathBuf,
     pub listen: ListenMode,
     /// Server settings, as `-c name=value`.
     pub settings: Vec<(String, String)>,
     /// Whether the data must survive a crash of the machine. If not, nothing is synced to disk.
-    pub durable: bool,
+    pub is_durable: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,8 +88,7 @@ impl LocalServer {
     pub fn start(spec: &ServerSpec) -> Result<Self> {
         let binaries = Binaries::find()?;
         let account = ServerAccount::for_server()?;
-        let dir =
-            std::path::absolute(&spec.folder).map_err(|error| dir_error(&spec.folder, error))?;
+        let dir = std::path::absolute(&spec.dir).map_err(|error| dir_error(&spec.dir, error))?;
         if !account.can_reach(&dir) {
             return Err(Error::new(
                 ExitStatus::Failed,
@@ -105,7 +104,7 @@ impl LocalServer {
         }
 
         account
-            .own_folder(&dir)
+            .create_private_dir(&dir)
             .map_err(|error| dir_error(&dir, error))?;
 
         let _start_lock = lock_start(&dir).map_err(|error| dir_error(&dir, error))?;
@@ -118,10 +117,10 @@ impl LocalServer {
             )));
         }
 
-        launch::initialise(&binaries, account, &dir, spec.durable)?;
+        launch::init_cluster(&binaries, account, &dir, spec.is_durable)?;
         let socket_dir = socket_dir(&dir);
         account
-            .own_folder(&socket_dir)
+            .create_private_dir(&socket_dir)
             .map_err(|error| dir_error(&socket_dir, error))?;
 
         let (child, pid_file) = launch::launch(&binaries, account, &dir, &socket_dir, spec)?;
@@ -132,7 +131,7 @@ impl LocalServer {
     pub fn attach(dir: &Path) -> Result<Option<Self>> {
         let dir = std::path::absolute(dir).map_err(|error| dir_error(dir, error))?;
         match PidFile::read_live(&data_dir(&dir)) {
-            Some(pid_file) if pid_file.ready && is_listening(&pid_file) => Ok(Some(
+            Some(pid_file) if pid_file.is_ready && is_listening(&pid_file) => Ok(Some(
                 Self::from_pid_file(dir, Binaries::find()?, &pid_file, None),
             )),
             _ => Ok(None),
@@ -145,7 +144,7 @@ impl LocalServer {
         pid_file: &PidFile,
         child: Option<Child>,
     ) -> Self {
-        let password = if pid_file.tcp {
+        let password = if pid_file.listens_on_tcp {
             fs::read_to_string(dir.join("password")).ok()
         } else {
             None
@@ -216,7 +215,7 @@ impl LocalServer {
         self.pid.as_raw().unsigned_abs()
     }
 
-    pub fn log(&self) -> PathBuf {
+    pub fn log_path(&self) -> PathBuf {
         log_file(&self.dir)
     }
 
@@ -253,8 +252,8 @@ impl LocalServer {
 
     /// Prefers the `psql` next to the server's programs, which avoids Debian's slower wrapper.
     /// Falls back to `PATH`.
-    pub fn psql(&self) -> PathBuf {
-        let psql = self.binaries.program("psql");
+    pub fn psql_path(&self) -> PathBuf {
+        let psql = self.binaries.program_path("psql");
         if psql.is_file() {
             psql
         } else {
@@ -292,7 +291,7 @@ impl Drop for OwnedServer {
 pub fn status(dir: &Path) -> ServerStatus {
     let data = data_dir(dir);
     match PidFile::read_live(&data) {
-        Some(pid_file) if pid_file.ready && is_listening(&pid_file) => ServerStatus::Running,
+        Some(pid_file) if pid_file.is_ready && is_listening(&pid_file) => ServerStatus::Running,
         Some(pid_file) if is_listening(&pid_file) => ServerStatus::Busy,
         _ if data.is_dir() => ServerStatus::Stopped,
         _ => ServerStatus::Absent,

@@ -15,9 +15,9 @@ pub(super) struct PidFile {
     pub port: u16,
     pub socket_dir: PathBuf,
     /// Whether the server also listens on a TCP address.
-    pub tcp: bool,
+    pub listens_on_tcp: bool,
     /// Whether the server accepts connections.
-    pub ready: bool,
+    pub is_ready: bool,
 }
 
 impl PidFile {
@@ -46,8 +46,8 @@ impl PidFile {
             pid: Pid::from_raw(pid),
             port: lines.get(3)?.trim().parse().ok()?,
             socket_dir: PathBuf::from(lines.get(4)?),
-            tcp: !lines.get(5)?.trim().is_empty(),
-            ready: lines
+            listens_on_tcp: !lines.get(5)?.trim().is_empty(),
+            is_ready: lines
                 .get(7)
                 .is_some_and(|state| ["ready", "standby"].contains(&state.trim())),
         })
@@ -63,7 +63,12 @@ mod tests {
         let text = "4711\n/x/data\n1790000000\n5433\n/x\n127.0.0.1\n  1234 0\nready   \n";
         let file = PidFile::parse(text).unwrap();
         assert_eq!(
-            (file.pid.as_raw(), file.port, file.tcp, file.ready),
+            (
+                file.pid.as_raw(),
+                file.port,
+                file.listens_on_tcp,
+                file.is_ready
+            ),
             (4711, 5433, true, true)
         );
         assert_eq!(file.socket_dir, PathBuf::from("/x"));
@@ -74,9 +79,13 @@ mod tests {
         assert!(
             !PidFile::parse("4711\n/x\n17\n5432\n/x\n\n 1 0\nstarting\n")
                 .unwrap()
-                .ready
+                .is_ready
         );
-        assert!(!PidFile::parse("4711\n/x\n17\n5432\n/x\n\n").unwrap().tcp);
+        assert!(
+            !PidFile::parse("4711\n/x\n17\n5432\n/x\n\n")
+                .unwrap()
+                .listens_on_tcp
+        );
         assert_eq!(PidFile::parse("4711\n/x\n17\n"), None);
         assert_eq!(PidFile::parse("-4711\n/x\n17\n5432\n/x\n\n"), None);
     }

@@ -11,14 +11,19 @@ pub struct AcknowledgedCheck {
     pub state: CheckState,
     /// The values that were measured at that time, by label.
     pub numbers: BTreeMap<String, f64>,
-    pub at: Instant,
-    pub until: Instant,
+    pub acknowledged_at: Instant,
+    pub expires_at: Instant,
 }
 
 impl AcknowledgedCheck {
     /// Whether the acknowledgement still silences the check.
-    pub fn holds(&self, now: Instant, state: CheckState, measurements: &[Measurement]) -> bool {
-        now < self.until
+    pub fn is_in_effect(
+        &self,
+        now: Instant,
+        state: CheckState,
+        measurements: &[Measurement],
+    ) -> bool {
+        now < self.expires_at
             && state <= self.state
             && !measurements
                 .iter()
@@ -33,7 +38,10 @@ impl AcknowledgedCheck {
             return false;
         };
 
-        let elapsed = now.since(self.at).unwrap_or_default().as_secs_f64();
+        let elapsed = now
+            .since(self.acknowledged_at)
+            .unwrap_or_default()
+            .as_secs_f64();
         let baseline = self.numbers.get(&measurement.label);
 
         // Ages are whole seconds, so allow one second for rounding.
@@ -81,12 +89,12 @@ mod tests {
         let acknowledged = AcknowledgedCheck {
             state: state(before),
             numbers: numbers_by_label(&measurements(unit, before)),
-            at,
-            until,
+            acknowledged_at: at,
+            expires_at: until,
         };
 
         let later = at.saturating_add(Duration::from_secs(elapsed_seconds));
-        acknowledged.holds(later, state(now), &measurements(unit, now))
+        acknowledged.is_in_effect(later, state(now), &measurements(unit, now))
     }
 
     #[test]

@@ -8,7 +8,7 @@ mod range;
 use std::collections::BTreeMap;
 
 pub use acknowledgement::AcknowledgedCheck;
-pub use perfdata::{escape_plugin_output, perfdata};
+pub use perfdata::{escape_plugin_output, format_perfdata};
 pub use range::ThresholdRange;
 
 /// The state of a check, in ascending order of severity. The most severe of several wins.
@@ -40,13 +40,15 @@ impl CheckState {
     }
 
     /// The name used in JSON, such as `warning`.
-    pub fn word(self) -> &'static str {
+    pub fn json_name(self) -> &'static str {
         self.into()
     }
 
     /// Parses the name used in JSON.
-    pub fn from_word(word: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|state| state.word() == word)
+    pub fn from_json_name(word: &str) -> Option<Self> {
+        Self::ALL
+            .into_iter()
+            .find(|state| state.json_name() == word)
     }
 }
 
@@ -80,7 +82,7 @@ impl MeasuredValue {
         clippy::cast_precision_loss,
         reason = "counts of rows are far below 2^53"
     )]
-    pub fn count(count: i64) -> Self {
+    pub fn from_count(count: i64) -> Self {
         Self::Known(count as f64)
     }
 

@@ -5,7 +5,7 @@ use super::{Measurement, ThresholdRange};
 use crate::base::text::escape_terminal;
 
 /// Formats measurements as performance data. An unknown value is `U`, and the minimum is always 0.
-pub fn perfdata(measurements: &[Measurement]) -> String {
+pub fn format_perfdata(measurements: &[Measurement]) -> String {
     let entries: Vec<String> = measurements.iter().map(format_measurement).collect();
     entries.join(" ")
 }
@@ -54,7 +54,7 @@ mod tests {
             thresholds: thresholds.clone(),
         };
         assert_eq!(
-            perfdata(&[
+            format_perfdata(&[
                 measurement("oldest", MeasurementUnit::Age, MeasuredValue::Known(90.0)),
                 measurement(
                     "o'b=c|d\n",

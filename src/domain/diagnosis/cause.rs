@@ -48,7 +48,7 @@ pub enum WaitCause {
     Coalescing { group: String },
     /// No claim can take or finish the row. This is permanent, unless the reason is a locked or
     /// rewinding cursor.
-    NeverClaimable(ClaimObstacle),
+    Obstructed(ClaimObstacle),
     /// The row is finished but still scheduled for later, so it blocks its projection (facts §4).
     FinishedButScheduled(Instant),
     /// Nothing is wrong, and the row is next to run.
@@ -156,19 +156,17 @@ impl WaitCause {
             Self::AwaitsStreamHead => "awaits-stream-head",
             Self::InstanceStopped { .. } => "instance-stopped",
             Self::Coalescing { .. } => "coalescing",
-            Self::NeverClaimable(ClaimObstacle::NoStream) => "never-no-stream",
-            Self::NeverClaimable(ClaimObstacle::StateMissing) => "never-state-missing",
-            Self::NeverClaimable(ClaimObstacle::NoPartition) => "never-no-partition",
-            Self::NeverClaimable(ClaimObstacle::EventMissing) => "never-event-missing",
-            Self::NeverClaimable(ClaimObstacle::EventBodyMissing) => "never-event-body-missing",
-            Self::NeverClaimable(ClaimObstacle::EventUnstamped) => "never-event-unstamped",
-            Self::NeverClaimable(ClaimObstacle::CursorLocked { .. }) => "cursor-locked",
-            Self::NeverClaimable(ClaimObstacle::CursorRewinding | ClaimObstacle::RewindOverdue) => {
+            Self::Obstructed(ClaimObstacle::NoStream) => "never-no-stream",
+            Self::Obstructed(ClaimObstacle::StateMissing) => "never-state-missing",
+            Self::Obstructed(ClaimObstacle::NoPartition) => "never-no-partition",
+            Self::Obstructed(ClaimObstacle::EventMissing) => "never-event-missing",
+            Self::Obstructed(ClaimObstacle::EventBodyMissing) => "never-event-body-missing",
+            Self::Obstructed(ClaimObstacle::EventUnstamped) => "never-event-unstamped",
+            Self::Obstructed(ClaimObstacle::CursorLocked { .. }) => "cursor-locked",
+            Self::Obstructed(ClaimObstacle::CursorRewinding | ClaimObstacle::RewindOverdue) => {
                 "cursor-rewinding"
             }
-            Self::NeverClaimable(ClaimObstacle::LeaseWithoutEnd { .. }) => {
-                "never-lease-without-end"
-            }
+            Self::Obstructed(ClaimObstacle::LeaseWithoutEnd { .. }) => "never-lease-without-end",
             Self::FinishedButScheduled(_) => "finished-but-scheduled",
             Self::NotBlocked => "not-blocked",
             Self::Unknown => "unknown",
@@ -176,11 +174,11 @@ impl WaitCause {
     }
 
     /// Whether the row will never be processed without an operator's help.
-    pub fn stalls(&self) -> bool {
+    pub fn is_stalled(&self) -> bool {
         match self {
             Self::Parked | Self::AtMostOnce { .. } | Self::Unknown => true,
             Self::FinishedButScheduled(at) => *at == Instant::Infinity,
-            Self::NeverClaimable(obstacle) => !matches!(
+            Self::Obstructed(obstacle) => !matches!(
                 obstacle,
                 ClaimObstacle::CursorLocked { .. } | ClaimObstacle::CursorRewinding
             ),
@@ -221,17 +219,17 @@ impl WaitCause {
 
     /// Whether claims skip the row, so that later inbox rows overtake it.
     pub(super) fn is_skipped_by_claims(&self) -> bool {
-        self.stalls() || matches!(self, Self::RetryScheduled(_))
+        self.is_stalled() || matches!(self, Self::RetryScheduled(_))
     }
 
     /// When the row's state will next change without an operator's help, if that is known.
-    pub fn next_at(&self) -> Option<Instant> {
+    pub fn next_change_at(&self) -> Option<Instant> {
         match self {
             Self::RetryScheduled(at) | Self::FinishedButScheduled(at) => Some(*at),
             Self::Parked | Self::AtMostOnce { .. } => Some(Instant::Infinity),
             Self::LiveLease { expires, .. }
             | Self::DeadLease(DeadLease::InstanceGone { expires, .. }) => Some(*expires),
-            Self::NeverClaimable(ClaimObstacle::CursorLocked { until }) => Some(*until),
+            Self::Obstructed(ClaimObstacle::CursorLocked { until }) => Some(*until),
             Self::InstanceStopped { freed_by, .. } => Some(*freed_by),
             Self::AwaitsSequence { until } => Some(*until),
             _ => None,
@@ -240,11 +238,11 @@ impl WaitCause {
 }
 
 /// Diagnoses why the row is not being processed, by the rules of its table (facts §4).
-pub fn cause(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCause {
+pub fn diagnose_row(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCause {
     let row = &facts.row;
     let future_schedule = row.scheduled_for.filter(|time| *time > circumstances.now());
-    if row.state_missing {
-        return WaitCause::NeverClaimable(ClaimObstacle::StateMissing);
+    if row.is_state_missing {
+        return WaitCause::Obstructed(ClaimObstacle::StateMissing);
     }
 
     if row.processed_at.is_some() {
@@ -265,7 +263,7 @@ pub fn cause(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCaus
 
     // Stamping follows shortly after the event is stored. Until then the row is leased repeatedly.
     if let Some(until) = facts
-        .held_until
+        .stamp_deadline
         .filter(|until| *until > circumstances.now())
         && has_waited_too_long(row, circumstances.now())
     {
@@ -273,7 +271,7 @@ pub fn cause(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCaus
     }
 
     if let Some(obstacle) = find_projection_obstacle(facts, circumstances) {
-        return WaitCause::NeverClaimable(obstacle);
+        return WaitCause::Obstructed(obstacle);
     }
 
     match diagnose_lease(row, circumstances) {
@@ -291,11 +289,11 @@ fn is_only_a_symptom(
 ) -> bool {
     match lease {
         WaitCause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
-            !circumstances.any_instance_alive() && *expires != Instant::Infinity
+            !circumstances.has_live_instance() && *expires != Instant::Infinity
         }
         WaitCause::DeadLease(DeadLease::NotReclaimed { .. }) => {
             let has_owner = facts.owner.is_some() || facts.partition.is_some();
-            circumstances.standstill().is_some()
+            circumstances.standstill_reason().is_some()
                 || (has_owner && circumstances.claimers(facts).is_empty())
         }
         _ => false,
@@ -306,7 +304,7 @@ fn diagnose_schedule(facts: &RowFacts, at: Instant) -> WaitCause {
     // The service parks an occurrence when it fails; one that an operator parked may never have
     // run.
     let has_failed = facts.row.status.is_failed() && facts.parked_by.is_none();
-    match (&facts.row.at_most_once, at) {
+    match (&facts.row.at_most_once_schedule, at) {
         (Some(schedule), Instant::Infinity) if has_failed => WaitCause::AtMostOnce {
             schedule: schedule.clone(),
         },
@@ -324,7 +322,7 @@ fn find_projection_obstacle(
     if row.table != WorkTable::Perspective {
         return None;
     }
-    if circumstances.perspective_partitions
+    if circumstances.has_projection_partitions
         && row.partition_number.is_none()
         && facts.owner.is_none()
     {
@@ -349,7 +347,7 @@ fn find_projection_obstacle(
         && cursor.lock_instance_id.is_some()
     {
         Some(ClaimObstacle::CursorLocked { until })
-    } else if !cursor.rewinding {
+    } else if !cursor.is_rewinding {
         None
     } else if cursor.rewind_is_overdue(circumstances.now()) {
         Some(ClaimObstacle::RewindOverdue)
@@ -362,7 +360,7 @@ fn find_projection_obstacle(
 fn diagnose_lease(row: &WorkRow, circumstances: &ServiceCircumstances) -> Option<WaitCause> {
     let instance_id = row.instance_id?;
     let Some(expiry) = row.lease_expiry else {
-        return Some(WaitCause::NeverClaimable(ClaimObstacle::LeaseWithoutEnd {
+        return Some(WaitCause::Obstructed(ClaimObstacle::LeaseWithoutEnd {
             instance_id,
         }));
     };
@@ -400,7 +398,7 @@ fn diagnose_lease(row: &WorkRow, circumstances: &ServiceCircumstances) -> Option
 
 /// Diagnoses a row that is due and unleased.
 fn diagnose_unclaimed(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCause {
-    if !circumstances.any_instance_alive() {
+    if !circumstances.has_live_instance() {
         return WaitCause::Unclaimed(UnclaimedReason::NoInstance);
     }
     if circumstances.claimer_count() == 0 {
@@ -448,14 +446,14 @@ fn diagnose_unclaimed(facts: &RowFacts, circumstances: &ServiceCircumstances) ->
 fn diagnose_without_claimers(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCause {
     let Some(owner) = facts.owner else {
         return if facts.row.table == WorkTable::Inbox && facts.row.stream_id.is_none() {
-            WaitCause::NeverClaimable(ClaimObstacle::NoStream)
+            WaitCause::Obstructed(ClaimObstacle::NoStream)
         } else {
             WaitCause::Unknown
         };
     };
 
     let instance_id = owner.instance_id;
-    match circumstances.freed_by(instance_id) {
+    match circumstances.upcoming_removal(instance_id) {
         Some(freed_by) => WaitCause::InstanceStopped {
             instance_id,
             freed_by,
@@ -483,7 +481,7 @@ fn diagnose_partition(
         }
     } else if claimers.is_empty() {
         let owner_stopped_recently =
-            instance_id.is_some_and(|owner| circumstances.freed_by(owner).is_some());
+            instance_id.is_some_and(|owner| circumstances.upcoming_removal(owner).is_some());
         UnclaimedReason::NoPartitionOwner {
             instance_id,
             owner_stopped_recently,

@@ -40,16 +40,16 @@ pub struct ServiceCircumstances {
     pub unstamped: HeldBackMessages,
     /// Outbox messages that should have been grouped and sent by now. The search for blocked
     /// streams fills this in.
-    pub grouped: HeldBackMessages,
+    pub overdue_for_grouping: HeldBackMessages,
     /// The owners of the partitions. Empty if the service has no partition map.
     pub partitions: Vec<OwnedPartitions>,
     /// Whether an outbox row that waits to be grouped with others blocks its followers
     /// (facts §6.16).
     pub grouped_rows_block: bool,
     /// Whether the inbox is split, which changes its ownership test (facts §4).
-    pub split_inbox: bool,
+    pub has_split_inbox: bool,
     /// Whether projection items have a partition at all (facts §1.4).
-    pub perspective_partitions: bool,
+    pub has_projection_partitions: bool,
     pub promotion: PromotionSupport,
 }
 
@@ -120,7 +120,7 @@ pub struct StreamOwner {
     /// The end of the stream lease. Versions before September 2026 never set it.
     pub lease_expiry: Option<Instant>,
     /// Whether the instance has a database session, even if it is not registered.
-    pub connected: bool,
+    pub is_connected: bool,
 }
 
 /// The event of a projection item.
@@ -146,7 +146,7 @@ pub struct ProjectionCursorState {
     pub lock_expiry: Option<Instant>,
     pub lock_reason: Option<String>,
     /// Status bit 32: the projection has to rewind and apply the stream again.
-    pub rewinding: bool,
+    pub is_rewinding: bool,
     /// When the pending rewind was first requested.
     pub rewind_flagged_at: Option<Instant>,
 }
@@ -185,14 +185,14 @@ pub struct RowFacts {
     pub row: WorkRow,
     /// Whether the row's id is in another work table as well (facts §6.24), so that a command has
     /// to name the table.
-    pub in_several_tables: bool,
+    pub is_in_several_tables: bool,
     /// When a projection item was leased. The other tables do not record this.
     pub claimed_at: Option<Instant>,
     pub owner: Option<StreamOwner>,
     /// The owner in the partition map, if there is one. It overrides all other ownership.
     pub partition: Option<PartitionOwner>,
     /// The deadline of an outbox message's wait for its event to be stamped.
-    pub held_until: Option<Instant>,
+    pub stamp_deadline: Option<Instant>,
     pub event: EventState,
     pub cursor: Option<ProjectionCursorState>,
     /// The row's schedule, if it is an at-most-once occurrence.
@@ -228,7 +228,7 @@ impl ServiceCircumstances {
     }
 
     /// Whether any instance is alive. Otherwise nothing is claimed at all.
-    pub fn any_instance_alive(&self) -> bool {
+    pub fn has_live_instance(&self) -> bool {
         self.instances.iter().any(|instance| instance.live)
     }
 
@@ -256,7 +256,7 @@ impl ServiceCircumstances {
     }
 
     /// The [`removal_deadline`](Self::removal_deadline), if it is still in the future.
-    pub fn freed_by(&self, id: Uuid) -> Option<Instant> {
+    pub fn upcoming_removal(&self, id: Uuid) -> Option<Instant> {
         self.removal_deadline(id)
             .filter(|removal| *removal > self.now())
     }
@@ -264,13 +264,13 @@ impl ServiceCircumstances {
     /// The instances that need no operator: live ones, and stopped ones whose work the service will
     /// free. If none is alive, all count, because the service frees their work once it runs again.
     pub fn instances_needing_no_operator(&self) -> Vec<Uuid> {
-        let any_instance_alive = self.any_instance_alive();
+        let any_instance_alive = self.has_live_instance();
         self.instances
             .iter()
             .filter(|instance| {
                 instance.live
                     || !any_instance_alive
-                    || self.freed_by(instance.instance_id).is_some()
+                    || self.upcoming_removal(instance.instance_id).is_some()
             })
             .map(|instance| instance.instance_id)
             .collect()
@@ -295,7 +295,9 @@ impl ServiceCircumstances {
         let mut claimers = Vec::new();
         for (rank, instance) in ranked.into_iter().enumerate() {
             let is_its_share = match facts.row.partition_number {
-                None => facts.row.table != WorkTable::Perspective || !self.perspective_partitions,
+                None => {
+                    facts.row.table != WorkTable::Perspective || !self.has_projection_partitions
+                }
                 Some(partition) => {
                     i32::try_from(rank).is_ok_and(|rank| partition % claimer_count == rank)
                 }
@@ -319,7 +321,7 @@ impl ServiceCircumstances {
     /// Returns `None` if they are not, and `Some(None)` if no instance can claim such rows. If only
     /// one instance owns streams, it still claims its share, and the result is `Some(Some(rank))`.
     pub fn streamless_claim_limit(&self) -> Option<Option<usize>> {
-        if !self.split_inbox || self.stream_holders.is_empty() {
+        if !self.has_split_inbox || self.stream_holders.is_empty() {
             return None;
         }
 
@@ -351,14 +353,16 @@ impl ServiceCircumstances {
         let Some(owner) = facts.owner else {
             // The ownership test uses NOT IN, which for a NULL stream is true only if the list is
             // empty (facts §4, era D).
-            return self.split_inbox
+            return self.has_split_inbox
                 && facts.row.table == WorkTable::Inbox
                 && facts.row.stream_id.is_none()
                 && self.stream_holders.iter().any(|holder| *holder != instance);
         };
 
         match facts.row.table {
-            WorkTable::Perspective => owner.connected || self.instance(owner.instance_id).is_some(),
+            WorkTable::Perspective => {
+                owner.is_connected || self.instance(owner.instance_id).is_some()
+            }
             WorkTable::Outbox | WorkTable::Inbox => {
                 self.is_live(owner.instance_id)
                     && owner.lease_expiry.is_some_and(|expiry| expiry > self.now())

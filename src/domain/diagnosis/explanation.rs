@@ -4,15 +4,15 @@ use uuid::Uuid;
 
 use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{ProjectionCursorState, RowFacts, ServiceCircumstances};
-use super::lane::blocks;
-use super::service::{LATE_GROUPING, is_overdue_for_grouping};
-use super::wording::{describe_expiry, never_tried};
-use crate::base::duration::coarse;
+use super::lane::is_blocking;
+use super::service::{LATE_GROUPING_ADVICE, is_overdue_for_grouping};
+use super::wording::{describe_expiry, is_untried};
+use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::domain::backoff;
 
 /// Explains why the message does not run, naming the responsible instance, lock or operator.
-pub(super) fn why(
+pub(super) fn explain_cause(
     facts: &RowFacts,
     cause: &WaitCause,
     circumstances: &ServiceCircumstances,
@@ -23,9 +23,9 @@ pub(super) fn why(
         WaitCause::RetryScheduled(at) => {
             let wait =
                 backoff::explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now);
-            let again = if never_tried(facts) { "" } else { " again" };
+            let again = if is_untried(facts) { "" } else { " again" };
             let why =
-                describe_parking(facts, now).unwrap_or_else(|| wait.sentence(row.tries(), now));
+                describe_parking(facts, now).unwrap_or_else(|| wait.describe(row.tries(), now));
             format!("it can run{again} {}: {why}", at.relative_exactly(now))
         }
         WaitCause::Parked => describe_parking(facts, now)
@@ -49,7 +49,7 @@ pub(super) fn why(
         WaitCause::InstanceStopped {
             instance_id,
             freed_by,
-        } => takeover(*instance_id, *freed_by, circumstances),
+        } => describe_takeover(*instance_id, *freed_by, circumstances),
         WaitCause::AwaitsStreamHead => {
             "the message is fine; the service stores received events in order, and an earlier one \
              isn't stored yet"
@@ -61,7 +61,7 @@ pub(super) fn why(
                 .to_owned()
         }
         WaitCause::Coalescing { group } => {
-            let effect_on_followers = if blocks(row, circumstances) {
+            let effect_on_followers = if is_blocking(row, circumstances) {
                 "in this Whizbang version it blocks later messages in the stream until the group \
                  is sent"
             } else {
@@ -69,7 +69,7 @@ pub(super) fn why(
             };
 
             let overdue_note = if is_overdue_for_grouping(row, now) {
-                format!("; it should have been sent by now, so {LATE_GROUPING}")
+                format!("; it should have been sent by now, so {LATE_GROUPING_ADVICE}")
             } else {
                 String::new()
             };
@@ -77,7 +77,7 @@ pub(super) fn why(
                 "it belongs to coalescing group '{group}', and {effect_on_followers}{overdue_note}"
             )
         }
-        WaitCause::NeverClaimable(obstacle) => explain_obstacle(facts, obstacle, circumstances),
+        WaitCause::Obstructed(obstacle) => explain_obstacle(facts, obstacle, circumstances),
         WaitCause::FinishedButScheduled(_) => {
             "a projection item that is scheduled for later blocks the items behind it, even if it \
              is finished"
@@ -113,7 +113,7 @@ fn describe_silence(instance_id: Uuid, circumstances: &ServiceCircumstances) -> 
         .instance(instance_id)
         .and_then(|registered| circumstances.now().since(registered.last_heartbeat_at));
     let state = match silence {
-        Some(silence) => format!("has sent no heartbeat for {}", coarse(silence)),
+        Some(silence) => format!("has sent no heartbeat for {}", format_coarse(silence)),
         None => "is no longer registered".to_owned(),
     };
 
@@ -124,7 +124,7 @@ fn describe_silence(instance_id: Uuid, circumstances: &ServiceCircumstances) -> 
 }
 
 /// Describes when another instance will take over the work of one that stopped.
-pub(super) fn takeover(
+pub(super) fn describe_takeover(
     instance_id: Uuid,
     freed_by: Instant,
     circumstances: &ServiceCircumstances,
@@ -188,7 +188,7 @@ fn explain_dead_lease(
             instance_id,
             expires,
         } => {
-            let lease_end = match circumstances.freed_by(*instance_id) {
+            let lease_end = match circumstances.upcoming_removal(*instance_id) {
                 Some(freed_by) if freed_by < *expires => {
                     format!("which happens {} at the latest", freed_by.relative_to(now))
                 }
@@ -235,7 +235,7 @@ fn explain_unclaimed(
             "only the service can run it, so start an instance".to_owned()
         }
         UnclaimedReason::AllIdle => circumstances
-            .all_instances_idle()
+            .diagnose_idle_instances()
             .map(|problem| problem.detail)
             .unwrap_or_default(),
         UnclaimedReason::OwnerIdle { instance_id } => circumstances
@@ -351,7 +351,7 @@ fn describe_cursor(cursor: &ProjectionCursorState, now: Instant) -> String {
         (None, None) => {}
     }
 
-    if cursor.rewinding {
+    if cursor.is_rewinding {
         clauses.push(match cursor.rewind_flagged_at {
             Some(at) => format!("a rewind was requested {}", at.ago(now)),
             None => "a rewind was requested".to_owned(),

@@ -6,15 +6,15 @@ use std::fmt;
 use uuid::Uuid;
 
 use super::circumstances::{IdleInstance, ServiceCircumstances};
-use crate::base::duration::coarse;
+use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 
-pub(super) const RESUME_INSTANCE: &str =
+pub(super) const RESUME_INSTANCE_ADVICE: &str =
     "Resume an instance or start a new one. If one is stuck in startup, check its log";
-pub(super) const RESTORE_MAP: &str = "\
+pub(super) const RESTORE_MAP_ADVICE: &str = "\
     Check the log of the instance with the partition-assigner role, or restart an instance to \
     elect a new one";
-pub(super) const FINISH_REWIND: &str = "\
+pub(super) const FINISH_REWIND_ADVICE: &str = "\
     Check the service's log for errors from this projection. You can only rebuild it from C#, with \
     the Whizbang library";
 
@@ -93,7 +93,7 @@ impl HealthTopic {
     }
 
     /// The message to show if there is no problem.
-    pub const fn all_clear(self) -> &'static str {
+    pub const fn all_clear_message(self) -> &'static str {
         match self {
             Self::PartitionMap => "no live instance is waiting for a partition map",
             Self::Roles => "all required roles are filled, or no instance is running",
@@ -112,7 +112,7 @@ impl HealthTopic {
     ) -> Option<HealthProblem> {
         // A stopped service has no map, roles or maintenance. The `instances` check reports that.
         let needs_instance = matches!(self, Self::PartitionMap | Self::Roles | Self::Maintenance);
-        if symptoms.count == 0 || (needs_instance && !circumstances.any_instance_alive()) {
+        if symptoms.count == 0 || (needs_instance && !circumstances.has_live_instance()) {
             return None;
         }
 
@@ -146,7 +146,7 @@ impl HealthTopic {
     fn detail(self, symptoms: &HealthSymptoms, now: Instant) -> String {
         let name = symptoms.name.as_deref().unwrap_or_default();
         let age = match symptoms.since.and_then(|since| now.since(since)) {
-            Some(age) => coarse(age),
+            Some(age) => format_coarse(age),
             None => "an unknown time".to_owned(),
         };
 
@@ -174,7 +174,7 @@ impl HealthTopic {
 
     fn remedy(self) -> &'static str {
         match self {
-            Self::PartitionMap => RESTORE_MAP,
+            Self::PartitionMap => RESTORE_MAP_ADVICE,
             Self::Roles => {
                 "Check the service's log for election errors, or restart an instance to start a \
                  new election"
@@ -186,7 +186,7 @@ impl HealthTopic {
             Self::EventBodies => {
                 "A deleted body can't be restored, so give up on the item with `promote --give-up`"
             }
-            Self::Rewinds => FINISH_REWIND,
+            Self::Rewinds => FINISH_REWIND_ADVICE,
             Self::Maintenance => {
                 "Check that maintenance is enabled in the service, and check its log for failed \
                  maintenance tasks"
@@ -230,8 +230,8 @@ fn describe_vacancy(role: &str) -> String {
 
 impl ServiceCircumstances {
     /// Returns the reason why the service claims no messages at all, or `None` if it does.
-    pub fn standstill(&self) -> Option<&'static str> {
-        if !self.any_instance_alive() {
+    pub fn standstill_reason(&self) -> Option<&'static str> {
+        if !self.has_live_instance() {
             Some("no instance is running")
         } else if self.claimer_count() == 0 {
             Some("no instance is allowed to claim work")
@@ -243,7 +243,7 @@ impl ServiceCircumstances {
     }
 
     /// Reports that instances are alive but none may claim work (facts §1.7).
-    pub fn all_instances_idle(&self) -> Option<HealthProblem> {
+    pub fn diagnose_idle_instances(&self) -> Option<HealthProblem> {
         let idle: Vec<String> = self
             .live_instances()
             .filter_map(|instance| self.describe_idle(instance.instance_id))
@@ -256,7 +256,7 @@ impl ServiceCircumstances {
             count: i64::try_from(idle.len()).unwrap_or(i64::MAX),
             summary: "no live instance is allowed to claim work".to_owned(),
             detail: idle.join("; "),
-            remedy: RESUME_INSTANCE.to_owned(),
+            remedy: RESUME_INSTANCE_ADVICE.to_owned(),
             command: doctor_command(),
         })
     }

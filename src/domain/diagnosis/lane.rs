@@ -2,10 +2,10 @@
 
 use uuid::Uuid;
 
-use super::cause::{WaitCause, cause};
+use super::cause::{WaitCause, diagnose_row};
 use super::circumstances::{RowFacts, ServiceCircumstances};
-use super::notes::notes;
-use super::remedy::{LaneRemedy, remedies, sort_by_usefulness};
+use super::notes::build_notes;
+use super::remedy::{LaneRemedy, sort_by_usefulness, suggest_remedies};
 use super::{explanation, wording};
 use crate::base::instant::Instant;
 use crate::domain::judgement::Verdict;
@@ -76,14 +76,14 @@ pub struct LaneDiagnosis {
     /// that needs attention, else the first row.
     pub subject: Option<(RowFacts, WaitCause)>,
     /// Whether the subject is a head, so that rows behind it cannot be claimed.
-    pub blocks: bool,
+    pub is_blocked: bool,
     /// The earliest blocking rows behind the head.
     pub later_blockers: Vec<(RowFacts, WaitCause)>,
     pub counts: LaneCounts,
     /// A one-sentence summary.
-    pub verdict: String,
+    pub summary: String,
     /// Why the subject is not being processed, in one sentence.
-    pub why: Option<String>,
+    pub explanation: Option<String>,
     /// The state of the requested row, if it is not the subject.
     pub requested_row_state: Option<String>,
     pub notes: Vec<String>,
@@ -92,7 +92,7 @@ pub struct LaneDiagnosis {
 
 impl LaneDiagnosis {
     /// Returns `(count, is_exact)` for the rows behind the head. An inexact count is a lower bound.
-    pub fn followers(&self) -> (i64, bool) {
+    pub fn follower_count(&self) -> (i64, bool) {
         match self.counts.followers {
             Some(count) => (count, true),
             // At least the other blockers are behind the head.
@@ -114,7 +114,7 @@ impl LaneDiagnosis {
 /// alone does not block, and in most eras neither does a row that waits to be grouped. A projection
 /// item blocks if it is leased or scheduled for later, even after it was processed. An inbox event
 /// blocks later events if it is not stored yet and can't be claimed.
-pub fn blocks(row: &WorkRow, circumstances: &ServiceCircumstances) -> bool {
+pub fn is_blocking(row: &WorkRow, circumstances: &ServiceCircumstances) -> bool {
     let now = circumstances.now();
     let is_scheduled_later = row.scheduled_for.is_some_and(|time| time > now);
     match row.table {
@@ -163,7 +163,7 @@ pub fn diagnose(
         None => Vec::new(),
     };
     later_blockers.retain(|(facts, cause)| blocks_followers(facts, cause, circumstances));
-    let notes = notes(
+    let notes = build_notes(
         &diagnosed_rows,
         head,
         &later_blockers,
@@ -176,14 +176,14 @@ pub fn diagnose(
         .map(|index| diagnosed_rows.swap_remove(index));
     let status = match &subject {
         Some(_) if head.is_some() => LaneStatus::Blocked,
-        Some((_, cause)) if cause.stalls() => LaneStatus::Stalled,
+        Some((_, cause)) if cause.is_stalled() => LaneStatus::Stalled,
         Some((_, cause)) if cause.needs_attention() => LaneStatus::Waiting,
         None if counts.waiting.is_none() => LaneStatus::Unknown,
         _ => LaneStatus::Moving,
     };
     let why = subject
         .as_ref()
-        .map(|(facts, cause)| explanation::why(facts, cause, circumstances));
+        .map(|(facts, cause)| explanation::explain_cause(facts, cause, circumstances));
     let requested_row_state = match (requested, &subject) {
         (Some(requested), Some((subject, _))) => {
             requested.describe(&subject.row, circumstances.now())
@@ -195,17 +195,17 @@ pub fn diagnose(
         lane,
         status,
         subject,
-        blocks: head.is_some(),
+        is_blocked: head.is_some(),
         later_blockers,
         counts,
-        verdict: String::new(),
-        why,
+        summary: String::new(),
+        explanation: why,
         requested_row_state,
         notes,
         remedies: Vec::new(),
     };
-    diagnosis.verdict = wording::verdict(&diagnosis, circumstances);
-    diagnosis.remedies = remedies(&diagnosis, circumstances, service);
+    diagnosis.summary = wording::summarize_lane(&diagnosis, circumstances);
+    diagnosis.remedies = suggest_remedies(&diagnosis, circumstances, service);
     diagnosis.rank_remedies(None);
     diagnosis
 }
@@ -220,7 +220,7 @@ fn diagnose_in_claim_order(
 
     rows.into_iter()
         .map(|facts| {
-            let cause = cause(&facts, circumstances);
+            let cause = diagnose_row(&facts, circumstances);
             (facts, cause)
         })
         .collect()
@@ -231,7 +231,8 @@ fn blocks_followers(
     cause: &WaitCause,
     circumstances: &ServiceCircumstances,
 ) -> bool {
-    blocks(&facts.row, circumstances) || (facts.row.stream_id.is_some() && delays_publishing(cause))
+    is_blocking(&facts.row, circumstances)
+        || (facts.row.stream_id.is_some() && delays_publishing(cause))
 }
 
 /// Makes sure that the counts include the head, which is `diagnosed_rows[head]`.
@@ -301,7 +302,7 @@ impl RequestedRow {
         };
         let blocker = (self.is_behind_head && waits_in_line).then_some(subject.message_id);
 
-        Some(wording::requested_row(
+        Some(wording::describe_requested_row(
             &self.facts,
             &self.cause,
             blocker,
@@ -327,7 +328,7 @@ fn subject_without_head(diagnosed_rows: &[(RowFacts, WaitCause)]) -> Option<usiz
             .iter()
             .position(|(_, cause)| predicate(cause))
     };
-    first_where(WaitCause::stalls)
+    first_where(WaitCause::is_stalled)
         .or_else(|| first_where(WaitCause::needs_attention))
         .or(Some(0))
 }

@@ -18,13 +18,15 @@ mod survey;
 mod tests;
 mod wording;
 
-pub use cause::{WaitCause, cause};
+pub use cause::{WaitCause, diagnose_row};
 pub use circumstances::{
     EventState, HeldBackMessages, IdleInstance, InstanceFacts, OwnedPartitions, ParkedBy,
     PartitionOwner, ProjectionCursorState, PromotionSupport, RowFacts, ScheduleOccurrence,
     ServiceCircumstances, StreamOwner,
 };
 pub use health::{HealthProblem, HealthSymptoms, HealthTopic};
-pub use lane::{LaneCounts, LaneDiagnosis, LaneFacts, LaneStatus, StreamLane, blocks, diagnose};
+pub use lane::{
+    LaneCounts, LaneDiagnosis, LaneFacts, LaneStatus, StreamLane, diagnose, is_blocking,
+};
 pub use remedy::LaneRemedy;
 pub use survey::{LaneSurvey, SurveyScope, SurveyedStreams};

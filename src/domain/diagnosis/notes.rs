@@ -3,14 +3,14 @@
 use super::cause::WaitCause;
 use super::circumstances::{PromotionSupport, RowFacts, ServiceCircumstances};
 use super::lane::LaneCounts;
-use super::wording::{count_messages, id_with_type, phrase};
-use crate::base::duration::exact;
+use super::wording::{describe_state, format_id_with_type, format_message_count};
+use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::domain::backoff;
 use crate::domain::work_row::WorkRow;
 
 /// Builds the notes on a lane. `diagnosed_rows` holds its rows up to and including the head.
-pub(super) fn notes(
+pub(super) fn build_notes(
     diagnosed_rows: &[(RowFacts, WaitCause)],
     head: Option<usize>,
     later_blockers: &[(RowFacts, WaitCause)],
@@ -28,13 +28,13 @@ pub(super) fn notes(
         notes.push(describe_rows_ahead(count, &diagnosed_rows[..head], now));
     }
 
-    if !head_cause.stalls()
-        && let Some((facts, cause)) = later_blockers.iter().find(|(_, cause)| cause.stalls())
+    if !head_cause.is_stalled()
+        && let Some((facts, cause)) = later_blockers.iter().find(|(_, cause)| cause.is_stalled())
     {
         notes.push(format!(
             "later in the stream, {} {}; that message needs attention",
-            id_with_type(facts),
-            phrase(facts, cause, now)
+            format_id_with_type(facts),
+            describe_state(facts, cause, now)
         ));
     }
 
@@ -54,14 +54,20 @@ fn describe_rows_ahead(count: i64, ahead: &[(RowFacts, WaitCause)], now: Instant
     } else {
         ("are", "the first of them")
     };
-    let mut note = format!("{} ahead of it {verb} not blocked", count_messages(count));
+    let mut note = format!(
+        "{} ahead of it {verb} not blocked",
+        format_message_count(count)
+    );
 
     if let Some((facts, cause)) = ahead.iter().find(|(_, cause)| cause.needs_attention()) {
         let id = facts.row.message_id;
-        note.push_str(&format!("; {id} {}", phrase(facts, cause, now)));
+        note.push_str(&format!("; {id} {}", describe_state(facts, cause, now)));
     } else if let Some((facts, cause)) = ahead.first() {
         let id = facts.row.message_id;
-        note.push_str(&format!("; {which}, {id}, {}", phrase(facts, cause, now)));
+        note.push_str(&format!(
+            "; {which}, {id}, {}",
+            describe_state(facts, cause, now)
+        ));
     }
 
     note
@@ -72,7 +78,7 @@ fn forecast_dead_lettering(row: &WorkRow, now: Instant) -> Option<String> {
     let cap = backoff::DEFAULT_MAX_ATTEMPTS;
     let time_left = backoff::time_until_dead_lettered(
         row.table,
-        row.counter(),
+        row.retry_counter(),
         row.tries(),
         cap,
         row.scheduled_for,
@@ -82,6 +88,6 @@ fn forecast_dead_lettering(row: &WorkRow, now: Instant) -> Option<String> {
     Some(format!(
         "if it keeps failing, the service will dead-letter it in {} at the earliest (after {cap} \
          attempts by default). Later messages will then run without it",
-        exact(time_left)
+        format_exact(time_left)
     ))
 }

@@ -5,9 +5,9 @@ use std::cmp::Reverse;
 
 use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{PromotionSupport, RowFacts, ServiceCircumstances};
-use super::health::{FINISH_REWIND, RESTORE_MAP, RESUME_INSTANCE};
+use super::health::{FINISH_REWIND_ADVICE, RESTORE_MAP_ADVICE, RESUME_INSTANCE_ADVICE};
 use super::lane::LaneDiagnosis;
-use super::wording::{count_messages, describe_expiry};
+use super::wording::{describe_expiry, format_message_count};
 use crate::base::instant::Instant;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::judgement::Verdict;
@@ -22,28 +22,28 @@ pub struct LaneRemedy {
     /// The effect on the message and its followers.
     pub effect: String,
     /// How many rows become claimable, or `None` if that is not known.
-    pub claimable: Option<i64>,
+    pub claimable_count: Option<i64>,
     /// How many rows still block the lane afterwards.
-    pub still_blocked_by: i64,
+    pub remaining_blocker_count: i64,
     /// The command to run. `None` for waiting, or if no command helps.
     pub command: Option<String>,
 }
 
 impl LaneRemedy {
     /// Whether the command makes the row itself claimable sooner than waiting does.
-    pub fn hastens(&self) -> bool {
-        self.command.is_some() && self.claimable.is_none_or(|rows| rows > 0)
+    pub fn is_faster_than_waiting(&self) -> bool {
+        self.command.is_some() && self.claimable_count.is_none_or(|rows| rows > 0)
     }
 
     /// Whether the remedy has any effect. One that has none is not worth suggesting.
-    pub fn does_something(&self) -> bool {
-        self.command.is_some() || self.claimable != Some(0)
+    pub fn has_effect(&self) -> bool {
+        self.command.is_some() || self.claimable_count != Some(0)
     }
 }
 
 /// Describes what waiting, retrying, releasing, parking and promoting would each do. Empty if
 /// nothing is wrong.
-pub(super) fn remedies(
+pub(super) fn suggest_remedies(
     lane: &LaneDiagnosis,
     circumstances: &ServiceCircumstances,
     service: Option<&str>,
@@ -51,7 +51,7 @@ pub(super) fn remedies(
     let Some((facts, cause)) = &lane.subject else {
         return Vec::new();
     };
-    if !lane.blocks && !cause.needs_attention() {
+    if !lane.is_blocked && !cause.needs_attention() {
         return Vec::new();
     }
 
@@ -87,7 +87,7 @@ pub(super) fn sort_by_usefulness(
         // Parking blocks a stream rather than freeing it.
         (
             Reverse(helps && remedy.name == best),
-            Reverse(remedy.does_something()),
+            Reverse(remedy.has_effect()),
             remedy.name == "park",
         )
     };
@@ -98,10 +98,10 @@ pub(super) fn sort_by_usefulness(
 /// The remedy for the cause if one is known, else the one that the error's verdict calls for.
 fn best_remedy(cause: &WaitCause, verdict: Option<Verdict>) -> &'static str {
     match cause {
-        WaitCause::NeverClaimable(ClaimObstacle::StateMissing) => "retry",
-        WaitCause::NeverClaimable(ClaimObstacle::LeaseWithoutEnd { .. })
+        WaitCause::Obstructed(ClaimObstacle::StateMissing) => "retry",
+        WaitCause::Obstructed(ClaimObstacle::LeaseWithoutEnd { .. })
         | WaitCause::DeadLease(DeadLease::InstanceGone { .. }) => "release",
-        WaitCause::NeverClaimable(
+        WaitCause::Obstructed(
             ClaimObstacle::EventMissing | ClaimObstacle::EventBodyMissing | ClaimObstacle::NoStream,
         ) => "promote",
         WaitCause::Parked
@@ -111,7 +111,7 @@ fn best_remedy(cause: &WaitCause, verdict: Option<Verdict>) -> &'static str {
             match verdict {
                 // The message would fail again, or it is unknown whether it took effect.
                 Some(Verdict::Quarantine | Verdict::Compensate | Verdict::Probe) => "promote",
-                _ if !cause.stalls() => "wait",
+                _ if !cause.is_stalled() => "wait",
                 Some(Verdict::Page) => "promote",
                 _ if matches!(cause, WaitCause::AtMostOnce { .. }) => "promote",
                 _ => "retry",
@@ -151,7 +151,7 @@ impl RemedyInputs<'_> {
                 | UnclaimedReason::HandoverOverdue { .. },
             ) => true,
             WaitCause::DeadLease(DeadLease::InstanceGone { instance_id, .. }) => {
-                self.circumstances.freed_by(*instance_id).is_some()
+                self.circumstances.upcoming_removal(*instance_id).is_some()
             }
             _ => false,
         };
@@ -161,7 +161,7 @@ impl RemedyInputs<'_> {
 
     /// Counts the blocking rows that remain once the head is gone.
     fn remaining_blocker_count(&self) -> i64 {
-        if self.lane.blocks {
+        if self.lane.is_blocked {
             (self.lane.counts.blockers - 1).max(0)
         } else {
             0
@@ -169,8 +169,8 @@ impl RemedyInputs<'_> {
     }
 
     /// Counts the followers that become claimable once the head stops blocking.
-    fn freed(&self) -> Option<i64> {
-        if self.lane.blocks {
+    fn freed_count(&self) -> Option<i64> {
+        if self.lane.is_blocked {
             self.lane.counts.freed
         } else {
             Some(0)
@@ -179,23 +179,23 @@ impl RemedyInputs<'_> {
 
     /// Counts the rows that become claimable if the head does too.
     fn freed_count_with_head(&self) -> Option<i64> {
-        self.freed().map(|followers| followers + 1)
+        self.freed_count().map(|followers| followers + 1)
     }
 
     /// Describes the effect on followers: `3 messages behind it can run, but 2 more are still
     /// blocking`.
-    fn followers(&self) -> String {
-        if !self.lane.blocks {
+    fn describe_followers(&self) -> String {
+        if !self.lane.is_blocked {
             return "it isn't blocking other messages".to_owned();
         }
 
-        let freed = match self.freed() {
+        let freed = match self.freed_count() {
             None => "the messages behind it can run (not counted)".to_owned(),
-            Some(0) if self.lane.followers() == (0, true) => {
+            Some(0) if self.lane.follower_count() == (0, true) => {
                 return "nothing is waiting behind it".to_owned();
             }
             Some(0) => "the messages behind it still can't run".to_owned(),
-            Some(count) => format!("{} behind it can run", count_messages(count)),
+            Some(count) => format!("{} behind it can run", format_message_count(count)),
         };
 
         match self.remaining_blocker_count() {
@@ -211,7 +211,7 @@ impl RemedyInputs<'_> {
     /// those can't help.
     fn has_other_obstacle(&self) -> bool {
         match self.cause {
-            WaitCause::NeverClaimable(obstacle) => !matches!(
+            WaitCause::Obstructed(obstacle) => !matches!(
                 obstacle,
                 ClaimObstacle::StateMissing | ClaimObstacle::LeaseWithoutEnd { .. }
             ),
@@ -243,7 +243,7 @@ impl RemedyInputs<'_> {
         format!(
             "the service dead-letters it without running it (after {DEFAULT_MAX_ATTEMPTS} attempts \
              by default); {}",
-            self.followers()
+            self.describe_followers()
         )
     }
 
@@ -268,7 +268,7 @@ impl RemedyInputs<'_> {
                 .is_some_and(|holder| self.circumstances.is_live(holder))
     }
 
-    fn command(&self, verb: &str, flags: &[&str]) -> String {
+    fn format_command(&self, verb: &str, flags: &[&str]) -> String {
         let mut command = format!("{verb} {}", self.facts.row.message_id);
         for flag in flags {
             command.push(' ');
@@ -277,7 +277,7 @@ impl RemedyInputs<'_> {
         if self.is_leased_to_live_instance() {
             command.push_str(" --steal");
         }
-        if self.facts.in_several_tables {
+        if self.facts.is_in_several_tables {
             command.push_str(" --table ");
             command.push_str(self.facts.row.table.name());
         }
@@ -289,7 +289,7 @@ impl RemedyInputs<'_> {
 
     /// Builds a remedy that makes no row claimable.
     fn ineffective_remedy(&self, name: &'static str, effect: impl Into<String>) -> LaneRemedy {
-        let still_blocked_by = if self.lane.blocks {
+        let still_blocked_by = if self.lane.is_blocked {
             self.lane.counts.blockers
         } else {
             0
@@ -298,8 +298,8 @@ impl RemedyInputs<'_> {
         LaneRemedy {
             name,
             effect: effect.into(),
-            claimable: Some(0),
-            still_blocked_by,
+            claimable_count: Some(0),
+            remaining_blocker_count: still_blocked_by,
             command: None,
         }
     }
@@ -314,14 +314,14 @@ impl RemedyInputs<'_> {
         let claimable = match self.cause {
             WaitCause::InstanceStopped { .. } => self.lane.counts.waiting,
             _ if runs_again => self.freed_count_with_head(),
-            _ => self.freed(),
+            _ => self.freed_count(),
         };
 
         LaneRemedy {
             name: "wait",
             effect,
-            claimable,
-            still_blocked_by: self.remaining_blocker_count(),
+            claimable_count: claimable,
+            remaining_blocker_count: self.remaining_blocker_count(),
             command: None,
         }
     }
@@ -329,7 +329,7 @@ impl RemedyInputs<'_> {
     /// Describes how waiting resolves the cause, or returns `None` if it doesn't.
     fn describe_effect_of_waiting(&self) -> Option<String> {
         let now = self.circumstances.now();
-        let followers = self.followers();
+        let followers = self.describe_followers();
 
         let effect = match self.cause {
             WaitCause::RetryScheduled(at) if self.is_out_of_attempts() => {
@@ -400,19 +400,19 @@ impl RemedyInputs<'_> {
             WaitCause::DeadLease(DeadLease::InstanceGone { .. }) => {
                 "no effect: its lease never expires"
             }
-            WaitCause::NeverClaimable(ClaimObstacle::CursorLocked { until }) => {
+            WaitCause::Obstructed(ClaimObstacle::CursorLocked { until }) => {
                 let expiry = describe_expiry(*until, self.circumstances.now());
                 return format!("the lock on the cursor {expiry}");
             }
-            WaitCause::NeverClaimable(ClaimObstacle::CursorRewinding) => {
+            WaitCause::Obstructed(ClaimObstacle::CursorRewinding) => {
                 "the projection replays the stream, then continues"
             }
-            WaitCause::NeverClaimable(ClaimObstacle::RewindOverdue) => FINISH_REWIND,
-            WaitCause::Unclaimed(UnclaimedReason::AllIdle) => RESUME_INSTANCE,
+            WaitCause::Obstructed(ClaimObstacle::RewindOverdue) => FINISH_REWIND_ADVICE,
+            WaitCause::Unclaimed(UnclaimedReason::AllIdle) => RESUME_INSTANCE_ADVICE,
             WaitCause::Unclaimed(UnclaimedReason::OwnerIdle { .. }) => {
                 "if no other instance takes over, resume or stop the owner"
             }
-            WaitCause::Unclaimed(UnclaimedReason::NoValidMap) => RESTORE_MAP,
+            WaitCause::Unclaimed(UnclaimedReason::NoValidMap) => RESTORE_MAP_ADVICE,
             WaitCause::Unclaimed(UnclaimedReason::NoInstance) => {
                 "no effect until you start an instance of the service"
             }
@@ -452,12 +452,12 @@ impl RemedyInputs<'_> {
         if row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {
             flags.push("--reset-attempts");
         }
-        if row.at_most_once.is_some() {
+        if row.at_most_once_schedule.is_some() {
             flags.push("--break-at-most-once");
         }
 
-        let effect = match (self.cause, &row.at_most_once) {
-            (WaitCause::NeverClaimable(ClaimObstacle::StateMissing), _) => {
+        let effect = match (self.cause, &row.at_most_once_schedule) {
+            (WaitCause::Obstructed(ClaimObstacle::StateMissing), _) => {
                 "its missing row is created and it runs now"
             }
             (_, Some(_)) if row.status.is_failed() => {
@@ -466,9 +466,9 @@ impl RemedyInputs<'_> {
             (_, Some(_)) => "it runs now, which may break its at-most-once guarantee",
             (_, None) => "it runs now",
         };
-        let effect = match self.circumstances.standstill() {
+        let effect = match self.circumstances.standstill_reason() {
             None => effect.to_owned(),
-            Some(_) if self.circumstances.any_instance_alive() => {
+            Some(_) if self.circumstances.has_live_instance() => {
                 effect.replace(" now", " once the service claims work")
             }
             Some(_) => effect.replace(" now", " once an instance is running"),
@@ -476,10 +476,10 @@ impl RemedyInputs<'_> {
 
         LaneRemedy {
             name: "retry",
-            effect: format!("{effect}; {}", self.followers()),
-            claimable: self.freed_count_with_head(),
-            still_blocked_by: self.remaining_blocker_count(),
-            command: Some(self.command("retry", &flags)),
+            effect: format!("{effect}; {}", self.describe_followers()),
+            claimable_count: self.freed_count_with_head(),
+            remaining_blocker_count: self.remaining_blocker_count(),
+            command: Some(self.format_command("retry", &flags)),
         }
     }
 
@@ -510,10 +510,10 @@ impl RemedyInputs<'_> {
         }
 
         let (next, claimable) = if self.is_out_of_attempts() {
-            (self.describe_last_claim(), self.freed())
+            (self.describe_last_claim(), self.freed_count())
         } else {
             (
-                format!("it can run now; {}", self.followers()),
+                format!("it can run now; {}", self.describe_followers()),
                 self.freed_count_with_head(),
             )
         };
@@ -521,9 +521,9 @@ impl RemedyInputs<'_> {
         LaneRemedy {
             name: "release",
             effect: format!("its lease is cleared and {next}"),
-            claimable,
-            still_blocked_by: self.remaining_blocker_count(),
-            command: Some(self.command("release-lease", &[])),
+            claimable_count: claimable,
+            remaining_blocker_count: self.remaining_blocker_count(),
+            command: Some(self.format_command("release-lease", &[])),
         }
     }
 
@@ -544,11 +544,11 @@ impl RemedyInputs<'_> {
             // A row without a stream has no followers.
             "it waits until you unpark it; it blocks no other messages".to_owned()
         } else {
-            let blocked = match self.lane.followers() {
+            let blocked = match self.lane.follower_count() {
                 (0, true) => "all later messages in the stream".to_owned(),
                 (count, true) => format!(
                     "{} behind it and any that arrive later",
-                    count_messages(count)
+                    format_message_count(count)
                 ),
                 (_, false) => "the messages behind it and any that arrive later".to_owned(),
             };
@@ -556,7 +556,7 @@ impl RemedyInputs<'_> {
         };
 
         LaneRemedy {
-            command: Some(self.command("park", &[])),
+            command: Some(self.format_command("park", &[])),
             ..self.ineffective_remedy("park", effect)
         }
     }
@@ -564,7 +564,7 @@ impl RemedyInputs<'_> {
     fn promote(&self) -> LaneRemedy {
         if matches!(
             self.cause,
-            WaitCause::NeverClaimable(ClaimObstacle::StateMissing)
+            WaitCause::Obstructed(ClaimObstacle::StateMissing)
         ) {
             return self.ineffective_remedy(
                 "promote",
@@ -585,7 +585,7 @@ impl RemedyInputs<'_> {
 
         let can_never_run = matches!(
             self.cause,
-            WaitCause::NeverClaimable(ClaimObstacle::EventBodyMissing)
+            WaitCause::Obstructed(ClaimObstacle::EventBodyMissing)
         );
         if can_never_run {
             flags.push("--give-up");
@@ -596,11 +596,11 @@ impl RemedyInputs<'_> {
             name: "promote",
             effect: format!(
                 "it is dead-lettered and marked as {fate}; {}",
-                self.followers()
+                self.describe_followers()
             ),
-            claimable: self.freed(),
-            still_blocked_by: self.remaining_blocker_count(),
-            command: Some(self.command("promote", &flags)),
+            claimable_count: self.freed_count(),
+            remaining_blocker_count: self.remaining_blocker_count(),
+            command: Some(self.format_command("promote", &flags)),
         }
     }
 }

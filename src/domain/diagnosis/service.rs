@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::cause::{UnclaimedReason, WaitCause, cause};
+use super::cause::{UnclaimedReason, WaitCause, diagnose_row};
 use super::circumstances::{HeldBackMessages, OwnedPartitions, RowFacts, ServiceCircumstances};
-use super::explanation::{takeover, why};
-use super::wording::phrase;
+use super::explanation::{describe_takeover, explain_cause};
+use super::wording::describe_state;
 use crate::base::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
 
 /// The advice for messages that are overdue for grouping.
-pub(super) const LATE_GROUPING: &str =
+pub(super) const LATE_GROUPING_ADVICE: &str =
     "check the service's log to see why the coalesce worker is late";
 
 /// The grace period for grouping a due message, which is the service's longest pause between two
@@ -37,8 +37,8 @@ impl ServiceCircumstances {
         self.instances
             .iter()
             .filter_map(|instance| {
-                let freed_by = self.freed_by(instance.instance_id)?;
-                Some(takeover(instance.instance_id, freed_by, self))
+                let freed_by = self.upcoming_removal(instance.instance_id)?;
+                Some(describe_takeover(instance.instance_id, freed_by, self))
             })
             .collect()
     }
@@ -69,7 +69,7 @@ impl ServiceCircumstances {
 
     /// Explains a wait whose cause is not visible in the message's own row.
     pub fn explain_hidden_wait(&self, facts: &RowFacts) -> Option<String> {
-        let cause = cause(facts, self);
+        let cause = diagnose_row(facts, self);
         let is_hidden = matches!(
             cause,
             WaitCause::AwaitsSequence { .. }
@@ -89,8 +89,8 @@ impl ServiceCircumstances {
         Some(format!(
             "{} {}: {}",
             facts.row.message_id,
-            phrase(facts, &cause, self.now()),
-            why(facts, &cause, self)
+            describe_state(facts, &cause, self.now()),
+            explain_cause(facts, &cause, self)
         ))
     }
 
@@ -128,7 +128,7 @@ impl ServiceCircumstances {
 
     /// Reports messages that should have been grouped by now.
     pub fn late_grouping_note(&self) -> Option<String> {
-        let HeldBackMessages { count, first } = self.grouped;
+        let HeldBackMessages { count, first } = self.overdue_for_grouping;
         let first = first?;
 
         let (messages, subject) = match count {
@@ -141,18 +141,18 @@ impl ServiceCircumstances {
 
         Some(format!(
             "{messages} should have been grouped and sent by now; {subject} fine, so \
-             {LATE_GROUPING}"
+             {LATE_GROUPING_ADVICE}"
         ))
     }
 
     /// Reports partitions that have no live owner to claim their messages.
     pub fn orphaned_partitions_note(&self) -> Option<String> {
         // If no instance is alive, that is the problem to report.
-        if !self.any_instance_alive() {
+        if !self.has_live_instance() {
             return None;
         }
 
-        let is_gone = |owner: Uuid| !self.is_live(owner) && self.freed_by(owner).is_none();
+        let is_gone = |owner: Uuid| !self.is_live(owner) && self.upcoming_removal(owner).is_none();
         let orphans: Vec<&OwnedPartitions> = self
             .partitions
             .iter()

@@ -10,33 +10,33 @@ use std::iter::Sum;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LaneSurvey {
     /// Lanes that are blocked, stalled or both.
-    pub lanes: i64,
+    pub total: i64,
     /// Lanes in which a row keeps its followers from being claimed.
     pub blocked: i64,
     /// Lanes that won't resume without an operator, whether or not they are blocked.
     pub stalled: i64,
     pub streams: SurveyedStreams,
     /// Whether the search was cut short, so that there may be more lanes.
-    pub partial: bool,
+    pub is_incomplete: bool,
 }
 
 /// Counts blocked or stalled streams, each once across all tables. A row without a stream counts as
 /// one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SurveyedStreams {
-    pub all: i64,
+    pub total: i64,
     /// Streams with at least one stalled lane.
     pub stuck: i64,
     /// Whether the counts are lower bounds, because there were too many streams to compare across
     /// tables.
-    pub more: bool,
+    pub is_lower_bound: bool,
 }
 
 impl SurveyedStreams {
     /// Counts the streams that resume automatically, when a schedule is due, a lease expires or a
     /// cursor is unlocked.
-    pub fn resuming(&self) -> i64 {
-        self.all - self.stuck
+    pub fn resuming_count(&self) -> i64 {
+        self.total - self.stuck
     }
 }
 
@@ -50,17 +50,17 @@ pub enum SurveyScope {
 
 impl LaneSurvey {
     /// Counts the lanes that resume automatically.
-    pub fn resuming(&self) -> i64 {
-        self.lanes - self.stalled
+    pub fn resuming_count(&self) -> i64 {
+        self.total - self.stalled
     }
 
     /// Summarizes the survey: `1 stream is stuck and needs attention, 8 will resume automatically`.
     ///
     /// `standstill` is the reason why the service claims nothing, if that is the case.
-    pub fn sentence(&self, standstill: Option<&str>, scope: SurveyScope) -> String {
+    pub fn summary(&self, standstill: Option<&str>, scope: SurveyScope) -> String {
         let mut clauses = vec![self.describe_stuck(scope)];
 
-        let resuming_count = self.streams.resuming();
+        let resuming_count = self.streams.resuming_count();
         if resuming_count != 0 {
             clauses.push(match standstill {
                 None => format!("{resuming_count} will resume automatically"),
@@ -69,7 +69,7 @@ impl LaneSurvey {
                 }
             });
         }
-        if self.partial {
+        if self.is_incomplete {
             clauses.push("not all streams could be checked".to_owned());
         }
 
@@ -78,16 +78,16 @@ impl LaneSurvey {
 
     fn describe_stuck(&self, scope: SurveyScope) -> String {
         let is_filtered = scope == SurveyScope::Filtered;
-        let at_least = if self.partial || self.streams.more {
+        let at_least = if self.is_incomplete || self.streams.is_lower_bound {
             "at least "
         } else {
             ""
         };
 
         match self.streams.stuck {
-            0 if self.partial => "no stuck streams were found".to_owned(),
-            0 if self.lanes == 0 && is_filtered => "no stuck or waiting streams match".to_owned(),
-            0 if self.lanes == 0 => "no streams are stuck or waiting".to_owned(),
+            0 if self.is_incomplete => "no stuck streams were found".to_owned(),
+            0 if self.total == 0 && is_filtered => "no stuck or waiting streams match".to_owned(),
+            0 if self.total == 0 => "no streams are stuck or waiting".to_owned(),
             0 if is_filtered => "no matching streams are stuck".to_owned(),
             0 => "no streams are stuck".to_owned(),
             1 => format!("{at_least}1 stream is stuck and needs attention"),
@@ -99,15 +99,15 @@ impl LaneSurvey {
 impl Sum for LaneSurvey {
     fn sum<I: Iterator<Item = Self>>(surveys: I) -> Self {
         surveys.fold(Self::default(), |sum, survey| Self {
-            lanes: sum.lanes + survey.lanes,
+            total: sum.total + survey.total,
             blocked: sum.blocked + survey.blocked,
             stalled: sum.stalled + survey.stalled,
             streams: SurveyedStreams {
-                all: sum.streams.all + survey.streams.all,
+                total: sum.streams.total + survey.streams.total,
                 stuck: sum.streams.stuck + survey.streams.stuck,
-                more: sum.streams.more || survey.streams.more,
+                is_lower_bound: sum.streams.is_lower_bound || survey.streams.is_lower_bound,
             },
-            partial: sum.partial || survey.partial,
+            is_incomplete: sum.is_incomplete || survey.is_incomplete,
         })
     }
 }
@@ -117,12 +117,12 @@ mod tests {
     use super::*;
 
     fn sentence(survey: LaneSurvey) -> String {
-        survey.sentence(None, SurveyScope::All)
+        survey.summary(None, SurveyScope::All)
     }
 
     fn partial_survey(all: i64, stuck: i64) -> LaneSurvey {
         LaneSurvey {
-            partial: true,
+            is_incomplete: true,
             ..survey(all, stuck)
         }
     }
@@ -130,13 +130,13 @@ mod tests {
     fn survey(all: i64, stuck: i64) -> LaneSurvey {
         // Each stream has a lane in two tables.
         let streams = SurveyedStreams {
-            all,
+            total: all,
             stuck,
-            more: false,
+            is_lower_bound: false,
         };
 
         LaneSurvey {
-            lanes: all * 2,
+            total: all * 2,
             stalled: stuck * 2,
             streams,
             ..LaneSurvey::default()
@@ -162,8 +162,8 @@ mod tests {
 
     #[test]
     fn a_filtered_survey_only_describes_matching_streams() {
-        let sentence = LaneSurvey::default().sentence(None, SurveyScope::Filtered);
-        let resuming = survey(1, 0).sentence(None, SurveyScope::Filtered);
+        let sentence = LaneSurvey::default().summary(None, SurveyScope::Filtered);
+        let resuming = survey(1, 0).summary(None, SurveyScope::Filtered);
         assert_eq!(
             resuming,
             "no matching streams are stuck, 1 will resume automatically"
@@ -182,7 +182,7 @@ mod tests {
             "at least 3 streams are stuck and need attention, not all streams could be checked"
         );
 
-        let idle = survey(3, 1).sentence(Some("no instance is running"), SurveyScope::All);
+        let idle = survey(3, 1).summary(Some("no instance is running"), SurveyScope::All);
         assert_eq!(
             idle,
             "1 stream is stuck and needs attention, 2 would resume automatically, but no instance \

@@ -5,7 +5,7 @@ use uuid::Uuid;
 use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::lane::{LaneDiagnosis, LaneStatus, StreamLane};
-use crate::base::duration::coarse;
+use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::domain::backoff;
 use crate::domain::tables::WorkTable;
@@ -19,7 +19,7 @@ fn format_lane_name(lane: &StreamLane) -> String {
 }
 
 /// Formats a count as `1 message` or `12 messages`.
-pub(super) fn count_messages(count: i64) -> String {
+pub(super) fn format_message_count(count: i64) -> String {
     if count == 1 {
         "1 message".to_owned()
     } else {
@@ -36,7 +36,7 @@ pub(super) fn describe_expiry(expires: Instant, now: Instant) -> String {
 }
 
 /// Formats a message's id and short type name: `0198.. (OrderPlaced)`.
-pub(super) fn id_with_type(facts: &RowFacts) -> String {
+pub(super) fn format_id_with_type(facts: &RowFacts) -> String {
     let id = facts.row.message_id;
     let short_name = facts.row.message_type.as_deref().and_then(|qualified| {
         let full_name = qualified.split(',').next().unwrap_or(qualified).trim();
@@ -50,7 +50,7 @@ pub(super) fn id_with_type(facts: &RowFacts) -> String {
 }
 
 /// Summarizes a lane in one sentence: whether an operator is needed, and what happens otherwise.
-pub(super) fn verdict(lane: &LaneDiagnosis, circumstances: &ServiceCircumstances) -> String {
+pub(super) fn summarize_lane(lane: &LaneDiagnosis, circumstances: &ServiceCircumstances) -> String {
     let name = format_lane_name(&lane.lane);
     let now = circumstances.now();
     let Some((facts, cause)) = &lane.subject else {
@@ -65,13 +65,13 @@ pub(super) fn verdict(lane: &LaneDiagnosis, circumstances: &ServiceCircumstances
         };
     };
 
-    let id = id_with_type(facts);
-    let state = phrase(facts, cause, now);
+    let id = format_id_with_type(facts);
+    let state = describe_state(facts, cause, now);
 
     match lane.status {
         LaneStatus::Blocked => {
-            let status = match circumstances.standstill() {
-                _ if cause.stalls() => "is stuck (needs attention)".to_owned(),
+            let status = match circumstances.standstill_reason() {
+                _ if cause.is_stalled() => "is stuck (needs attention)".to_owned(),
                 None => "is waiting (no action needed)".to_owned(),
                 Some(standstill) => format!("is waiting, and {standstill}"),
             };
@@ -84,7 +84,7 @@ pub(super) fn verdict(lane: &LaneDiagnosis, circumstances: &ServiceCircumstances
             && cause.is_skipped_by_claims()
             && !is_service_wide(cause) =>
         {
-            let attention_note = if cause.stalls() {
+            let attention_note = if cause.is_stalled() {
                 "; that message needs attention"
             } else {
                 ""
@@ -103,7 +103,7 @@ pub(super) fn verdict(lane: &LaneDiagnosis, circumstances: &ServiceCircumstances
         LaneStatus::Moving if cause == &WaitCause::NotBlocked && !has_no_attempts_left(facts) => {
             let first = match lane.counts.waiting {
                 Some(count) if count > 1 => {
-                    format!("{id}, the first of {},", count_messages(count))
+                    format!("{id}, the first of {},", format_message_count(count))
                 }
                 _ => id,
             };
@@ -123,29 +123,29 @@ fn is_service_wide(cause: &WaitCause) -> bool {
 /// Describes the followers: `3 messages are waiting behind it, the oldest for 3h`.
 fn describe_followers(lane: &LaneDiagnosis, now: Instant) -> String {
     let oldest = match lane.counts.oldest_follower_at.and_then(|at| now.since(at)) {
-        Some(waited) => format!(", the oldest for {}", coarse(waited)),
+        Some(waited) => format!(", the oldest for {}", format_coarse(waited)),
         None => String::new(),
     };
 
-    match lane.followers() {
+    match lane.follower_count() {
         (0, true) => "nothing is waiting behind it yet".to_owned(),
         (0, false) => "the messages behind it were not counted".to_owned(),
         (1, true) => format!("1 message is waiting behind it{oldest}"),
         (count, true) => format!("{count} messages are waiting behind it{oldest}"),
-        (count, false) => format!("at least {} behind it", count_messages(count)),
+        (count, false) => format!("at least {} behind it", format_message_count(count)),
     }
 }
 
 /// Describes the requested message when it is not the lane's subject. `blocker` is the subject's
 /// id, if the subject blocks this message.
-pub(super) fn requested_row(
+pub(super) fn describe_requested_row(
     facts: &RowFacts,
     cause: &WaitCause,
     blocker: Option<Uuid>,
     now: Instant,
 ) -> String {
-    let id = id_with_type(facts);
-    let state = phrase(facts, cause, now);
+    let id = format_id_with_type(facts);
+    let state = describe_state(facts, cause, now);
     match blocker {
         Some(blocker)
             if matches!(
@@ -168,20 +168,20 @@ fn has_no_attempts_left(facts: &RowFacts) -> bool {
 }
 
 /// Describes the message's state, as the rest of a sentence that begins with its id.
-pub(super) fn phrase(facts: &RowFacts, cause: &WaitCause, now: Instant) -> String {
+pub(super) fn describe_state(facts: &RowFacts, cause: &WaitCause, now: Instant) -> String {
     match cause {
         cause if cause.is_claimable() && has_no_attempts_left(facts) => {
             "has no attempts left and will be dead-lettered when it is next claimed, unless the \
              service allows more attempts"
                 .to_owned()
         }
-        WaitCause::RetryScheduled(at) if facts.row.is_waiting_tick() => {
+        WaitCause::RetryScheduled(at) if facts.row.is_untried_watchdog_tick() => {
             format!(
                 "is a routine saga watchdog tick that runs {}",
                 at.relative_to(now)
             )
         }
-        WaitCause::RetryScheduled(at) if never_tried(facts) => {
+        WaitCause::RetryScheduled(at) if is_untried(facts) => {
             format!("is scheduled to run {}", at.relative_to(now))
         }
         WaitCause::RetryScheduled(at) if has_no_attempts_left(facts) => {
@@ -236,7 +236,7 @@ pub(super) fn phrase(facts: &RowFacts, cause: &WaitCause, now: Instant) -> Strin
         WaitCause::Coalescing { .. } => {
             "is waiting for the service to group it with other messages".to_owned()
         }
-        WaitCause::NeverClaimable(obstacle) => describe_obstacle(obstacle, now),
+        WaitCause::Obstructed(obstacle) => describe_obstacle(obstacle, now),
         WaitCause::FinishedButScheduled(at) if *at == Instant::Infinity => {
             "is finished but still queued, with scheduled_for set to infinity".to_owned()
         }
@@ -286,7 +286,7 @@ fn describe_unclaimed(unclaimed: &UnclaimedReason, now: Instant) -> String {
 }
 
 /// Whether the row was never claimed and never failed, so that its schedule is not a back-off.
-pub(super) fn never_tried(facts: &RowFacts) -> bool {
+pub(super) fn is_untried(facts: &RowFacts) -> bool {
     facts.row.attempts == 0 && facts.row.tries() == 0 && !facts.row.status.is_failed()
 }
 

@@ -29,16 +29,16 @@ pub struct FailureCase<'a> {
     pub attempts: Option<i32>,
     pub error: Option<&'a str>,
     /// The exception messages in the error text, in lower case. Many rules search them.
-    pub messages: Rc<[String]>,
+    pub exception_messages: Rc<[String]>,
     /// The HTTP-like status in the error text.
     pub status: Option<u16>,
     /// The exception types in the error text, innermost first.
-    pub exceptions: Vec<&'a str>,
+    pub exception_types: Vec<&'a str>,
     pub signature: Option<ErrorSignature>,
     /// Whether the message is dead-lettered.
     pub is_dead_lettered: bool,
     /// Whether this is an at-most-once message that has already run (facts §3.2).
-    pub at_most_once: bool,
+    pub is_at_most_once: bool,
     /// The attempts of the message's other dead letters that have the same signature.
     pub earlier_attempts: i64,
     pub deadline: Option<Instant>,
@@ -50,7 +50,7 @@ impl<'a> FailureCase<'a> {
     /// Creates a case from an error text alone.
     pub fn from_error(error: Option<&'a str>, now: Instant) -> Self {
         let error = error.filter(|text| !text.trim().is_empty());
-        let chain = error.map(signature::exceptions).unwrap_or_default();
+        let chain = error.map(signature::parse_exceptions).unwrap_or_default();
         let messages: Rc<[String]> = chain
             .iter()
             .map(|(_, message)| message.to_ascii_lowercase())
@@ -58,7 +58,9 @@ impl<'a> FailureCase<'a> {
         let status = chain
             .iter()
             .zip(&*messages)
-            .find_map(|((exception_type, _), message)| status::status(*exception_type, message));
+            .find_map(|((exception_type, _), message)| {
+                status::find_status(*exception_type, message)
+            });
 
         let mut exceptions = Vec::new();
         for exception_type in chain
@@ -76,11 +78,11 @@ impl<'a> FailureCase<'a> {
             attempts: None,
             error,
             status,
-            messages,
-            exceptions,
+            exception_messages: messages,
+            exception_types: exceptions,
             signature: error.and_then(signature),
             is_dead_lettered: false,
-            at_most_once: false,
+            is_at_most_once: false,
             earlier_attempts: 0,
             deadline: None,
             breaker: None,
@@ -127,15 +129,16 @@ impl<'a> FailureCase<'a> {
 
     /// Finds one of the lower-case `phrases` in the exception messages, ignoring case.
     pub(super) fn find_phrase(&self, phrases: &[&'static str]) -> Option<&'static str> {
-        phrases
-            .iter()
-            .copied()
-            .find(|phrase| self.messages.iter().any(|message| message.contains(phrase)))
+        phrases.iter().copied().find(|phrase| {
+            self.exception_messages
+                .iter()
+                .any(|message| message.contains(phrase))
+        })
     }
 
     /// Finds an exception with one of these names. A name with a dot is fully qualified.
     pub(super) fn find_exception(&self, names: &[&str]) -> Option<&'a str> {
-        self.exceptions.iter().copied().find(|exception_type| {
+        self.exception_types.iter().copied().find(|exception_type| {
             names.contains(exception_type) || names.contains(&simple_name(exception_type))
         })
     }

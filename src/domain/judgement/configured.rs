@@ -31,7 +31,7 @@ pub struct ConfiguredRule {
 /// A status or a class of statuses: `402`, `4xx`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StatusCondition {
-    One(u16),
+    Exact(u16),
     /// All statuses that begin with this digit.
     Class(u16),
 }
@@ -43,7 +43,7 @@ impl FromStr for StatusCondition {
         match (text, text.parse()) {
             ("4xx", _) => Ok(Self::Class(4)),
             ("5xx", _) => Ok(Self::Class(5)),
-            (_, Ok(status @ 400..600)) => Ok(Self::One(status)),
+            (_, Ok(status @ 400..600)) => Ok(Self::Exact(status)),
             _ => Err("invalid status; expected 400 to 599, 4xx or 5xx".to_owned()),
         }
     }
@@ -52,7 +52,7 @@ impl FromStr for StatusCondition {
 impl StatusCondition {
     fn matches(self, status: u16) -> bool {
         match self {
-            Self::One(expected) => expected == status,
+            Self::Exact(expected) => expected == status,
             Self::Class(class) => status / 100 == class,
         }
     }
@@ -120,7 +120,7 @@ impl ConfiguredRule {
             && self.signatures.is_empty()
     }
 
-    pub(super) fn try_on(&self, case: &FailureCase<'_>, limits: JudgementLimits) -> TriedRule {
+    pub(super) fn evaluate(&self, case: &FailureCase<'_>, limits: JudgementLimits) -> TriedRule {
         let (judgement, about) = match self.first_mismatch(case) {
             Some(condition) => (None, format!("different {condition}")),
             None => (Some(self.judgement(case, limits)), String::new()),
@@ -128,9 +128,9 @@ impl ConfiguredRule {
 
         TriedRule {
             rule: self.name.clone(),
-            configured: true,
+            is_configured: true,
             judgement,
-            about,
+            description: about,
         }
     }
 
@@ -152,14 +152,14 @@ impl ConfiguredRule {
     }
 
     /// Whether `error` meets the `error_contains` condition.
-    pub(super) fn is_contained_in(&self, error: &str) -> bool {
+    pub(super) fn meets_error_contains(&self, error: &str) -> bool {
         self.error_contains
             .iter()
             .any(|part| error.contains(part.as_str()))
     }
 
     /// Whether `error` meets the `error_matches` condition.
-    pub(super) fn is_matched_by(&self, error: &str) -> bool {
+    pub(super) fn meets_error_matches(&self, error: &str) -> bool {
         self.error_matches
             .iter()
             .any(|pattern| pattern.0.is_match(error))
@@ -181,19 +181,23 @@ impl ConfiguredRule {
             return Some("status");
         }
         if is_unmet(&self.exceptions, |name| {
-            case.exceptions
+            case.exception_types
                 .iter()
                 .any(|exception_type| name.matches(exception_type))
         }) {
             return Some("exception");
         }
         if !self.error_contains.is_empty()
-            && !case.error.is_some_and(|error| self.is_contained_in(error))
+            && !case
+                .error
+                .is_some_and(|error| self.meets_error_contains(error))
         {
             return Some("error_contains");
         }
         if !self.error_matches.is_empty()
-            && !case.error.is_some_and(|error| self.is_matched_by(error))
+            && !case
+                .error
+                .is_some_and(|error| self.meets_error_matches(error))
         {
             return Some("error_matches");
         }

@@ -21,7 +21,7 @@ use serde::{Serialize, Serializer};
 pub use self::case::{CircuitBreaker, FailureCase};
 pub use self::configured::{ConfiguredRule, ErrorPattern, ExceptionName, StatusCondition};
 pub use self::prospects::VerdictProspects;
-pub use self::rules::RULES;
+pub use self::rules::BUILT_IN_RULES;
 use crate::base::glob::Glob;
 
 /// What to do about an error.
@@ -124,11 +124,11 @@ pub struct Judgement {
 pub struct TriedRule {
     pub rule: String,
     /// Whether the rule comes from the configuration, rather than being built in.
-    pub configured: bool,
+    pub is_configured: bool,
     /// The rule's judgement, or `None` if it did not match.
     pub judgement: Option<Judgement>,
     /// The rule's description or, for a configured rule that did not match, the failing condition.
-    pub about: String,
+    pub description: String,
 }
 
 /// Classifies errors with the configured and built-in rules.
@@ -156,7 +156,7 @@ impl Judge {
     }
 
     /// The lowest [`JudgementLimits::same_error`] of any message type.
-    pub fn least_same_error(&self) -> i32 {
+    pub fn min_same_error_limit(&self) -> i32 {
         self.overrides
             .iter()
             .filter_map(|limit_override| limit_override.same_error)
@@ -195,8 +195,13 @@ impl Judge {
             return None;
         }
 
-        let configured = self.rules.iter().map(move |rule| rule.try_on(case, limits));
-        let built_in = RULES.iter().map(move |rule| rule.try_on(case, limits));
+        let configured = self
+            .rules
+            .iter()
+            .map(move |rule| rule.evaluate(case, limits));
+        let built_in = BUILT_IN_RULES
+            .iter()
+            .map(move |rule| rule.try_on(case, limits));
         Some(configured.chain(built_in))
     }
 
@@ -218,7 +223,7 @@ impl Judge {
     }
 
     /// Whether the error has repeated often enough to count as poison.
-    pub fn repeats(&self, case: &FailureCase<'_>) -> bool {
+    pub fn has_reached_repeat_limit(&self, case: &FailureCase<'_>) -> bool {
         let threshold = i64::from(self.limits_for(case.message_type).same_error);
         case.same_error_count()
             .is_some_and(|repeat_count| repeat_count >= threshold)

@@ -21,7 +21,7 @@ impl Judge {
         let verdict_for =
             |case: &FailureCase<'_>| self.judge(case).map(|judgement| judgement.verdict);
         let at_most_once = FailureCase {
-            at_most_once: true,
+            is_at_most_once: true,
             ..case.clone()
         };
 
@@ -37,10 +37,15 @@ impl Judge {
 
     /// Evaluates `error_contains` and `error_matches` of each configured rule. Unlike the other
     /// conditions, these can depend on any number in the text.
-    pub fn text_conditions(&self, error: &str) -> Vec<[bool; 2]> {
+    pub fn evaluate_text_conditions(&self, error: &str) -> Vec<[bool; 2]> {
         self.rules
             .iter()
-            .map(|rule| [rule.is_contained_in(error), rule.is_matched_by(error)])
+            .map(|rule| {
+                [
+                    rule.meets_error_contains(error),
+                    rule.meets_error_matches(error),
+                ]
+            })
             .collect()
     }
 }

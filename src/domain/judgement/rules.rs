@@ -7,81 +7,81 @@ pub struct BuiltInRule {
     /// The rule's name, which scripts may rely on.
     pub name: &'static str,
     /// A one-sentence description without a full stop.
-    pub doc: &'static str,
+    pub description: &'static str,
     /// Returns the verdict and the reason for it if the rule matches.
     evaluate: fn(&FailureCase<'_>, JudgementLimits) -> Option<(Verdict, String)>,
 }
 
-pub static RULES: &[BuiltInRule] = &[
+pub static BUILT_IN_RULES: &[BuiltInRule] = &[
     BuiltInRule {
         name: "duplicate",
-        doc: "a duplicate isn't poison, because the data may already be stored",
+        description: "a duplicate isn't poison, because the data may already be stored",
         evaluate: check_duplicate,
     },
     BuiltInRule {
         name: "event-body-missing",
-        doc: "a projection item can never run once its event body is deleted",
+        description: "a projection item can never run once its event body is deleted",
         evaluate: check_event_body_missing,
     },
     BuiltInRule {
         name: "unreadable",
-        doc: "an unreadable or invalid message will fail on every retry",
+        description: "an unreadable or invalid message will fail on every retry",
         evaluate: check_unreadable,
     },
     BuiltInRule {
         name: "declined",
-        doc: "a decline (status 402 or a decline message) is final, regardless of retries",
+        description: "a decline (status 402 or a decline message) is final, regardless of retries",
         evaluate: check_declined,
     },
     BuiltInRule {
         name: "needs-repair",
-        doc: "a missing dependency or permission keeps failing until someone fixes it",
+        description: "a missing dependency or permission keeps failing until someone fixes it",
         evaluate: check_needs_repair,
     },
     BuiltInRule {
         name: "at-most-once",
-        doc: "an at-most-once message isn't retried, because it may have taken effect",
+        description: "an at-most-once message isn't retried, because it may have taken effect",
         evaluate: check_at_most_once,
     },
     BuiltInRule {
         name: "past-deadline",
-        doc: "a transient error after the deadline",
+        description: "a transient error after the deadline",
         evaluate: check_past_deadline,
     },
     BuiltInRule {
         name: "breaker-open",
-        doc: "a transient error while the circuit breaker is half-open or won't allow calls before \
+        description: "a transient error while the circuit breaker is half-open or won't allow calls before \
               the deadline",
         evaluate: check_breaker,
     },
     BuiltInRule {
         name: "out-of-attempts",
-        doc: "a transient error stays transient when no attempts are left",
+        description: "a transient error stays transient when no attempts are left",
         evaluate: check_out_of_attempts,
     },
     BuiltInRule {
         name: "transient",
-        doc: "timeouts, 408, 429, 5xx and broker errors are transient",
+        description: "timeouts, 408, 429, 5xx and broker errors are transient",
         evaluate: check_transient,
     },
     BuiltInRule {
         name: "no-outcome",
-        doc: "no outcome was reported, so it may have taken effect",
+        description: "no outcome was reported, so it may have taken effect",
         evaluate: check_no_outcome,
     },
     BuiltInRule {
         name: "repeated",
-        doc: "a message that keeps failing with the same error is poison",
+        description: "a message that keeps failing with the same error is poison",
         evaluate: check_repeated,
     },
     BuiltInRule {
         name: "rejected",
-        doc: "any other 4xx is a business rejection",
+        description: "any other 4xx is a business rejection",
         evaluate: check_rejected,
     },
     BuiltInRule {
         name: "unknown",
-        doc: "no other rule matches",
+        description: "no other rule matches",
         evaluate: check_unknown,
     },
 ];
@@ -98,9 +98,9 @@ impl BuiltInRule {
 
         TriedRule {
             rule,
-            configured: false,
+            is_configured: false,
             judgement,
-            about: self.doc.to_owned(),
+            description: self.description.to_owned(),
         }
     }
 }
@@ -250,7 +250,7 @@ fn check_needs_repair(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Ver
 }
 
 fn check_at_most_once(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
-    if !case.at_most_once {
+    if !case.is_at_most_once {
         return None;
     }
 
@@ -360,7 +360,7 @@ fn check_no_outcome(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdi
 }
 
 fn check_unknown(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
-    let evidence = match (case.error, case.exceptions.first()) {
+    let evidence = match (case.error, case.exception_types.first()) {
         (None, _) => "there is no error text",
         (_, Some(exception_type)) => exception_type,
         _ => "the error text contains no known exception or status",
@@ -374,7 +374,7 @@ pub(super) fn limit_retry(
     limits: JudgementLimits,
     why: String,
 ) -> (Verdict, String) {
-    if case.at_most_once {
+    if case.is_at_most_once {
         let why = format!("{why}, but it is an at-most-once message");
         (Verdict::Probe, why)
     } else if is_past_deadline(case) {

@@ -74,7 +74,7 @@ const LOOKBEHIND_BYTES: usize = 40;
 ///
 /// A number only counts after words such as `status code`, before its reason phrase, or where .NET
 /// puts it.
-pub(super) fn status(exception_type: Option<&str>, message: &str) -> Option<u16> {
+pub(super) fn find_status(exception_type: Option<&str>, message: &str) -> Option<u16> {
     message
         .bytes()
         .enumerate()

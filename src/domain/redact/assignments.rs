@@ -15,7 +15,11 @@ const VALUE_TERMINATORS: [&str; 5] = [";", ", ", "\n", "\r", " ---> "];
 
 /// If the character at `at` separates a sensitive key from its value, returns the range of the
 /// value.
-pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<Range<usize>> {
+pub(super) fn find_sensitive_value(
+    text: &str,
+    at: usize,
+    redactor: &Redactor,
+) -> Option<Range<usize>> {
     let separator = text[at..]
         .chars()
         .next()

@@ -74,7 +74,7 @@ fn redact_url_with_scheme(url: &str) -> String {
         return url.to_owned();
     };
 
-    let (userinfo, rest) = match end_of_user(rest) {
+    let (userinfo, rest) = match find_userinfo_end(rest) {
         None => (String::new(), rest),
         Some(end) => match rest[..end].split_once(':') {
             Some((name, _)) => (format!("{name}:{REDACTED}"), &rest[end..]),
@@ -100,7 +100,7 @@ fn redact_url_with_scheme(url: &str) -> String {
 }
 
 /// Finds the `@` that ends the user name and password. `rest` is the part of a URL after `://`.
-pub(super) fn end_of_user(rest: &str) -> Option<usize> {
+pub(super) fn find_userinfo_end(rest: &str) -> Option<usize> {
     let last_at = rest.rfind('@')?;
     let authority = &rest[..rest.find(['/', '?', '#']).unwrap_or(rest.len())];
     if authority.contains('@') || last_at < authority.len() {

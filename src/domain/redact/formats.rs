@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::command_line::end_of_user;
+use super::command_line::find_userinfo_end;
 
 /// The prefixes of common providers' keys and tokens. `eyJ` starts a JSON Web Token.
 const TOKEN_PREFIXES: [&str; 14] = [
@@ -34,17 +34,17 @@ const MAX_CARD_NUMBER_LENGTH: usize = 19;
 const MAX_PEM_LABEL_LENGTH: usize = 40;
 
 /// If a URL's `://` is at `at`, returns the range of its password.
-pub(super) fn url_password(text: &str, at: usize) -> Option<Range<usize>> {
+pub(super) fn find_url_password(text: &str, at: usize) -> Option<Range<usize>> {
     let start = at + "://".len();
     let after_scheme = text[at..].strip_prefix("://")?;
     let url = prefix_while(after_scheme, MAX_URL_LENGTH, |c| !c.is_whitespace());
-    let end = end_of_user(url)?;
+    let end = find_userinfo_end(url)?;
     let colon = url[..end].find(':')?;
     Some(start + colon + 1..start + end)
 }
 
 /// Returns the range of the secret that starts at `at`, or of the email address whose `@` is there.
-pub(super) fn secret(text: &str, at: usize) -> Option<Range<usize>> {
+pub(super) fn find_secret(text: &str, at: usize) -> Option<Range<usize>> {
     let (before, rest) = text.split_at(at);
     if rest.starts_with('@') {
         return find_email(text, at);

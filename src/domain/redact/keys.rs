@@ -20,14 +20,14 @@ impl KeyRules {
     pub(super) fn new(names: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         let names = names
             .into_iter()
-            .map(|name| words(name.as_ref()).concat())
+            .map(|name| split_words(name.as_ref()).concat())
             .filter(|name| !name.is_empty())
             .collect();
         Self { names }
     }
 
     pub(super) fn matches(&self, key: &str) -> bool {
-        let words = words(key);
+        let words = split_words(key);
         let joined = words.concat();
         self.names.iter().any(|name| {
             if name.chars().count() > MAX_SHORT_NAME_LENGTH {
@@ -69,7 +69,7 @@ fn is_form_of(word: &str, name: &str) -> bool {
 }
 
 /// Splits a key into lower-case words, at non-letters and at camel-case boundaries.
-pub(super) fn words(key: &str) -> Vec<String> {
+pub(super) fn split_words(key: &str) -> Vec<String> {
     let chars: Vec<char> = key.chars().collect();
     let is_lowercase_at = |index: usize| chars.get(index).is_some_and(|c| c.is_lowercase());
 

@@ -91,7 +91,7 @@ impl Redactor {
 
     pub fn is_sensitive(&self, key: &str) -> bool {
         let in_person = false;
-        self.rules.matches(key) || personal::matches(key, in_person)
+        self.rules.matches(key) || personal::is_personal_key(key, in_person)
     }
 
     /// Replaces sensitive values other than null with [`REDACTED`], and returns their number.
@@ -188,7 +188,7 @@ fn is_personal(key: &str, value: &Value, nesting: Nesting) -> bool {
         return false;
     }
     let parent_is_person = false;
-    personal::matches(key, nesting.in_person)
+    personal::is_personal_key(key, nesting.in_person)
         || (personal::is_about_person(key, parent_is_person) && looks_like_name(value))
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Similar keys for products, events, types, tenants, hosts and queues must stay visible.
 
-use super::keys::words;
+use super::keys::split_words;
 
 /// Words for people: `customerName` is the name of a person.
 const PERSON_WORDS: [&str; 21] = [
@@ -88,8 +88,8 @@ const COMPOUND_SUFFIXES: [&str; 4] = ["name", "address", "code", "number"];
 
 /// Whether `key` holds personal data. Inside an object about a person (`in_person`), a plain `name`
 /// does too.
-pub(super) fn matches(key: &str, in_person: bool) -> bool {
-    let words = words(key);
+pub(super) fn is_personal_key(key: &str, in_person: bool) -> bool {
+    let words = split_words(key);
     let mut parts = Vec::new();
     if in_person {
         parts.push("person");
@@ -122,7 +122,7 @@ fn is_personal_word(word: &str, preceding: &[&str]) -> bool {
 
 /// Whether the object or list under `key` describes people. `in_person` is whether its parent does.
 pub(super) fn is_about_person(key: &str, in_person: bool) -> bool {
-    let words = words(key);
+    let words = split_words(key);
     let words: Vec<&str> = words.iter().map(|word| singular(word)).collect();
     match words
         .iter()
@@ -138,7 +138,7 @@ pub(super) fn is_about_person(key: &str, in_person: bool) -> bool {
 pub(super) fn occurs_in(text: &str) -> bool {
     let keys = || text.split(|c: char| !c.is_alphanumeric() && !"_-.".contains(c));
     let in_person = keys().any(|key| is_about_person(key, false));
-    keys().any(|key| matches(key, in_person))
+    keys().any(|key| is_personal_key(key, in_person))
 }
 
 /// Whether the word `name` refers to a person's name when it follows these words.
@@ -222,7 +222,7 @@ mod tests {
             "mobileNumber",
             "fax",
         ] {
-            assert!(matches(key, false), "{key}");
+            assert!(is_personal_key(key, false), "{key}");
         }
     }
 
@@ -265,7 +265,7 @@ mod tests {
             "country",
             "rename",
         ] {
-            assert!(!matches(key, false), "{key}");
+            assert!(!is_personal_key(key, false), "{key}");
         }
     }
 
@@ -290,10 +290,10 @@ mod tests {
 
         let in_person = true;
         for key in ["name", "displayName"] {
-            assert!(matches(key, in_person), "{key}");
+            assert!(is_personal_key(key, in_person), "{key}");
         }
         for key in ["tierName", "id", "status"] {
-            assert!(!matches(key, in_person), "{key}");
+            assert!(!is_personal_key(key, in_person), "{key}");
         }
     }
 }

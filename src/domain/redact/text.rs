@@ -8,8 +8,10 @@ impl Redactor {
     /// Redacts passwords in URLs, the values of sensitive keys, and everything that
     /// [`redact_formats`] recognizes.
     pub fn redact_text(&self, text: &str) -> String {
-        let text = redact_ranges(text, formats::url_password);
-        let text = redact_ranges(&text, |text, at| assignments::value_after(text, at, self));
+        let text = redact_ranges(text, formats::find_url_password);
+        let text = redact_ranges(&text, |text, at| {
+            assignments::find_sensitive_value(text, at, self)
+        });
         redact_formats(&text)
     }
 }
@@ -17,7 +19,7 @@ impl Redactor {
 /// Redacts values that are recognizable without a key: tokens, access keys, email addresses, IBANs
 /// and card numbers.
 pub fn redact_formats(text: &str) -> String {
-    redact_ranges(text, formats::secret)
+    redact_ranges(text, formats::find_secret)
 }
 
 /// Calls `find` at each position, redacts the range that it returns, and continues after that.

@@ -18,17 +18,17 @@ pub struct DeadLetterCandidate {
     pub letter: Rc<DeadLetter>,
     pub owner: DeadLetterOwner,
     /// The evidence for `owner`.
-    pub evidence: String,
+    pub owner_evidence: String,
     /// Schemas that have the same dead letter, unrecovered.
-    pub copies: Vec<String>,
+    pub schemas_with_copy: Vec<String>,
     /// The service no longer recovers this dead letter, because the message has a newer one.
-    pub superseded: bool,
+    pub is_superseded: bool,
 }
 
 impl DeadLetterCandidate {
     /// Whether the dead letter is superseded or given up, so that replaying it takes an override.
     fn is_closed(&self) -> bool {
-        self.superseded || is_given_up(&self.letter)
+        self.is_superseded || is_given_up(&self.letter)
     }
 
     /// Whether this is another dead letter of the same message that would return to the same table,
@@ -49,12 +49,12 @@ pub struct DeadLetterChoice {
     pub ambiguous: Vec<Rc<DeadLetter>>,
     /// Other unrecovered dead letters that the service could put into the same table, now or once
     /// they are released.
-    pub others: Vec<DeadLetterCandidate>,
+    pub other_open: Vec<DeadLetterCandidate>,
     /// Other unrecovered dead letters that were given up, or replaced by a newer one.
-    pub given_up: Vec<Rc<DeadLetter>>,
+    pub closed: Vec<Rc<DeadLetter>>,
     /// A newer unrecovered dead letter of the same message, from the table that this one came from
     /// or returns to.
-    pub newer: Option<Uuid>,
+    pub newer_id: Option<Uuid>,
     /// A newer dead letter of the same message that was recovered, which means that the message was
     /// requeued after this one failed.
     pub recovered_since: Option<Uuid>,
@@ -71,7 +71,7 @@ pub fn replay_table(letter: &DeadLetter) -> Option<WorkTable> {
 }
 
 /// Whether only the service can requeue the message (facts §3.1, era E).
-pub fn only_by_service(rules: RecoveryRules, letter: &DeadLetter) -> bool {
+pub fn needs_service_to_requeue(rules: RecoveryRules, letter: &DeadLetter) -> bool {
     rules.follows_message && replay_table(letter) == Some(WorkTable::Inbox)
 }
 
@@ -193,9 +193,9 @@ fn choice_with_siblings(
     DeadLetterChoice {
         chosen: chosen.clone(),
         ambiguous,
-        others,
-        given_up: closed,
-        newer,
+        other_open: others,
+        closed,
+        newer_id: newer,
         recovered_since,
     }
 }

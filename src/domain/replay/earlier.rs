@@ -13,7 +13,7 @@ use crate::invocation::suggest::command;
 
 /// Identifies a lane: the messages that have to run in order (facts §4).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct LetterQueue {
+pub struct DeadLetterLane {
     pub table: WorkTable,
     pub stream_id: Uuid,
     pub perspective: Option<String>,
@@ -21,10 +21,10 @@ pub struct LetterQueue {
 
 /// A dead letter and the evidence for its position in the stream.
 #[derive(Clone, Debug)]
-pub struct StreamLetter {
+pub struct StreamDeadLetter {
     pub dead_letter_id: Uuid,
     pub message_id: Uuid,
-    pub queue: LetterQueue,
+    pub queue: DeadLetterLane,
     pub message_type: String,
     /// The message has yet to run: it is not requeued, recovered or given up.
     pub is_open: bool,
@@ -43,7 +43,7 @@ pub struct StreamLetter {
     pub is_being_recovered: bool,
 }
 
-impl StreamLetter {
+impl StreamDeadLetter {
     /// Commands in the inbox neither block nor wait, so they have no order.
     fn is_ordered(&self) -> bool {
         self.queue.table != WorkTable::Inbox || self.is_event == Some(true)
@@ -87,7 +87,7 @@ pub type RequeueBatch = BTreeMap<Uuid, RequeueTime>;
 /// The dead letters of some streams, in the order of their messages.
 #[derive(Debug, Default)]
 pub struct DeadLetterQueues {
-    queues: Vec<Vec<StreamLetter>>,
+    queues: Vec<Vec<StreamDeadLetter>>,
     /// The queue of each dead letter, and its index there.
     locations: BTreeMap<Uuid, (usize, usize)>,
 }
@@ -95,9 +95,9 @@ pub struct DeadLetterQueues {
 impl DeadLetterQueues {
     /// Groups and sorts the dead letters. `projections_follow_versions` means that projections
     /// apply events in the order of their versions rather than their ids (facts §1.5).
-    pub fn new(letters: Vec<StreamLetter>, projections_follow_versions: bool) -> Self {
-        let mut by_queue: BTreeMap<LetterQueue, Vec<StreamLetter>> = BTreeMap::new();
-        for letter in letters.into_iter().filter(StreamLetter::is_ordered) {
+    pub fn new(letters: Vec<StreamDeadLetter>, projections_follow_versions: bool) -> Self {
+        let mut by_queue: BTreeMap<DeadLetterLane, Vec<StreamDeadLetter>> = BTreeMap::new();
+        for letter in letters.into_iter().filter(StreamDeadLetter::is_ordered) {
             by_queue
                 .entry(letter.queue.clone())
                 .or_default()
@@ -167,11 +167,11 @@ impl DeadLetterQueues {
             .find(|other| !batch.contains_key(&other.dead_letter_id))
             .unwrap_or(nearest);
         let objection = overtaking_objection(first_missing, "requeue that one too, or give it up");
-        Some(objection.lapsing_with(nearest.dead_letter_id))
+        Some(objection.with_lapse_on(nearest.dead_letter_id))
     }
 }
 
-fn overtaking_objection(earlier: &StreamLetter, advice: &str) -> Objection {
+fn overtaking_objection(earlier: &StreamDeadLetter, advice: &str) -> Objection {
     let message = format!(
         "it could run before an earlier message of its stream, which is still dead letter {}; \
          {advice}",
@@ -182,11 +182,11 @@ fn overtaking_objection(earlier: &StreamLetter, advice: &str) -> Objection {
 
 /// Sorts a queue by the best evidence that all of its messages have, and drops those whose position
 /// is unknown.
-fn sort_queue(letters: &mut Vec<StreamLetter>, follows_versions: bool) {
+fn sort_queue(letters: &mut Vec<StreamDeadLetter>, follows_versions: bool) {
     let has_one_origin = letters
         .iter()
         .all(|letter| letter.origin.is_some() && letter.sender() == letters[0].sender());
-    let is_stored = |letter: &StreamLetter| letter.version.is_some();
+    let is_stored = |letter: &StreamDeadLetter| letter.version.is_some();
     let versions_are_best =
         letters.iter().all(is_stored) || (!has_one_origin && are_ids_misleading(letters));
 
@@ -210,7 +210,7 @@ fn sort_queue(letters: &mut Vec<StreamLetter>, follows_versions: bool) {
 }
 
 /// Whether the ids of the stored events would lose or contradict the order of their versions.
-fn are_ids_misleading(letters: &[StreamLetter]) -> bool {
+fn are_ids_misleading(letters: &[StreamDeadLetter]) -> bool {
     let by_version: BTreeMap<i32, Uuid> = letters
         .iter()
         .filter_map(|letter| Some((letter.version?, letter.ordering_id)))
@@ -228,12 +228,12 @@ mod tests {
     }
 
     /// An open outbox dead letter whose UUIDv7 sorts by `number`.
-    fn letter(number: u128) -> StreamLetter {
+    fn letter(number: u128) -> StreamDeadLetter {
         let message_id = Uuid::from_u128(0x0190_a000_0000_7000_8000_0000_0000_0000 + number);
-        StreamLetter {
+        StreamDeadLetter {
             dead_letter_id: id_of(number),
             message_id,
-            queue: LetterQueue {
+            queue: DeadLetterLane {
                 table: WorkTable::Outbox,
                 stream_id: Uuid::max(),
                 perspective: None,
@@ -250,7 +250,7 @@ mod tests {
         }
     }
 
-    fn received(number: u128, is_event: bool) -> StreamLetter {
+    fn received(number: u128, is_event: bool) -> StreamDeadLetter {
         let mut letter = letter(number);
         letter.queue.table = WorkTable::Inbox;
         letter.is_event = Some(is_event);
@@ -259,7 +259,7 @@ mod tests {
 
     /// The dead letter that the one with this number has to wait for.
     fn waits_for<const N: usize>(
-        letters: [StreamLetter; N],
+        letters: [StreamDeadLetter; N],
         number: u128,
         requeue: RequeueTime,
     ) -> Option<Uuid> {
@@ -270,7 +270,7 @@ mod tests {
 
     #[test]
     fn a_message_waits_for_the_nearest_open_one_before_it() {
-        let closed = StreamLetter {
+        let closed = StreamDeadLetter {
             is_open: false,
             ..letter(2)
         };
@@ -301,7 +301,7 @@ mod tests {
 
     #[test]
     fn versions_and_commit_sequences_outrank_ids() {
-        let stored = |number, version| StreamLetter {
+        let stored = |number, version| StreamDeadLetter {
             version: Some(version),
             ..letter(number)
         };
@@ -315,7 +315,7 @@ mod tests {
             Some(id_of(2))
         );
 
-        let sent = |number, sequence| StreamLetter {
+        let sent = |number, sequence| StreamDeadLetter {
             origin: Some(("a".to_owned(), sequence)),
             ..received(number, true)
         };
@@ -327,7 +327,7 @@ mod tests {
 
     #[test]
     fn a_random_id_is_no_evidence() {
-        let random = StreamLetter {
+        let random = StreamDeadLetter {
             ordering_id: Uuid::from_u128(1),
             ..letter(1)
         };
@@ -351,8 +351,8 @@ mod tests {
     }
 
     /// The first message of the stream, which was also dead-lettered first.
-    fn oldest() -> StreamLetter {
-        StreamLetter {
+    fn oldest() -> StreamDeadLetter {
+        StreamDeadLetter {
             dead_lettered_at: Instant::NegInfinity,
             ..letter(1)
         }
@@ -360,7 +360,7 @@ mod tests {
 
     #[test]
     fn a_message_that_is_left_to_the_service_may_return_too_late() {
-        let may_follow = |first: StreamLetter, requeues: [RequeueTime; 2]| {
+        let may_follow = |first: StreamDeadLetter, requeues: [RequeueTime; 2]| {
             let batch = [1, 2].map(id_of).into_iter().zip(requeues).collect();
             let objection =
                 DeadLetterQueues::new(vec![first, letter(2)], true).objection(id_of(2), &batch);
@@ -382,7 +382,7 @@ mod tests {
     #[test]
     fn the_service_keeps_the_order_of_what_it_is_about_to_recover() {
         let letters = [
-            StreamLetter {
+            StreamDeadLetter {
                 is_being_recovered: true,
                 ..oldest()
             },

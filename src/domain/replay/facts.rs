@@ -18,7 +18,7 @@ pub struct ReplayFacts {
     pub table: Option<WorkTable>,
     /// The service does the replay, because only it can fully restore an inbox message
     /// (facts §3.6).
-    pub handed_over: bool,
+    pub is_delegated_to_service: bool,
     /// The message's stream. The all-zero id of old producers becomes `None` (facts §6.17).
     pub stream_id: Option<Uuid>,
     pub details: ReplayDetails,
@@ -28,7 +28,7 @@ pub struct ReplayFacts {
     /// Whether later messages ran, and by what evidence.
     pub later_ran: (LaterRan, String),
     /// The message's placement in its stream.
-    pub place: StreamPlacement,
+    pub placement: StreamPlacement,
     /// The position to store, if the schema has positions and the row does not go last.
     pub position: Option<i64>,
     /// How often the message was dead-lettered with the same signature in the same generation.
@@ -55,27 +55,27 @@ pub struct ReplayDetails {
     /// The state of the stored body. Projection items don't need one.
     pub body: DeadLetterBody,
     /// The schedule's id, if this is a scheduled message that must run only once (facts §6.10).
-    pub at_most_once: Option<String>,
+    pub at_most_once_schedule: Option<String>,
     /// The name of a column that is too short for its value.
-    pub too_long: Option<String>,
+    pub overlong_column: Option<String>,
     /// The event that a projection item is about.
     pub event_id: Option<Uuid>,
     /// The operator who holds the dead letter, if any.
-    pub held: Option<DeadLetterHolder>,
+    pub holder: Option<DeadLetterHolder>,
     /// The message is in the work table already.
-    pub present: bool,
+    pub is_in_work_table: bool,
     /// The row is present only because the service refused the event and has not deleted the row
     /// yet (facts §4).
     pub refused_row_remains: bool,
     /// The projection item that has the same stream, projection and event.
-    pub unique_holder: Option<Uuid>,
+    pub conflicting_item: Option<Uuid>,
     /// The work row as it was when whizbang promoted it. `None` if there is no such copy, or if the
     /// service had made up the row's columns.
-    pub before: Option<BeforeImage>,
+    pub before_image: Option<BeforeImage>,
     /// The row's schedule before it was dead-lettered, if known. Infinity if it was parked.
     pub scheduled_for: Option<Instant>,
     /// The message was waiting to be grouped when it was dead-lettered.
-    pub coalescing: bool,
+    pub was_coalescing: bool,
     /// The message's event in the event store.
     pub event: Option<EventFacts>,
     /// Set if the dead letter preserves `is_event` and the row's other columns (facts §1.9).
@@ -86,7 +86,7 @@ pub struct ReplayDetails {
     /// A recovery of this dead letter was started before, whether or not it finished.
     pub recovery_was_tried: bool,
     /// The number of redeliveries, if the schema counts them (facts §1.12).
-    pub observations: Option<i32>,
+    pub observation_count: Option<i32>,
     /// The position of the projection's cursor relative to the event.
     pub cursor: CursorPosition,
     /// A message that waited behind this one when it was promoted has run since.
@@ -109,7 +109,7 @@ pub struct BeforeImage {
 }
 
 impl BeforeImage {
-    pub fn place(self) -> Option<FormerPlace> {
+    pub fn former_place(self) -> Option<FormerPlace> {
         Some(FormerPlace {
             at: self.created_at?,
             position: self.position,
@@ -123,11 +123,11 @@ pub struct EventFacts {
     /// The event's version in its stream.
     pub version: i32,
     /// The event has a commit sequence, so projections can see it.
-    pub stamped: bool,
+    pub is_stamped: bool,
     /// The scope is JSON null rather than missing.
     pub scope_is_json_null: bool,
     /// The event's flags are known. Older schemas do not store them.
-    pub flags: bool,
+    pub has_flags: bool,
     pub created_at: Instant,
 }
 

@@ -11,13 +11,13 @@ const RESERVATION_MARKER: &str = ": reserved for operation ";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeadLetterHolder {
     /// A sentence saying who holds the dead letter, since when and why.
-    pub sentence: String,
+    pub description: String,
     /// The message was only promoted to unblock its stream, and is to be replayed with others once
     /// the cause is fixed.
-    pub promoted: bool,
+    pub is_promoted: bool,
     /// The hold comes from `dlq import`, which holds everything by default, so it is no decision
     /// against this message.
-    pub imported: bool,
+    pub is_imported: bool,
 }
 
 /// Reads the holder from the notes. A reservation by an operation does not count, because it ends
@@ -41,9 +41,9 @@ pub fn from_notes(notes: &str) -> Option<DeadLetterHolder> {
         None => "it is held by an operator".to_owned(),
     };
     Some(DeadLetterHolder {
-        sentence,
-        promoted: false,
-        imported: last_note.is_some_and(|note| note.contains(IMPORT_MARKER)),
+        description: sentence,
+        is_promoted: false,
+        is_imported: last_note.is_some_and(|note| note.contains(IMPORT_MARKER)),
     })
 }
 
@@ -57,9 +57,9 @@ fn holder_from_decision(line: &str) -> Option<DeadLetterHolder> {
     };
 
     Some(DeadLetterHolder {
-        sentence: format!("{actor} {action} {time}: {reason}"),
-        promoted,
-        imported: false,
+        description: format!("{actor} {action} {time}: {reason}"),
+        is_promoted: promoted,
+        is_imported: false,
     })
 }
 
@@ -85,9 +85,9 @@ mod tests {
             "ann@ops has held it since 2026-12-02T08:00:00Z: wait: the fix is not out [INC-7]";
         let holder = |sentence: &str, promoted| {
             Some(DeadLetterHolder {
-                sentence: sentence.to_owned(),
-                promoted,
-                imported: false,
+                description: sentence.to_owned(),
+                is_promoted: promoted,
+                is_imported: false,
             })
         };
         assert_eq!(from_notes(notes), holder(sentence, false));

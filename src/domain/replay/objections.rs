@@ -13,7 +13,7 @@ use crate::base::instant::Instant;
 use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::recovery_policy::policy;
+use crate::domain::recovery_policy::policy_for;
 use crate::domain::rerun::{self, AGAIN, ALLOW_OUT_OF_ORDER, RerunRoute};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{SourceTable, WorkTable};
@@ -28,7 +28,7 @@ const OVERRIDE_DISPOSITION: &str = "--override-disposition";
 #[derive(Clone, Copy, Debug)]
 pub struct ReplayRules {
     /// The database has several services, so that an unknown owner may be another one.
-    pub several_services: bool,
+    pub has_several_services: bool,
     /// This many dead letters with one signature in one generation make `--again` necessary.
     pub max_incarnations: usize,
     /// Whether the replay resets the message's redelivery count.
@@ -36,7 +36,7 @@ pub struct ReplayRules {
     /// The server's time.
     pub now: Instant,
     /// Era D: an inbox row without a stream may wait indefinitely (facts §4).
-    pub split_inbox: bool,
+    pub has_split_inbox: bool,
     /// The service's own recovery requeues messages, and stays linked to them (facts §3.1, era E).
     pub follows_message: bool,
     /// Whether to refuse a dead letter that an operator holds. This is set if a filter selected it
@@ -51,7 +51,7 @@ pub fn objections(
     rules: ReplayRules,
 ) -> Vec<Objection> {
     if let Some(purge) = facts.evidence.stream.purge {
-        return vec![rerun::purged(purge)];
+        return vec![rerun::purged_objection(purge)];
     }
 
     let is_open = is_unrecovered(&facts.choice.chosen.letter);
@@ -62,13 +62,13 @@ pub fn objections(
     }
     objections.extend(destination_objections(facts, restoration, rules));
     if rules.follows_message && is_open && was_requeued(facts) {
-        objections.push(already_ran(facts.table));
+        objections.push(already_ran_objection(facts.table));
     }
     objections.extend(owner_objection(facts, rules));
     objections.extend(guarantee_objections(facts, restoration, rules));
 
     let (later_ran, evidence) = &facts.later_ran;
-    objections.extend(rerun::out_of_order(
+    objections.extend(rerun::out_of_order_objection(
         *later_ran,
         evidence,
         RerunRoute::Replay,
@@ -89,7 +89,7 @@ fn identity_objections(facts: &ReplayFacts) -> Vec<Objection> {
         ));
     }
 
-    if let Some(newer) = choice.newer
+    if let Some(newer) = choice.newer_id
         && is_unrecovered(letter)
     {
         let message =
@@ -97,11 +97,11 @@ fn identity_objections(facts: &ReplayFacts) -> Vec<Objection> {
         objections.push(Objection::new("newer-incarnation", message));
     }
 
-    if !choice.others.is_empty() && is_unrecovered(letter) {
+    if !choice.other_open.is_empty() && is_unrecovered(letter) {
         let others: Vec<String> = choice
-            .others
+            .other_open
             .iter()
-            .map(|other| describe_letter(&other.letter))
+            .map(|other| describe_dead_letter(&other.letter))
             .collect();
         let message = format!(
             "the message has other open dead letters, from which the service could run it again: \
@@ -120,7 +120,7 @@ fn identity_objections(facts: &ReplayFacts) -> Vec<Objection> {
 }
 
 /// Formats a dead letter as `ID (outbox, held)`.
-pub(super) fn describe_letter(letter: &DeadLetter) -> String {
+pub(super) fn describe_dead_letter(letter: &DeadLetter) -> String {
     let table = match SourceTable::from_wh_name(&letter.source_table) {
         Some(table) => table.name(),
         None => &letter.source_table,
@@ -144,10 +144,10 @@ fn state_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection>
     }
 
     if rules.skip_held
-        && let Some(holder) = &facts.details.held
-        && !holder.promoted
+        && let Some(holder) = &facts.details.holder
+        && !holder.is_promoted
     {
-        let message = holder.sentence.clone();
+        let message = holder.description.clone();
         return Some(Objection::unless(OVERRIDE_DISPOSITION, "held", message));
     }
 
@@ -182,7 +182,7 @@ fn already_recovered_objection(facts: &ReplayFacts) -> Objection {
     };
     let outcome = if facts.details.refused_row_remains {
         "its stream then refused the event, which never ran".to_owned()
-    } else if facts.details.present {
+    } else if facts.details.is_in_work_table {
         format!("the message is now in the {table}")
     } else {
         format!("the message is no longer in the {table}, so it was processed or deleted")
@@ -196,7 +196,8 @@ fn already_recovered_objection(facts: &ReplayFacts) -> Objection {
 /// Before era E, both would be marked as recovered. Giving the older one up later does not change
 /// what happened.
 fn recovered_successor(facts: &ReplayFacts, rules: ReplayRules) -> Option<Uuid> {
-    if facts.choice.chosen.superseded || (rules.follows_message && facts.details.recovery_was_tried)
+    if facts.choice.chosen.is_superseded
+        || (rules.follows_message && facts.details.recovery_was_tried)
     {
         facts.choice.recovered_since
     } else {
@@ -206,7 +207,7 @@ fn recovered_successor(facts: &ReplayFacts, rules: ReplayRules) -> Option<Uuid> 
 
 /// The objection to a message that was replayed before and left its table without a sign of
 /// failure.
-pub fn already_ran(table: Option<WorkTable>) -> Objection {
+pub fn already_ran_objection(table: Option<WorkTable>) -> Objection {
     let table = table.map_or("work table", WorkTable::name);
     let message = format!(
         "the message was already requeued and is no longer in the {table}; it has probably run and \
@@ -224,13 +225,13 @@ fn was_requeued(facts: &ReplayFacts) -> bool {
     let details = &facts.details;
     details.recovery_was_tried
         && may_have_run(facts)
-        && choice.newer.is_none()
+        && choice.newer_id.is_none()
         && choice.recovered_since.is_none()
 }
 
 /// Whether the message has left its work table, and the service has no evidence that it never ran.
 fn may_have_run(facts: &ReplayFacts) -> bool {
-    !facts.details.present && facts.evidence.completed != Some(false)
+    !facts.details.is_in_work_table && facts.evidence.completed != Some(false)
 }
 
 /// The failure reasons of messages that were never stored, so that their events are not in the
@@ -260,8 +261,8 @@ fn destination_objections(
 
     let mut objections = Vec::new();
     if details.refused_row_remains && is_unrecovered(letter) {
-        objections.push(rerun::refused_row_remains());
-    } else if details.present && is_unrecovered(letter) {
+        objections.push(rerun::refused_row_objection());
+    } else if details.is_in_work_table && is_unrecovered(letter) {
         let message = format!("the message is already in the {table} and would run twice");
         objections.push(Objection::new("already-back", message));
     }
@@ -269,7 +270,7 @@ fn destination_objections(
     let reason = letter.failure_reason;
     if rules.follows_message
         && table == WorkTable::Inbox
-        && !facts.handed_over
+        && !facts.is_delegated_to_service
         && restoration.lost.contains(&"is_event")
     {
         objections.push(service_only_objection(reason));
@@ -282,7 +283,7 @@ fn destination_objections(
         objections.push(Objection::new("never-stored", message));
     }
 
-    if let Some(column) = &details.too_long {
+    if let Some(column) = &details.overlong_column {
         let message = format!("its {column} is too long for the {table}");
         objections.push(Objection::new("too-long", message));
     }
@@ -299,7 +300,7 @@ fn destination_objections(
 
 /// The objection to an inbox message that only the service could restore, when the service won't.
 fn service_only_objection(reason: FailureReason) -> Objection {
-    let (why, remedy) = if policy(reason).max_attempts == 0 {
+    let (why, remedy) = if policy_for(reason).max_attempts == 0 {
         (
             format!("the service never retries {reason} failures"),
             "replay it",
@@ -327,7 +328,7 @@ fn projection_objections(facts: &ReplayFacts) -> Vec<Objection> {
         objections.push(Objection::new("no-stream", message));
     }
 
-    if let Some(item_id) = details.unique_holder {
+    if let Some(item_id) = details.conflicting_item {
         let message = format!("its projection already has this event as work row {item_id}");
         objections.push(Objection::new("unique-conflict", message));
     }
@@ -350,8 +351,8 @@ fn projection_objections(facts: &ReplayFacts) -> Vec<Objection> {
 /// another service.
 fn owner_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection> {
     std::iter::once(&facts.choice.chosen)
-        .chain(&facts.choice.others)
-        .find_map(|candidate| ownership_objection(candidate, rules.several_services))
+        .chain(&facts.choice.other_open)
+        .find_map(|candidate| ownership_objection(candidate, rules.has_several_services))
 }
 
 /// Objects to running or settling a dead letter that belongs to another service, or may if there
@@ -364,13 +365,16 @@ pub fn ownership_objection(
         DeadLetterOwner::Own => None,
         DeadLetterOwner::Foreign => Some(Objection::new(
             "foreign",
-            format!("it belongs to another service: {}", candidate.evidence),
+            format!(
+                "it belongs to another service: {}",
+                candidate.owner_evidence
+            ),
         )),
         DeadLetterOwner::Unknown if several_services => {
             let id = candidate.letter.dead_letter_id;
             let message = format!(
                 "dead letter {id} may belong to another service: {}",
-                candidate.evidence
+                candidate.owner_evidence
             );
             Some(Objection::unless(ASSUME_OWN, "owner-unknown", message))
         }
@@ -385,7 +389,7 @@ fn guarantee_objections(
     rules: ReplayRules,
 ) -> Vec<Objection> {
     let mut objections = Vec::new();
-    if let Some(schedule) = &facts.details.at_most_once {
+    if let Some(schedule) = &facts.details.at_most_once_schedule {
         let message =
             format!("it is a scheduled message that must run only once (schedule {schedule})");
         objections.push(Objection::unless(
@@ -418,7 +422,11 @@ fn guarantee_objections(
         objections.push(Objection::unless(AGAIN, "died-again", message));
     }
 
-    objections.extend(restoration.truly_lost().map(lost_column_objection));
+    objections.extend(
+        restoration
+            .lost_without_default()
+            .map(lost_column_objection),
+    );
     objections
 }
 
@@ -447,14 +455,14 @@ fn lost_column_objection(column: &str) -> Objection {
 }
 
 /// Objects if the message can only go behind later messages that are still waiting.
-pub fn overtaken(placement: StreamPlacement) -> Option<Objection> {
+pub fn overtaken_objection(placement: StreamPlacement) -> Option<Objection> {
     if !matches!(placement, StreamPlacement::Tail(_, TailReason::NoGap)) {
         return None;
     }
 
     let message = format!(
         "newer messages are waiting, and it would be placed {}",
-        placement.phrase()
+        placement.description()
     );
     Some(Objection::unless(
         ALLOW_OUT_OF_ORDER,
@@ -467,8 +475,8 @@ pub fn overtaken(placement: StreamPlacement) -> Option<Objection> {
 ///
 /// It gets a new arrival time, so only the sender's commit sequence can put it first. That doesn't
 /// help if the service requeues it, because the others will have run by its next scan.
-pub fn overtaken_in_inbox(later: LaterEvents, handed_over: bool) -> Option<Objection> {
-    let is_overtaken = later.waits_unsequenced || (later.waits && handed_over);
+pub fn inbox_overtaken_objection(later: LaterEvents, handed_over: bool) -> Option<Objection> {
+    let is_overtaken = later.is_waiting_unsequenced || (later.is_waiting && handed_over);
     if !is_overtaken {
         return None;
     }

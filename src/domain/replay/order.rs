@@ -30,17 +30,17 @@ impl LaterRan {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LaterMessages {
     /// A live instance is working on a later row.
-    pub leased: bool,
+    pub has_live_lease: bool,
     /// A later row is leased by an instance that may be dead.
-    pub held: bool,
+    pub has_doubtful_lease: bool,
     /// The stream has a waiting row that is not an event. Such rows leave no trace after they run.
-    pub mixed: bool,
+    pub has_non_events: bool,
     /// A later row waits.
-    pub waits: bool,
+    pub has_waiting_row: bool,
     /// The version of this message's own event in the event store.
-    pub version: Option<i32>,
+    pub own_version: Option<i32>,
     /// The event store has a later version that is neither waiting nor dead-lettered.
-    pub version_gone: bool,
+    pub later_version_ran: bool,
     /// A message that waited behind this one when it was promoted is neither waiting nor
     /// dead-lettered.
     pub follower_ran: bool,
@@ -56,10 +56,10 @@ pub struct LaterEvents {
     /// A later event is in the event store.
     pub is_stored: bool,
     /// A later event waits in the inbox.
-    pub waits: bool,
+    pub is_waiting: bool,
     /// A later event that waits would be stored first, because no commit sequence shows that it is
     /// later.
-    pub waits_unsequenced: bool,
+    pub is_waiting_unsequenced: bool,
     /// An earlier event was requeued, and its new arrival time is later than this one's original
     /// time.
     pub follows_requeued: bool,
@@ -76,11 +76,15 @@ pub enum CursorPosition {
 }
 
 /// Decides whether later messages ran, and describes the evidence.
-pub fn later_ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterRan, String) {
+pub fn assess_later_messages(
+    table: WorkTable,
+    has_stream: bool,
+    later: &LaterMessages,
+) -> (LaterRan, String) {
     let (ran, evidence) = match table {
         WorkTable::Inbox => assess_inbox(later),
         _ if !has_stream => (LaterRan::Unordered, "it has no stream"),
-        _ if later.leased => (
+        _ if later.has_live_lease => (
             LaterRan::Yes,
             "a live instance is working on a newer row in the stream",
         ),
@@ -122,8 +126,8 @@ fn assess_projection(cursor: CursorPosition) -> (LaterRan, &'static str) {
 }
 
 fn assess_outbox(later: &LaterMessages) -> (LaterRan, &'static str) {
-    match later.version {
-        Some(_) if later.version_gone => (
+    match later.own_version {
+        Some(_) if later.later_version_ran => (
             LaterRan::Yes,
             "the event store has a newer version that is no longer waiting",
         ),
@@ -131,17 +135,17 @@ fn assess_outbox(later: &LaterMessages) -> (LaterRan, &'static str) {
             LaterRan::Yes,
             "a message that was queued behind it at promotion has since left the outbox",
         ),
-        _ if later.held => (
+        _ if later.has_doubtful_lease => (
             LaterRan::Unknown,
             "a newer row may have run, because it is leased by an instance that may no longer be \
              live",
         ),
-        Some(_) if later.mixed => (
+        Some(_) if later.has_non_events => (
             LaterRan::Unknown,
             "no newer version in the event store has run, but the stream also has non-event \
              messages, which leave no trace",
         ),
-        Some(_) if later.waits => (
+        Some(_) if later.has_waiting_row => (
             LaterRan::No,
             "every newer version in the event store is still waiting or dead-lettered, and the \
              stream shows no non-event messages",
@@ -151,7 +155,7 @@ fn assess_outbox(later: &LaterMessages) -> (LaterRan, &'static str) {
             "no newer version in the event store has run, and the stream shows no non-event \
              messages",
         ),
-        None if later.waits => (
+        None if later.has_waiting_row => (
             LaterRan::Unknown,
             "newer rows are waiting, but others may have run: processed rows are deleted, and its \
              event is not in the event store",
@@ -170,7 +174,7 @@ mod tests {
     fn ran_with(table: WorkTable, change: impl FnOnce(&mut LaterMessages)) -> LaterRan {
         let mut later = LaterMessages::default();
         change(&mut later);
-        let (ran, _) = later_ran(table, true, &later);
+        let (ran, _) = assess_later_messages(table, true, &later);
         ran
     }
 
@@ -178,25 +182,34 @@ mod tests {
     fn the_event_store_decides_for_the_outbox() {
         let stored = |change: fn(&mut LaterMessages)| {
             ran_with(WorkTable::Outbox, |later| {
-                later.version = Some(3);
+                later.own_version = Some(3);
                 change(later);
             })
         };
         assert_eq!(stored(|_| {}), LaterRan::No);
-        assert_eq!(stored(|later| later.version_gone = true), LaterRan::Yes);
-        assert_eq!(stored(|later| later.leased = true), LaterRan::Yes);
-        assert_eq!(stored(|later| later.held = true), LaterRan::Unknown);
-        assert_eq!(stored(|later| later.mixed = true), LaterRan::Unknown);
+        assert_eq!(
+            stored(|later| later.later_version_ran = true),
+            LaterRan::Yes
+        );
+        assert_eq!(stored(|later| later.has_live_lease = true), LaterRan::Yes);
+        assert_eq!(
+            stored(|later| later.has_doubtful_lease = true),
+            LaterRan::Unknown
+        );
+        assert_eq!(
+            stored(|later| later.has_non_events = true),
+            LaterRan::Unknown
+        );
 
         let mixed_with_a_version_gone = stored(|later| {
-            later.mixed = true;
-            later.version_gone = true;
+            later.has_non_events = true;
+            later.later_version_ran = true;
         });
         assert_eq!(mixed_with_a_version_gone, LaterRan::Yes);
 
         assert_eq!(ran_with(WorkTable::Outbox, |_| {}), LaterRan::Unknown);
         assert_eq!(
-            ran_with(WorkTable::Outbox, |later| later.waits = true),
+            ran_with(WorkTable::Outbox, |later| later.has_waiting_row = true),
             LaterRan::Unknown
         );
     }
@@ -224,15 +237,15 @@ mod tests {
     #[test]
     fn other_inbox_rows_and_rows_without_a_stream_have_no_order() {
         let leased = LaterMessages {
-            leased: true,
+            has_live_lease: true,
             ..LaterMessages::default()
         };
         assert_eq!(
-            later_ran(WorkTable::Inbox, true, &leased).0,
+            assess_later_messages(WorkTable::Inbox, true, &leased).0,
             LaterRan::Unordered
         );
         assert_eq!(
-            later_ran(WorkTable::Outbox, false, &leased).0,
+            assess_later_messages(WorkTable::Outbox, false, &leased).0,
             LaterRan::Unordered
         );
     }

@@ -10,15 +10,15 @@ pub struct OwnershipEvidence {
     pub promoted_in: Option<String>,
     /// The instance that dead-lettered the message is registered in this service, or was evicted
     /// from it.
-    pub mover_here: bool,
+    pub is_moved_by_own_instance: bool,
     /// Another service where that instance is registered.
-    pub mover_in: Option<String>,
+    pub mover_service: Option<String>,
     /// Traces of the message in this service, each as a phrase.
     pub traces_here: Vec<&'static str>,
     /// Other services that have traces of the message.
-    pub traces_in: Vec<String>,
+    pub services_with_traces: Vec<String>,
     /// Schemas that have the same dead letter, unrecovered.
-    pub copies: Vec<String>,
+    pub schemas_with_copy: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
@@ -56,11 +56,11 @@ impl OwnershipEvidence {
             };
         }
 
-        if self.mover_here {
+        if self.is_moved_by_own_instance {
             let reason = "moved by an instance of this service".to_owned();
             return (DeadLetterOwner::Own, reason);
         }
-        if let Some(other) = &self.mover_in {
+        if let Some(other) = &self.mover_service {
             let reason = format!("moved by an instance of service '{other}'");
             return (DeadLetterOwner::Foreign, reason);
         }
@@ -70,8 +70,11 @@ impl OwnershipEvidence {
 
     fn judge_by_traces(&self) -> (DeadLetterOwner, String) {
         let local_traces = self.traces_here.join(", ");
-        let other_services = self.traces_in.join(", ");
-        match (self.traces_here.as_slice(), self.traces_in.as_slice()) {
+        let other_services = self.services_with_traces.join(", ");
+        match (
+            self.traces_here.as_slice(),
+            self.services_with_traces.as_slice(),
+        ) {
             ([], []) => (
                 DeadLetterOwner::Unknown,
                 "no instance, operation or trace identifies its owner".to_owned(),
@@ -108,21 +111,21 @@ mod tests {
         assert_eq!(owner(&promoted("orders")), DeadLetterOwner::Own);
         assert_eq!(
             owner(&OwnershipEvidence {
-                mover_here: true,
+                is_moved_by_own_instance: true,
                 ..promoted("billing")
             }),
             DeadLetterOwner::Foreign
         );
         assert_eq!(
             owner(&OwnershipEvidence {
-                mover_here: true,
+                is_moved_by_own_instance: true,
                 ..OwnershipEvidence::default()
             }),
             DeadLetterOwner::Own
         );
 
         let foreign = OwnershipEvidence {
-            mover_in: Some("billing".to_owned()),
+            mover_service: Some("billing".to_owned()),
             traces_here: vec!["deduplication row"],
             ..OwnershipEvidence::default()
         };
@@ -138,14 +141,14 @@ mod tests {
         assert_eq!(owner(&local_traces), DeadLetterOwner::Own);
         assert_eq!(
             owner(&OwnershipEvidence {
-                traces_in: vec!["billing".to_owned()],
+                services_with_traces: vec!["billing".to_owned()],
                 ..local_traces
             }),
             DeadLetterOwner::Unknown
         );
 
         let foreign = OwnershipEvidence {
-            traces_in: vec!["billing".to_owned()],
+            services_with_traces: vec!["billing".to_owned()],
             ..OwnershipEvidence::default()
         };
         assert_eq!(owner(&foreign), DeadLetterOwner::Foreign);

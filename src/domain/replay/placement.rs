@@ -17,16 +17,16 @@ pub struct WaitingNeighbours {
     /// Earliest time among rows with a greater id.
     pub earliest_after: Option<Instant>,
     /// Latest time among all waiting rows, or `None` if there are none.
-    pub last: Option<Instant>,
+    pub latest: Option<Instant>,
     /// A waiting row has an id that is not ordered by time.
-    pub unordered: bool,
+    pub has_unordered_id: bool,
     /// Greatest stored position among rows with a smaller id, where the schema stores positions.
     pub position_before: Option<i64>,
     /// Least stored position among rows with a greater id.
     pub position_after: Option<i64>,
     /// The number of other dead letters that had positions between the message and the next waiting
     /// row.
-    pub dead_after: i64,
+    pub dead_letters_after: i64,
     /// Rows with equal times are claimed in id order (facts §4, era D).
     pub ties_by_id: bool,
 }
@@ -36,9 +36,9 @@ pub struct WaitingNeighbours {
 pub struct UnplacedMessage {
     pub message_id: Uuid,
     /// The message's place when it was promoted, if recorded.
-    pub saved: Option<FormerPlace>,
+    pub former_place: Option<FormerPlace>,
     /// The best estimate of when the message was first stored.
-    pub original: Option<Instant>,
+    pub first_stored_at: Option<Instant>,
     pub neighbours: WaitingNeighbours,
 }
 
@@ -86,7 +86,7 @@ pub enum StreamPlacement {
 }
 
 impl StreamPlacement {
-    pub const fn at(self) -> Instant {
+    pub const fn created_at(self) -> Instant {
         match self {
             Self::Alone(at) | Self::Between(at) | Self::Among(at) | Self::Tail(at, _) => at,
         }
@@ -102,7 +102,7 @@ impl StreamPlacement {
     }
 
     /// Describes the placement, as the rest of a sentence that begins with `it will be placed`.
-    pub const fn phrase(self) -> &'static str {
+    pub const fn description(self) -> &'static str {
         match self {
             Self::Alone(_) => "with nothing else waiting in its stream",
             Self::Between(_) => "at its original position among the waiting rows in its stream",
@@ -126,7 +126,11 @@ pub type PlacedMessage = (StreamPlacement, Option<i64>);
 
 /// Places the messages of one stream, which must be sorted by id. Each one leaves room for the
 /// later ones, and then counts as their waiting neighbour.
-pub fn place(items: &[UnplacedMessage], now: Instant, at_tail: bool) -> Vec<PlacedMessage> {
+pub fn place_messages(
+    items: &[UnplacedMessage],
+    now: Instant,
+    at_tail: bool,
+) -> Vec<PlacedMessage> {
     let mut placements: Vec<PlacedMessage> = Vec::with_capacity(items.len());
     for (index, item) in items.iter().enumerate() {
         let follower_count = items[index + 1..]
@@ -149,9 +153,11 @@ fn place_after(
     at_tail: bool,
 ) -> PlacedMessage {
     let neighbours = &item.neighbours;
-    let latest_placed = earlier.iter().map(|(place, _)| place.at()).max();
-    let preferred_time = item.original.map_or(now, |original| original.min(now));
-    let Some(last) = neighbours.last.max(latest_placed) else {
+    let latest_placed = earlier.iter().map(|(place, _)| place.created_at()).max();
+    let preferred_time = item
+        .first_stored_at
+        .map_or(now, |original| original.min(now));
+    let Some(last) = neighbours.latest.max(latest_placed) else {
         return (StreamPlacement::Alone(preferred_time), None);
     };
 
@@ -172,7 +178,7 @@ fn place_after(
         ties_by_id: neighbours.ties_by_id,
     };
     let has_positions = neighbours.position_before.is_some() || neighbours.position_after.is_some();
-    if let Some(saved) = item.saved
+    if let Some(saved) = item.former_place
         && (saved.position.is_some() || !has_positions)
         && !saved.overtakes(neighbours)
     {
@@ -180,7 +186,7 @@ fn place_after(
         return (gap.at_former_time(saved.at), position);
     }
 
-    if uuid_v7_millis(item.message_id).is_none() || neighbours.unordered {
+    if uuid_v7_millis(item.message_id).is_none() || neighbours.has_unordered_id {
         return tail(TailReason::NoOrder);
     }
 
@@ -205,7 +211,9 @@ fn free_position(
         return Ok(None);
     };
 
-    let preferred = next.saturating_sub(1).saturating_sub(neighbours.dead_after);
+    let preferred = next
+        .saturating_sub(1)
+        .saturating_sub(neighbours.dead_letters_after);
     let position = neighbours
         .position_before
         .max(last_taken)
@@ -323,8 +331,8 @@ mod tests {
         WaitingNeighbours {
             latest_before: times(&|id| id < message).into_iter().max(),
             earliest_after: times(&|id| id > message).into_iter().min(),
-            last: times(&|_| true).into_iter().max(),
-            unordered: waiting.iter().any(|(id, _)| uuid_v7_millis(*id).is_none()),
+            latest: times(&|_| true).into_iter().max(),
+            has_unordered_id: waiting.iter().any(|(id, _)| uuid_v7_millis(*id).is_none()),
             ..WaitingNeighbours::default()
         }
     }
@@ -336,8 +344,8 @@ mod tests {
     ) -> UnplacedMessage {
         UnplacedMessage {
             message_id: message,
-            saved: None,
-            original: original.map(at),
+            former_place: None,
+            first_stored_at: original.map(at),
             neighbours: neighbours(message, waiting),
         }
     }
@@ -347,7 +355,7 @@ mod tests {
         original: Option<i64>,
         waiting: &[(Uuid, Instant)],
     ) -> StreamPlacement {
-        let (place, _) = place(
+        let (place, _) = place_messages(
             &[unplaced(message, original, waiting)],
             at(1_000_000),
             false,
@@ -433,7 +441,7 @@ mod tests {
         let mut item = unplaced(id(5), Some(10), &batch);
         item.neighbours.ties_by_id = true;
         assert_eq!(
-            place(&[item], at(1_000_000), false),
+            place_messages(&[item], at(1_000_000), false),
             [(StreamPlacement::Between(at(10)), None)]
         );
     }
@@ -446,19 +454,19 @@ mod tests {
                 .zip((0..messages.len() as i64).rev())
                 .map(|(key, dead_after)| UnplacedMessage {
                     message_id: id(*key),
-                    saved: None,
-                    original: Some(at(50)),
+                    former_place: None,
+                    first_stored_at: Some(at(50)),
                     neighbours: WaitingNeighbours {
                         position_before: before,
                         position_after: after,
-                        dead_after,
+                        dead_letters_after: dead_after,
                         ties_by_id: true,
                         ..neighbours(id(*key), &[(id(1), at(10)), (id(9), at(90))])
                     },
                 })
                 .collect();
 
-            place(&items, at(1_000_000), false)
+            place_messages(&items, at(1_000_000), false)
         };
 
         let between = (StreamPlacement::Between(at(50)), Some(6));
@@ -495,11 +503,11 @@ mod tests {
         let placed = |saved, neighbours| {
             let item = UnplacedMessage {
                 message_id: id(5),
-                saved,
-                original: None,
+                former_place: saved,
+                first_stored_at: None,
                 neighbours,
             };
-            place(&[item], at(1_000_000), false)[0]
+            place_messages(&[item], at(1_000_000), false)[0]
         };
 
         let waiting = neighbours(id(5), &[(id(1), at(10)), (id(9), at(90))]);
@@ -551,7 +559,7 @@ mod tests {
                 item.neighbours.ties_by_id = ties_by_id;
                 items.push(item);
             }
-            let placements: Vec<StreamPlacement> = place(&items, at(30), false)
+            let placements: Vec<StreamPlacement> = place_messages(&items, at(30), false)
                 .into_iter()
                 .map(|(place, _)| place)
                 .collect();
@@ -559,7 +567,7 @@ mod tests {
             // The order of claims, in which the id may break a tie.
             let order = |time: Instant, id: Uuid| (time, ties_by_id.then_some(id));
             for (index, (item, place)) in items.iter().zip(&placements).enumerate() {
-                let sort_key = order(place.at(), item.message_id);
+                let sort_key = order(place.created_at(), item.message_id);
                 for &(other, time) in &rows {
                     if *place == StreamPlacement::Among(time) {
                         continue;
@@ -573,8 +581,8 @@ mod tests {
                 }
 
                 for (earlier, other) in placements[..index].iter().zip(&items) {
-                    let is_among = *place == StreamPlacement::Among(earlier.at());
-                    let is_behind = order(earlier.at(), other.message_id) < sort_key;
+                    let is_among = *place == StreamPlacement::Among(earlier.created_at());
+                    let is_behind = order(earlier.created_at(), other.message_id) < sort_key;
                     prop_assert!(is_among || is_behind, "{placements:?}");
                 }
             }
@@ -591,7 +599,7 @@ mod tests {
                 .map(|index| unplaced(id(10 + index as u64), Some(wanted[index]), &rows))
                 .collect();
 
-            for (place, _) in place(&items, at(1_000), false) {
+            for (place, _) in place_messages(&items, at(1_000), false) {
                 prop_assert!(matches!(place, StreamPlacement::Between(_)), "{place:?}");
             }
         }

@@ -34,7 +34,7 @@ impl ColumnRestoration {
 
     /// The lost columns that have no harmless default, so that the message may be handled
     /// differently.
-    pub fn truly_lost(&self) -> impl Iterator<Item = &'static str> {
+    pub fn lost_without_default(&self) -> impl Iterator<Item = &'static str> {
         self.lost
             .iter()
             .copied()
@@ -44,11 +44,14 @@ impl ColumnRestoration {
 
 /// Works out which columns can be restored. `has_column` says whether the message's work table has
 /// a column.
-pub fn restoration(facts: &ReplayFacts, has_column: impl Fn(&str) -> bool) -> ColumnRestoration {
+pub fn plan_restoration(
+    facts: &ReplayFacts,
+    has_column: impl Fn(&str) -> bool,
+) -> ColumnRestoration {
     let details = &facts.details;
     let mut lost = Vec::new();
     let mut inferred = Vec::new();
-    if details.before.is_some() {
+    if details.before_image.is_some() {
         return ColumnRestoration {
             source: "before-image",
             inferred,
@@ -90,7 +93,7 @@ pub fn restoration(facts: &ReplayFacts, has_column: impl Fn(&str) -> bool) -> Co
 
     if will_be_stored && facts.typical_columns.flags.is_some() {
         inferred.push("flags");
-    } else if !has_saved_columns && !event.is_some_and(|event| event.flags) {
+    } else if !has_saved_columns && !event.is_some_and(|event| event.has_flags) {
         lost.push("flags");
         if will_be_stored {
             lost.push(EVENT_FLAGS);

@@ -1,7 +1,7 @@
 //! Warnings about a replay, which don't prevent it.
 
 use super::facts::{DeadLetterBody, ReplayDetails, ReplayFacts};
-use super::objections::{ReplayRules, describe_letter};
+use super::objections::{ReplayRules, describe_dead_letter};
 use super::order::CursorPosition;
 use super::placement::StreamPlacement;
 use super::restore::ColumnRestoration;
@@ -22,10 +22,10 @@ pub fn warnings(
     let is_kind_assumed = restoration.inferred.contains(&"is_event") && !facts.evidence.is_event;
     let mut warnings = Vec::new();
 
-    if let Some(holder) = &details.held
-        && !holder.imported
+    if let Some(holder) = &details.holder
+        && !holder.is_imported
     {
-        warnings.push(holder.sentence.clone());
+        warnings.push(holder.description.clone());
     }
     if is_kind_assumed {
         warnings.push(assumed_kind_warning(facts));
@@ -66,14 +66,14 @@ fn assumed_kind_warning(facts: &ReplayFacts) -> String {
 }
 
 fn closed_dead_letters_warning(facts: &ReplayFacts) -> Option<String> {
-    let closed = &facts.choice.given_up;
+    let closed = &facts.choice.closed;
     if closed.is_empty() {
         return None;
     }
 
     let others: Vec<String> = closed
         .iter()
-        .map(|letter| describe_letter(letter))
+        .map(|letter| describe_dead_letter(letter))
         .collect();
     Some(format!(
         "the message's other dead letters are closed and will stay closed: {}",
@@ -82,11 +82,14 @@ fn closed_dead_letters_warning(facts: &ReplayFacts) -> Option<String> {
 }
 
 fn changed_position_warning(facts: &ReplayFacts) -> Option<String> {
-    match facts.place {
+    match facts.placement {
         StreamPlacement::Tail(..) | StreamPlacement::Among(_)
             if facts.table == Some(WorkTable::Outbox) =>
         {
-            Some(format!("it will be placed {}", facts.place.phrase()))
+            Some(format!(
+                "it will be placed {}",
+                facts.placement.description()
+            ))
         }
         _ => None,
     }
@@ -95,7 +98,7 @@ fn changed_position_warning(facts: &ReplayFacts) -> Option<String> {
 /// Describes what delayed the row before it was dead-lettered. A replay does not restore that.
 fn former_delay_warning(details: &ReplayDetails, rules: ReplayRules) -> Option<String> {
     let delay = match details.scheduled_for {
-        _ if details.coalescing => "it was waiting to be grouped".to_owned(),
+        _ if details.was_coalescing => "it was waiting to be grouped".to_owned(),
         Some(Instant::Infinity) => "it was parked".to_owned(),
         Some(time) if time > rules.now => format!("it was scheduled for {}", time.rfc3339()),
         _ => return None,
@@ -120,8 +123,8 @@ fn unpublishable_id_warning(facts: &ReplayFacts) -> Option<String> {
 
 fn missing_stream_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<String> {
     let may_starve = facts.stream_id.is_none()
-        && rules.split_inbox
-        && (facts.handed_over || !rules.follows_message);
+        && rules.has_split_inbox
+        && (facts.is_delegated_to_service || !rules.follows_message);
     if !may_starve {
         return None;
     }
@@ -140,7 +143,7 @@ fn projection_warnings(details: &ReplayDetails) -> Vec<String> {
         CursorPosition::On => warnings.push("its projection's cursor is already at this event"),
         CursorPosition::Before | CursorPosition::Missing => {}
     }
-    if details.event.is_some_and(|event| !event.stamped) {
+    if details.event.is_some_and(|event| !event.is_stamped) {
         warnings.push("the projection can't apply its event until the event is stamped");
     }
 
@@ -148,7 +151,7 @@ fn projection_warnings(details: &ReplayDetails) -> Vec<String> {
 }
 
 fn observations_warning(details: &ReplayDetails, rules: ReplayRules) -> Option<String> {
-    let count = details.observations?;
+    let count = details.observation_count?;
     if count < POISON_OBSERVATION_COUNT || rules.reset_observations {
         return None;
     }
@@ -160,7 +163,7 @@ fn observations_warning(details: &ReplayDetails, rules: ReplayRules) -> Option<S
 }
 
 fn unrecovered_copies_warning(facts: &ReplayFacts) -> Option<String> {
-    let schemas = &facts.choice.chosen.copies;
+    let schemas = &facts.choice.chosen.schemas_with_copy;
     if schemas.is_empty() {
         return None;
     }

@@ -42,7 +42,7 @@ pub struct SagaProbe {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidSagaId {
     #[error("the saga id starts with a dash, so a command could mistake it for an option")]
-    Option,
+    LeadingDash,
     #[error("the saga id contains a NUL character")]
     Nul,
 }
@@ -51,7 +51,7 @@ pub enum InvalidSagaId {
 /// placeholders, such as [`REPAIR_KEY`].
 ///
 /// Fails if the command could misread the id.
-pub fn arguments(
+pub fn expand_arguments(
     command: &[String],
     saga_id: &str,
     extra_placeholders: &[(&str, &str)],
@@ -60,7 +60,7 @@ pub fn arguments(
         return Err(InvalidSagaId::Nul);
     }
     if saga_id.starts_with('-') && command.iter().any(|argument| argument.starts_with(SAGA_ID)) {
-        return Err(InvalidSagaId::Option);
+        return Err(InvalidSagaId::LeadingDash);
     }
 
     let placeholders = [&[(SAGA_ID, saga_id)], extra_placeholders].concat();
@@ -111,7 +111,7 @@ impl ProbeAnswer {
     }
 
     /// The reason why the answer is unknown, if it is.
-    pub fn why(&self) -> Option<&str> {
+    pub fn unknown_reason(&self) -> Option<&str> {
         match self {
             Self::Unknown(why) => Some(why),
             Self::Durable { .. } | Self::Repeated | Self::NotDurable => None,
@@ -194,15 +194,15 @@ mod tests {
     #[test]
     fn an_id_stays_one_argument_and_never_becomes_an_option() {
         let command = ["probe", "--saga={saga_id}", "{saga_id}"].map(str::to_owned);
-        let expand = |id: &str| arguments(&command, id, &[]);
+        let expand = |id: &str| expand_arguments(&command, id, &[]);
         assert_eq!(
             expand("a b; $(c)").unwrap(),
             ["probe", "--saga=a b; $(c)", "a b; $(c)"]
         );
-        assert_eq!(expand("--delete"), Err(InvalidSagaId::Option));
+        assert_eq!(expand("--delete"), Err(InvalidSagaId::LeadingDash));
         assert_eq!(expand("a\0b"), Err(InvalidSagaId::Nul));
         assert_eq!(
-            arguments(&command[..2], "--delete", &[]).unwrap(),
+            expand_arguments(&command[..2], "--delete", &[]).unwrap(),
             ["probe", "--saga=--delete"]
         );
     }
@@ -210,7 +210,8 @@ mod tests {
     #[test]
     fn placeholders_inside_an_id_are_not_expanded() {
         let command = ["undo", "{saga_id}", "{repair_key}"].map(str::to_owned);
-        let filled = arguments(&command, "{repair_key}", &[(REPAIR_KEY, "{saga_id}")]).unwrap();
+        let filled =
+            expand_arguments(&command, "{repair_key}", &[(REPAIR_KEY, "{saga_id}")]).unwrap();
         assert_eq!(filled, ["undo", "{repair_key}", "{saga_id}"]);
     }
 }

@@ -16,7 +16,7 @@ pub struct ReportEntry {
     /// The sum per currency, or `None` on overflow. Refunds are negative.
     pub sums: BTreeMap<Option<String>, Option<Amount>>,
     /// How many captures there are.
-    pub captures: u64,
+    pub capture_count: u64,
     /// The line number, if the entry looks like a total. It may still be a saga with such an id.
     total_line: Option<u64>,
 }
@@ -44,7 +44,7 @@ impl LedgerDifference {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SagaDifference {
-    pub difference: LedgerDifference,
+    pub kind: LedgerDifference,
     /// The amount according to the saga.
     pub expected: String,
     /// The amount according to the report.
@@ -62,7 +62,7 @@ pub struct ProviderLedger {
     as_of: Instant,
     pub name: String,
     /// Sagas that could not be compared because they lack an amount or a time, or share an id.
-    pub uncompared: u64,
+    pub uncompared_count: u64,
     /// The number of lines added.
     line_count: u64,
     /// The sum of all lines across currencies, or `None` on overflow.
@@ -91,7 +91,7 @@ impl ProviderLedger {
             matched_keys: BTreeSet::new(),
             as_of,
             name: name.to_owned(),
-            uncompared: 0,
+            uncompared_count: 0,
             line_count: 0,
             total: Some(Amount::ZERO),
         }
@@ -116,7 +116,7 @@ impl ProviderLedger {
         }
 
         if amount.is_positive() {
-            entry.captures += 1;
+            entry.capture_count += 1;
         }
         let sum = entry
             .sums
@@ -129,7 +129,7 @@ impl ProviderLedger {
     pub fn compare(&mut self, definition: &SagaDefinition, saga: &Saga) -> Option<SagaDifference> {
         let key = normalized_key(&saga.saga_id);
         if self.matched_keys.contains(&key) {
-            self.uncompared += 1;
+            self.uncompared_count += 1;
             return None;
         }
 
@@ -148,7 +148,7 @@ impl ProviderLedger {
             (_, Some(amount)) => amount,
             (_, None) if is_unreported && status != SagaStatus::Succeeded => return None,
             (_, None) => {
-                self.uncompared += 1;
+                self.uncompared_count += 1;
                 return None;
             }
         };
@@ -165,17 +165,17 @@ impl ProviderLedger {
         let changed_at = saga.updated_at.max(saga.started_at);
         let difference = match changed_at {
             None if is_unreported => {
-                self.uncompared += 1;
+                self.uncompared_count += 1;
                 return None;
             }
             Some(changed_at) if changed_at > self.as_of => LedgerDifference::NotYetReported,
             _ if is_unreported => LedgerDifference::Missing,
-            _ if entry.captures > 1 && entry.exceeds(saga) => LedgerDifference::Double,
+            _ if entry.capture_count > 1 && entry.exceeds(saga) => LedgerDifference::Double,
             _ => LedgerDifference::AmountDiffers,
         };
 
         Some(SagaDifference {
-            difference,
+            kind: difference,
             expected: format_money(expected, saga.currency.as_deref()),
             reported: entry.describe(),
         })
@@ -183,7 +183,9 @@ impl ProviderLedger {
 
     /// Returns the entries left over after all sagas were compared. Fails if they show that the
     /// report itself is at fault.
-    pub fn orphans(self) -> Result<impl Iterator<Item = (String, SagaDifference)>, UnusableReport> {
+    pub fn into_orphans(
+        self,
+    ) -> Result<impl Iterator<Item = (String, SagaDifference)>, UnusableReport> {
         for (key, entry) in &self.unmatched_entries {
             if let Some(line) = entry.total_line {
                 let key = key.clone();
@@ -196,7 +198,7 @@ impl ProviderLedger {
 
         Ok(self.unmatched_entries.into_iter().map(|(key, entry)| {
             let difference = SagaDifference {
-                difference: LedgerDifference::Orphan,
+                kind: LedgerDifference::Orphan,
                 expected: "no saga".to_owned(),
                 reported: entry.describe(),
             };
@@ -258,7 +260,7 @@ impl ReportEntry {
                 None => "too large to add up".to_owned(),
             })
             .collect();
-        match self.captures {
+        match self.capture_count {
             0 | 1 => sums.join(", "),
             captures => format!("{} in {captures} captures", sums.join(", ")),
         }
@@ -292,7 +294,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::domain::saga::checkout;
+    use crate::domain::saga::checkout_definition;
 
     const AS_OF: Instant = Instant::from_unix_micros(1_796_040_000_000_000);
 
@@ -318,9 +320,9 @@ mod tests {
         }
 
         let difference = ledger
-            .compare(&checkout(), saga)
-            .map(|difference| difference.difference);
-        assert_eq!(ledger.orphans().map_or(0, Iterator::count), 0);
+            .compare(&checkout_definition(), saga)
+            .map(|difference| difference.kind);
+        assert_eq!(ledger.into_orphans().map_or(0, Iterator::count), 0);
         difference
     }
 
@@ -406,8 +408,9 @@ mod tests {
     fn a_second_saga_with_the_same_id_is_not_reported_missing() {
         let mut ledger = ProviderLedger::new("captures.csv", AS_OF);
         ledger.add(2, "7", "5".parse().unwrap(), None);
-        let differences = [(); 2].map(|()| ledger.compare(&checkout(), &saga("COMPLETED", "5")));
-        assert_eq!((differences, ledger.uncompared), ([None, None], 1));
+        let differences =
+            [(); 2].map(|()| ledger.compare(&checkout_definition(), &saga("COMPLETED", "5")));
+        assert_eq!((differences, ledger.uncompared_count), ([None, None], 1));
     }
 
     /// Compares saga 7 with a report that also has `others`.
@@ -416,8 +419,8 @@ mod tests {
         for (line, (key, amount)) in (2..).zip([&[("7", "5"), ("7", "2.50")], others].concat()) {
             ledger.add(line, key, amount.parse().unwrap(), Some("EUR"));
         }
-        ledger.compare(&checkout(), &saga("COMPLETED", "7.50"));
-        ledger.orphans().map(Iterator::collect)
+        ledger.compare(&checkout_definition(), &saga("COMPLETED", "7.50"));
+        ledger.into_orphans().map(Iterator::collect)
     }
 
     #[test]
@@ -426,7 +429,7 @@ mod tests {
             orphans(&[("0198C9A4-0000-7000-8000-000000000001", "7.50"), ("8", "5")]).unwrap();
         assert_eq!(orphans[0].0, "0198c9a4-0000-7000-8000-000000000001");
         assert_eq!(
-            (orphans[0].1.difference, orphans[0].1.reported.as_str()),
+            (orphans[0].1.kind, orphans[0].1.reported.as_str()),
             (LedgerDifference::Orphan, "7.50 EUR")
         );
         assert_eq!(orphans[1].0, "8");
@@ -450,9 +453,9 @@ mod tests {
 
         let mut ledger = ProviderLedger::new("captures.csv", AS_OF);
         ledger.add(2, "8", "5".parse().unwrap(), None);
-        ledger.compare(&checkout(), &saga("COMPLETED", "5"));
+        ledger.compare(&checkout_definition(), &saga("COMPLETED", "5"));
         assert_eq!(
-            ledger.orphans().map(Iterator::count),
+            ledger.into_orphans().map(Iterator::count),
             Err(UnusableReport::NoMatchingSagas)
         );
     }

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use super::row::{SagaQueryRow, parse_flag};
-use super::stuck::{SagaJudgement, StuckReason, StuckTest, elapsed_suffix};
+use super::stuck::{SagaJudgement, StuckCriterion, StuckReason, elapsed_suffix};
 use super::{Saga, SagaDefinition, SagaMessageMatch};
 use crate::base::instant::Instant;
 
@@ -14,7 +14,7 @@ use crate::base::instant::Instant;
 pub const ABANDONED: &str = "Abandoned";
 /// The end of the type name of a watchdog's messages. library/sagas.sql and blocked_outbox.sql
 /// repeat it.
-pub const TICK: &str = "SagaCompletionWatchdogTickEvent";
+pub const TICK_TYPE_SUFFIX: &str = "SagaCompletionWatchdogTickEvent";
 /// How long a saga may go without progress. A working watchdog ends such a saga sooner: its ticks
 /// are at most 30 minutes apart, and it gives up 7 minutes after the first that finds nothing new.
 const NO_PROGRESS_LIMIT: Duration = Duration::from_secs(45 * 60);
@@ -30,7 +30,7 @@ impl SagaDefinition {
             name,
             terminal: states(&["Completed", "CompletedWithFailures", "Failed"]),
             succeeded: states(&["Completed"]),
-            no_progress: Some(NO_PROGRESS_LIMIT),
+            no_progress_limit: Some(NO_PROGRESS_LIMIT),
             messages: Some(SagaMessageMatch::Items),
             ..Self::default()
         }
@@ -45,8 +45,8 @@ impl SagaDefinition {
 pub(super) fn judge(saga: &Saga, now: Instant, judgement: &mut SagaJudgement) {
     // The library has no deadlines, so nothing is missing without one.
     judgement
-        .unknown
-        .retain(|criterion| *criterion != StuckTest::Age);
+        .unknown_criteria
+        .retain(|criterion| *criterion != StuckCriterion::Age);
 
     let unwatched_since = saga
         .updated_at
@@ -60,7 +60,7 @@ pub(super) fn judge(saga: &Saga, now: Instant, judgement: &mut SagaJudgement) {
     };
 
     let reason = StuckReason {
-        test: StuckTest::State,
+        criterion: StuckCriterion::State,
         why: why.to_owned(),
         since,
     };
@@ -76,7 +76,7 @@ fn is_watched(saga: &Saga) -> bool {
 }
 
 /// Suggests what to do about a stuck saga.
-pub fn next_step(saga: &Saga) -> &'static str {
+pub fn stuck_advice(saga: &Saga) -> &'static str {
     if saga.state.as_deref() == Some(ABANDONED) {
         "Fix its failing messages, then call ReDriveAbandonedSagaAsync from the service's C# code; \
          whizbang can't re-drive a saga."
@@ -122,7 +122,7 @@ impl SagaItemCounts {
 
     /// Summarizes the counts: `37 of 40 done, 2 failed, 1 running for 3h`. Without `now`, the
     /// duration is left out.
-    pub fn sentence(&self, now: Option<Instant>) -> String {
+    pub fn summary(&self, now: Option<Instant>) -> String {
         let Self {
             total,
             done,

@@ -46,11 +46,11 @@ pub struct SagaDefinition {
     /// How long a saga may take from its start, if its row has no deadline.
     pub sla: Option<Duration>,
     /// How long a saga may go without progress.
-    pub no_progress: Option<Duration>,
+    pub no_progress_limit: Option<Duration>,
     /// How to find a saga's messages, if that is possible.
     pub messages: Option<SagaMessageMatch>,
     /// The query that returns a saga's steps. `$1` is the saga's id.
-    pub steps: Option<String>,
+    pub steps_query: Option<String>,
     /// The steps of a successful saga, in order.
     pub expected_steps: Vec<String>,
     /// The probes that ask each participant whether its effect exists.
@@ -59,7 +59,7 @@ pub struct SagaDefinition {
     pub repair: Option<RepairPolicy>,
     /// How long a saga is left alone after its deadline, and how long a repair may take to show its
     /// effect.
-    pub settle: Duration,
+    pub settle_time: Duration,
     /// The call that undoes a saga.
     pub compensate: Option<SagaCall>,
     /// The call that finishes a saga successfully.
@@ -131,7 +131,7 @@ impl SagaStatus {
     }
 
     /// Whether the saga has ended, or `None` if that is not known.
-    pub const fn terminal(self) -> Option<bool> {
+    pub const fn is_terminal(self) -> Option<bool> {
         match self {
             Self::Running | Self::Compensating | Self::CompensationFailed => Some(false),
             Self::Succeeded | Self::Failed | Self::Ended => Some(true),
@@ -178,7 +178,7 @@ impl SagaDefinition {
 
 /// An example definition for tests.
 #[cfg(test)]
-pub(super) fn checkout() -> SagaDefinition {
+pub(super) fn checkout_definition() -> SagaDefinition {
     let states = |names: &[&str]| names.iter().map(|&name| name.to_owned()).collect();
     SagaDefinition {
         name: "checkout".to_owned(),
@@ -190,13 +190,13 @@ pub(super) fn checkout() -> SagaDefinition {
         compensation_failed: states(&["COMPENSATION_FAILED"]),
         dead_end: states(&["ON_HOLD"]),
         sla: Some(Duration::from_secs(1_800)),
-        no_progress: Some(Duration::from_secs(600)),
+        no_progress_limit: Some(Duration::from_secs(600)),
         messages: None,
-        steps: None,
+        steps_query: None,
         expected_steps: Vec::new(),
         probes: Vec::new(),
         repair: None,
-        settle: Duration::ZERO,
+        settle_time: Duration::ZERO,
         compensate: None,
         complete: None,
     }
@@ -216,7 +216,7 @@ mod tests {
 
     #[test]
     fn the_status_follows_from_the_state_and_the_terminal_column() {
-        let checkout = checkout();
+        let checkout = checkout_definition();
         for (state, terminal, expected) in [
             (Some("PAID"), None, SagaStatus::Running),
             (Some("COMPLETED"), None, SagaStatus::Succeeded),
@@ -251,7 +251,7 @@ mod tests {
         let without_terminal_states = SagaDefinition {
             terminal: Vec::new(),
             succeeded: Vec::new(),
-            ..checkout()
+            ..checkout_definition()
         };
         assert_eq!(
             without_terminal_states.status(&saga(Some("COMPLETED"), None)),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::stuck::StuckTest;
+use super::stuck::StuckCriterion;
 use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::amount::Amount;
 use crate::base::instant::Instant;
@@ -15,11 +15,11 @@ pub struct SagaStatistics {
     /// The durations of finished sagas, in microseconds.
     durations: Vec<u64>,
     /// Sagas that are stuck past their deadline or SLA.
-    pub late: i64,
+    pub late_count: i64,
     /// Unfinished sagas with too little data to tell whether they are late.
-    pub late_unknown: i64,
+    pub maybe_late_count: i64,
     /// Finished sagas with an unknown duration.
-    pub untimed: i64,
+    pub untimed_count: i64,
     /// The money in unfinished sagas, by currency. The key is `None` for rows without a currency.
     pub at_risk: BTreeMap<Option<String>, MoneyAtRisk>,
 }
@@ -30,17 +30,17 @@ pub struct MoneyAtRisk {
     /// The sum, or `None` on overflow.
     pub amount: Option<Amount>,
     /// Sagas included in the sum.
-    pub sagas: i64,
+    pub saga_count: i64,
     /// Sagas left out because their amount is unknown.
-    pub unknown: i64,
+    pub unknown_amount_count: i64,
 }
 
 impl Default for MoneyAtRisk {
     fn default() -> Self {
         Self {
             amount: Some(Amount::ZERO),
-            sagas: 0,
-            unknown: 0,
+            saga_count: 0,
+            unknown_amount_count: 0,
         }
     }
 }
@@ -50,7 +50,7 @@ impl SagaStatistics {
         let status = definition.status(saga);
         *self.counts.entry(status).or_default() += 1;
 
-        match status.terminal() {
+        match status.is_terminal() {
             Some(true) => self.add_finished(saga),
             Some(false) => self.add_unfinished(definition, saga, now),
             None => {}
@@ -64,7 +64,7 @@ impl SagaStatistics {
             let micros = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX);
             self.durations.push(micros);
         } else {
-            self.untimed += 1;
+            self.untimed_count += 1;
         }
     }
 
@@ -73,17 +73,17 @@ impl SagaStatistics {
         match saga.amount {
             Some(amount) => {
                 money.amount = money.amount.and_then(|sum| sum.checked_add(amount));
-                money.sagas += 1;
+                money.saga_count += 1;
             }
-            None => money.unknown += 1,
+            None => money.unknown_amount_count += 1,
         }
 
         if let Some(judgement) = definition.judge(saga, now) {
             if judgement.is_late() {
-                self.late += 1;
+                self.late_count += 1;
             }
-            if judgement.unknown.contains(&StuckTest::Age) {
-                self.late_unknown += 1;
+            if judgement.unknown_criteria.contains(&StuckCriterion::Age) {
+                self.maybe_late_count += 1;
             }
         }
     }
@@ -98,7 +98,7 @@ impl SagaStatistics {
     }
 
     /// Returns `(succeeded, ended)`, or `None` if no saga has ended or some outcomes are unknown.
-    pub fn success(&self) -> Option<(i64, i64)> {
+    pub fn success_ratio(&self) -> Option<(i64, i64)> {
         let succeeded = self.count(SagaStatus::Succeeded);
         let ended = succeeded + self.count(SagaStatus::Failed);
         if ended == 0 || self.count(SagaStatus::Ended) > 0 {
@@ -149,7 +149,7 @@ impl ReportPeriod {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::saga::checkout;
+    use crate::domain::saga::checkout_definition;
 
     const NOW: Instant = Instant::from_unix_micros(1_796_040_000_000_000);
 
@@ -166,7 +166,7 @@ mod tests {
     fn collect_statistics(sagas: &[Saga]) -> SagaStatistics {
         let mut statistics = SagaStatistics::default();
         for saga in sagas {
-            statistics.add(&checkout(), saga, NOW);
+            statistics.add(&checkout_definition(), saga, NOW);
         }
         statistics
     }
@@ -197,8 +197,8 @@ mod tests {
             saga("FAILED", 3),
             saga("PAID", 4),
         ];
-        assert_eq!(collect_statistics(&sagas).success(), Some((2, 3)));
-        assert_eq!(collect_statistics(&sagas[3..]).success(), None);
+        assert_eq!(collect_statistics(&sagas).success_ratio(), Some((2, 3)));
+        assert_eq!(collect_statistics(&sagas[3..]).success_ratio(), None);
 
         let without_state = Saga {
             state: None,
@@ -206,7 +206,7 @@ mod tests {
             ..saga("", 1)
         };
         assert_eq!(
-            collect_statistics(&[saga("COMPLETED", 1), without_state]).success(),
+            collect_statistics(&[saga("COMPLETED", 1), without_state]).success_ratio(),
             None
         );
     }
@@ -230,8 +230,8 @@ mod tests {
             euro.amount.map(|amount| amount.to_string()).as_deref(),
             Some("0.30")
         );
-        assert_eq!((euro.sagas, euro.unknown), (2, 1));
-        assert_eq!(statistics.at_risk[&Some("JPY".to_owned())].sagas, 1);
+        assert_eq!((euro.saga_count, euro.unknown_amount_count), (2, 1));
+        assert_eq!(statistics.at_risk[&Some("JPY".to_owned())].saga_count, 1);
     }
 
     #[test]

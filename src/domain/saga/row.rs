@@ -88,7 +88,7 @@ impl Saga {
     }
 
     /// The time of the last progress: `progress` if that is a time, else `updated_at`.
-    pub fn moved_at(&self) -> Option<Instant> {
+    pub fn last_progress_at(&self) -> Option<Instant> {
         self.progress
             .as_deref()
             .and_then(|progress| parse_time(progress).ok())
@@ -202,7 +202,7 @@ mod tests {
                 ("progress", progress),
             ]))
             .unwrap()
-            .moved_at()
+            .last_progress_at()
             .map(Instant::rfc3339)
         };
         assert_eq!(

@@ -61,7 +61,7 @@ impl SagaStep {
 pub struct SagaCompletion {
     pub done: Vec<String>,
     /// Unfinished steps, including expected ones that were never reported.
-    pub open: Vec<String>,
+    pub unfinished: Vec<String>,
     /// Steps that may or may not be done.
     pub unknown: Vec<String>,
 }
@@ -81,7 +81,7 @@ impl SagaCompletion {
             let last_report = steps.iter().rev().find(|step| step.name == *name);
             let list = match last_report.map_or(Some(false), |step| step.done) {
                 Some(true) => &mut completion.done,
-                Some(false) => &mut completion.open,
+                Some(false) => &mut completion.unfinished,
                 None => &mut completion.unknown,
             };
             list.push(name.clone());
@@ -92,14 +92,14 @@ impl SagaCompletion {
 
     /// Summarizes the steps as `RESERVED, missing PAID, SHIPPED`. Returns `None` if there are no
     /// steps.
-    pub fn sentence(&self) -> Option<String> {
+    pub fn summary(&self) -> Option<String> {
         let mut sentence = match &self.done[..] {
-            [] if self.open.is_empty() && self.unknown.is_empty() => return None,
+            [] if self.unfinished.is_empty() && self.unknown.is_empty() => return None,
             [] => "no steps completed".to_owned(),
             done => done.join(", "),
         };
-        if !self.open.is_empty() {
-            sentence.push_str(&format!(", missing {}", self.open.join(", ")));
+        if !self.unfinished.is_empty() {
+            sentence.push_str(&format!(", missing {}", self.unfinished.join(", ")));
         }
         if !self.unknown.is_empty() {
             sentence.push_str(&format!("; unknown: {}", self.unknown.join(", ")));
@@ -126,7 +126,7 @@ mod tests {
 
     fn sentence(expected: &[&str], steps: &[SagaStep]) -> Option<String> {
         let expected: Vec<String> = expected.iter().map(|&name| name.to_owned()).collect();
-        SagaCompletion::from_steps(&expected, steps).sentence()
+        SagaCompletion::from_steps(&expected, steps).summary()
     }
 
     #[test]

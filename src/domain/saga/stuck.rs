@@ -4,12 +4,12 @@
 //! makes progress is not stuck.
 
 use super::{Saga, SagaDefinition, SagaStatus};
-use crate::base::duration::coarse;
+use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum StuckTest {
+pub enum StuckCriterion {
     /// The saga is past its deadline. Without a deadline, it is past its SLA and is not known to
     /// make progress.
     Age,
@@ -19,7 +19,7 @@ pub enum StuckTest {
     State,
 }
 
-impl StuckTest {
+impl StuckCriterion {
     pub const ALL: [Self; 3] = [Self::Age, Self::Progress, Self::State];
 
     /// The name used in machine-readable output and flags.
@@ -31,7 +31,7 @@ impl StuckTest {
 /// A criterion by which a saga is stuck.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StuckReason {
-    pub test: StuckTest,
+    pub criterion: StuckCriterion,
     /// The finding, as a sentence without a full stop.
     pub why: String,
     pub since: Option<Instant>,
@@ -43,9 +43,9 @@ pub struct SagaJudgement {
     /// Empty if the saga is not stuck by any criterion.
     pub reasons: Vec<StuckReason>,
     /// The saga is past its SLA, but still makes progress.
-    pub slow: bool,
+    pub is_slow: bool,
     /// The criteria for which the row lacks data.
-    pub unknown: Vec<StuckTest>,
+    pub unknown_criteria: Vec<StuckCriterion>,
 }
 
 impl SagaJudgement {
@@ -53,11 +53,11 @@ impl SagaJudgement {
     pub fn is_late(&self) -> bool {
         self.reasons
             .iter()
-            .any(|reason| reason.test == StuckTest::Age)
+            .any(|reason| reason.criterion == StuckCriterion::Age)
     }
 
     /// The earliest time from which the saga is stuck by any criterion.
-    pub fn since(&self) -> Option<Instant> {
+    pub fn stuck_since(&self) -> Option<Instant> {
         self.reasons.iter().filter_map(|reason| reason.since).min()
     }
 }
@@ -66,7 +66,7 @@ impl SagaDefinition {
     /// Applies the criteria. Returns `None` unless the saga is known to be unfinished.
     pub fn judge(&self, saga: &Saga, now: Instant) -> Option<SagaJudgement> {
         let status = self.status(saga);
-        if status.terminal() != Some(false) {
+        if status.is_terminal() != Some(false) {
             return None;
         }
 
@@ -85,7 +85,7 @@ impl SagaDefinition {
         if let Some(deadline) = saga.deadline {
             if deadline < now {
                 judgement.reasons.push(StuckReason {
-                    test: StuckTest::Age,
+                    criterion: StuckCriterion::Age,
                     why: format!("past its deadline{}", elapsed_suffix(now, deadline)),
                     since: Some(deadline),
                 });
@@ -94,7 +94,7 @@ impl SagaDefinition {
         }
 
         let (Some(sla), Some(started_at)) = (self.sla, saga.started_at) else {
-            judgement.unknown.push(StuckTest::Age);
+            judgement.unknown_criteria.push(StuckCriterion::Age);
             return;
         };
         let sla_ends_at = started_at.saturating_add(sla);
@@ -102,16 +102,17 @@ impl SagaDefinition {
             return;
         }
 
-        if let (Some(limit), Some(last_progress_at)) = (self.no_progress, saga.moved_at())
+        if let (Some(limit), Some(last_progress_at)) =
+            (self.no_progress_limit, saga.last_progress_at())
             && last_progress_at.saturating_add(limit) >= now
         {
-            judgement.slow = true;
+            judgement.is_slow = true;
         } else {
             judgement.reasons.push(StuckReason {
-                test: StuckTest::Age,
+                criterion: StuckCriterion::Age,
                 why: format!(
                     "past the SLA of {}{}",
-                    coarse(sla),
+                    format_coarse(sla),
                     elapsed_suffix(now, sla_ends_at)
                 ),
                 since: Some(sla_ends_at),
@@ -120,8 +121,10 @@ impl SagaDefinition {
     }
 
     fn judge_progress(&self, saga: &Saga, now: Instant, judgement: &mut SagaJudgement) {
-        let (Some(limit), Some(last_progress_at)) = (self.no_progress, saga.moved_at()) else {
-            judgement.unknown.push(StuckTest::Progress);
+        let (Some(limit), Some(last_progress_at)) =
+            (self.no_progress_limit, saga.last_progress_at())
+        else {
+            judgement.unknown_criteria.push(StuckCriterion::Progress);
             return;
         };
         let stuck_from = last_progress_at.saturating_add(limit);
@@ -130,11 +133,11 @@ impl SagaDefinition {
         }
 
         let why = match now.since(last_progress_at) {
-            Some(idle) => format!("no progress for {}", coarse(idle)),
+            Some(idle) => format!("no progress for {}", format_coarse(idle)),
             None => "no progress recorded".to_owned(),
         };
         judgement.reasons.push(StuckReason {
-            test: StuckTest::Progress,
+            criterion: StuckCriterion::Progress,
             why,
             since: Some(stuck_from),
         });
@@ -142,7 +145,7 @@ impl SagaDefinition {
 
     fn judge_state(&self, saga: &Saga, status: SagaStatus, judgement: &mut SagaJudgement) {
         let Some(state) = &saga.state else {
-            judgement.unknown.push(StuckTest::State);
+            judgement.unknown_criteria.push(StuckCriterion::State);
             return;
         };
 
@@ -155,7 +158,7 @@ impl SagaDefinition {
         };
 
         judgement.reasons.push(StuckReason {
-            test: StuckTest::State,
+            criterion: StuckCriterion::State,
             why,
             since: saga.updated_at,
         });
@@ -165,7 +168,7 @@ impl SagaDefinition {
 /// Formats the time since `since` as ` for 2h`, or as an empty string if it is infinite.
 pub fn elapsed_suffix(now: Instant, since: Instant) -> String {
     match now.since(since) {
-        Some(elapsed) => format!(" for {}", coarse(elapsed)),
+        Some(elapsed) => format!(" for {}", format_coarse(elapsed)),
         None => String::new(),
     }
 }
@@ -175,7 +178,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::domain::saga::checkout;
+    use crate::domain::saga::checkout_definition;
 
     const NOW: Instant = Instant::from_unix_micros(1_796_040_000_000_000);
 
@@ -193,11 +196,11 @@ mod tests {
     }
 
     fn criteria_met(saga: &Saga) -> Vec<&'static str> {
-        let judgement = checkout().judge(saga, NOW).unwrap();
+        let judgement = checkout_definition().judge(saga, NOW).unwrap();
         judgement
             .reasons
             .iter()
-            .map(|reason| reason.test.name())
+            .map(|reason| reason.criterion.name())
             .collect()
     }
 
@@ -224,9 +227,13 @@ mod tests {
     #[test]
     fn a_slow_saga_that_moves_is_not_stuck() {
         let slow = saga("PAID", ago(300), ago(1));
-        let judgement = checkout().judge(&slow, NOW).unwrap();
+        let judgement = checkout_definition().judge(&slow, NOW).unwrap();
         assert_eq!(
-            (judgement.reasons.len(), judgement.slow, judgement.is_late()),
+            (
+                judgement.reasons.len(),
+                judgement.is_slow,
+                judgement.is_late()
+            ),
             (0, true, false)
         );
 
@@ -245,7 +252,13 @@ mod tests {
             ..saga("PAID", ago(20), ago(1))
         };
         assert_eq!(criteria_met(&late), ["age"]);
-        assert_eq!(checkout().judge(&late, NOW).unwrap().since(), ago(5));
+        assert_eq!(
+            checkout_definition()
+                .judge(&late, NOW)
+                .unwrap()
+                .stuck_since(),
+            ago(5)
+        );
 
         let without_end = Saga {
             deadline: Some(Instant::Infinity),
@@ -256,10 +269,15 @@ mod tests {
 
     #[test]
     fn a_criterion_without_data_is_unknown() {
-        let unknown = |saga: &Saga| checkout().judge(saga, NOW).unwrap().unknown;
+        let unknown = |saga: &Saga| {
+            checkout_definition()
+                .judge(saga, NOW)
+                .unwrap()
+                .unknown_criteria
+        };
         assert_eq!(
             unknown(&saga("PAID", None, None)),
-            [StuckTest::Age, StuckTest::Progress]
+            [StuckCriterion::Age, StuckCriterion::Progress]
         );
 
         let bare = Saga {
@@ -268,28 +286,32 @@ mod tests {
         };
         assert_eq!(
             unknown(&bare),
-            [StuckTest::Age, StuckTest::Progress, StuckTest::State]
+            [
+                StuckCriterion::Age,
+                StuckCriterion::Progress,
+                StuckCriterion::State
+            ]
         );
-        assert_eq!(checkout().judge(&Saga::from_id("1"), NOW), None);
+        assert_eq!(checkout_definition().judge(&Saga::from_id("1"), NOW), None);
 
         let without_limits = SagaDefinition {
             sla: None,
-            no_progress: None,
-            ..checkout()
+            no_progress_limit: None,
+            ..checkout_definition()
         };
         let judgement = without_limits
             .judge(&saga("PAID", ago(300), ago(300)), NOW)
             .unwrap();
         assert_eq!(
-            (judgement.reasons.len(), judgement.unknown),
-            (0, vec![StuckTest::Age, StuckTest::Progress])
+            (judgement.reasons.len(), judgement.unknown_criteria),
+            (0, vec![StuckCriterion::Age, StuckCriterion::Progress])
         );
     }
 
     #[test]
     fn a_finished_saga_is_never_stuck() {
         assert_eq!(
-            checkout().judge(&saga("FAILED", ago(300), ago(300)), NOW),
+            checkout_definition().judge(&saga("FAILED", ago(300), ago(300)), NOW),
             None
         );
     }

@@ -21,7 +21,7 @@ const FRAMEWORK_PREFIXES: [&str; 4] = ["System.", "Microsoft.", "Npgsql.", "Whiz
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct DotNetException<'a> {
     /// The full name of the exception's type.
-    pub(super) kind: Option<&'a str>,
+    pub(super) type_name: Option<&'a str>,
     /// The message, which may span several lines.
     pub(super) message: &'a str,
     /// Everything after the message: its frames, then those of the outer exceptions.
@@ -47,9 +47,9 @@ impl<'a> DotNetException<'a> {
     }
 
     fn split_at(text: &'a str, message_end: usize) -> Self {
-        let (kind, message) = split_kind(&text[..message_end]);
+        let (kind, message) = split_type_name(&text[..message_end]);
         Self {
-            kind,
+            type_name: kind,
             message: message.trim(),
             trace: &text[message_end..],
         }
@@ -91,7 +91,7 @@ fn innermost_start(text: &str) -> Option<usize> {
         .rmatch_indices(ARROW)
         .map(|(at, _)| after_arrow(innermost, at))
         .find(|at| {
-            let (kind, _) = split_kind(strip_inner_label(&innermost[*at..]));
+            let (kind, _) = split_type_name(strip_inner_label(&innermost[*at..]));
             kind.is_some()
         })
 }
@@ -103,7 +103,7 @@ fn after_arrow(text: &str, at: usize) -> usize {
 }
 
 /// Parses all exceptions of `text`: the innermost first, then the others from last to first.
-pub(super) fn chain(text: &str) -> Vec<DotNetException<'_>> {
+pub(super) fn parse_chain(text: &str) -> Vec<DotNetException<'_>> {
     let innermost = DotNetException::parse(text);
     let inner_starts = text
         .match_indices(ARROW)
@@ -150,7 +150,7 @@ fn end_of_message(text: &str) -> usize {
         (is_indented && trimmed.starts_with("at "))
             || trimmed.starts_with("--- End of ")
             || trimmed.starts_with(ARROW)
-            || localized::method(line).is_some()
+            || localized::parse_frame_method(line).is_some()
             || localized::ends_inner_exception(line)
     };
 
@@ -171,7 +171,7 @@ fn find_line(text: &str, predicate: impl Fn(&str) -> bool) -> Option<usize> {
 
 /// Splits an exception into its type and message. The accepted forms are `Some.Type: message`,
 /// `Some.Type (0x80004005): message` and `Some.Type`.
-fn split_kind(text: &str) -> (Option<&str>, &str) {
+fn split_type_name(text: &str) -> (Option<&str>, &str) {
     let length = text
         .bytes()
         .take(MAX_TYPE_NAME_BYTES)
@@ -213,7 +213,7 @@ fn parse_frame_method(line: &str) -> Option<String> {
         return None;
     }
     let Some(call) = trimmed.strip_prefix("at ") else {
-        return localized::method(line).map(demangle);
+        return localized::parse_frame_method(line).map(demangle);
     };
 
     let name = call[..call.find(['(', '[']).unwrap_or(call.len())].trim_end();
@@ -269,7 +269,7 @@ mod tests {
                     stack trace ---\n   at Shop.Repo.Save(Order o) in /src/Repo.cs:line 5\n   --- \
                     End of inner exception stack trace ---\n   at Shop.Handler.Handle()";
         let exception = DotNetException::parse(text);
-        assert_eq!(exception.kind, Some("Npgsql.PostgresException"));
+        assert_eq!(exception.type_name, Some("Npgsql.PostgresException"));
         assert_eq!(exception.message, "23505: duplicate\n\nDETAIL: hidden");
         assert_eq!(
             exception.frames(3),
@@ -287,7 +287,7 @@ mod tests {
             "Note: none",
         ] {
             let exception = DotNetException::parse(text);
-            assert_eq!((exception.kind, exception.message), (None, text));
+            assert_eq!((exception.type_name, exception.message), (None, text));
             assert!(exception.frames(3).is_empty());
         }
 
@@ -297,18 +297,18 @@ mod tests {
     #[test]
     fn a_type_may_stand_alone_or_carry_a_code() {
         assert_eq!(
-            DotNetException::parse("System.OutOfMemoryException").kind,
+            DotNetException::parse("System.OutOfMemoryException").type_name,
             Some("System.OutOfMemoryException")
         );
         assert_eq!(
-            DotNetException::parse("TimeoutException\r\n   at A.B()").kind,
+            DotNetException::parse("TimeoutException\r\n   at A.B()").type_name,
             Some("TimeoutException")
         );
 
         let exception =
             DotNetException::parse("System.Net.Sockets.SocketException (111): Connection refused");
         assert_eq!(
-            (exception.kind, exception.message),
+            (exception.type_name, exception.message),
             (
                 Some("System.Net.Sockets.SocketException"),
                 "Connection refused"
@@ -322,7 +322,7 @@ mod tests {
                          Exception #0) Shop.StockException: none left\n   at \
                          Shop.Stock.Take()<---\n";
         assert_eq!(
-            DotNetException::parse(aggregate).kind,
+            DotNetException::parse(aggregate).type_name,
             Some("Shop.StockException")
         );
 

@@ -19,7 +19,7 @@ const END_OF_INNER_KEY: &str = "Exception_EndOfInnerExceptionStack";
 const MAX_LABEL_CHARS: usize = 48;
 
 /// Extracts the method from a translated frame, such as `   bei Some.Type.Method(..) in ..`.
-pub(super) fn method(line: &str) -> Option<&str> {
+pub(super) fn parse_frame_method(line: &str) -> Option<&str> {
     let (word, call) = line.strip_prefix(INDENT)?.split_once(' ')?;
     if !TRANSLATIONS_OF_AT.contains(&word) {
         return None;
@@ -81,7 +81,7 @@ pub(super) fn is_east_asian(c: char) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use crate::domain::signature::{exceptions, normalized, signature};
+    use crate::domain::signature::{normalize_error, parse_exceptions, signature};
 
     /// For each language: the word before a frame, the line that ends an inner exception, and a
     /// message with `{}` in place of a name.
@@ -162,7 +162,7 @@ mod tests {
                 )
             };
             let first = text("Erika Beispiel", "<Book>d__4.MoveNext");
-            let headline = normalized(&first);
+            let headline = normalize_error(&first);
             assert!(headline.starts_with("A.LockedException: "), "{headline}");
             assert!(!headline.contains("Erika"), "{headline}");
             assert!(!headline.contains("Book"), "{headline}");
@@ -184,7 +184,7 @@ mod tests {
             .chain([super::END_OF_INNER_KEY])
         {
             let text = format!("A.OuterException: x ---> A.InnerException: y\n   {end}\n");
-            assert_eq!(normalized(&text), "A.InnerException: y", "{end}");
+            assert_eq!(normalize_error(&text), "A.InnerException: y", "{end}");
         }
     }
 
@@ -197,7 +197,7 @@ mod tests {
         ] {
             let text = format!("System.AggregateException: x\n---> ({label}) A.StockException: y");
             assert_eq!(
-                exceptions(&text)[0],
+                parse_exceptions(&text)[0],
                 (Some("A.StockException"), "y"),
                 "{label}"
             );
@@ -229,7 +229,7 @@ mod tests {
             ),
             ("cannot read \"a \"山田\" here", "cannot read <quoted> here"),
         ] {
-            assert_eq!(normalized(text), expected);
+            assert_eq!(normalize_error(text), expected);
         }
     }
 }

@@ -18,7 +18,7 @@ use serde::{Serialize, Serializer};
 use sha2::{Digest, Sha256};
 
 use exception::DotNetException;
-pub use shape::ShapeCache;
+pub use shape::ErrorTemplateCache;
 
 /// The version of the signature rules. It is part of the hashed input.
 pub const VERSION: u8 = 1;
@@ -63,35 +63,35 @@ pub fn signature(text: &str) -> Option<ErrorSignature> {
 
 /// The readable part of the signature: the type and up to 400 characters of the scrubbed message,
 /// on one line. It is empty for blank text, and is not escaped for a terminal.
-pub fn normalized(text: &str) -> String {
+pub fn normalize_error(text: &str) -> String {
     headline(&DotNetException::parse(&keep_both_ends(last_error(text))))
 }
 
 /// Replaces ids, numbers and quoted text with placeholders, so that similar sentences can be
 /// grouped.
-pub fn masked(sentence: &str) -> String {
+pub fn mask_variable_parts(sentence: &str) -> String {
     scrub::scrub(sentence)
 }
 
 /// The type of the innermost exception, which is the same for all texts with one signature.
 pub fn exception_type(text: &str) -> Option<String> {
     DotNetException::parse(&keep_both_ends(last_error(text)))
-        .kind
+        .type_name
         .map(str::to_owned)
 }
 
 /// The type and message of each exception, innermost first. Text that is not an exception is one
 /// message without a type.
-pub fn exceptions(text: &str) -> Vec<(Option<&str>, &str)> {
-    exception::chain(keep_beginning(last_error(text)))
+pub fn parse_exceptions(text: &str) -> Vec<(Option<&str>, &str)> {
+    exception::parse_chain(keep_beginning(last_error(text)))
         .into_iter()
-        .map(|exception| (exception.kind, exception.message))
+        .map(|exception| (exception.type_name, exception.message))
         .collect()
 }
 
 fn headline(exception: &DotNetException<'_>) -> String {
     let message = scrub::scrub(exception.message);
-    match exception.kind {
+    match exception.type_name {
         Some(kind) if message.is_empty() => kind.to_owned(),
         Some(kind) => format!("{kind}: {message}"),
         None => message,

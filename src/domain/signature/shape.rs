@@ -18,12 +18,12 @@ const ENTRY_OVERHEAD_BYTES: usize = 200;
 
 /// Caches a value for each template of an error text and each `Context`. The context is whatever
 /// else the value depends on.
-pub struct ShapeCache<Context, Value> {
+pub struct ErrorTemplateCache<Context, Value> {
     values: BTreeMap<(String, Context), Value>,
     used_bytes: usize,
 }
 
-impl<Context, Value> Default for ShapeCache<Context, Value> {
+impl<Context, Value> Default for ErrorTemplateCache<Context, Value> {
     fn default() -> Self {
         Self {
             values: BTreeMap::new(),
@@ -32,9 +32,14 @@ impl<Context, Value> Default for ShapeCache<Context, Value> {
     }
 }
 
-impl<Context: Ord, Value: Copy> ShapeCache<Context, Value> {
+impl<Context: Ord, Value: Copy> ErrorTemplateCache<Context, Value> {
     /// Returns the cached value, or computes and caches it. A full cache is cleared first.
-    pub fn get(&mut self, error: &str, context: Context, compute: impl FnOnce() -> Value) -> Value {
+    pub fn get_or_insert_with(
+        &mut self,
+        error: &str,
+        context: Context,
+        compute: impl FnOnce() -> Value,
+    ) -> Value {
         if self.used_bytes > MAX_CACHE_BYTES {
             *self = Self::default();
         }
@@ -111,14 +116,14 @@ mod tests {
 
     #[test]
     fn texts_that_differ_in_numbers_and_ids_are_computed_once() {
-        let mut cache = ShapeCache::default();
+        let mut cache = ErrorTemplateCache::default();
         let mut compute_count = 0;
         for n in 1000..2000_u128 {
             let id = uuid::Uuid::from_u128(n << 90 | n);
             let text = format!(
                 "A.BException: order {n} failed\n ---> A.CException: no id='{id}'.\n   at A.B()"
             );
-            cache.get(&text, (), || compute_count += 1);
+            cache.get_or_insert_with(&text, (), || compute_count += 1);
         }
         assert_eq!(compute_count, 1);
     }
@@ -137,10 +142,13 @@ mod tests {
 
     #[test]
     fn a_full_cache_starts_again() {
-        let mut cache = ShapeCache::default();
+        let mut cache = ErrorTemplateCache::default();
         let text = " ".repeat(4_000);
         for context in 0..5_000 {
-            assert_eq!(cache.get(&text, context, || context), context);
+            assert_eq!(
+                cache.get_or_insert_with(&text, context, || context),
+                context
+            );
         }
         assert!(cache.values.len() * text.len() < MAX_CACHE_BYTES);
     }
@@ -192,13 +200,13 @@ mod tests {
             let judge_text = |text: &str| {
                 let mut case = FailureCase::from_error(Some(text), Instant::Infinity);
                 case.attempts = Some(attempts);
-                case.at_most_once = at_most_once;
+                case.is_at_most_once = at_most_once;
 
                 let judge = Judge::default();
                 let decision = judge
                     .judge(&case)
                     .map(|judgement| (judgement.verdict, judgement.rule));
-                let exceptions = case.exceptions.join(" ");
+                let exceptions = case.exception_types.join(" ");
                 let repeats = judge.repeats_to_change_verdict(&case);
                 (case.signature, case.status, exceptions, decision, repeats)
             };

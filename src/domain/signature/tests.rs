@@ -47,11 +47,11 @@ fn pinned_values_of_version_1() {
 #[test]
 fn the_readable_form_is_type_and_scrubbed_message() {
     assert_eq!(
-        normalized(TRACE),
+        normalize_error(TRACE),
         "Shop.Stock.OutOfStockException: item <quoted> of order <id> is gone"
     );
-    assert_eq!(normalized("boom\n at 5"), "boom");
-    assert_eq!(normalized(""), "");
+    assert_eq!(normalize_error("boom\n at 5"), "boom");
+    assert_eq!(normalize_error(""), "");
 }
 
 #[test]
@@ -147,7 +147,7 @@ fn texts_of_megabytes_take_linear_time() {
     ] {
         let text = unit.repeat(2_000_000 / unit.len());
         let start = std::time::Instant::now();
-        let _ = (signature(&text), normalized(&text));
+        let _ = (signature(&text), normalize_error(&text));
         assert!(
             start.elapsed().as_secs() < 3,
             "{unit:?} took {:?}",
@@ -184,7 +184,7 @@ proptest! {
     #[test]
     fn any_text_has_a_signature_or_none(text in any::<String>()) {
         prop_assert_eq!(signature(&text), signature(&text));
-        let _ = normalized(&text);
+        let _ = normalize_error(&text);
         let _ = text.parse::<ErrorSignature>();
     }
 }

@@ -13,17 +13,17 @@ use crate::invocation::suggest::{SuggestedCommand, command};
 impl MessageTrace {
     /// Describes each place where the message is now.
     pub fn locations(&self) -> Vec<String> {
-        let mut locations: Vec<String> = self.work.iter().map(describe_work_row).collect();
+        let mut locations: Vec<String> = self.work_rows.iter().map(describe_work_row).collect();
 
         let unrecovered_count = self.unrecovered_dead_letters().count();
-        if !self.dead.is_empty() {
-            let dead_letters = format_count(self.dead.len(), "dead letter");
+        if !self.dead_letters.is_empty() {
+            let dead_letters = format_count(self.dead_letters.len(), "dead letter");
             locations.push(format!("{dead_letters} ({unrecovered_count} unrecovered)"));
         }
         if self.event.is_some() {
             locations.push("event store".to_owned());
         }
-        locations.extend(self.unread().cloned());
+        locations.extend(self.read_errors().cloned());
         if locations.is_empty() {
             locations.push(
                 "no longer in any table; queue rows are deleted once they are processed".to_owned(),
@@ -36,18 +36,22 @@ impl MessageTrace {
     /// Describes what happens next in `service`, for each place where the message can still move.
     pub fn outlooks(&self, now: Instant, service: &str) -> Vec<String> {
         let mut outlooks = Vec::new();
-        for row in &self.work {
+        for row in &self.work_rows {
             let outlook = self.work_row_outlook(row, now, service);
             outlooks.push(format!("{}: {outlook}", queue_name(row)));
         }
         for letter in self.unrecovered_dead_letters() {
-            let outlook = letter.outlook(letter.next(self.recovery), Some(service));
+            let outlook =
+                letter.describe_outlook(letter.next_recovery(self.recovery_rules), Some(service));
             outlooks.push(format!("dead letter {}: {outlook}", letter.dead_letter_id));
         }
-        outlooks.extend(self.unread().map(|problem| format!("unknown: {problem}")));
+        outlooks.extend(
+            self.read_errors()
+                .map(|problem| format!("unknown: {problem}")),
+        );
 
         if outlooks.is_empty() {
-            let why = if self.dead.iter().any(Incarnation::never_ran) {
+            let why = if self.dead_letters.iter().any(Incarnation::never_ran) {
                 NEVER_RAN
             } else {
                 "it is not in any queue"
@@ -61,10 +65,13 @@ impl MessageTrace {
     /// Suggests a command that frees the message or explains its wait. Returns `None` if the
     /// message is in no queue.
     pub fn next_command(&self, service: &str) -> Option<String> {
-        let row = self.work.iter().find(|row| row.processed_at.is_none())?;
-        let (command, effect) = if row.state_missing {
+        let row = self
+            .work_rows
+            .iter()
+            .find(|row| row.processed_at.is_none())?;
+        let (command, effect) = if row.is_state_missing {
             (
-                self.command("retry", row, ""),
+                self.row_command("retry", row, ""),
                 "creates its missing state row",
             )
         } else {
@@ -80,11 +87,12 @@ impl MessageTrace {
     /// The newest dead letter from which the message could be requeued.
     pub fn open_dead_letter(&self) -> Option<Uuid> {
         let letter = self.unrecovered_dead_letters().next()?;
-        (letter.next(self.recovery) != NextRecovery::InQueue).then_some(letter.dead_letter_id)
+        (letter.next_recovery(self.recovery_rules) != NextRecovery::InQueue)
+            .then_some(letter.dead_letter_id)
     }
 
     fn unrecovered_dead_letters(&self) -> impl Iterator<Item = &DeadLetter> {
-        self.dead
+        self.dead_letters
             .iter()
             .map(|row| &row.letter)
             .filter(|letter| letter.recovered_at.is_none())
@@ -98,11 +106,11 @@ impl MessageTrace {
                 .to_owned()
         } else if row.processed_at.is_some() {
             "nothing; it has been processed".to_owned()
-        } else if row.state_missing {
+        } else if row.is_state_missing {
             format!(
                 "nothing; no instance can see it because its wh_inbox_state row is missing (run {} \
                  to add it)",
-                self.command("retry", row, "").for_service(service)
+                self.row_command("retry", row, "").for_service(service)
             )
         } else if row.is_parked() {
             self.parked_outlook(row, service)
@@ -124,22 +132,22 @@ impl MessageTrace {
     fn parked_outlook(&self, row: &WorkRow, service: &str) -> String {
         // The service parks an occurrence when it fails; one that an operator parked may never have
         // run.
-        if let Some(schedule) = &row.at_most_once
+        if let Some(schedule) = &row.at_most_once_schedule
             && row.status.is_failed()
         {
             return format!(
                 "nothing; it is a failed at-most-once message from schedule {schedule} (run {} to \
                  dead-letter it)",
-                self.command("promote", row, "").for_service(service)
+                self.row_command("promote", row, "").for_service(service)
             );
         }
 
-        let flags = if row.at_most_once.is_some() {
+        let flags = if row.at_most_once_schedule.is_some() {
             " --break-at-most-once"
         } else {
             ""
         };
-        let unpark = self.command("unpark", row, flags).for_service(service);
+        let unpark = self.row_command("unpark", row, flags).for_service(service);
         format!("nothing; it is parked until someone runs {unpark}")
     }
 
@@ -152,7 +160,7 @@ impl MessageTrace {
             return format!(
                 "nothing; instance {holder} has a lease on it that never expires (run {} to clear \
                  it)",
-                self.command("release-lease", row, flags)
+                self.row_command("release-lease", row, flags)
                     .for_service(service)
             );
         };
@@ -173,7 +181,7 @@ impl MessageTrace {
 
         if let Some(time) = row.scheduled_for.filter(|time| *time > now) {
             let wait = explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now);
-            let why = wait.sentence(row.tries(), now);
+            let why = wait.describe(row.tries(), now);
             let afterwards = if is_at_cap {
                 "; the service will then dead-letter it without running it unless its attempt \
                  limit is higher"
@@ -188,7 +196,7 @@ impl MessageTrace {
             format!(
                 "it has no attempts left. The service will dead-letter it without running it \
                  unless its attempt limit is higher. Use {} to run it once more",
-                self.command("retry", row, " --reset-attempts")
+                self.row_command("retry", row, " --reset-attempts")
                     .for_service(service)
             )
         } else {
@@ -201,9 +209,9 @@ impl MessageTrace {
     }
 
     /// Builds a command for a row, naming the table if the id is in two (facts §6.24).
-    fn command(&self, verb: &str, row: &WorkRow, flags: &str) -> SuggestedCommand {
+    fn row_command(&self, verb: &str, row: &WorkRow, flags: &str) -> SuggestedCommand {
         let id = row.message_id;
-        let rows_with_id = self.work.iter().filter(|other| other.message_id == id);
+        let rows_with_id = self.work_rows.iter().filter(|other| other.message_id == id);
         let table = if rows_with_id.count() > 1 {
             format!(" --table {}", row.table.name())
         } else {

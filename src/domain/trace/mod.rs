@@ -36,7 +36,7 @@ pub struct StoredEvent {
 
 impl StoredEvent {
     /// Whether the event's body is deleted after a while, so that a missing body is normal.
-    pub fn ephemeral(&self) -> bool {
+    pub fn is_ephemeral(&self) -> bool {
         self.flags.is_some_and(|flags| flags & EPHEMERAL_FLAG != 0)
     }
 }
@@ -116,7 +116,7 @@ pub struct OperationItem {
     pub dead_letter_id: Option<Uuid>,
     /// The operation was given this id, but found no row or failed as a whole. This does not prove
     /// that the message exists.
-    pub only_named: bool,
+    pub was_only_requested: bool,
 }
 
 /// Everything that one service knows about a message.
@@ -125,15 +125,15 @@ pub struct MessageTrace {
     /// The message id, or `event_work_id` for a projection item.
     pub message_id: Uuid,
     /// The message's work rows, including its projection items if it is an event.
-    pub work: Vec<WorkRow>,
+    pub work_rows: Vec<WorkRow>,
     /// The message's dead letters, newest first, including those of its projection items if it is
     /// an event.
-    pub dead: Vec<Incarnation>,
+    pub dead_letters: Vec<Incarnation>,
     /// The message's own event, or the one that a projection item refers to.
     pub event: Option<StoredEvent>,
     pub deduplication: Option<DeduplicationRecord>,
     /// The schedule runs that produced the message.
-    pub runs: Vec<ScheduleRun>,
+    pub schedule_runs: Vec<ScheduleRun>,
     /// The schedule that the message is an occurrence of.
     pub schedule: Option<TracedSchedule>,
     /// The receptors that handled the message.
@@ -144,42 +144,47 @@ pub struct MessageTrace {
     pub operations: Vec<OperationItem>,
     /// The live instances. They are only fetched if a work row is leased.
     pub live_instances: BTreeSet<Uuid>,
-    pub recovery: RecoveryRules,
+    pub recovery_rules: RecoveryRules,
     /// A sentence for each work row that could not be read.
-    pub unread_work: Vec<String>,
+    pub work_row_errors: Vec<String>,
     /// A sentence for each dead letter that could not be read.
-    pub unread_dead: Vec<String>,
+    pub dead_letter_errors: Vec<String>,
     /// A sentence for each place that was not searched, with the reason.
     pub not_searched: Vec<String>,
 }
 
 impl MessageTrace {
     pub fn is_found(&self) -> bool {
-        self.has_more_than_dead_letters() || !self.dead.is_empty() || !self.unread_dead.is_empty()
+        self.has_more_than_dead_letters()
+            || !self.dead_letters.is_empty()
+            || !self.dead_letter_errors.is_empty()
     }
 
     /// Whether there is any trace besides dead letters, which all services share in era B.
     pub fn has_more_than_dead_letters(&self) -> bool {
-        !self.work.is_empty()
-            || !self.unread_work.is_empty()
+        !self.work_rows.is_empty()
+            || !self.work_row_errors.is_empty()
             || self.event.is_some()
             || self.deduplication.is_some()
-            || !self.runs.is_empty()
+            || !self.schedule_runs.is_empty()
             || !self.receptors.is_empty()
-            || self.operations.iter().any(|item| !item.only_named)
+            || self.operations.iter().any(|item| !item.was_only_requested)
     }
 
     /// Describes the work rows and dead letters that could not be read.
-    pub fn unread(&self) -> impl Iterator<Item = &String> {
-        self.unread_work.iter().chain(&self.unread_dead)
+    pub fn read_errors(&self) -> impl Iterator<Item = &String> {
+        self.work_row_errors.iter().chain(&self.dead_letter_errors)
     }
 
     /// The message's type, from the first source that has it.
     pub fn message_type(&self) -> Option<&str> {
-        let from_work_row = self.work.iter().find_map(|row| row.message_type.as_deref());
+        let from_work_row = self
+            .work_rows
+            .iter()
+            .find_map(|row| row.message_type.as_deref());
         let from_event = self.event.as_ref().map(|event| event.event_type.as_str());
         let from_dead_letter = self
-            .dead
+            .dead_letters
             .iter()
             .map(|row| row.letter.message_type.as_str())
             .find(|name| *name != "perspective_event");
@@ -188,16 +193,19 @@ impl MessageTrace {
 
     /// The message's stream, from the first source that has it.
     pub fn stream_id(&self) -> Option<Uuid> {
-        let from_work_row = self.work.iter().find_map(|row| row.stream_id);
-        let from_dead_letter = self.dead.iter().find_map(|row| row.letter.stream_id);
+        let from_work_row = self.work_rows.iter().find_map(|row| row.stream_id);
+        let from_dead_letter = self
+            .dead_letters
+            .iter()
+            .find_map(|row| row.letter.stream_id);
         let from_event = self.event.as_ref().map(|event| event.stream_id);
         from_work_row.or(from_dead_letter).or(from_event)
     }
 
     /// The id of the message's own event, or of the one that it refers to.
     pub fn event_id(&self) -> Option<Uuid> {
-        let from_work_row = self.work.iter().find_map(|row| row.event_id);
-        let from_dead_letter = self.dead.iter().find_map(|row| row.event_id);
+        let from_work_row = self.work_rows.iter().find_map(|row| row.event_id);
+        let from_dead_letter = self.dead_letters.iter().find_map(|row| row.event_id);
         let from_event = self.event.as_ref().map(|event| event.event_id);
         from_work_row.or(from_dead_letter).or(from_event)
     }

@@ -10,7 +10,7 @@ use crate::base::instant::Instant;
 use crate::base::text::first_line;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
-use crate::domain::tables::{WorkTable, table_name};
+use crate::domain::tables::{WorkTable, short_table_name};
 use crate::domain::work_row::WorkRow;
 
 /// The `status` of a paused schedule (facts §1.13).
@@ -67,13 +67,13 @@ impl MessageTrace {
             ));
         }
         entries.extend(self.event.as_ref().map(event_entry));
-        for row in &self.work {
+        for row in &self.work_rows {
             add_work_row(row, &mut entries);
         }
-        for row in &self.dead {
+        for row in &self.dead_letters {
             self.add_dead_letter(row, &mut entries);
         }
-        entries.extend(self.runs.iter().map(schedule_run_entry));
+        entries.extend(self.schedule_runs.iter().map(schedule_run_entry));
         entries.extend(self.schedule.as_ref().map(schedule_entry));
         for receptor in &self.receptors {
             add_receptor(receptor, &mut entries);
@@ -109,10 +109,12 @@ impl MessageTrace {
             entries.push(TimelineEntry::new(time, "recovered", detail).with_id(id));
         }
 
-        let next = letter.next(self.recovery);
+        let next = letter.next_recovery(self.recovery_rules);
         if let NextRecovery::Service(at) = next {
             let time = at.unwrap_or(letter.dead_lettered_at);
-            entries.push(TimelineEntry::new(time, "due", letter.outlook(next, None)).with_id(id));
+            entries.push(
+                TimelineEntry::new(time, "due", letter.describe_outlook(next, None)).with_id(id),
+            );
         }
     }
 }
@@ -128,7 +130,7 @@ fn event_entry(event: &StoredEvent) -> TimelineEntry {
     };
     let body = if event.has_body {
         "body stored"
-    } else if event.ephemeral() {
+    } else if event.is_ephemeral() {
         "body deleted, which is normal for an ephemeral event"
     } else {
         "BODY MISSING"
@@ -139,7 +141,7 @@ fn event_entry(event: &StoredEvent) -> TimelineEntry {
 }
 
 fn dead_lettered_entry(letter: &DeadLetter) -> TimelineEntry {
-    let table = table_name(&letter.source_table);
+    let table = short_table_name(&letter.source_table);
     let source = match &letter.perspective_name {
         Some(perspective) => format!("{table} of {perspective}"),
         None => table,

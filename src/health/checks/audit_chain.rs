@@ -22,7 +22,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 };
 
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
-    let Some((head, records)) = audit::end(tx, TAIL_LENGTH).await? else {
+    let Some((head, records)) = audit::fetch_tail(tx, TAIL_LENGTH).await? else {
         return Ok(broken_reading(
             "the head of the audit chain is missing".to_owned(),
         ));
@@ -43,7 +43,7 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> 
         return Ok(intact_reading("the audit log is empty".to_owned()));
     }
 
-    let verdict = match audit::difference_at_end(tx, TAIL_LENGTH).await? {
+    let verdict = match audit::find_mismatch_in_tail(tx, TAIL_LENGTH).await? {
         Some(Some(difference)) => {
             return Ok(broken_reading(format!(
                 "entry {} doesn't match the data it records",
@@ -65,7 +65,9 @@ fn verify_records(
     records: &[AuditRecord],
 ) -> Result<AuditChain, (i64, AuditChainBreak)> {
     let mut chain = match records.first() {
-        Some(first) if last_trusted > 0 => AuditChain::after(last_trusted, &first.previous_hash),
+        Some(first) if last_trusted > 0 => {
+            AuditChain::resume_after(last_trusted, &first.previous_hash)
+        }
         _ => AuditChain::default(),
     };
     for record in records {

@@ -10,14 +10,14 @@ use crate::store::service::work_rows::overview;
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "backlog",
     measures: &[MeasureDefinition::count("backlog", "10000", "100000")],
-    prefetch: |tx, options| overview::states_queries(tx, options.min_attempts).into(),
+    prefetch: |tx, options| overview::count_queries(tx, options.min_attempts).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let states = cache.states(tx).await?;
     let count =
-        |state: WorkState| -> i64 { states.values().map(|counts| counts.rows(state)).sum() };
+        |state: WorkState| -> i64 { states.values().map(|counts| counts.count_in(state)).sum() };
     let waiting = count(WorkState::Waiting);
     let retrying = count(WorkState::Retrying);
     let scheduled = count(WorkState::Scheduled);
@@ -26,7 +26,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let backlog = waiting + retrying + scheduled;
     let advice = format!("{backlog} messages are waiting");
     Ok(
-        CheckReading::new([MeasuredValue::count(backlog)], message, "overview")
+        CheckReading::new([MeasuredValue::from_count(backlog)], message, "overview")
             .with_advice(advice, Some("watch")),
     )
 }

@@ -2,7 +2,7 @@
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
-use crate::domain::diagnosis::{LaneSurvey, ServiceCircumstances, SurveyScope, cause};
+use crate::domain::diagnosis::{LaneSurvey, ServiceCircumstances, SurveyScope, diagnose_row};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::ReadTx;
@@ -17,7 +17,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
         MeasureDefinition::count("stalled-streams", "0", "10"),
     ],
     prefetch: |tx, options| {
-        let mut queries = Vec::from(overview::states_queries(tx, options.min_attempts));
+        let mut queries = Vec::from(overview::count_queries(tx, options.min_attempts));
         queries.extend(streams::circumstances_queries(tx));
         queries.push(streams::large_tables_query());
         queries
@@ -31,30 +31,33 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let survey = blocked.survey();
     let streams = survey.streams;
 
-    let counts = [streams.all, streams.stuck];
-    let values = if survey.partial || streams.more {
+    let counts = [streams.total, streams.stuck];
+    let values = if survey.is_incomplete || streams.is_lower_bound {
         counts.map(MeasuredValue::at_least)
     } else {
-        counts.map(MeasuredValue::count)
+        counts.map(MeasuredValue::from_count)
     };
 
-    let mut message = survey.sentence(circumstances.standstill(), SurveyScope::All);
+    let mut message = survey.summary(circumstances.standstill_reason(), SurveyScope::All);
     if let Some(gap) = blocked.gaps.first() {
         message = format!("{message} ({gap})");
     }
 
     let command = match survey {
-        LaneSurvey { partial: true, .. } => "stream blocked --scan-limit 30s",
+        LaneSurvey {
+            is_incomplete: true,
+            ..
+        } => "stream blocked --scan-limit 30s",
         LaneSurvey { stalled: 1.., .. } => "stream blocked --stalled",
         _ => "stream blocked",
     };
     let reading = CheckReading::new(values, message, command);
-    if survey.lanes == 0 {
+    if survey.total == 0 {
         return Ok(reading);
     }
 
     let advice = match streams.stuck {
-        0 => counted(streams.all, "stream is waiting", "streams are waiting"),
+        0 => counted(streams.total, "stream is waiting", "streams are waiting"),
         stuck_count => {
             let summary = counted(stuck_count, "stream is stuck", "streams are stuck");
             match count_stuck_followers(blocked, &circumstances, survey.stalled) {
@@ -78,12 +81,12 @@ fn count_stuck_followers(
     let mut follower_count = 0;
     for lane in &blocked.lanes {
         if let Some(head) = lane.head.as_read()
-            && cause(head, circumstances).stalls()
+            && diagnose_row(head, circumstances).is_stalled()
         {
             head_count += 1;
             let blocks_followers = head.row.table != WorkTable::Inbox || head.row.is_unstored;
             if blocks_followers {
-                follower_count += lane.followers?;
+                follower_count += lane.follower_count?;
             }
         }
     }

@@ -19,14 +19,14 @@ const MAX_NAMED: usize = 10;
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let sagas = cache.sagas(tx).await?;
-    let total = sagas.failed.len();
+    let total = sagas.failed_compensations.len();
     let count = i64::try_from(total).unwrap_or(i64::MAX);
     let summary = counted(count, "compensation failed", "compensations failed");
-    let message = format!("{summary}{}", format_name_list(&sagas.failed));
+    let message = format!("{summary}{}", format_name_list(&sagas.failed_compensations));
 
-    let command = match sagas.failed.first() {
+    let command = match sagas.failed_compensations.first() {
         None => "saga list".to_owned(),
-        Some(_) if total > 1 && sagas.listed == total => {
+        Some(_) if total > 1 && sagas.listed_count == total => {
             "saga list --standing compensation-failed".to_owned()
         }
         // Ids are arbitrary text, and this command gets pasted into a shell.

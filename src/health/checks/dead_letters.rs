@@ -24,21 +24,21 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let mut command = "dlq list --status undecided".to_owned();
     let mut period_suffix = String::new();
     if let Some(within) = cache.options.new_within {
-        let within = duration::argument(within);
+        let within = duration::format_as_argument(within);
         command = format!("{command} --newer-than {within}");
         period_suffix = format!(" in the last {within}");
     }
 
     let totals = cache.dead_letters(tx).await?;
-    let count = totals.undecided();
+    let count = totals.undecided_count();
     let summary = counted(count, "undecided dead letter", "undecided dead letters");
     let reading = CheckReading::new(
-        [MeasuredValue::count(count)],
+        [MeasuredValue::from_count(count)],
         format!("{summary}{period_suffix}"),
         command,
     );
 
-    Ok(match totals.needing_decision() {
+    Ok(match totals.needs_decision_count() {
         0 => reading,
         count => {
             let advice = counted(

@@ -35,7 +35,7 @@ pub(super) const MAINTENANCE: HealthCheck =
     topic_check!(HealthTopic::Maintenance, warning: "0", critical: "");
 
 fn extent(options: &CheckOptions) -> CheckupExtent {
-    if options.named {
+    if options.requested_by_name {
         CheckupExtent::Whole
     } else {
         CheckupExtent::Quick
@@ -53,7 +53,7 @@ async fn run(
     cache: &mut ServiceCache,
     topic: HealthTopic,
 ) -> Result<CheckReading> {
-    let was_requested = cache.options.named;
+    let was_requested = cache.options.requested_by_name;
     let extent = extent(&cache.options);
     let circumstances = match cache.circumstances(tx).await {
         // The `instances` check already reports this error.
@@ -61,7 +61,7 @@ async fn run(
         circumstances => circumstances?,
     };
 
-    let Some(symptoms) = health::symptoms(tx, topic, extent, circumstances).await? else {
+    let Some(symptoms) = health::fetch_symptoms(tx, topic, extent, circumstances).await? else {
         if !was_requested {
             return Ok(CheckReading::omitted());
         }
@@ -74,16 +74,22 @@ async fn run(
     };
 
     Ok(match topic.diagnose(&symptoms, circumstances) {
-        Some(problem) => CheckReading::from_problem([MeasuredValue::count(problem.count)], problem),
+        Some(problem) => {
+            CheckReading::from_problem([MeasuredValue::from_count(problem.count)], problem)
+        }
         None if symptoms.partial => {
-            let all_clear = topic.all_clear();
+            let all_clear = topic.all_clear_message();
             let name = topic.name();
             let message = format!("{all_clear} in the rows searched (`check {name}` searches all)");
-            CheckReading::new([MeasuredValue::count(0)], message, format!("check {name}"))
+            CheckReading::new(
+                [MeasuredValue::from_count(0)],
+                message,
+                format!("check {name}"),
+            )
         }
         None if was_requested => CheckReading::new(
-            [MeasuredValue::count(0)],
-            topic.all_clear().to_owned(),
+            [MeasuredValue::from_count(0)],
+            topic.all_clear_message().to_owned(),
             "doctor",
         ),
         None => CheckReading::omitted(),

@@ -25,18 +25,18 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     // Sessions and advisory locks aren't replicated, so a standby only knows the instances with a
     // recent heartbeat.
-    if tx.capabilities().standby && gone > 0 {
+    if tx.capabilities().is_standby && gone > 0 {
         let values = [
             MeasuredValue::at_least(live),
             MeasuredValue::Unknown,
-            MeasuredValue::count(0),
+            MeasuredValue::from_count(0),
         ];
         let message = format!("{live} alive, {gone} unknown because this server is a standby");
         return Ok(CheckReading::new(values, message, "doctor"));
     }
 
-    if let Some(problem) = circumstances.all_instances_idle() {
-        let values = [live, gone, problem.count].map(MeasuredValue::count);
+    if let Some(problem) = circumstances.diagnose_idle_instances() {
+        let values = [live, gone, problem.count].map(MeasuredValue::from_count);
         return Ok(CheckReading::from_problem(values, problem));
     }
 
@@ -46,6 +46,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         message = format!("{message}; {note}");
     }
 
-    let reading = CheckReading::new([live, gone, 0].map(MeasuredValue::count), message, "doctor");
+    let reading = CheckReading::new(
+        [live, gone, 0].map(MeasuredValue::from_count),
+        message,
+        "doctor",
+    );
     Ok(reading.with_advice("no instance is running, so no messages are processed", None))
 }

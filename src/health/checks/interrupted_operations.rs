@@ -14,12 +14,12 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 };
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
-    let operations = checks::interrupted(tx).await?;
+    let operations = checks::list_interrupted(tx).await?;
     let count = i64::try_from(operations.len()).unwrap_or(i64::MAX);
-    let values = [MeasuredValue::count(count)];
+    let values = [MeasuredValue::from_count(count)];
     let Some(latest) = operations.first() else {
         // There are usually none, so only say so if this check was requested by name.
-        if !cache.options.named {
+        if !cache.options.requested_by_name {
             return Ok(CheckReading::omitted());
         }
         let message = "no interrupted operations".to_owned();

@@ -24,10 +24,10 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     tx.capabilities().require_findings()?;
-    let last_checks = findings::last_checks(tx).await?;
+    let last_checks = findings::fetch_last_checks(tx).await?;
 
     // Don't report UNKNOWN forever for a service that does not use invariants.
-    if last_checks.is_empty() && !cache.options.named {
+    if last_checks.is_empty() && !cache.options.requested_by_name {
         return Ok(CheckReading::omitted());
     }
 
@@ -51,14 +51,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     // An unchecked invariant may be violated too, so the count is then a lower bound.
     let open_findings = if coverage.is_complete() {
-        MeasuredValue::count(open_count)
+        MeasuredValue::from_count(open_count)
     } else {
         MeasuredValue::at_least(open_count)
     };
     let critical_findings = if coverage.misses_critical {
         MeasuredValue::at_least(critical_count)
     } else {
-        MeasuredValue::count(critical_count)
+        MeasuredValue::from_count(critical_count)
     };
     let values = [open_findings, critical_findings, coverage.age(now)];
     let message = format!(

@@ -26,7 +26,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 const COMMAND: &str = "saga stuck --source library";
 
 fn is_enabled(options: &CheckOptions) -> bool {
-    options.named || (options.for_people && options.library_sagas)
+    options.requested_by_name || (options.is_human_readable && options.include_library_sagas)
 }
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
@@ -35,7 +35,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         return Ok(CheckReading::omitted());
     }
 
-    if !options.library_sagas {
+    if !options.include_library_sagas {
         return Ok(CheckReading::new(
             [MeasuredValue::Unknown],
             "not checked, because library_sagas is off".to_owned(),
@@ -43,41 +43,44 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         ));
     }
 
-    let configured = options.definitions.get().map_or(&[][..], Vec::as_slice);
-    let timeout = if options.named {
+    let configured = options
+        .saga_definitions
+        .get()
+        .map_or(&[][..], Vec::as_slice);
+    let timeout = if options.requested_by_name {
         None
     } else {
         Some(library::QUICK_TIMEOUT)
     };
-    let discovered = library::definitions(tx, configured, timeout).await??;
-    if discovered.definitions.is_empty() && !options.named {
+    let discovered = library::discover_definitions(tx, configured, timeout).await??;
+    if discovered.definitions.is_empty() && !options.requested_by_name {
         return Ok(CheckReading::omitted());
     }
 
-    let sagas = SagaCounts::count(tx, &discovered.definitions).await?;
+    let sagas = SagaCounts::fetch(tx, &discovered.definitions).await?;
     let message = counted(
-        sagas.stuck,
+        sagas.stuck_count,
         "library saga is stuck",
         "library sagas are stuck",
     );
     let unreadable = match discovered.unreadable.first() {
-        Some(table) if options.named => Some(format!("this role can't read {table}")),
+        Some(table) if options.requested_by_name => Some(format!("this role can't read {table}")),
         _ => None,
     };
-    let reading = match sagas.unread.first().or(unreadable.as_ref()) {
+    let reading = match sagas.read_errors.first().or(unreadable.as_ref()) {
         Some(reason) => CheckReading::new(
-            [MeasuredValue::at_least(sagas.stuck)],
+            [MeasuredValue::at_least(sagas.stuck_count)],
             format!("at least {message} ({reason})"),
             COMMAND,
         ),
         None => CheckReading::new(
-            [MeasuredValue::count(sagas.stuck)],
+            [MeasuredValue::from_count(sagas.stuck_count)],
             message.clone(),
             COMMAND,
         ),
     };
 
-    Ok(if sagas.stuck == 0 {
+    Ok(if sagas.stuck_count == 0 {
         reading
     } else {
         reading.with_advice(message, None)

@@ -69,7 +69,7 @@ pub struct HealthCheck {
 impl HealthCheck {
     /// The part of a very large table that the check may read instead of the whole table. The
     /// check's numbers are then lower bounds.
-    pub fn part(&self) -> Option<TablePart> {
+    pub fn table_part(&self) -> Option<TablePart> {
         match self.name {
             "dead-letters" => Some(TablePart::DeadLetters),
             "oldest" | "poison" | "blocked-streams" | "backlog" => Some(TablePart::Outbox),
@@ -186,9 +186,9 @@ impl CheckReading {
 
 /// Reports a count of sagas, as a lower bound if some could not be read.
 fn saga_reading(sagas: &SagaCounts, count: i64, message: String, command: String) -> CheckReading {
-    match sagas.unread.first() {
-        _ if sagas.kinds == 0 => CheckReading::new(
-            [MeasuredValue::count(0)],
+    match sagas.read_errors.first() {
+        _ if sagas.definition_count == 0 => CheckReading::new(
+            [MeasuredValue::from_count(0)],
             "no sagas are configured".to_owned(),
             "config show",
         ),
@@ -197,6 +197,6 @@ fn saga_reading(sagas: &SagaCounts, count: i64, message: String, command: String
             format!("at least {message} ({reason})"),
             command,
         ),
-        None => CheckReading::new([MeasuredValue::count(count)], message, command),
+        None => CheckReading::new([MeasuredValue::from_count(count)], message, command),
     }
 }

@@ -1,7 +1,7 @@
 //! Checks the age of the oldest claimable row.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
-use crate::base::duration::{coarse, exact};
+use crate::base::duration::{format_coarse, format_exact};
 use crate::domain::check::MeasuredValue;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -11,7 +11,7 @@ use crate::store::service::work_rows::overview;
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "oldest",
     measures: &[MeasureDefinition::age("oldest", "300", "1800")],
-    prefetch: |tx, options| overview::states_queries(tx, options.min_attempts).into(),
+    prefetch: |tx, options| overview::count_queries(tx, options.min_attempts).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
@@ -40,11 +40,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         None => MeasuredValue::Known(0.0),
     };
     let message = match age {
-        Some(age) => format!("the oldest waiting {table} row is {} old", exact(age)),
+        Some(age) => format!(
+            "the oldest waiting {table} row is {} old",
+            format_exact(age)
+        ),
         None => format!("the oldest waiting {table} row is dated {waiting_since}"),
     };
 
-    let waited = age.map_or_else(|| "for an unknown time".to_owned(), coarse);
+    let waited = age.map_or_else(|| "for an unknown time".to_owned(), format_coarse);
     let queue = if table == WorkTable::Perspective {
         "projection"
     } else {

@@ -15,7 +15,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
     let now = tx.now();
-    let overdue = checks::parked_overdue(tx).await?;
+    let overdue = checks::count_parked_overdue(tx).await?;
 
     let mut message = counted(
         overdue.rows,
@@ -36,7 +36,7 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> 
         "parked messages are overdue",
     );
     Ok(
-        CheckReading::new([MeasuredValue::count(overdue.rows)], message, command)
+        CheckReading::new([MeasuredValue::from_count(overdue.rows)], message, command)
             .with_advice(advice, None),
     )
 }

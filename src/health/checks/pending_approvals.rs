@@ -18,7 +18,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
     let now = tx.now();
-    let approvals = checks::approvals(tx).await?;
+    let approvals = checks::count_approvals(tx).await?;
 
     let mut message = counted(
         approvals.waiting,
@@ -57,6 +57,6 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> 
         ),
     };
 
-    let values = [approvals.waiting, approvals.broken].map(MeasuredValue::count);
+    let values = [approvals.waiting, approvals.broken].map(MeasuredValue::from_count);
     Ok(CheckReading::new(values, message, command).with_advice(advice, None))
 }

@@ -10,7 +10,7 @@ use crate::store::service::work_rows::overview;
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "poison",
     measures: &[MeasureDefinition::count("poison", "0", "100")],
-    prefetch: |tx, options| overview::states_queries(tx, options.min_attempts).into(),
+    prefetch: |tx, options| overview::count_queries(tx, options.min_attempts).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
@@ -28,7 +28,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let advice = counted(count, "message keeps failing", "messages keep failing");
 
     Ok(
-        CheckReading::new([MeasuredValue::count(count)], message, command)
+        CheckReading::new([MeasuredValue::from_count(count)], message, command)
             .with_advice(advice, None),
     )
 }

@@ -18,14 +18,14 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 };
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
-    let runners = requests::runners(tx).await?;
-    if runners.seen_at.is_none() && !cache.options.named {
+    let runners = requests::fetch_runner_summary(tx).await?;
+    if runners.seen_at.is_none() && !cache.options.requested_by_name {
         return Ok(CheckReading::omitted());
     }
 
-    let message = runners.sentence(tx.now());
+    let message = runners.describe(tx.now());
     let reading = CheckReading::new(
-        [runners.alive, runners.waiting].map(MeasuredValue::count),
+        [runners.alive, runners.waiting].map(MeasuredValue::from_count),
         message.clone(),
         "doctor",
     );

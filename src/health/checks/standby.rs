@@ -14,17 +14,17 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
         MeasureDefinition::count("standby-paused", "0", ""),
     ],
     prefetch: |tx, _| visibility::standby_queries(tx),
-    run: |tx, cache| Box::pin(run(tx, cache.options.named)),
+    run: |tx, cache| Box::pin(run(tx, cache.options.requested_by_name)),
 };
 
 async fn run(tx: &mut ReadTx<'_>, was_requested: bool) -> Result<CheckReading> {
-    let Some(standby) = visibility::standby(tx).await? else {
+    let Some(standby) = visibility::fetch_standby_lag(tx).await? else {
         if !was_requested {
             return Ok(CheckReading::omitted());
         }
         let message = "this server is a primary".to_owned();
         return Ok(CheckReading::new(
-            [0, 0].map(MeasuredValue::count),
+            [0, 0].map(MeasuredValue::from_count),
             message,
             "doctor",
         ));
@@ -33,8 +33,8 @@ async fn run(tx: &mut ReadTx<'_>, was_requested: bool) -> Result<CheckReading> {
     let values = [
         standby
             .lag_seconds
-            .map_or(MeasuredValue::Unknown, MeasuredValue::count),
-        MeasuredValue::count(standby.paused.into()),
+            .map_or(MeasuredValue::Unknown, MeasuredValue::from_count),
+        MeasuredValue::from_count(standby.paused.into()),
     ];
     Ok(CheckReading::new(values, standby.to_string(), "doctor")
         .with_advice(standby.to_string(), None))

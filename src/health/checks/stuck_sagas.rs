@@ -13,18 +13,23 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 };
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
-    let includes_library_sagas = cache.options.library_sagas;
+    let includes_library_sagas = cache.options.include_library_sagas;
     let sagas = cache.sagas(tx).await?;
-    let message = counted(sagas.stuck, "saga is stuck", "sagas are stuck");
-    let reading = saga_reading(sagas, sagas.stuck, message.clone(), "saga stuck".to_owned());
-    if sagas.stuck == 0 {
+    let message = counted(sagas.stuck_count, "saga is stuck", "sagas are stuck");
+    let reading = saga_reading(
+        sagas,
+        sagas.stuck_count,
+        message.clone(),
+        "saga stuck".to_owned(),
+    );
+    if sagas.stuck_count == 0 {
         return Ok(reading);
     }
 
     // The library's sagas have their own check, so the list must leave them out to match this
     // count.
     let may_have_library_sagas =
-        includes_library_sagas && !library::read_models(tx).await?.is_empty();
+        includes_library_sagas && !library::list_read_models(tx).await?.is_empty();
     let command = may_have_library_sagas.then_some("saga stuck --source configured");
     Ok(reading.with_advice(message, command))
 }

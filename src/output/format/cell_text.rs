@@ -13,7 +13,7 @@ use crate::base::text::{escape_terminal, first_line};
 const BAR_WIDTH: usize = 24;
 
 /// Formats a list cell: only the first line, and without namespaces on a terminal.
-pub(super) fn abbreviated(column: &Column, cell: &Cell, layout: &Layout) -> String {
+pub(super) fn format_abbreviated(column: &Column, cell: &Cell, layout: &Layout) -> String {
     match cell {
         Cell::Text(text) if !layout.wide && !column.is_untruncated => {
             let line = escape_terminal(first_line(text));
@@ -25,12 +25,12 @@ pub(super) fn abbreviated(column: &Column, cell: &Cell, layout: &Layout) -> Stri
                 short_error(&line).to_owned()
             }
         }
-        _ => one_line(column, cell, layout),
+        _ => format_one_line(column, cell, layout),
     }
 }
 
 /// Formats a cell in full on a single line, with control characters escaped.
-pub(super) fn one_line(column: &Column, cell: &Cell, layout: &Layout) -> String {
+pub(super) fn format_one_line(column: &Column, cell: &Cell, layout: &Layout) -> String {
     match cell {
         Cell::None => "-".to_owned(),
         Cell::Text(text) => escape_terminal(text).into_owned(),
@@ -39,22 +39,24 @@ pub(super) fn one_line(column: &Column, cell: &Cell, layout: &Layout) -> String 
         Cell::Flag(false) => "no".to_owned(),
         Cell::Share(share) => format!("{:.1}%", share * 100.0),
         Cell::Bar(share) => render_bar(*share),
-        Cell::Span(span) => duration::exact(*span),
-        Cell::Time(time) if !column.is_future_time && !layout.absolute => time.ago(layout.now),
+        Cell::Span(span) => duration::format_exact(*span),
+        Cell::Time(time) if !column.is_future_time && !layout.absolute_times => {
+            time.ago(layout.now)
+        }
         Cell::Time(time) => format_time(*time, layout),
         Cell::Int(number) => number.to_string(),
         Cell::Id(id) => id.to_string(),
         Cell::Json(value) => escape_terminal(&value.to_string()).into_owned(),
         Cell::Raw(value) => escape_terminal(value.get()).into_owned(),
         Cell::TimedStatus(status) => format_status(*status, layout),
-        Cell::Rows(_) => escape_terminal(&json::plain(cell)).into_owned(),
+        Cell::Rows(_) => escape_terminal(&json::to_plain_text(cell)).into_owned(),
     }
 }
 
 fn format_time(time: Instant, layout: &Layout) -> String {
-    if !layout.absolute {
+    if !layout.absolute_times {
         time.relative_to(layout.now)
-    } else if layout.local {
+    } else if layout.local_times {
         time.rfc3339_local()
     } else if layout.format == Format::Markdown {
         time.rfc3339_seconds()

@@ -33,7 +33,7 @@ pub struct Column {
     /// Drawn in tables only (bars); machine formats leave it out.
     pub table_only: bool,
     /// Present only when a read covers several services.
-    pub per_service: bool,
+    pub is_per_service: bool,
     /// `-o ids` prints only rows that have one of these values. Empty means all rows.
     pub id_filter: &'static [&'static str],
     /// The fields of the nested rows, if this column's cells hold rows.
@@ -57,7 +57,7 @@ impl Column {
             is_type_name: false,
             is_future_time: false,
             table_only: false,
-            per_service: false,
+            is_per_service: false,
             id_filter: &[],
             nested: None,
             lookup: None,
@@ -98,7 +98,7 @@ impl Column {
     /// The column `service`, which appears only when a read covers several services.
     pub const fn service() -> Self {
         Self {
-            per_service: true,
+            is_per_service: true,
             ..Self::new("service", "schema of the service the row belongs to")
         }
     }

@@ -7,7 +7,7 @@ use super::column::Column;
 use super::json;
 use crate::base::amount::Amount;
 
-pub fn write_heading(out: &mut dyn Write, columns: &[Column], visible: &[usize]) -> io::Result<()> {
+pub fn write_header(out: &mut dyn Write, columns: &[Column], visible: &[usize]) -> io::Result<()> {
     let keys = visible.iter().map(|&index| columns[index].key.to_owned());
     write_line(out, keys)
 }
@@ -19,14 +19,18 @@ pub fn write_record(
     cells: &[Cell],
     exact: bool,
 ) -> io::Result<()> {
-    let to_text = if exact { json::plain } else { escape_formula };
+    let to_text = if exact {
+        json::to_plain_text
+    } else {
+        escape_formula
+    };
     write_line(out, visible.iter().map(|&index| to_text(&cells[index])))
 }
 
 /// Stops spreadsheets from running text as a formula. Anyone who can make a service fail could
 /// otherwise inject one that leaks the sheet.
 fn escape_formula(cell: &Cell) -> String {
-    let text = json::plain(cell);
+    let text = json::to_plain_text(cell);
     let looks_like_formula = text
         .trim_start_matches(|c: char| c.is_whitespace() || c.is_control())
         .starts_with(['=', '+', '-', '@']);
@@ -40,7 +44,7 @@ fn escape_formula(cell: &Cell) -> String {
 
 /// Writes the id on its own line, or nothing if the row has no id.
 pub fn write_id(out: &mut dyn Write, cell: &Cell) -> io::Result<()> {
-    let id = json::plain(cell);
+    let id = json::to_plain_text(cell);
     if id.is_empty() {
         return Ok(());
     }

@@ -103,12 +103,12 @@ impl Exposition {
         clippy::cast_precision_loss,
         reason = "counts of rows are far below 2^53"
     )]
-    pub fn count(&mut self, family: &'static str, labels: Labels<'_>, count: i64) {
+    pub fn add_count(&mut self, family: &'static str, labels: Labels<'_>, count: i64) {
         self.add(family, labels, count as f64);
     }
 
     /// Renders the metrics, omitting families without samples.
-    pub fn text(&self) -> String {
+    pub fn render(&self) -> String {
         let mut text: String = self
             .comments
             .iter()
@@ -162,11 +162,11 @@ mod tests {
     #[test]
     fn samples_are_grouped_by_family_and_labels_are_escaped() {
         let mut exposition = Exposition::new(FAMILIES);
-        exposition.count("c_total", &[], 3);
+        exposition.add_count("c_total", &[], 3);
         exposition.add("a", &[("type", "x\"\\\n"), ("table", "outbox")], 0.5);
-        exposition.count("a", &[("type", "é")], 12_000_000);
+        exposition.add_count("a", &[("type", "é")], 12_000_000);
         assert_eq!(
-            exposition.text(),
+            exposition.render(),
             "# HELP a all\\\\ of\\nit\n\
              # TYPE a gauge\n\
              a{type=\"x\\\"\\\\\\n\",table=\"outbox\"} 0.5\n\

@@ -45,7 +45,7 @@ pub fn total_width(widths: impl Iterator<Item = usize>) -> usize {
 ///
 /// Columns get space in order of priority. Ties go to sentences, which can be truncated, and then
 /// to the leftmost. If the required columns do not fit, the table overflows the terminal.
-pub fn fit(requests: &[WidthRequest], terminal_width: usize) -> Vec<Option<usize>> {
+pub fn assign_widths(requests: &[WidthRequest], terminal_width: usize) -> Vec<Option<usize>> {
     let mut order: Vec<usize> = (0..requests.len()).collect();
     order.sort_by_key(|&index| {
         let request = requests[index];
@@ -193,20 +193,23 @@ mod tests {
             request(14, 14, High),
         ];
         assert_eq!(
-            fit(&requests, 100),
+            assign_widths(&requests, 100),
             [Some(10), Some(36), Some(12), Some(20), Some(14)]
         );
         assert_eq!(
-            fit(&requests, 90),
+            assign_widths(&requests, 90),
             [Some(10), Some(36), None, Some(20), Some(14)]
         );
         assert_eq!(
-            fit(&requests, 70),
+            assign_widths(&requests, 70),
             [Some(10), Some(36), None, None, Some(14)]
         );
-        assert_eq!(fit(&requests, 30), [None, Some(36), None, None, None]);
         assert_eq!(
-            fit(&[request(36, 36, High), request(80, 24, High)], 40),
+            assign_widths(&requests, 30),
+            [None, Some(36), None, None, None]
+        );
+        assert_eq!(
+            assign_widths(&[request(36, 36, High), request(80, 24, High)], 40),
             [None, Some(40)]
         );
     }
@@ -218,9 +221,12 @@ mod tests {
             request(80, 24, ColumnPriority::High),
             request(30, 24, ColumnPriority::Low),
         ];
-        assert_eq!(fit(&requests, 100), [Some(36), Some(30), Some(30)]);
-        assert_eq!(fit(&requests, 88), [Some(36), Some(24), Some(24)]);
-        assert_eq!(fit(&requests, 80), [Some(36), Some(42), None]);
+        assert_eq!(
+            assign_widths(&requests, 100),
+            [Some(36), Some(30), Some(30)]
+        );
+        assert_eq!(assign_widths(&requests, 88), [Some(36), Some(24), Some(24)]);
+        assert_eq!(assign_widths(&requests, 80), [Some(36), Some(42), None]);
     }
 
     #[test]

@@ -67,7 +67,7 @@ impl Serialize for NestedRows {
 }
 
 /// Formats one cell without JSON string quotes. A missing value is empty.
-pub fn plain(cell: &Cell) -> String {
+pub fn to_plain_text(cell: &Cell) -> String {
     match cell {
         Cell::None => String::new(),
         Cell::Text(text) => text.clone(),

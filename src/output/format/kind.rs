@@ -84,14 +84,17 @@ pub struct ReportOutline {
 }
 
 impl ReportOutline {
-    pub(crate) fn position(&self, key: &str) -> Option<usize> {
+    pub(crate) fn column_index(&self, key: &str) -> Option<usize> {
         self.columns.iter().position(|column| column.key == key)
     }
 
     /// Whether `-o ids` prints the id of a row with these cells.
     pub(super) fn passes_id_filter(&self, cells: &[Cell]) -> bool {
         self.columns.iter().zip(cells).all(|(column, cell)| {
-            column.id_filter.is_empty() || column.id_filter.contains(&json::plain(cell).as_str())
+            column.id_filter.is_empty()
+                || column
+                    .id_filter
+                    .contains(&json::to_plain_text(cell).as_str())
         })
     }
 }

@@ -35,25 +35,25 @@ pub struct Layout {
     /// Show wide-only columns, untruncated text and absolute times in tables.
     pub wide: bool,
     /// Write CSV text verbatim, even if a spreadsheet would run it as a formula.
-    pub exact: bool,
+    pub exact_csv: bool,
     /// The width that tables must fit. `None` without a terminal, or with `--wide`.
     pub width: Option<usize>,
     /// The number of lines of the terminal, if there is one.
     pub height: Option<usize>,
     /// Show absolute times in tables.
-    pub absolute: bool,
+    pub absolute_times: bool,
     pub colour: bool,
     /// Show absolute times in local time rather than UTC (tables only).
-    pub local: bool,
+    pub local_times: bool,
     /// Whether the read covers several services.
-    pub several_services: bool,
+    pub has_several_services: bool,
     /// The current time, for relative times such as `5m ago`.
     pub now: Instant,
 }
 
 impl Layout {
     /// Whether the format is the human-readable table.
-    pub fn is_for_people(&self) -> bool {
+    pub fn is_human_readable(&self) -> bool {
         self.format == Format::Table
     }
 
@@ -91,7 +91,7 @@ impl Layout {
             Some(keys) => keys
                 .iter()
                 .map(|key| {
-                    kind.position(key)
+                    kind.column_index(key)
                         .ok_or_else(|| unknown_column_error(key, kind))
                 })
                 .collect(),
@@ -102,7 +102,7 @@ impl Layout {
     }
 
     fn is_shown_by_default(&self, column: &Column) -> bool {
-        if column.per_service && !self.several_services {
+        if column.is_per_service && !self.has_several_services {
             return false;
         }
         match self.format {
@@ -139,7 +139,7 @@ impl ColumnSelection {
     }
 
     /// Computes one cell for each column of `kind`. The cells of unused columns are left empty.
-    pub(super) fn cells<R>(&self, kind: &ReportKind<R>, row: &R) -> Vec<Cell> {
+    pub(super) fn compute_cells<R>(&self, kind: &ReportKind<R>, row: &R) -> Vec<Cell> {
         kind.columns
             .iter()
             .zip(&self.used)

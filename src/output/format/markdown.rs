@@ -2,13 +2,13 @@
 //! links, markup or mentions.
 
 use super::cell::{Cell, NestedRows};
-use super::cell_text::{abbreviated, one_line};
+use super::cell_text::{format_abbreviated, format_one_line};
 use super::column::Column;
 use super::kind::{ReportOutline, ReportShape};
 use super::layout::Layout;
 use super::table::{empty_message, nested_columns, record_columns};
 use crate::base::text::{escape_lines, escape_terminal};
-use crate::invocation::suggest::program;
+use crate::invocation::suggest::program_name;
 
 /// Escapes one line of text. Backticks mark code, as in whizbang's own messages.
 pub fn text(line: &str) -> String {
@@ -129,7 +129,7 @@ fn render_table_row(cells: &[impl AsRef<str>]) -> String {
     format!("| {} |\n", cells.join(" | "))
 }
 
-pub(super) fn report(
+pub(super) fn render_report(
     kind: &ReportOutline,
     visible: &[usize],
     rows: &[Vec<Cell>],
@@ -137,7 +137,7 @@ pub(super) fn report(
 ) -> String {
     // Markdown is read later, when a relative time such as "5m ago" would be wrong.
     let layout = &Layout {
-        absolute: true,
+        absolute_times: true,
         width: None,
         ..layout.clone()
     };
@@ -183,7 +183,7 @@ fn render_list(
             .map(|&index| {
                 render_cell(
                     &row[index],
-                    &abbreviated(&columns[index], &row[index], layout),
+                    &format_abbreviated(&columns[index], &row[index], layout),
                 )
             })
             .collect()
@@ -200,7 +200,7 @@ fn render_cell(cell: &Cell, line: &str) -> String {
     match cell {
         Cell::None => String::new(),
         Cell::Id(_) | Cell::Json(_) | Cell::Raw(_) | Cell::Rows(_) => code(line),
-        _ if line.starts_with(&format!("{} ", program())) => code(line),
+        _ if line.starts_with(&format!("{} ", program_name())) => code(line),
         _ => text(line),
     }
 }
@@ -230,7 +230,7 @@ fn render_record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &L
             }
             Cell::Text(lines) if lines.contains('\n') => sections += &block(&label, "", lines),
             _ => {
-                let value = render_cell(cell, &one_line(&columns[index], cell, layout));
+                let value = render_cell(cell, &format_one_line(&columns[index], cell, layout));
                 if label.is_empty() {
                     headline += &format!("### {}\n\n", value.trim());
                 } else {

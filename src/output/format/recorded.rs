@@ -135,7 +135,7 @@ impl RecordedReport {
 
     pub fn write(self, mut writer: ReportWriter<'_>) -> io::Result<()> {
         for row in self.rows {
-            writer.cells(row)?;
+            writer.write_cells(row)?;
         }
         writer.finish(self.page.as_ref(), &self.summary)
     }

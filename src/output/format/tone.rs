@@ -69,7 +69,7 @@ impl Tone {
 
     /// Colours a table cell through its style, because escape codes in the text would break the
     /// table's width calculation.
-    pub fn cell(self, text: String) -> comfy_table::Cell {
+    pub fn paint_cell(self, text: String) -> comfy_table::Cell {
         let cell = comfy_table::Cell::new(text);
         match self {
             Self::Urgent => cell.fg(Color::DarkRed),

@@ -24,7 +24,7 @@ pub struct PageInfo {
     pub next: Option<String>,
 }
 
-/// Writes one report. Call [`row`](Self::row) for each row, then [`finish`](Self::finish).
+/// Writes one report. Call [`write_row`](Self::write_row) for each row, then [`finish`](Self::finish).
 pub struct ReportWriter<'a> {
     out: &'a mut dyn Write,
     selection: ColumnSelection,
@@ -50,7 +50,7 @@ impl<'a> ReportWriter<'a> {
 
     /// Keeps the report in `slot` instead of writing it.
     #[must_use]
-    pub fn recording(self, slot: &'a mut Option<RecordedReport>) -> Self {
+    pub fn record_into(self, slot: &'a mut Option<RecordedReport>) -> Self {
         let recorded = slot.insert(RecordedReport::new(self.selection.outline.clone()));
         Self {
             recorded: Some(recorded),
@@ -66,16 +66,16 @@ impl<'a> ReportWriter<'a> {
         }
     }
 
-    pub fn count(&self) -> u64 {
+    pub fn row_count(&self) -> u64 {
         self.row_count
     }
 
-    pub fn row<R>(&mut self, kind: &ReportKind<R>, row: &R) -> io::Result<()> {
-        self.cells(self.selection.cells(kind, row))
+    pub fn write_row<R>(&mut self, kind: &ReportKind<R>, row: &R) -> io::Result<()> {
+        self.write_cells(self.selection.compute_cells(kind, row))
     }
 
     /// Writes a row that is given as one cell for each column.
-    pub fn cells(&mut self, cells: Vec<Cell>) -> io::Result<()> {
+    pub fn write_cells(&mut self, cells: Vec<Cell>) -> io::Result<()> {
         debug_assert_eq!(
             cells.len(),
             self.selection.outline.columns.len(),
@@ -113,12 +113,12 @@ impl<'a> ReportWriter<'a> {
                     self.out,
                     &self.selection.visible,
                     &cells,
-                    self.layout.exact,
+                    self.layout.exact_csv,
                 )?;
             }
             Format::Ids => {
                 let outline = &self.selection.outline;
-                if let Some(index) = outline.position(outline.id)
+                if let Some(index) = outline.column_index(outline.id)
                     && outline.passes_id_filter(&cells)
                 {
                     delimited::write_id(self.out, &cells[index])?;
@@ -172,7 +172,7 @@ impl<'a> ReportWriter<'a> {
         let ColumnSelection {
             outline, visible, ..
         } = &self.selection;
-        let text = markdown::report(outline, visible, &self.buffered_rows, &self.layout);
+        let text = markdown::render_report(outline, visible, &self.buffered_rows, &self.layout);
         self.out.write_all(text.as_bytes())?;
 
         if page.is_some_and(|page| page.next.is_some()) {
@@ -194,7 +194,7 @@ impl<'a> ReportWriter<'a> {
     }
 
     fn write_csv_header(&mut self) -> io::Result<()> {
-        delimited::write_heading(
+        delimited::write_header(
             self.out,
             &self.selection.outline.columns,
             &self.selection.visible,

@@ -110,42 +110,42 @@ impl Console {
     }
 
     /// Whether both standard input and standard output are terminals.
-    pub fn on_terminal(&self) -> bool {
+    pub fn is_on_terminal(&self) -> bool {
         self.stdin_is_terminal && self.stdout_is_terminal
     }
 
     /// Shows progress until the result is dropped. Nothing is drawn unless standard error is a
     /// terminal.
-    pub fn progress(&mut self, label: &str, total: Option<u64>) -> ProgressIndicator {
+    pub fn start_progress(&mut self, label: &str, total: Option<u64>) -> ProgressIndicator {
         let progress = ProgressIndicator::new(label, total, self.stderr_is_terminal && !self.quiet);
         self.progress_bar = progress.bar();
         progress
     }
 
     /// Begins a report on standard output.
-    pub fn report<R>(&mut self, kind: &ReportKind<R>) -> Result<ReportWriter<'_>> {
+    pub fn begin_report<R>(&mut self, kind: &ReportKind<R>) -> Result<ReportWriter<'_>> {
         self.writer(kind.outline())
     }
 
     fn writer(&mut self, outline: ReportOutline) -> Result<ReportWriter<'_>> {
         let selection = self.layout.select_outline_columns(outline)?;
         let layout = self.layout.clone();
-        let out: &mut dyn Write = if layout.is_for_people() {
-            self.stdout.styled()
+        let out: &mut dyn Write = if layout.is_human_readable() {
+            self.stdout.unescaped()
         } else {
             &mut self.stdout
         };
         let writer = ReportWriter::new(out, selection, layout);
 
         Ok(match &mut self.transcript {
-            Some(transcript) => writer.recording(&mut transcript.report),
+            Some(transcript) => writer.record_into(&mut transcript.report),
             None => writer,
         })
     }
 
     pub fn emit_recorded(&mut self, report: RecordedReport) -> Result<()> {
         let writer = self.writer(report.outline.clone())?;
-        report.write(writer).map_err(output_failure)
+        report.write(writer).map_err(output_error)
     }
 
     /// Tells the user how to get the next page, if there is one. A recording console prints
@@ -171,7 +171,7 @@ impl Console {
     }
 
     /// Reports that `--limit` omitted `count` groups from a report that is not paginated.
-    pub fn mention_more_groups(&mut self, count: impl Display) {
+    pub fn note_omitted_groups(&mut self, count: impl Display) {
         let kind = if self.layout.format == Format::Ids {
             RemarkKind::Warning
         } else {
@@ -192,11 +192,11 @@ impl Console {
         page: Option<&PageInfo>,
         summary: &Summary,
     ) -> Result<()> {
-        let mut writer = self.report(kind)?;
+        let mut writer = self.begin_report(kind)?;
         for row in rows {
-            writer.row(kind, row).map_err(output_failure)?;
+            writer.write_row(kind, row).map_err(output_error)?;
         }
-        writer.finish(page, summary).map_err(output_failure)
+        writer.finish(page, summary).map_err(output_error)
     }
 
     /// Prints text other than a report, such as SQL or completions, on standard output.
@@ -207,8 +207,8 @@ impl Console {
 
         self.stdout
             .write_all(text.as_bytes())
-            .map_err(output_failure)?;
-        self.stdout.flush().map_err(output_failure)
+            .map_err(output_error)?;
+        self.stdout.flush().map_err(output_error)
     }
 
     /// Prints styled text without escaping it. Use this only for whizbang's own text.
@@ -216,7 +216,7 @@ impl Console {
         if let Some(transcript) = &mut self.transcript {
             transcript.text.push_str(text);
         }
-        self.stdout.write_styled(text).map_err(output_failure)
+        self.stdout.write_styled(text).map_err(output_error)
     }
 
     /// Prints a note on standard error, unless `--quiet` is set.
@@ -277,7 +277,7 @@ impl Console {
     /// Prints an error with its causes and hints.
     pub fn error(&mut self, error: &Error) {
         let error_style = AnsiColor::Red.on_default().bold();
-        self.write_message(error_style, "error: ", &error.with_causes());
+        self.write_message(error_style, "error: ", &error.message_with_causes());
 
         let mut hints = error.hints().to_vec();
         if error.status() == ExitStatus::Bug {
@@ -326,7 +326,7 @@ impl Console {
 }
 
 /// Wraps a failed write to standard output. See also [`is_closed_pipe`].
-pub fn output_failure(error: io::Error) -> Error {
+pub fn output_error(error: io::Error) -> Error {
     Error::new(ExitStatus::Output, "could not write the output").because(error)
 }
 

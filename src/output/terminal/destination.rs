@@ -51,7 +51,7 @@ impl AtomicFile {
     /// Makes the file world-readable regardless of the umask, for a collector that runs as another
     /// user.
     #[cfg(unix)]
-    pub fn readable_by_all(&mut self) -> Result<()> {
+    pub fn make_world_readable(&mut self) -> Result<()> {
         self.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o644))
     }
 

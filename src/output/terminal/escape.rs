@@ -22,7 +22,7 @@ impl<W: Write> EscapingWriter<W> {
     }
 
     /// Bypasses escaping for tables, which escape their cells before adding colours.
-    pub(super) fn styled(&mut self) -> &mut W {
+    pub(super) fn unescaped(&mut self) -> &mut W {
         &mut self.out
     }
 

@@ -10,13 +10,13 @@ mod screen;
 mod streams;
 mod transcript;
 
-pub use console::{Console, is_closed_pipe, output_failure};
+pub use console::{Console, is_closed_pipe, output_error};
 pub use destination::AtomicFile;
 pub use editor::EditorDraft;
 pub use progress::ProgressIndicator;
 pub use prompt::{
-    DISCARD_TYPEAHEAD, choose, confirm, confirm_or, declined, is_declined, prompt_line,
-    type_to_confirm, wait_for_enter,
+    DISCARD_TYPEAHEAD, choose, confirm, confirm_with_default, declined_error, is_declined,
+    prompt_line, type_to_confirm, wait_for_enter,
 };
 pub use screen::FullScreen;
 pub use streams::StandardStreams;

@@ -39,11 +39,11 @@ impl ProgressIndicator {
         self.bar.reset();
     }
 
-    pub fn set(&self, count: u64) {
+    pub fn set_position(&self, count: u64) {
         self.bar.set_position(count);
     }
 
-    pub fn add(&self, count: u64) {
+    pub fn advance(&self, count: u64) {
         self.bar.inc(count);
     }
 

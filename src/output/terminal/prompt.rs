@@ -18,11 +18,11 @@ pub const DISCARD_TYPEAHEAD: &str = "WHIZBANG_DISCARD_TYPEAHEAD";
 
 /// Asks a yes-or-no question that defaults to no.
 pub fn confirm(question: &str) -> Result<bool> {
-    confirm_or(question, false)
+    confirm_with_default(question, false)
 }
 
 /// Asks a yes-or-no question with the given default answer.
-pub fn confirm_or(question: &str, default: bool) -> Result<bool> {
+pub fn confirm_with_default(question: &str, default: bool) -> Result<bool> {
     let question = print_all_but_last_line(question).map_err(prompt_error)?;
     Confirm::new()
         .with_prompt(question)
@@ -46,7 +46,7 @@ pub fn choose(question: &str, items: &[String]) -> Result<usize> {
 
     // The menu hides the cursor, and doesn't restore it after Ctrl-C.
     let _ = Term::stderr().show_cursor();
-    chosen.map_err(prompt_error)?.ok_or_else(declined)
+    chosen.map_err(prompt_error)?.ok_or_else(declined_error)
 }
 
 fn terminal_width() -> usize {
@@ -128,7 +128,7 @@ fn prompt_error(error: dialoguer::Error) -> Error {
 const DECLINED_MESSAGE: &str = "declined; nothing was changed";
 
 /// The error for a question that was answered with no.
-pub fn declined() -> Error {
+pub fn declined_error() -> Error {
     Error::new(ExitStatus::Declined, DECLINED_MESSAGE)
 }
 

@@ -87,8 +87,8 @@ impl FullScreen {
     }
 
     /// Waits for the next key press. Returns `None` for other events, such as a resize.
-    pub async fn key(&mut self) -> Result<Option<KeyEvent>> {
-        self.keyboard.key().await
+    pub async fn next_key(&mut self) -> Result<Option<KeyEvent>> {
+        self.keyboard.next_key().await
     }
 
     /// Waits for Enter, Esc, `q` or Ctrl-C on the normal screen, so that the user can read what a
@@ -99,7 +99,7 @@ impl FullScreen {
             .and_then(|()| io::stdout().flush())
             .map_err(terminal_error)?;
 
-        while !keyboard.key().await?.is_some_and(ends_pause) {}
+        while !keyboard.next_key().await?.is_some_and(ends_pause) {}
 
         execute!(
             io::stdout(),
@@ -144,7 +144,7 @@ impl Keyboard {
         })
     }
 
-    async fn key(&mut self) -> Result<Option<KeyEvent>> {
+    async fn next_key(&mut self) -> Result<Option<KeyEvent>> {
         match self.events.next().await {
             Some(Ok(Event::Key(key))) if key.kind != KeyEventKind::Release => Ok(Some(key)),
             Some(Ok(_)) => Ok(None),

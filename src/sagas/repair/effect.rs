@@ -1,7 +1,7 @@
 //! Runs the effect of a repair: either a SQL statement that commits together with its record, or a
 //! command that receives the repair's key.
 
-use crate::domain::saga::call::{REPAIR_KEY, SagaCall, SagaCallee, VERSION, arguments};
+use crate::domain::saga::call::{REPAIR_KEY, SagaCall, SagaCallee, VERSION, expand_arguments};
 use crate::domain::saga::repair::RepairEffect;
 use crate::error::{ExitStatus, Result};
 use crate::sagas::process::{self, Termination};
@@ -26,9 +26,17 @@ pub async fn apply(
                 ExitStatus::Unavailable => Err(error),
                 // Only the statement's own failure is specific to this saga. Other errors would
                 // block any repair.
-                ExitStatus::Failed if is_sql => Ok(Ok(RepairEffect::Failed(error.with_causes()))),
-                ExitStatus::Conflict => Ok(Err(RepairRefusal::new("moved", error.with_causes()))),
-                _ => Ok(Err(RepairRefusal::new("not-possible", error.with_causes()))),
+                ExitStatus::Failed if is_sql => {
+                    Ok(Ok(RepairEffect::Failed(error.message_with_causes())))
+                }
+                ExitStatus::Conflict => Ok(Err(RepairRefusal::new(
+                    "moved",
+                    error.message_with_causes(),
+                ))),
+                _ => Ok(Err(RepairRefusal::new(
+                    "not-possible",
+                    error.message_with_causes(),
+                ))),
             };
         }
     }
@@ -40,13 +48,13 @@ pub async fn apply(
     let key = attempt.key.id().to_string();
     let version = attempt.saga.version.as_deref().unwrap_or_default();
     let placeholders = [(REPAIR_KEY, key.as_str()), (VERSION, version)];
-    let command = match arguments(command, &attempt.key.saga_id, &placeholders) {
+    let command = match expand_arguments(command, &attempt.key.saga_id, &placeholders) {
         Ok(command) => command,
         Err(error) => return Ok(Err(RepairRefusal::new("not-possible", error.to_string()))),
     };
 
     let result = process::run(&command, call.timeout, &context.env).await;
-    let failure = result.why().unwrap_or_default();
+    let failure = result.describe_failure().unwrap_or_default();
 
     Ok(match result.termination {
         Termination::NotStarted => Err(RepairRefusal::new("not-possible", failure)),

@@ -15,7 +15,7 @@ use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::park::{ParkVerb, ResetFlag};
 use crate::changes::verbs::work_rows::promote::{PromoteOptions, PromoteVerb};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
-use crate::changes::{Verb, as_part};
+use crate::changes::{Verb, apply_as_part};
 use crate::domain::change::ChangeAction;
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::saga::{Saga, SagaDefinition};
@@ -61,9 +61,9 @@ pub async fn find_pending(
         return refused("messages-unknown", reason);
     };
 
-    let search = messages::for_saga(tx, queries, saga, messages::SagaItemScope::All).await?;
+    let search = messages::fetch_for_saga(tx, queries, saga, messages::SagaItemScope::All).await?;
     if !search.is_complete {
-        let left_out = search.left_out.first().cloned().unwrap_or_default();
+        let left_out = search.omissions.first().cloned().unwrap_or_default();
         return refused(
             "messages-unknown",
             format!("can't hold all of its messages; the search skipped {left_out}"),
@@ -71,7 +71,7 @@ pub async fn find_pending(
     }
 
     let now = tx.now();
-    let recovery = tx.capabilities().recovery();
+    let recovery = tx.capabilities().recovery_rules();
     let mut pending = PendingSagaMessages::default();
     for entry in search.entries {
         match entry.content {
@@ -94,8 +94,8 @@ pub async fn find_pending(
         }
     }
 
-    if tx.capabilities().dead_letters() {
-        let generation = promotion::generation(tx).await?;
+    if tx.capabilities().has_dead_letters() {
+        let generation = promotion::find_generation(tx).await?;
         pending.generation = Some(generation.unwrap_or_else(|| "unknown".to_owned()));
     }
 
@@ -107,13 +107,13 @@ fn advances_saga(row: &WorkRow) -> bool {
     row.table != WorkTable::Perspective
         && row.processed_at.is_none()
         && !row.is_parked()
-        && !row.state_missing
+        && !row.is_state_missing
 }
 
 /// Whether the service may requeue a dead letter automatically.
 fn may_be_requeued(letter: &DeadLetter, recovery: RecoveryRules) -> bool {
     let source = SourceTable::from_wh_name(&letter.source_table);
-    source != Some(SourceTable::Perspective) && letter.next(recovery).may_be_recovered()
+    source != Some(SourceTable::Perspective) && letter.next_recovery(recovery).may_be_recovered()
 }
 
 /// The operations that hold the messages of a saga, the last one first.
@@ -130,10 +130,10 @@ struct HoldOperation {
 }
 
 /// Loads the messages that an earlier attempt, recorded as `operation`, still holds.
-pub async fn held_by(context: &mut Context<'_>, operation: Uuid) -> Result<HeldSagaMessages> {
+pub async fn load_held(context: &mut Context<'_>, operation: Uuid) -> Result<HeldSagaMessages> {
     let recorded = context
         .store
-        .read(async |tx| repairs::held_by(tx, operation).await)
+        .read(async |tx| repairs::list_holds(tx, operation).await)
         .await?;
 
     let mut held = HeldSagaMessages::default();
@@ -181,7 +181,7 @@ impl HeldSagaMessages {
             return Ok(());
         }
 
-        let result = as_part(context, verb, ids.to_vec(), parent).await?;
+        let result = apply_as_part(context, verb, ids.to_vec(), parent).await?;
         let hold = HoldOperation {
             operation: result.operation_id,
             action: verb.action(),
@@ -207,7 +207,9 @@ impl HeldSagaMessages {
                         checks_earlier_letters: false,
                         ..settings
                     });
-                    as_part(context, &release, ids, parent).await.map(drop)
+                    apply_as_part(context, &release, ids, parent)
+                        .await
+                        .map(drop)
                 }
                 None => Err(Error::bug(format!("'{}' cannot be undone", action.name()))),
             };
@@ -215,7 +217,7 @@ impl HeldSagaMessages {
             if let Err(error) = released {
                 context.console.warn(&format!(
                     "the saga's messages are still held ({}); run {} to release them",
-                    error.with_causes(),
+                    error.message_with_causes(),
                     command!("undo {operation}")
                 ));
             }
@@ -224,7 +226,7 @@ impl HeldSagaMessages {
 }
 
 /// Holds the pending messages. Even after a partial failure, `held` lists those that were held.
-pub async fn hold(
+pub async fn hold_pending(
     context: &mut Context<'_>,
     pending: &PendingSagaMessages,
     held: &mut HeldSagaMessages,
@@ -242,7 +244,10 @@ pub async fn hold(
         Ok(()) => Ok(None),
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
         Err(error) => {
-            let reason = format!("its messages could not be held: {}", error.with_causes());
+            let reason = format!(
+                "its messages could not be held: {}",
+                error.message_with_causes()
+            );
             Ok(Some(RepairRefusal::new("not-held", reason)))
         }
     }

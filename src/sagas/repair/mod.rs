@@ -13,8 +13,8 @@ mod task;
 use uuid::Uuid;
 
 use self::hold::{HeldSagaMessages, PendingSagaMessages};
-pub use self::record::{RepairOptions, no_unique_saga, status};
-use self::record::{outcome, request};
+pub use self::record::{RepairOptions, exit_status, no_unique_saga_error};
+use self::record::{build_operation_spec, build_outcome};
 pub use self::task::{RepairInitiator, RepairTask};
 use super::probe::Prober;
 use crate::base::instant::Instant;
@@ -51,10 +51,10 @@ pub struct RepairReport {
 /// The state at the end of an attempt.
 #[derive(Default)]
 struct AttemptResult {
-    judged: Option<RepairResult>,
+    judgement: Option<RepairResult>,
     refusal: Option<RepairRefusal>,
     /// The operation of the latest attempt, if any.
-    tried: Option<Uuid>,
+    operation_id: Option<Uuid>,
     /// The participants' answers before the effect.
     before: Vec<ParticipantAnswer>,
     /// The participants' answers after the effect.
@@ -82,9 +82,9 @@ impl AttemptResult {
 
     /// Returns the state of the repair, or `None` if it was not started.
     fn state(&self) -> Option<RepairState> {
-        if let Some(judged) = &self.judged {
+        if let Some(judged) = &self.judgement {
             Some(judged.state)
-        } else if self.refusal.is_some() && self.tried.is_some() {
+        } else if self.refusal.is_some() && self.operation_id.is_some() {
             Some(RepairState::Refused)
         } else {
             None
@@ -101,9 +101,9 @@ pub async fn run(
     prober: &mut Prober,
 ) -> Result<RepairReport> {
     let key = fetch_repair_key(context, task).await?;
-    let spec = request(context, task, &key, action_reason)?;
+    let spec = build_operation_spec(context, task, &key, action_reason)?;
     let lock = lock_saga(context, &key).await?;
-    context.store.begin_operation(&spec).await?;
+    context.store.begin_parent_operation(&spec).await?;
 
     let attempt_context = AttemptContext {
         key: &key,
@@ -116,9 +116,10 @@ pub async fn run(
             match attempt_repair(context, task, attempt_context, prober).await {
                 Ok(attempted) => attempted,
                 Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
-                Err(error) => {
-                    AttemptResult::refused(RepairRefusal::new("failed", error.with_causes()))
-                }
+                Err(error) => AttemptResult::refused(RepairRefusal::new(
+                    "failed",
+                    error.message_with_causes(),
+                )),
             }
         }
         LockAttempt::Taken(_) => {
@@ -158,11 +159,11 @@ pub async fn run_planned(
     };
 
     if let Some(refusal) = &attempted.refusal
-        && attempted.tried.is_none()
+        && attempted.operation_id.is_none()
     {
         return Err(Error::conflict(format!(
             "nothing was changed: {}",
-            refusal.why
+            refusal.reason
         )));
     }
     record_result(context, task, attempt_context, &attempted).await
@@ -193,8 +194,8 @@ async fn record_result(
     attempted: &AttemptResult,
 ) -> Result<RepairReport> {
     let AttemptContext { key, spec, .. } = attempt_context;
-    let outcome = outcome(task, key, attempted);
-    let result = attempted.judged.as_ref().zip(attempted.tried);
+    let outcome = build_outcome(task, key, attempted);
+    let result = attempted.judgement.as_ref().zip(attempted.operation_id);
     let attribution = changes::engine::bulk::attribution(spec);
     let was_planned = attempt_context.planned.is_some();
 
@@ -238,8 +239,8 @@ async fn attempt_repair(
         .store
         .read(async |tx| {
             let environment = spec.actor.environment.as_deref();
-            let needs_approval = approvals::needed(tx, spec.action, environment).await?;
-            let recorded = repairs::for_sagas(tx, &key.saga, Some(&ids)).await?;
+            let needs_approval = approvals::is_required(tx, spec.action, environment).await?;
+            let recorded = repairs::fetch_for_sagas(tx, &key.saga, Some(&ids)).await?;
             Ok((recorded, needs_approval))
         })
         .await?;
@@ -260,7 +261,7 @@ async fn attempt_repair(
 
     let mut attempted = match task.check_earlier_repairs(&recorded, key.id()) {
         Err(refusal) => AttemptResult::refused(refusal),
-        Ok(Some(earlier)) if earlier.next() != NextRepairStep::Make && !task.again() => {
+        Ok(Some(earlier)) if earlier.next_step() != NextRepairStep::Retry && !task.is_repeat() => {
             return verify_earlier_attempt(context, task, earlier, prober).await;
         }
         Ok(earlier) => {
@@ -269,13 +270,16 @@ async fn attempt_repair(
     };
 
     match &mut attempted.refusal {
-        Some(refusal) if attempted.tried.is_some() || was_interrupted => {
-            if attempted.tried.is_none() {
-                refusal.why = format!("{INTERRUPTED_REASON}, and can't run now: {}", refusal.why);
+        Some(refusal) if attempted.operation_id.is_some() || was_interrupted => {
+            if attempted.operation_id.is_none() {
+                refusal.reason = format!(
+                    "{INTERRUPTED_REASON}, and can't run now: {}",
+                    refusal.reason
+                );
             }
             let earlier = recorded.iter().find(|repair| repair.key == key.id());
             let state = earlier.map_or(RepairState::Refused, RecordedRepair::state_after_idle_try);
-            abandon(context, spec, key.id(), state, &refusal.why, held).await?;
+            abandon(context, spec, key.id(), state, &refusal.reason, held).await?;
         }
         _ => attempted.held = held,
     }
@@ -327,7 +331,7 @@ async fn take_over_held(
     task: &RepairTask<'_>,
     interrupted: &RecordedRepair,
 ) -> Result<HeldSagaMessages> {
-    let held = hold::held_by(context, interrupted.operation_id).await?;
+    let held = hold::load_held(context, interrupted.operation_id).await?;
     let saga_status = task.definition.status(task.saga);
     if saga_status == SagaStatus::Running {
         return Ok(held);
@@ -379,7 +383,7 @@ async fn verify_earlier_attempt(
     let attempted = judge_effect(context, task, &effect, earlier.started_at, prober).await?;
 
     Ok(AttemptResult {
-        tried: Some(earlier.operation_id),
+        operation_id: Some(earlier.operation_id),
         ..attempted
     })
 }
@@ -417,13 +421,13 @@ async fn carry_out(
         key,
         saga: task.saga,
         definition: task.definition,
-        before: earlier,
-        planned: attempt_context.planned,
+        previous: earlier,
+        planned_attribution: attempt_context.planned,
     };
     if task.proposal(&attempted.before) == Some(RepairProposal::NotUndone) {
         return record_not_undone(context, task, repair, spec, attempted.before).await;
     }
-    if let Some(refusal) = task.objection(&attempted.before) {
+    if let Some(refusal) = task.check_answers(&attempted.before) {
         return Ok(attempted.with_refusal(refusal));
     }
     let pending = match find_messages_to_hold(context, task).await? {
@@ -436,11 +440,11 @@ async fn carry_out(
     if let Some(refusal) = record_start(context, spec, repair).await? {
         return Ok(attempted.with_refusal(refusal));
     }
-    attempted.tried = Some(spec.operation_id);
+    attempted.operation_id = Some(spec.operation_id);
     let started_at = context.store.server_now().unwrap_or_else(|| context.now());
 
     if task.repair == SagaRepair::Compensate {
-        if let Some(refusal) = hold::hold(context, &pending, held, spec).await? {
+        if let Some(refusal) = hold::hold_pending(context, &pending, held, spec).await? {
             return Ok(attempted.with_refusal(refusal));
         }
 
@@ -448,7 +452,7 @@ async fn carry_out(
         attempted.before = prober
             .probe_all(context, task.definition, &key.saga_id)
             .await?;
-        if let Some(refusal) = task.objection(&attempted.before) {
+        if let Some(refusal) = task.check_answers(&attempted.before) {
             return Ok(attempted.with_refusal(refusal));
         }
     }
@@ -459,7 +463,7 @@ async fn carry_out(
     };
     let judged = judge_effect(context, task, &effect, started_at, prober).await?;
     Ok(AttemptResult {
-        tried: attempted.tried,
+        operation_id: attempted.operation_id,
         before: attempted.before,
         ..judged
     })
@@ -492,7 +496,7 @@ async fn record_start(
             ExitStatus::Unavailable | ExitStatus::Declined => Err(error),
             _ => Ok(Some(RepairRefusal::new(
                 "not-possible",
-                error.with_causes(),
+                error.message_with_causes(),
             ))),
         },
     }
@@ -522,8 +526,8 @@ async fn record_not_undone(
     let judged = judge(task.repair, &effect, Some(saga_status), &before, is_overdue);
 
     Ok(AttemptResult {
-        judged: Some(judged),
-        tried: Some(spec.operation_id),
+        judgement: Some(judged),
+        operation_id: Some(spec.operation_id),
         before,
         ..AttemptResult::default()
     })
@@ -559,10 +563,10 @@ async fn judge_effect(
         None => (None, None),
     };
 
-    let is_overdue = is_late(started_at, task.definition.settle, now);
+    let is_overdue = is_late(started_at, task.definition.settle_time, now);
     let judged = judge(task.repair, effect, saga_status, &answers, is_overdue);
     Ok(AttemptResult {
-        judged: Some(judged),
+        judgement: Some(judged),
         after: answers,
         version,
         ..AttemptResult::default()

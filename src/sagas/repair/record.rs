@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::AttemptResult;
 use super::task::{RepairInitiator, RepairTask};
-use crate::changes::new_request;
+use crate::changes::new_operation_spec;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::saga::repair::{
     ParticipantAnswer, RepairKey, RepairResult, RepairState, SagaRepair,
@@ -45,7 +45,7 @@ impl RepairOptions {
 }
 
 impl RepairTask<'_> {
-    pub fn recorded(&self, key: &RepairKey) -> RepairOptions {
+    pub fn to_options(&self, key: &RepairKey) -> RepairOptions {
         let (by, policy) = match self.initiator {
             RepairInitiator::Job { policy, .. } => ("job", Some(policy.name().to_owned())),
             RepairInitiator::Person { .. } => ("person", None),
@@ -61,13 +61,13 @@ impl RepairTask<'_> {
             policy,
             version: self.saga.version.clone(),
             revision: None,
-            again: self.again(),
+            again: self.is_repeat(),
         }
     }
 }
 
 /// Builds the specification of an attempt's operation.
-pub(super) fn request(
+pub(super) fn build_operation_spec(
     context: &Context<'_>,
     task: &RepairTask<'_>,
     key: &RepairKey,
@@ -80,17 +80,17 @@ pub(super) fn request(
     } else {
         task.repair.action()
     };
-    let options = task.recorded(key);
+    let options = task.to_options(key);
 
     Ok(OperationSpec {
         selection: options.selection(),
         parameters: json!(options),
-        named: vec![key.saga_id.clone()],
-        ..new_request(context, action, action_reason)?
+        requested_ids: vec![key.saga_id.clone()],
+        ..new_operation_spec(context, action, action_reason)?
     })
 }
 
-pub(super) fn outcome(
+pub(super) fn build_outcome(
     task: &RepairTask<'_>,
     key: &RepairKey,
     attempted: &AttemptResult,
@@ -118,8 +118,8 @@ pub(super) fn outcome(
         (None, Some(RepairState::Done)) => None,
         (None, state) => state.map(|state| state.name().to_owned()),
     };
-    let message = match (&attempted.refusal, &attempted.judged) {
-        (Some(refusal), _) => refusal.why.clone(),
+    let message = match (&attempted.refusal, &attempted.judgement) {
+        (Some(refusal), _) => refusal.reason.clone(),
         (None, Some(judged)) => describe_result(task, judged),
         (None, None) => String::new(),
     };
@@ -139,8 +139,8 @@ pub(super) fn outcome(
             "state": state.map(RepairState::name),
             "version": attempted.version,
             "probes": {"before": answers(&attempted.before), "after": answers(&attempted.after)},
-            "undone": attempted.judged.as_ref().map(|judged| &judged.undone),
-            "remains": attempted.judged.as_ref().map(|judged| &judged.remains),
+            "undone": attempted.judgement.as_ref().map(|judged| &judged.confirmed_probes),
+            "remains": attempted.judgement.as_ref().map(|judged| &judged.remaining),
             "held_by": attempted.held.operations(),
         }),
     }
@@ -154,8 +154,8 @@ fn describe_result(task: &RepairTask<'_>, judged: &RepairResult) -> String {
             names.join(", ")
         }
     };
-    let undone = format_list(&judged.undone);
-    let remains = format_list(&judged.remains);
+    let undone = format_list(&judged.confirmed_probes);
+    let remains = format_list(&judged.remaining);
     let why = judged.why.as_deref().unwrap_or_default();
     let saga_id = quote(&task.saga.saga_id);
 
@@ -176,7 +176,7 @@ fn describe_result(task: &RepairTask<'_>, judged: &RepairResult) -> String {
 
 /// Returns the exit status for some repairs: 1 if one failed, 3 if one is unconfirmed or only some
 /// were made, and 6 if all were skipped.
-pub fn status(results: &[ItemResult]) -> ExitStatus {
+pub fn exit_status(results: &[ItemResult]) -> ExitStatus {
     let has_result = |wanted| results.contains(&wanted);
     if has_result(ItemResult::Failed) {
         ExitStatus::Failed
@@ -192,7 +192,7 @@ pub fn status(results: &[ItemResult]) -> ExitStatus {
 }
 
 /// The error for an id that does not match exactly one saga.
-pub fn no_unique_saga(saga_id: &str, kinds: &[String]) -> Error {
+pub fn no_unique_saga_error(saga_id: &str, kinds: &[String]) -> Error {
     match kinds {
         [] => Error::not_found(format!("no configured saga has the id {saga_id}")),
         [kind, others @ ..] if others.iter().all(|other| other == kind) => Error::conflict(

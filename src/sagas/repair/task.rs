@@ -7,7 +7,7 @@ use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::call::{ProbeAnswer, SagaCall};
 use crate::domain::saga::repair::{
     NOTHING_LEFT, NextRepairStep, ParticipantAnswer, RecordedRepair, RepairKey, RepairProposal,
-    RepairState, SagaRepair, unproved,
+    RepairState, SagaRepair, first_unproved_answer,
 };
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::store::operator::repairs::RepairRefusal;
@@ -68,7 +68,7 @@ impl RepairTask<'_> {
         })
     }
 
-    pub(super) fn again(&self) -> bool {
+    pub(super) fn is_repeat(&self) -> bool {
         self.initiator == RepairInitiator::Person { again: true }
     }
 
@@ -85,7 +85,7 @@ impl RepairTask<'_> {
     }
 
     /// Checks the participants' answers for a reason to refuse the repair.
-    pub fn objection(&self, answers: &[ParticipantAnswer]) -> Option<RepairRefusal> {
+    pub fn check_answers(&self, answers: &[ParticipantAnswer]) -> Option<RepairRefusal> {
         let saga_status = self.definition.status(self.saga);
         if let Some(proposal) = self.proposal(answers) {
             return match proposal {
@@ -110,7 +110,7 @@ impl RepairTask<'_> {
 
         if let Some((reply, reason)) = answers
             .iter()
-            .find_map(|reply| Some((reply, reply.answer.why()?)))
+            .find_map(|reply| Some((reply, reply.answer.unknown_reason()?)))
         {
             return Some(RepairRefusal::new(
                 "not-proved",
@@ -119,12 +119,14 @@ impl RepairTask<'_> {
         }
 
         match self.repair {
-            SagaRepair::Compensate if saga_status == SagaStatus::Compensating && !self.again() => {
+            SagaRepair::Compensate
+                if saga_status == SagaStatus::Compensating && !self.is_repeat() =>
+            {
                 let reason = format!("the service is compensating it ({AGAIN_FLAG} overrides)");
                 Some(RepairRefusal::new("compensating", reason))
             }
             SagaRepair::Compensate
-                if saga_status.terminal() == Some(true)
+                if saga_status.is_terminal() == Some(true)
                     && answers
                         .iter()
                         .all(|reply| reply.answer == ProbeAnswer::NotDurable) =>
@@ -132,13 +134,13 @@ impl RepairTask<'_> {
                 Some(RepairRefusal::new("nothing-left", NOTHING_LEFT))
             }
             SagaRepair::Compensate => None,
-            SagaRepair::Complete if saga_status.terminal() == Some(true) => {
+            SagaRepair::Complete if saga_status.is_terminal() == Some(true) => {
                 Some(RepairRefusal::new(
                     "at-its-end",
                     format!("it has already ended ({saga_status})"),
                 ))
             }
-            SagaRepair::Complete => unproved(answers).map(|answer| {
+            SagaRepair::Complete => first_unproved_answer(answers).map(|answer| {
                 let reason = format!(
                     "can't confirm that every effect happened exactly once: one is {answer}"
                 );
@@ -175,7 +177,7 @@ impl RepairTask<'_> {
         let same_repair = others
             .iter()
             .find(|other| other.repair == self.repair && other.state == RepairState::Done);
-        if !self.again()
+        if !self.is_repeat()
             && let Some(other) = same_repair
         {
             let actor = &other.actor;
@@ -191,7 +193,7 @@ impl RepairTask<'_> {
             return Ok(None);
         };
 
-        match own_record.next() {
+        match own_record.next_step() {
             NextRepairStep::Nothing => refused(
                 "repaired",
                 format!(

@@ -1,16 +1,16 @@
 //! Handles a change for a fleet. A change applies to only one service, so this does a dry run in
 //! each service and prints the command that would make the change there.
 
-use super::{Fleet, FleetAnswer, heading};
+use super::{Fleet, FleetAnswer, format_heading};
 use crate::base::text::escape_terminal;
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::error::{Error, ExitStatus, Result};
-use crate::input::limits::{SHARED_INPUT_BYTES, read_bytes};
+use crate::input::limits::{MAX_SHARED_INPUT_BYTES, read_bytes};
 use crate::invocation::suggest::SuggestedCommand;
 use crate::output::format::{
     Column, Format, Layout, ReportKind, ReportShape, ReportWriter, Summary, wrap,
 };
-use crate::output::terminal::{RemarkKind, Transcript, output_failure};
+use crate::output::terminal::{RemarkKind, Transcript, output_error};
 use crate::session::context::Context;
 
 /// The predicted result of a change in one service.
@@ -32,7 +32,7 @@ struct DryRunResult {
 
 impl Fleet<'_> {
     /// Adds one hint for each profile to a refusal, with the command for that profile.
-    pub fn offer_each(&self, refusal: Error, command: &SuggestedCommand) -> Error {
+    pub fn add_profile_hints(&self, refusal: Error, command: &SuggestedCommand) -> Error {
         self.members.iter().fold(refusal, |refusal, member| {
             let profile = member.profile.as_str();
             refusal.hint(format!(
@@ -55,7 +55,7 @@ impl Fleet<'_> {
         self.console.layout().select_columns(&KIND)?;
         self.share_standard_input()?;
 
-        let is_human_readable = self.layout.is_for_people() && self.layout.columns.is_none();
+        let is_human_readable = self.layout.is_human_readable() && self.layout.columns.is_none();
         let width = if is_human_readable {
             self.layout.width
         } else {
@@ -72,7 +72,7 @@ impl Fleet<'_> {
 
         let answers = self.run_on_all(async |context| {
             let previewed = match dry_run(context).await {
-                Ok(conclusion) => conclusion.previewed,
+                Ok(conclusion) => conclusion.preview_counts,
                 Err(error) => Some(preview_from_error(context, error)?),
             };
             Ok(DryRunResult {
@@ -114,7 +114,7 @@ impl Fleet<'_> {
                 "no match in any service that responded",
             )
         } else {
-            return Ok(self.status_of_list(0));
+            return Ok(self.list_exit_status(0));
         };
         self.console.warn(&format!("nothing was changed: {reason}"));
         Ok(status)
@@ -124,7 +124,7 @@ impl Fleet<'_> {
     fn share_standard_input(&mut self) -> Result<()> {
         let is_stdin = |argument: &String| argument == "-" || argument.ends_with("=-");
         if self.launch.argv.iter().any(is_stdin) {
-            self.input = read_bytes(self.console.stdin(), SHARED_INPUT_BYTES)
+            self.input = read_bytes(self.console.stdin(), MAX_SHARED_INPUT_BYTES)
                 .map_err(|error| Error::usage("could not read standard input").because(error))?;
             self.console
                 .note("each command needs the same standard input");
@@ -168,13 +168,13 @@ impl Fleet<'_> {
 /// the database. For example, the operation has ended, or the count differs from `--expect`.
 fn preview_from_error(context: &mut Context<'_>, error: Error) -> Result<PreviewCounts> {
     if error.is_not_found() {
-        return Ok(PreviewCounts::NOT_HERE);
+        return Ok(PreviewCounts::NOT_FOUND);
     }
     if !matches!(error.status(), ExitStatus::Conflict | ExitStatus::Declined) {
         return Err(error);
     }
 
-    context.console.warn(&error.with_causes());
+    context.console.warn(&error.message_with_causes());
     for hint in error.hints() {
         context.console.note(&format!("hint: {hint}"));
     }
@@ -192,7 +192,7 @@ fn format_transcript(transcript: Transcript, layout: &Layout) -> Result<Vec<Stri
         let mut table = Vec::new();
         let columns = layout.select_outline_columns(report.outline.clone())?;
         let writer = ReportWriter::new(&mut table, columns, layout.clone());
-        report.write(writer).map_err(output_failure)?;
+        report.write(writer).map_err(output_error)?;
         lines.extend(String::from_utf8_lossy(&table).lines().map(str::to_owned));
     }
 
@@ -224,7 +224,7 @@ fn wrap_keeping_indent(line: &str, layout: &Layout) -> Vec<String> {
 fn format_proposals(proposals: &[FleetProposal]) -> String {
     let mut text = String::new();
     for proposal in proposals {
-        text += &heading(&proposal.profile);
+        text += &format_heading(&proposal.profile);
         text.extend(proposal.dry_run.iter().map(|line| format!("  {line}\n")));
         text.push('\n');
     }
@@ -265,5 +265,5 @@ pub static KIND: ReportKind<FleetProposal> = ReportKind {
     ],
     id: "command",
     shape: ReportShape::Advice,
-    summary: &[super::SUMMARY],
+    summary: &[super::SUMMARY_FIELD],
 };

@@ -16,12 +16,12 @@ use crate::base::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::format::{Layout, RecordedReport, ReportKind, Summary};
 use crate::output::terminal::{Console, RemarkKind, Transcript};
-use crate::session::context::{Context, with_left_out};
+use crate::session::context::{Context, add_omissions};
 use crate::session::launch::Launch;
-use crate::settings::fleet_profiles;
+use crate::settings::load_fleet_profiles;
 
 /// The name and description of the field that every fleet report has in its summary.
-pub const SUMMARY: (&str, &str) = (
+pub const SUMMARY_FIELD: (&str, &str) = (
     "fleet",
     "one object per profile: profile, answered, exit_code, error and its own summary",
 );
@@ -73,7 +73,7 @@ impl<'a> Fleet<'a> {
             );
         }
 
-        let members = fleet_profiles(name, &launch.env)?
+        let members = load_fleet_profiles(name, &launch.env)?
             .into_iter()
             .map(FleetMember::new)
             .collect();
@@ -180,7 +180,7 @@ impl<'a> Fleet<'a> {
     }
 
     /// The error for a command that supports only one database.
-    pub fn needs_profile(&self, command: &str) -> Error {
+    pub fn unsupported_error(&self, command: &str) -> Error {
         let profiles: Vec<&str> = self
             .members
             .iter()
@@ -203,7 +203,7 @@ impl<'a> Fleet<'a> {
     }
 
     /// The exit code for a report of this many rows.
-    pub fn status_of_list(&self, count: usize) -> ExitStatus {
+    pub fn list_exit_status(&self, count: usize) -> ExitStatus {
         if count == 0 && self.launch.globals.output.fail_if_empty {
             ExitStatus::Empty
         } else {
@@ -218,13 +218,13 @@ impl<'a> Fleet<'a> {
 
     pub fn emit_recorded(&mut self, mut report: RecordedReport, summary: Summary) -> Result<()> {
         // If no database answered, "Nothing found" would be misleading.
-        if self.all_failed() && self.console.layout().is_for_people() {
+        if self.all_failed() && self.console.layout().is_human_readable() {
             return Ok(());
         }
 
         report.summary = summary;
         report.summary.insert(
-            SUMMARY.0.to_owned(),
+            SUMMARY_FIELD.0.to_owned(),
             self.members.iter().map(FleetMember::to_json).collect(),
         );
         self.console.emit_recorded(report)
@@ -232,7 +232,7 @@ impl<'a> Fleet<'a> {
 
     /// Prints the notes and warnings of the databases. A text that several of them have is printed
     /// once.
-    pub fn pass_on_remarks(&mut self) {
+    pub fn print_remarks(&mut self) {
         let mut remarks = Vec::new();
         for member in &mut self.members {
             for (remark, text) in member.transcript.remarks.drain(..) {
@@ -252,7 +252,7 @@ impl<'a> Fleet<'a> {
     /// Prints the remaining remarks and the failed databases, and returns the exit status of the
     /// run. The failures come last, so that the user sees them.
     pub fn conclude(mut self, status: ExitStatus) -> ExitStatus {
-        self.pass_on_remarks();
+        self.print_remarks();
         let errors = self.distinct_errors();
         for error in &errors {
             self.console.error(error);
@@ -283,7 +283,7 @@ impl<'a> Fleet<'a> {
     /// One error for each distinct failure, prefixed with the profiles that had it.
     fn distinct_errors(&self) -> Vec<Error> {
         let failures = self.failures().map(|(profile, error)| {
-            let key = (error.status(), error.with_causes(), error.hints());
+            let key = (error.status(), error.message_with_causes(), error.hints());
             (profile, key)
         });
 
@@ -311,12 +311,12 @@ fn run_on_profile<T>(
     let mut console = Console::recording(layout, input);
     let result = launch.run(&mut console, async |context| {
         let value = work(context).await?;
-        context.warn_of_schema();
+        context.warn_about_schema();
         context.adopt_server_clock();
         Ok(MemberResponse {
             value,
             now: context.now(),
-            summary: with_left_out(Summary::new(), &context.store),
+            summary: add_omissions(Summary::new(), &context.store),
         })
     });
     (result, console.into_transcript())
@@ -338,7 +338,7 @@ impl FleetMember {
             "profile": self.profile,
             "answered": self.failure.is_none(),
             "exit_code": self.status as u8,
-            "error": self.failure.as_ref().map(Error::with_causes),
+            "error": self.failure.as_ref().map(Error::message_with_causes),
             "summary": self.summary,
         })
     }
@@ -360,6 +360,6 @@ fn group_profiles_by_value<'p, T: PartialEq>(
 }
 
 /// The heading above the output of one database.
-fn heading(profile: &str) -> String {
+fn format_heading(profile: &str) -> String {
     format!("[{}]\n", crate::base::text::escape_terminal(profile))
 }

@@ -1,6 +1,6 @@
 //! Runs a read-only command on every database of a fleet, and prints their reports as one.
 
-use super::{Fleet, heading};
+use super::{Fleet, format_heading};
 use crate::error::{ExitStatus, Result};
 use crate::output::format::{RecordedReport, ReportOutline, Summary};
 use crate::output::terminal::{RemarkKind, Transcript};
@@ -31,7 +31,7 @@ impl Fleet<'_> {
                 member.transcript = Transcript::default();
             }
             if !member.transcript.text.is_empty() {
-                texts.push(heading(&member.profile) + &member.transcript.text);
+                texts.push(format_heading(&member.profile) + &member.transcript.text);
             }
 
             if let Some(report) = member.transcript.report.take() {
@@ -61,7 +61,7 @@ impl Fleet<'_> {
             self.emit_recorded(report, Summary::new())?;
         }
 
-        self.pass_on_remarks();
+        self.print_remarks();
         self.console.offer_next_page(&page);
         for (_, text) in &suggestions {
             self.console.suggest(text);

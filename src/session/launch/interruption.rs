@@ -23,7 +23,7 @@ pub(super) struct Interruption {
 ///
 /// An in-flight COMMIT and its report are awaited, because the outcome would otherwise be unknown.
 /// The remaining chunks of a bulk operation are not.
-pub(super) async fn interruptible<T>(
+pub(super) async fn run_interruptibly<T>(
     command: impl Future<Output = Result<T>>,
     timeout: Option<Duration>,
     progress: &ConnectionProgress,

@@ -7,7 +7,7 @@ mod signals;
 use std::cell::OnceCell;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use self::interruption::{Interruption, interruptible};
+use self::interruption::{Interruption, run_interruptibly};
 use crate::base::instant::Instant;
 use crate::base::time_input::parse_time;
 use crate::domain::redact::command_line::redact_argv;
@@ -79,7 +79,7 @@ impl Launch {
             env: self.env,
             argv,
             clock_is_fixed: self.clock.is_fixed,
-            typed_reason: OnceCell::new(),
+            prompted_reason: OnceCell::new(),
             route: ChangeRoute::Direct,
         };
 
@@ -114,7 +114,7 @@ async fn run_and_disconnect<T>(
     work: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>,
     time_limits: TimeLimits,
 ) -> Result<T> {
-    let connect_limit = context.store.limits().connect;
+    let connect_limit = context.store.timeouts().connect;
     let progress = context.store.progress();
 
     let work = async {
@@ -123,7 +123,7 @@ async fn run_and_disconnect<T>(
             Err(error) => Err(context.store.blame_invalid_text(error).await),
         }
     };
-    let result = interruptible(Box::pin(work), time_limits.work, &progress).await;
+    let result = run_interruptibly(Box::pin(work), time_limits.work, &progress).await;
 
     let disconnect = async {
         match &result {

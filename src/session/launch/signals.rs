@@ -3,7 +3,7 @@
 use tokio::process::Command;
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::input::blocking::{child_has_terminal, stop_reading_on};
+use crate::input::blocking::{child_has_terminal, interrupt_reads_on};
 
 /// The bit of SIGHUP, which is signal 1, in a signal mask.
 const SIGHUP_BIT: u64 = 1;
@@ -30,7 +30,7 @@ pub async fn stop_requested() {
 async fn wait_for_signal(kind: SignalKind) {
     match signal(kind) {
         Ok(mut signal) => {
-            stop_reading_on(kind.as_raw_value());
+            interrupt_reads_on(kind.as_raw_value());
             while signal.recv().await.is_some() {
                 // Ctrl-C is meant for the child while it has the terminal.
                 let is_for_child = kind == SignalKind::interrupt() && child_has_terminal();

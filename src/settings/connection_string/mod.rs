@@ -38,16 +38,16 @@ impl ConnectionString {
             is_driver_syntax: false,
         };
         if let Some(rest) = text.strip_prefix("jdbc:postgresql://") {
-            return url::read_jdbc(rest, builder);
+            return url::parse_jdbc(rest, builder);
         }
 
         let result = match text.split_once("://") {
-            Some(("postgres" | "postgresql", rest)) => url::read(rest, builder),
+            Some(("postgres" | "postgresql", rest)) => url::parse(rest, builder),
             Some((scheme, _)) if !scheme.contains('=') => {
-                Err(builder.invalid("is not a PostgreSQL URL"))
+                Err(builder.error("is not a PostgreSQL URL"))
             }
-            _ if text.contains('=') => pairs::read(text, builder),
-            _ => Err(builder.invalid("is neither a URL nor `key=value` pairs")),
+            _ if text.contains('=') => pairs::parse(text, builder),
+            _ => Err(builder.error("is neither a URL nor `key=value` pairs")),
         };
         result.map_err(with_default_hint)
     }
@@ -122,7 +122,7 @@ impl ConnectionStringBuilder<'_> {
     fn add(&mut self, name: &str, value: String) -> Result<()> {
         if self.parameters.contains_key(name) {
             return Err(self
-                .invalid(&format!("sets `{name}` twice"))
+                .error(&format!("sets `{name}` twice"))
                 .hint("keep one of them"));
         }
         self.parameters.insert(name.to_owned(), Secret::new(value));
@@ -152,7 +152,7 @@ impl ConnectionStringBuilder<'_> {
         }
     }
 
-    fn invalid(&self, problem: &str) -> Error {
+    fn error(&self, problem: &str) -> Error {
         Error::config(format!(
             "the connection string from {} {problem}",
             self.origin

@@ -74,7 +74,7 @@ fn is_password(name: &str) -> bool {
 }
 
 /// Parses the pairs in .NET syntax or, if that fails, in libpq syntax.
-pub(super) fn read(
+pub(super) fn parse(
     text: &str,
     mut builder: ConnectionStringBuilder<'_>,
 ) -> Result<ConnectionString> {
@@ -99,7 +99,7 @@ pub(super) fn read(
         None => String::new(),
     };
     Err(builder
-        .invalid(&format!("has {}{position}", error.problem))
+        .error(&format!("has {}{position}", error.problem))
         .hint(error.hint.unwrap_or(quoting_hint)))
 }
 

@@ -10,7 +10,7 @@ const ENCODING_HINT: &str =
     "encode special characters in the password: @ as %40, / as %2F, ? as %3F, : as %3A, % as %25";
 
 /// Parses the text after `postgres://`.
-pub(super) fn read(
+pub(super) fn parse(
     text: &str,
     mut builder: ConnectionStringBuilder<'_>,
 ) -> Result<ConnectionString> {
@@ -23,7 +23,7 @@ pub(super) fn read(
 
 /// Parses the text after `jdbc:postgresql://`. JDBC has its own parameter names, and `+` in the
 /// query stands for a space.
-pub(super) fn read_jdbc(
+pub(super) fn parse_jdbc(
     text: &str,
     mut builder: ConnectionStringBuilder<'_>,
 ) -> Result<ConnectionString> {
@@ -46,7 +46,7 @@ pub(super) fn read_jdbc(
 fn parse_pairs(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<Vec<(String, String)>> {
     if text.chars().any(|c| c.is_whitespace() || c.is_control()) {
         return Err(builder
-            .invalid("has spaces or control characters")
+            .error("has spaces or control characters")
             .hint("encode spaces as %20"));
     }
 
@@ -55,7 +55,7 @@ fn parse_pairs(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<Vec<
 
     // libpq allows this, but it is more likely the end of an unencoded password.
     if database.contains('@') || query.contains('@') {
-        return Err(builder.invalid("has an unexpected `@`").hint(ENCODING_HINT));
+        return Err(builder.error("has an unexpected `@`").hint(ENCODING_HINT));
     }
 
     // Hosts cannot contain `@`, so everything before the last one is the login.
@@ -88,7 +88,7 @@ fn parse_query_parameter(
 ) -> Result<(String, String)> {
     let Some((name, value)) = parameter.split_once('=') else {
         return Err(builder
-            .invalid("has a parameter without a value")
+            .error("has a parameter without a value")
             .hint(ENCODING_HINT));
     };
 
@@ -98,7 +98,7 @@ fn parse_query_parameter(
         .all(|c| c.is_ascii_alphanumeric() || "_-".contains(c))
     {
         return Err(builder
-            .invalid("has an invalid parameter name")
+            .error("has an invalid parameter name")
             .hint(ENCODING_HINT));
     }
     Ok((name, percent_decode(value, builder)?))
@@ -130,7 +130,7 @@ fn split_address<'t>(
     if let Some(bracketed) = address.strip_prefix('[') {
         let Some((host, after)) = bracketed.split_once(']') else {
             return Err(builder
-                .invalid("has an IPv6 address without its closing bracket")
+                .error("has an IPv6 address without its closing bracket")
                 .hint("write it as in [::1]:5432"));
         };
 
@@ -138,14 +138,14 @@ fn split_address<'t>(
             Some(port) => Ok((host, port)),
             None if after.is_empty() => Ok((host, "")),
             None => Err(builder
-                .invalid("has text between the IPv6 address and the port")
+                .error("has text between the IPv6 address and the port")
                 .hint("remove it")),
         };
     }
 
     match address.split_once(':') {
         Some((_, port)) if port.contains(':') => Err(builder
-            .invalid("has more than one `:` after the host")
+            .error("has more than one `:` after the host")
             .hint("write an IPv6 address in brackets, as in [::1]")
             .hint(ENCODING_HINT)),
         Some((host, port)) => Ok((host, port)),
@@ -166,13 +166,13 @@ fn percent_decode(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<S
         match (hex_digit(rest.next()), hex_digit(rest.next())) {
             (Some(0), Some(0)) => {
                 return Err(builder
-                    .invalid("contains %00, which is not allowed")
+                    .error("contains %00, which is not allowed")
                     .hint("remove it"));
             }
             (Some(high), Some(low)) => bytes.push((high * 16 + low) as u8),
             _ => {
                 return Err(builder
-                    .invalid("has a `%` that is not followed by two hexadecimal digits")
+                    .error("has a `%` that is not followed by two hexadecimal digits")
                     .hint("encode a literal `%` as %25"));
             }
         }
@@ -180,7 +180,7 @@ fn percent_decode(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<S
 
     String::from_utf8(bytes).map_err(|_| {
         builder
-            .invalid("has percent-encoded bytes that are not valid UTF-8")
+            .error("has percent-encoded bytes that are not valid UTF-8")
             .hint("encode the password as UTF-8")
     })
 }

@@ -14,10 +14,10 @@ fn messages_with_severity(findings: &[ConfigFinding], severity: ConfigSeverity) 
 #[test]
 fn all_problems_are_reported_at_once() {
     let env = empty_env()
-        .with("PGSSLMODE", "requires")
-        .with("PGCHANNELBINDING", "require")
-        .with("PGPORT", "x")
-        .with("WHIZBANG_TIMEOUT", "soon");
+        .with_var("PGSSLMODE", "requires")
+        .with_var("PGCHANNELBINDING", "require")
+        .with_var("PGPORT", "x")
+        .with_var("WHIZBANG_TIMEOUT", "soon");
     let findings = check(&ConnectionArgs::default(), &env);
     assert_eq!(
         messages_with_severity(&findings, ConfigSeverity::Error),
@@ -134,7 +134,7 @@ fn a_password_that_others_can_see_is_a_warning() {
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join(".config/whizbang/config.toml");
     let warnings = |text: &str, mode: u32| {
-        write(&path, text);
+        write_private_file(&path, text);
         set_mode(&path, mode);
         let findings = check(&ConnectionArgs::default(), &env_with_home(home.path()));
         messages_with_severity(&findings, ConfigSeverity::Warning).join("; ")
@@ -166,7 +166,7 @@ fn a_password_that_others_can_see_is_a_warning() {
 #[test]
 fn an_ignored_password_file_is_a_warning() {
     let home = tempfile::tempdir().unwrap();
-    write(&home.path().join(".pgpass"), "*:*:*:*:pw");
+    write_private_file(&home.path().join(".pgpass"), "*:*:*:*:pw");
     set_mode(&home.path().join(".pgpass"), 0o644);
     let findings = check(&with_url("postgres://db"), &env_with_home(home.path()));
     assert!(

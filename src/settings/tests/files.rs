@@ -23,7 +23,7 @@ fn assert_file_errors(cases: &[(&str, &str)]) {
 #[test]
 fn the_path_of_the_file_follows_the_xdg_rules() {
     let path_for = |env: &Env| config_path(env).map(|path| path.display().to_string());
-    let env = Env::empty().with_working_folder("/w");
+    let env = Env::empty().with_cwd("/w");
     assert_eq!(path_for(&env), None);
 
     let env = env.with_home("/h");
@@ -32,16 +32,16 @@ fn the_path_of_the_file_follows_the_xdg_rules() {
         Some("/h/.config/whizbang/config.toml")
     );
 
-    let relative = env.clone().with("XDG_CONFIG_HOME", "c");
+    let relative = env.clone().with_var("XDG_CONFIG_HOME", "c");
     assert_eq!(
         path_for(&relative).as_deref(),
         Some("/h/.config/whizbang/config.toml")
     );
 
-    let env = env.with("XDG_CONFIG_HOME", "/c");
+    let env = env.with_var("XDG_CONFIG_HOME", "/c");
     assert_eq!(path_for(&env).as_deref(), Some("/c/whizbang/config.toml"));
     assert_eq!(
-        path_for(&env.with("WHIZBANG_CONFIG", "x.toml")).as_deref(),
+        path_for(&env.with_var("WHIZBANG_CONFIG", "x.toml")).as_deref(),
         Some("/w/x.toml")
     );
 }
@@ -147,7 +147,7 @@ fn the_error_for_an_unknown_profile_lists_the_existing_ones() {
     );
 
     let path = home.path().join(".config/whizbang/config.toml");
-    write(
+    write_private_file(
         &path,
         "[profile.a]\nurl='postgres://db'\n[profile.b]\nurl='postgres://db'",
     );
@@ -158,7 +158,7 @@ fn the_error_for_an_unknown_profile_lists_the_existing_ones() {
         "{message}"
     );
 
-    write(
+    write_private_file(
         &path,
         "default_profile='x'\n[profile.a]\nurl='postgres://db'",
     );
@@ -174,7 +174,7 @@ fn an_explicit_file_must_exist_and_be_readable() {
     let env = env_with_home(home.path());
     let message = config_error(
         &ConnectionArgs::default(),
-        &env.clone().with("WHIZBANG_CONFIG", "x.toml"),
+        &env.clone().with_var("WHIZBANG_CONFIG", "x.toml"),
     );
     assert!(message.contains("~/x.toml does not exist"), "{message}");
 
@@ -191,7 +191,9 @@ fn a_broken_file_stops_only_a_run_that_needs_it() {
     let env = env_with_home(home.path());
     write_config(home.path(), "[redact]\nkeys = 5");
 
-    let with_whizbang_url = env.clone().with("WHIZBANG_DATABASE_URL", "postgres://db");
+    let with_whizbang_url = env
+        .clone()
+        .with_var("WHIZBANG_DATABASE_URL", "postgres://db");
     for settings in [
         resolve(&with_url("postgres://db"), &env),
         resolve(&ConnectionArgs::default(), &with_whizbang_url),
@@ -209,8 +211,8 @@ fn a_broken_file_stops_only_a_run_that_needs_it() {
     // A default profile in the file would override these variables.
     let with_common_variables = env
         .clone()
-        .with("DATABASE_URL", "postgres://db")
-        .with("PGHOST", "db");
+        .with_var("DATABASE_URL", "postgres://db")
+        .with_var("PGHOST", "db");
     assert!(
         config_error(&ConnectionArgs::default(), &with_common_variables).contains("redact.keys")
     );
@@ -242,7 +244,7 @@ fn the_demo_has_its_own_configuration_file() {
         home.path().join(".local/state/whizbang/demo/config.toml")
     );
 
-    write(
+    write_private_file(
         &path,
         "[profile.demo]\nurl = 'postgres://ann@/shop?host=/tmp'\nschema = 'shop'\n\
          environment = 'demo'\n[saga.checkout]\nquery = 'SELECT 1 AS saga_id'\nterminal = ['DONE']",
@@ -264,19 +266,19 @@ fn the_demo_has_its_own_configuration_file() {
         Some("checkout")
     );
 
-    write(
+    write_private_file(
         &path,
         "[profile.demo]\nurl = 'postgres://ann@/shop?host=/tmp'\nport = 5",
     );
     assert!(config_error(&flags, &env).contains("line 3: unknown key `profile.demo.port`"));
 
-    let custom_env = env.clone().with("XDG_STATE_HOME", "/s");
+    let custom_env = env.clone().with_var("XDG_STATE_HOME", "/s");
     assert_eq!(
         demo_config_path(&custom_env).unwrap(),
         Path::new("/s/whizbang/demo/config.toml")
     );
 
-    let custom_env = custom_env.with("WHIZBANG_DEMO_DIR", "d");
+    let custom_env = custom_env.with_var("WHIZBANG_DEMO_DIR", "d");
     assert_eq!(
         demo_config_path(&custom_env).unwrap(),
         home.path().join("d/config.toml")
@@ -287,7 +289,7 @@ fn the_demo_has_its_own_configuration_file() {
 fn the_demo_ignores_settings_for_other_databases() {
     let home = tempfile::tempdir().unwrap();
     let env = env_with_home(home.path());
-    write(
+    write_private_file(
         &demo_config_path(&env).unwrap(),
         "[profile.demo]\nurl = 'postgres://ann@db/shop'\nschema = 'shop'",
     );
@@ -303,14 +305,14 @@ fn the_demo_ignores_settings_for_other_databases() {
     ];
     let env = variables
         .into_iter()
-        .fold(env, |env, (name, value)| env.with(name, value));
+        .fold(env, |env, (name, value)| env.with_var(name, value));
     let flags = with_profile("demo");
 
     for settings in [
         resolve(&flags, &env),
         resolve(
             &ConnectionArgs::default(),
-            &env.clone().with("WHIZBANG_PROFILE", "demo"),
+            &env.clone().with_var("WHIZBANG_PROFILE", "demo"),
         ),
     ] {
         let settings = settings.unwrap();
@@ -339,9 +341,9 @@ fn the_demo_ignores_settings_for_other_databases() {
 #[test]
 fn the_output_of_url_command_is_parsed_like_any_url() {
     let home = tempfile::tempdir().unwrap();
-    let env = env_with_home(home.path()).with("PATH", std::env::var_os("PATH").unwrap());
+    let env = env_with_home(home.path()).with_var("PATH", std::env::var_os("PATH").unwrap());
     let path = home.path().join(".config/whizbang/config.toml");
-    write(
+    write_private_file(
         &path,
         "default_profile='a'\n[profile.a]\nurl_command = \"echo mysql://ann:s3cret@db\"",
     );
@@ -355,7 +357,7 @@ fn the_output_of_url_command_is_parsed_like_any_url() {
     );
     assert!(!message.contains("s3cret"));
 
-    write(
+    write_private_file(
         &path,
         "default_profile='a'\n[profile.a]\nurl_command = \"echo locked >&2; exit 1\"",
     );

@@ -18,7 +18,7 @@ fn env_with_home(home: &Path) -> Env {
     Env::empty()
         .with_home(home)
         .with_os_user("ann")
-        .with_working_folder(home)
+        .with_cwd(home)
 }
 
 /// Like [`env_with_home`], with a home directory that does not exist.
@@ -42,7 +42,7 @@ fn with_profile(name: &str) -> ConnectionArgs {
 
 /// Resolves the settings for `--database-url`, and panics on an error.
 #[track_caller]
-fn resolved(url: &str, env: &Env) -> Settings {
+fn resolve_url(url: &str, env: &Env) -> Settings {
     resolve(&with_url(url), env).unwrap_or_else(|error| panic!("{url}: {}", error_text(&error)))
 }
 
@@ -75,11 +75,11 @@ fn file_error(text: &str) -> String {
 }
 
 fn write_config(home: &Path, text: &str) {
-    write(&home.join(".config/whizbang/config.toml"), text);
+    write_private_file(&home.join(".config/whizbang/config.toml"), text);
 }
 
 /// Writes a file that only its owner can read, creating its parent directories.
-fn write(path: &Path, text: &str) {
+fn write_private_file(path: &Path, text: &str) {
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
     std::fs::write(path, text).unwrap();
     set_mode(path, 0o600);

@@ -65,9 +65,9 @@ fn every_saga_key_is_read() {
     assert_eq!(saga.name, "checkout");
     assert_eq!(saga.timeout, Some(Duration::from_secs(5)));
     assert_eq!(saga.sla, Some(Duration::from_secs(1800)));
-    assert_eq!(saga.no_progress, Some(Duration::from_secs(600)));
+    assert_eq!(saga.no_progress_limit, Some(Duration::from_secs(600)));
     assert_eq!(saga.repair, Some(RepairPolicy::ProbeAndComplete));
-    assert_eq!(saga.settle, Duration::from_secs(60));
+    assert_eq!(saga.settle_time, Duration::from_secs(60));
     assert_eq!(
         saga.messages,
         Some(SagaMessageMatch::Metadata(vec!["sagaId".to_owned()]))

@@ -25,8 +25,8 @@ keys = ["iban"]
 fn configured_env(home: &Path) -> Env {
     write_config(home, CONFIGURATION);
     env_with_home(home)
-        .with("PATH", std::env::var_os("PATH").unwrap())
-        .with("BILLING_USER", "bill")
+        .with_var("PATH", std::env::var_os("PATH").unwrap())
+        .with_var("BILLING_USER", "bill")
 }
 
 #[track_caller]
@@ -58,19 +58,19 @@ fn the_url_comes_from_the_first_source_that_has_one() {
     let no_flags = ConnectionArgs::default();
     let url_flag = with_url("postgres://flag");
     let env_with_all_sources = configured_env(home.path())
-        .with("DATABASE_URL", "postgres://du")
-        .with("PGHOST", "pg");
+        .with_var("DATABASE_URL", "postgres://du")
+        .with_var("PGHOST", "pg");
 
     let env = env_with_all_sources
         .clone()
-        .with("WHIZBANG_DATABASE_URL", "postgres://wdu");
+        .with_var("WHIZBANG_DATABASE_URL", "postgres://wdu");
     assert_source(&url_flag, &env, "flag", "--database-url");
     assert_profile(&with_profile("orders"), &env, "orders", "--profile");
     assert_source(&no_flags, &env, "wdu", "WHIZBANG_DATABASE_URL");
 
     let env = env_with_all_sources
         .clone()
-        .with("WHIZBANG_PROFILE", "billing");
+        .with_var("WHIZBANG_PROFILE", "billing");
     assert_source(&url_flag, &env, "flag", "--database-url");
     assert_profile(&no_flags, &env, "billing", "WHIZBANG_PROFILE");
 
@@ -84,9 +84,9 @@ fn the_url_comes_from_the_first_source_that_has_one() {
     // Without a configuration file.
     let env = env_with_home(tempfile::tempdir().unwrap().path());
     assert_source(&no_flags, &env, "localhost", "default");
-    let env = env.with("PGHOST", "pg");
+    let env = env.with_var("PGHOST", "pg");
     assert_source(&no_flags, &env, "pg", "PGHOST");
-    let env = env.with("DATABASE_URL", "postgres://du");
+    let env = env.with_var("DATABASE_URL", "postgres://du");
     assert_source(&no_flags, &env, "du", "DATABASE_URL");
 }
 
@@ -104,8 +104,8 @@ fn a_url_and_a_profile_with_equal_precedence_conflict() {
     );
 
     let env = env
-        .with("WHIZBANG_DATABASE_URL", "postgres://db")
-        .with("WHIZBANG_PROFILE", "orders");
+        .with_var("WHIZBANG_DATABASE_URL", "postgres://db")
+        .with_var("WHIZBANG_PROFILE", "orders");
     assert!(config_error(&ConnectionArgs::default(), &env).contains("both set"));
 }
 
@@ -152,10 +152,10 @@ fn timeouts_come_from_a_flag_then_a_variable_then_the_profile() {
 
     let variables = env
         .clone()
-        .with("WHIZBANG_STATEMENT_TIMEOUT", "11s")
-        .with("WHIZBANG_LOCK_TIMEOUT", "12s")
-        .with("WHIZBANG_CONNECT_TIMEOUT", "13s")
-        .with("WHIZBANG_TIMEOUT", "14s");
+        .with_var("WHIZBANG_STATEMENT_TIMEOUT", "11s")
+        .with_var("WHIZBANG_LOCK_TIMEOUT", "12s")
+        .with_var("WHIZBANG_CONNECT_TIMEOUT", "13s")
+        .with_var("WHIZBANG_TIMEOUT", "14s");
 
     let resolve_timeouts = |flags: &ConnectionArgs, env: &Env| {
         let settings = resolve(flags, env).unwrap();
@@ -190,7 +190,7 @@ fn timeouts_come_from_a_flag_then_a_variable_then_the_profile() {
     assert_eq!(
         resolve_timeouts(
             &ConnectionArgs::default(),
-            &env.with("PGCONNECT_TIMEOUT", "23")
+            &env.with_var("PGCONNECT_TIMEOUT", "23")
         ),
         [
             sourced(45, "profile orders in ~/.config/whizbang/config.toml"),
@@ -239,7 +239,7 @@ fn a_timeout_that_the_server_would_treat_as_unlimited_is_refused() {
     }
 
     for text in ["0s", "30", "soon", "100us"] {
-        let env = empty_env().with("WHIZBANG_STATEMENT_TIMEOUT", text);
+        let env = empty_env().with_var("WHIZBANG_STATEMENT_TIMEOUT", text);
         assert!(
             config_error(&ConnectionArgs::default(), &env).contains("WHIZBANG_STATEMENT_TIMEOUT")
         );
@@ -255,7 +255,7 @@ fn schemas_come_from_flags_then_a_variable_then_the_profile() {
         ..ConnectionArgs::default()
     };
     let single = |name: &str| ServiceScope::for_schema(name.to_owned());
-    let with_variable = env.clone().with("WHIZBANG_SCHEMA", "v");
+    let with_variable = env.clone().with_var("WHIZBANG_SCHEMA", "v");
 
     for (flags, env, expected, origin) in [
         (
@@ -326,9 +326,9 @@ fn schemas_come_from_flags_then_a_variable_then_the_profile() {
 #[test]
 fn actor_reason_and_ticket_are_texts_without_control_characters() {
     let env = empty_env()
-        .with("WHIZBANG_ACTOR", "bot")
-        .with("WHIZBANG_REASON", " fix ")
-        .with("WHIZBANG_TICKET", "  ");
+        .with_var("WHIZBANG_ACTOR", "bot")
+        .with_var("WHIZBANG_REASON", " fix ")
+        .with_var("WHIZBANG_TICKET", "  ");
     let settings = resolve(&ConnectionArgs::default(), &env).unwrap();
     assert_eq!(settings.actor.unwrap().value, "bot");
     assert_eq!(settings.reason.unwrap().value, "fix");
@@ -342,7 +342,7 @@ fn actor_reason_and_ticket_are_texts_without_control_characters() {
     assert_eq!(actor.origin.to_string(), "--actor");
 
     for variable in ["WHIZBANG_ACTOR", "WHIZBANG_REASON", "WHIZBANG_TICKET"] {
-        let env = env.clone().with(variable, "a\u{1b}[2Jb");
+        let env = env.clone().with_var(variable, "a\u{1b}[2Jb");
         assert!(config_error(&ConnectionArgs::default(), &env).contains("control characters"));
     }
 }
@@ -352,14 +352,14 @@ fn a_variable_that_is_not_utf_8_is_refused_and_not_taken_as_unset() {
     use std::os::unix::ffi::OsStringExt;
 
     let invalid_utf8 = std::ffi::OsString::from_vec(vec![b'a', 0xff]);
-    let env = empty_env().with("PGSSLMODE", invalid_utf8.clone());
+    let env = empty_env().with_var("PGSSLMODE", invalid_utf8.clone());
     assert!(
         config_error(&ConnectionArgs::default(), &env).contains("PGSSLMODE is not valid UTF-8")
     );
     assert!(
         resolve(
             &ConnectionArgs::default(),
-            &empty_env().with("HOME", invalid_utf8)
+            &empty_env().with_var("HOME", invalid_utf8)
         )
         .is_ok()
     );

@@ -34,7 +34,7 @@ fn a_url_is_read_as_libpq_reads_it() {
         ),
     ] {
         assert_eq!(
-            resolved(url, &empty_env()).target.to_string(),
+            resolve_url(url, &empty_env()).target.to_string(),
             expected,
             "{url}"
         );
@@ -153,11 +153,11 @@ fn an_invalid_url_is_refused_without_showing_the_password() {
 #[test]
 fn variables_fill_in_what_the_url_omits() {
     let env = empty_env()
-        .with("PGHOST", "pghost")
-        .with("PGPORT", "6000")
-        .with("PGUSER", "pguser")
-        .with("PGDATABASE", "pgdatabase")
-        .with("PGPASSWORD", "pgpassword");
+        .with_var("PGHOST", "pghost")
+        .with_var("PGPORT", "6000")
+        .with_var("PGUSER", "pguser")
+        .with_var("PGDATABASE", "pgdatabase")
+        .with_var("PGPASSWORD", "pgpassword");
 
     for (url, expected, origins) in [
         (
@@ -182,7 +182,7 @@ fn variables_fill_in_what_the_url_omits() {
             ],
         ),
     ] {
-        let target = resolved(url, &env).target;
+        let target = resolve_url(url, &env).target;
         assert_eq!(target.to_string(), expected);
 
         let actual = [
@@ -218,8 +218,8 @@ fn the_user_is_never_guessed() {
 fn the_default_host_is_an_existing_socket_or_else_localhost() {
     let socket_dir = tempfile::tempdir().unwrap();
     let env = empty_env()
-        .with_socket_folder("/nonexistent")
-        .with_socket_folder(socket_dir.path());
+        .with_socket_dir("/nonexistent")
+        .with_socket_dir(socket_dir.path());
     let host = |env: &Env| {
         resolve(&ConnectionArgs::default(), env)
             .unwrap()
@@ -238,32 +238,32 @@ fn the_default_host_is_an_existing_socket_or_else_localhost() {
 
     // A socket for another port belongs to another server.
     assert_eq!(
-        host(&env.clone().with("PGPORT", "5433")).value,
+        host(&env.clone().with_var("PGPORT", "5433")).value,
         Host::Tcp("localhost".to_owned())
     );
     assert_eq!(
-        host(&env.with("PGHOST", "db")).value,
+        host(&env.with_var("PGHOST", "db")).value,
         Host::Tcp("db".to_owned())
     );
 }
 
 #[test]
 fn hostaddr_sets_the_address_of_the_host_and_is_shown() {
-    let env = empty_env().with("PGHOSTADDR", "10.0.0.1");
-    let target = resolved("postgres://db/x", &env).target;
+    let env = empty_env().with_var("PGHOSTADDR", "10.0.0.1");
+    let target = resolve_url("postgres://db/x", &env).target;
     assert_eq!(target.to_string(), "ann@db:5432/x at 10.0.0.1");
     assert_eq!(
         target.notes,
         ["host db from --database-url uses address 10.0.0.1 from PGHOSTADDR"]
     );
 
-    let without_host = resolved("postgres://", &env).target;
+    let without_host = resolve_url("postgres://", &env).target;
     assert_eq!(
         without_host.server.host.value,
         Host::Tcp("10.0.0.1".to_owned())
     );
 
-    let tunnel = resolved("postgres://db:6543/x?hostaddr=::1", &empty_env()).target;
+    let tunnel = resolve_url("postgres://db:6543/x?hostaddr=::1", &empty_env()).target;
     assert_eq!(tunnel.to_string(), "ann@db:6543/x at ::1");
     assert!(tunnel.notes.is_empty());
 
@@ -277,7 +277,7 @@ fn hostaddr_sets_the_address_of_the_host_and_is_shown() {
 #[test]
 fn several_hosts_are_paired_with_ports_addresses_and_passwords_as_in_libpq() {
     let home = tempfile::tempdir().unwrap();
-    write(&home.path().join(".pgpass"), "a:*:*:*:of-a\nb:*:*:*:of-b\n");
+    write_private_file(&home.path().join(".pgpass"), "a:*:*:*:of-a\nb:*:*:*:of-b\n");
     let env = env_with_home(home.path());
     for (url, expected) in [
         ("postgres://a,b/x", "ann@a:5432,b:5432/x"),
@@ -293,10 +293,10 @@ fn several_hosts_are_paired_with_ports_addresses_and_passwords_as_in_libpq() {
         ),
         ("postgres://a,[::1]:7/x", "ann@a:5432,[::1]:7/x"),
     ] {
-        assert_eq!(resolved(url, &env).target.to_string(), expected, "{url}");
+        assert_eq!(resolve_url(url, &env).target.to_string(), expected, "{url}");
     }
 
-    let target = resolved("postgres://a,b,c/x?target_session_attrs=read-write", &env).target;
+    let target = resolve_url("postgres://a,b,c/x?target_session_attrs=read-write", &env).target;
     let passwords: Vec<_> = target
         .servers()
         .map(|server| Some(server.password.as_ref()?.value.reveal()))
@@ -338,7 +338,7 @@ fn pasted_connection_strings_are_read_in_any_syntax() {
         "host=db user=bob password='p@s#s' dbname=x",
         "host = db user = bob password = p@s#s dbname = x sslmode=prefer",
     ] {
-        let target = resolved(string, &empty_env()).target;
+        let target = resolve_url(string, &empty_env()).target;
         assert_eq!(target.to_string(), "bob@db:5432/x", "{string}");
         assert_eq!(
             target.server.password.unwrap().value.reveal(),
@@ -353,7 +353,7 @@ fn pasted_connection_strings_are_read_in_any_syntax() {
         (r"host=db password='a b\'c'", "a b'c"),
         ("host=db password=a;b", "a;b"),
     ] {
-        let actual = resolved(string, &empty_env())
+        let actual = resolve_url(string, &empty_env())
             .target
             .server
             .password
@@ -361,7 +361,13 @@ fn pasted_connection_strings_are_read_in_any_syntax() {
         assert_eq!(actual.value.reveal(), password, "{string}");
     }
 
-    let mode = |string: &str| resolved(string, &empty_env()).target.sslmode.value.name();
+    let mode = |string: &str| {
+        resolve_url(string, &empty_env())
+            .target
+            .sslmode
+            .value
+            .name()
+    };
     assert_eq!(
         mode("Host=db;SSL Mode=Require;Trust Server Certificate=true"),
         "require"
@@ -376,23 +382,23 @@ fn pasted_connection_strings_are_read_in_any_syntax() {
 fn the_service_file_ranks_between_the_string_and_the_variables() {
     let home = tempfile::tempdir().unwrap();
     let system_dir = home.path().join("etc");
-    write(
+    write_private_file(
         &home.path().join(".pg_service.conf"),
         "[other]\nhost=no\n\n# ours\n[orders]\nhost=db\nport=6000\nuser=bob\npassword=s3cret\n\
          [last]\nhost=no\n",
     );
-    write(
+    write_private_file(
         &system_dir.join("pg_service.conf"),
         "[billing]\nhost=billing\n[orders]\nhost=no\n",
     );
 
     let env = env_with_home(home.path())
-        .with("PGSYSCONFDIR", system_dir.as_os_str())
-        .with("PGPORT", "1");
+        .with_var("PGSYSCONFDIR", system_dir.as_os_str())
+        .with_var("PGPORT", "1");
     let with_service = |name: &str| {
         resolve(
             &ConnectionArgs::default(),
-            &env.clone().with("PGSERVICE", name),
+            &env.clone().with_var("PGSERVICE", name),
         )
     };
     let target = with_service("orders").unwrap().target;
@@ -410,15 +416,18 @@ fn the_service_file_ranks_between_the_string_and_the_variables() {
         "postgres://?service=orders&dbname=x",
         "service=orders dbname=x",
     ] {
-        assert_eq!(resolved(string, &env).target.to_string(), "bob@db:6000/x");
+        assert_eq!(
+            resolve_url(string, &env).target.to_string(),
+            "bob@db:6000/x"
+        );
     }
 
     let with_service_file = env
         .clone()
-        .with("PGSERVICE", "orders")
-        .with("PGSERVICEFILE", "etc/pg_service.conf");
+        .with_var("PGSERVICE", "orders")
+        .with_var("PGSERVICEFILE", "etc/pg_service.conf");
     assert_eq!(
-        resolved("postgres:///x", &with_service_file)
+        resolve_url("postgres:///x", &with_service_file)
             .target
             .to_string(),
         "ann@no:1/x"
@@ -426,7 +435,7 @@ fn the_service_file_ranks_between_the_string_and_the_variables() {
 
     let message = config_error(
         &ConnectionArgs::default(),
-        &env.clone().with("PGSERVICE", "gone"),
+        &env.clone().with_var("PGSERVICE", "gone"),
     );
     assert!(
         message.contains("unknown service `gone` (from PGSERVICE)"),
@@ -441,7 +450,7 @@ fn the_service_file_ranks_between_the_string_and_the_variables() {
             "line 2: a service cannot refer to another service",
         ),
     ] {
-        write(&home.path().join("bad"), &format!("[bad]\n{line}\n"));
+        write_private_file(&home.path().join("bad"), &format!("[bad]\n{line}\n"));
         let message = config_error(&with_url("service=bad servicefile=bad"), &env);
         assert!(message.contains(expected), "{message}");
         assert!(!message.contains("s3cret"), "{message}");
@@ -451,14 +460,14 @@ fn the_service_file_ranks_between_the_string_and_the_variables() {
 #[test]
 fn the_password_file_has_the_lowest_precedence() {
     let home = tempfile::tempdir().unwrap();
-    write(
+    write_private_file(
         &home.path().join(".pgpass"),
         "db:*:*:ann:from-file\nlocalhost:*:*:*:local\n",
     );
 
     let env = env_with_home(home.path());
     let password = |url: &str, env: &Env| {
-        let password = resolved(url, env).target.server.password?;
+        let password = resolve_url(url, env).target.server.password?;
         Some((
             password.value.reveal().to_owned(),
             password.origin.to_string(),
@@ -483,20 +492,23 @@ fn the_password_file_has_the_lowest_precedence() {
         sourced("own", "--database-url")
     );
 
-    let with_variable = env.clone().with("PGPASSWORD", "variable");
+    let with_variable = env.clone().with_var("PGPASSWORD", "variable");
     assert_eq!(
         password("postgres://db", &with_variable),
         sourced("variable", "PGPASSWORD")
     );
     assert_eq!(
-        password("postgres://db", &env.clone().with("PGPASSWORD", "")),
+        password("postgres://db", &env.clone().with_var("PGPASSWORD", "")),
         sourced("from-file", "~/.pgpass")
     );
 
     let other = home.path().join("other");
-    write(&other, "*:*:*:*:other");
+    write_private_file(&other, "*:*:*:*:other");
     assert_eq!(
-        password("postgres://db", &env.clone().with("PGPASSFILE", "other")),
+        password(
+            "postgres://db",
+            &env.clone().with_var("PGPASSFILE", "other")
+        ),
         sourced("other", "~/other")
     );
     assert_eq!(
@@ -506,7 +518,7 @@ fn the_password_file_has_the_lowest_precedence() {
 
     // A named password file does not fall back to the default one.
     assert_eq!(
-        password("postgres://db", &env.with("PGPASSFILE", "missing")),
+        password("postgres://db", &env.with_var("PGPASSFILE", "missing")),
         None
     );
 }
@@ -515,11 +527,11 @@ fn the_password_file_has_the_lowest_precedence() {
 fn a_password_file_that_others_may_read_is_ignored_with_a_note() {
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join(".pgpass");
-    write(&path, "*:*:*:*:pw");
+    write_private_file(&path, "*:*:*:*:pw");
 
     for mode in [0o640, 0o604, 0o620] {
         set_mode(&path, mode);
-        let target = resolved("postgres://db", &env_with_home(home.path())).target;
+        let target = resolve_url("postgres://db", &env_with_home(home.path())).target;
         assert_eq!(target.server.password, None, "{mode:o}");
         assert_eq!(
             target.notes,
@@ -533,7 +545,7 @@ fn a_password_file_that_others_may_read_is_ignored_with_a_note() {
 
 #[test]
 fn printed_settings_never_contain_the_password() {
-    let settings = resolved("postgres://ann:s3cret@db/x", &empty_env());
+    let settings = resolve_url("postgres://ann:s3cret@db/x", &empty_env());
     assert!(
         !format!("{settings:?} {} {:?}", settings.target, settings.describe()).contains("s3cret")
     );
@@ -575,7 +587,7 @@ fn strings_that_the_drivers_accept_are_accepted() {
             "ann@db:5432/x any verify-full system",
         ),
     ] {
-        let target = resolved(string, &empty_env()).target;
+        let target = resolve_url(string, &empty_env()).target;
         let roots = target
             .root_certificates
             .as_ref()
@@ -584,13 +596,13 @@ fn strings_that_the_drivers_accept_are_accepted() {
         assert_eq!(
             format!(
                 "{target} {} {}{roots}",
-                target.wanted.value, target.sslmode.value
+                target.wanted_server.value, target.sslmode.value
             ),
             expected
         );
     }
 
-    let target = resolved(
+    let target = resolve_url(
         "Host=db;Username=ann;Search Path=Orders, public,\"My Shop\"",
         &empty_env(),
     )

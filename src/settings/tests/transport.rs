@@ -7,7 +7,7 @@ use crate::settings::{ConnectTarget, RootCertificates, SslMode};
 const CERTIFICATE: &str = "-----BEGIN CERTIFICATE-----";
 
 fn resolve_target(url: &str, env: &Env) -> ConnectTarget {
-    resolved(url, env).target
+    resolve_url(url, env).target
 }
 
 #[test]
@@ -23,8 +23,11 @@ fn sslmode_accepts_only_the_values_of_libpq() {
         assert_eq!(sslmode.value, mode);
         assert_eq!(sslmode.origin.to_string(), "--database-url");
 
-        let sslmode =
-            resolve_target("postgres://db", &empty_env().with("PGSSLMODE", mode.name())).sslmode;
+        let sslmode = resolve_target(
+            "postgres://db",
+            &empty_env().with_var("PGSSLMODE", mode.name()),
+        )
+        .sslmode;
         assert_eq!(sslmode.value, mode);
         assert_eq!(sslmode.origin.to_string(), "PGSSLMODE");
     }
@@ -39,7 +42,7 @@ fn sslmode_accepts_only_the_values_of_libpq() {
 
         let message = config_error(
             &with_url("postgres://db"),
-            &empty_env().with("PGSSLMODE", mistyped),
+            &empty_env().with_var("PGSSLMODE", mistyped),
         );
         assert!(message.contains("from PGSSLMODE"), "{message}");
     }
@@ -58,7 +61,7 @@ fn sslmode_accepts_only_the_values_of_libpq() {
 #[test]
 fn the_effective_mode_is_never_weaker_than_in_libpq() {
     let home = tempfile::tempdir().unwrap();
-    write(&home.path().join("ca.pem"), CERTIFICATE);
+    write_private_file(&home.path().join("ca.pem"), CERTIFICATE);
     let env = env_with_home(home.path());
     for (url, expected) in [
         ("postgres://db?sslmode=disable", SslMode::Disable),
@@ -91,7 +94,7 @@ fn the_effective_mode_is_never_weaker_than_in_libpq() {
     }
 
     // libpq's default file has the same effect as `sslrootcert`.
-    write(&home.path().join(".postgresql/root.crt"), CERTIFICATE);
+    write_private_file(&home.path().join(".postgresql/root.crt"), CERTIFICATE);
     let with_default_file = resolve_target("postgres://db?sslmode=require", &env);
     assert_eq!(with_default_file.effective_sslmode(), SslMode::VerifyFull);
     assert_eq!(
@@ -137,9 +140,9 @@ fn verification_without_an_authority_is_refused() {
 fn certificate_and_key_files_must_be_readable_and_valid() {
     let home = tempfile::tempdir().unwrap();
     let env = env_with_home(home.path());
-    write(&home.path().join("c.pem"), CERTIFICATE);
-    write(&home.path().join("junk.pem"), "x");
-    write(
+    write_private_file(&home.path().join("c.pem"), CERTIFICATE);
+    write_private_file(&home.path().join("junk.pem"), "x");
+    write_private_file(
         &home.path().join("locked.pem"),
         "-----BEGIN ENCRYPTED PRIVATE KEY-----",
     );
@@ -177,7 +180,7 @@ fn certificate_and_key_files_must_be_readable_and_valid() {
 #[test]
 fn a_note_says_that_system_roots_are_also_trusted() {
     let home = tempfile::tempdir().unwrap();
-    write(&home.path().join("ca.pem"), CERTIFICATE);
+    write_private_file(&home.path().join("ca.pem"), CERTIFICATE);
     let env = env_with_home(home.path());
     let notes = |mode: &str| {
         let url = format!("postgres://db?sslrootcert=ca.pem&sslmode={mode}");
@@ -193,8 +196,8 @@ fn a_note_says_that_system_roots_are_also_trusted() {
 fn a_client_certificate_requires_a_private_key() {
     let home = tempfile::tempdir().unwrap();
     let env = env_with_home(home.path());
-    write(&home.path().join("c.pem"), CERTIFICATE);
-    write(&home.path().join("k.pem"), "-----BEGIN PRIVATE KEY-----");
+    write_private_file(&home.path().join("c.pem"), CERTIFICATE);
+    write_private_file(&home.path().join("k.pem"), "-----BEGIN PRIVATE KEY-----");
     assert!(
         config_error(&with_url("postgres://db?sslcert=c.pem"), &env).contains("without sslkey")
     );
@@ -240,7 +243,7 @@ fn settings_that_cannot_be_enforced_are_refused() {
 
         let message = config_error(
             &ConnectionArgs::default(),
-            &empty_env().with(variable, value),
+            &empty_env().with_var(variable, value),
         );
         assert!(
             message.starts_with(&format!("{parameter} from {variable} ")),
@@ -252,7 +255,7 @@ fn settings_that_cannot_be_enforced_are_refused() {
 
     let message = config_error(
         &ConnectionArgs::default(),
-        &empty_env().with("PGDATABASE", "postgres://ann:s3cret@db"),
+        &empty_env().with_var("PGDATABASE", "postgres://ann:s3cret@db"),
     );
     assert!(message.contains("is a connection string"), "{message}");
     assert!(!message.contains("s3cret"), "{message}");
@@ -261,9 +264,9 @@ fn settings_that_cannot_be_enforced_are_refused() {
 #[test]
 fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
     let home = tempfile::tempdir().unwrap();
-    write(&home.path().join("ca.pem"), CERTIFICATE);
+    write_private_file(&home.path().join("ca.pem"), CERTIFICATE);
     let env = env_with_home(home.path());
-    let with_binding_variable = env.clone().with("PGCHANNELBINDING", "require");
+    let with_binding_variable = env.clone().with_var("PGCHANNELBINDING", "require");
     for (string, env, hint) in [
         (
             "postgres://db/x?sslmode=require&channel_binding=require",
@@ -310,7 +313,7 @@ fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
 
 #[test]
 fn a_url_parameter_overrides_its_variable() {
-    let env = empty_env().with("PGCHANNELBINDING", "require");
+    let env = empty_env().with_var("PGCHANNELBINDING", "require");
     assert_eq!(
         resolve_target("postgres://db?channel_binding=prefer", &env).to_string(),
         "ann@db:5432/ann"
@@ -319,7 +322,7 @@ fn a_url_parameter_overrides_its_variable() {
 
 #[test]
 fn server_options_pass_through_unless_two_sources_differ() {
-    let pgoptions = empty_env().with("PGOPTIONS", r"-c search_path=a,\ b");
+    let pgoptions = empty_env().with_var("PGOPTIONS", r"-c search_path=a,\ b");
     let options = resolve_target("postgres://db", &pgoptions)
         .server_options
         .unwrap();
@@ -344,7 +347,7 @@ fn server_options_pass_through_unless_two_sources_differ() {
     assert!(
         config_error(
             &ConnectionArgs::default(),
-            &empty_env().with("PGOPTIONS", "-d 5")
+            &empty_env().with_var("PGOPTIONS", "-d 5")
         )
         .contains("-c name=value")
     );

@@ -36,14 +36,14 @@ pub struct OperationCount {
 }
 
 /// Counts the operations on the service. Returns `None` if the audit log is not readable.
-pub async fn operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<OperationCount>>> {
+pub async fn count_operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<OperationCount>>> {
     if !tx.capabilities().operations_readable {
         return Ok(None);
     }
 
     let service = tx.capabilities().service.clone();
     let query = statement(COUNT_OPERATIONS).bind(service);
-    tx.rows("count the operations", query).await.map(Some)
+    tx.fetch_all("count the operations", query).await.map(Some)
 }
 
 /// An operation that is planned or under way.
@@ -65,7 +65,7 @@ pub struct OpenOperation {
 
 /// Lists planned and running operations, latest first. Returns `None` if the audit log is not
 /// readable.
-pub async fn open_operations(
+pub async fn list_open_operations(
     tx: &mut ReadTx<'_>,
     limit: i64,
 ) -> Result<Option<Vec<OpenOperation>>> {
@@ -75,5 +75,5 @@ pub async fn open_operations(
 
     let service = tx.capabilities().service.clone();
     let query = statement(LIST_OPEN).bind(service).bind(limit);
-    tx.rows("read the operations", query).await.map(Some)
+    tx.fetch_all("read the operations", query).await.map(Some)
 }

@@ -77,9 +77,9 @@ pub struct ApprovalRule {
     pub over_items: i64,
 }
 
-pub async fn rules(tx: &mut ReadTx<'_>) -> Result<Vec<ApprovalRule>> {
+pub async fn list_rules(tx: &mut ReadTx<'_>) -> Result<Vec<ApprovalRule>> {
     tx.capabilities().require_approvals()?;
-    tx.rows("read the policy", statement(LIST_RULES)).await
+    tx.fetch_all("read the policy", statement(LIST_RULES)).await
 }
 
 #[derive(FromRow)]
@@ -89,7 +89,7 @@ struct ApprovalNeeded {
 
 /// Whether this action needs approval even for a single item. Call this before an effect that
 /// cannot be rolled back, because our schema checks only once it knows the number of items.
-pub async fn needed(
+pub async fn is_required(
     tx: &mut ReadTx<'_>,
     action: ChangeAction,
     environment: Option<&str>,
@@ -98,7 +98,7 @@ pub async fn needed(
     let query = statement(NEEDS_APPROVAL)
         .bind(action.name())
         .bind(environment.map(str::to_owned));
-    let row: ApprovalNeeded = tx.row("read the policy", query).await?;
+    let row: ApprovalNeeded = tx.fetch_one("read the policy", query).await?;
     Ok(row.needed)
 }
 
@@ -144,14 +144,14 @@ pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
 }
 
 impl Store {
-    /// Plans an operation that is not about messages, for [`perform`](Self::perform). Its items are
+    /// Plans an operation that is not about messages, for [`perform_proposed`](Self::perform_proposed). Its items are
     /// `spec.named`, and its parameters hold everything needed to run it.
     pub async fn propose(&mut self, spec: &OperationSpec) -> Result<SavedPlan> {
         let propose = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, spec).await?;
             let insert = statement(PROPOSE)
                 .bind(spec.operation_id)
-                .bind(spec.named.clone());
+                .bind(spec.requested_ids.clone());
             tx.execute("record what needs approval", insert).await?;
 
             let plan = bulk::save_plan(tx).await?;
@@ -167,7 +167,7 @@ impl Store {
     ///
     /// Fails with declined (5) without a valid approval, and with conflict (6) if the operation has
     /// ended. A failure changes nothing.
-    pub async fn perform(
+    pub async fn perform_proposed(
         &mut self,
         spec: &OperationSpec,
         attribution: &Attribution,
@@ -176,7 +176,7 @@ impl Store {
         let perform = async |tx: &mut AuditedTx<'_>| {
             bulk::lock_operation(tx).await?;
             let outcomes = work(tx).await?;
-            if outcomes.len() != spec.named.len() {
+            if outcomes.len() != spec.requested_ids.len() {
                 return Err(Error::bug("a proposed operation lost an item"));
             }
 
@@ -190,7 +190,7 @@ impl Store {
     /// Consumes a proposed operation's approval for an effect outside this database.
     ///
     /// `work` records that the effect is starting. The effect may start once this function returns.
-    /// [`perform`](Self::perform) then records the result, even if the approval has expired by
+    /// [`perform_proposed`](Self::perform_proposed) then records the result, even if the approval has expired by
     /// then. Fails with declined (5) without a valid, unused approval, and with conflict (6) if the
     /// operation has ended.
     pub async fn use_approval<T>(
@@ -204,7 +204,7 @@ impl Store {
             tx.execute("use the approval", consume).await?;
 
             let value = work(tx).await?;
-            bulk::append_audit(tx, &attribution.with("begun", json!(true))).await?;
+            bulk::append_audit(tx, &attribution.with_field("begun", json!(true))).await?;
             Ok(value)
         };
 
@@ -221,7 +221,7 @@ impl Store {
         let bypass = async |tx: &mut AuditedTx<'_>| {
             bulk::lock_operation(tx).await?;
             break_glass(tx).await?;
-            bulk::append_audit(tx, &attribution.with("glass_broken", json!(true))).await
+            bulk::append_audit(tx, &attribution.with_field("glass_broken", json!(true))).await
         };
 
         Ok(self.transact(spec, CommitMode::Apply, bypass).await?)

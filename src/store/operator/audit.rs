@@ -150,14 +150,14 @@ pub async fn list(
         .bind(filter.idle)
         .bind(filter.fair_to_actors);
 
-    tx.rows("list the operations", query).await
+    tx.fetch_all("list the operations", query).await
 }
 
 /// An item of an operation, as it was recorded.
 #[derive(Clone, Debug)]
 pub struct AuditedItem {
     /// The id as the user gave it.
-    pub named: String,
+    pub requested_id: String,
     pub source_table: Option<String>,
     pub message_id: Option<Uuid>,
     pub dead_letter_id: Option<Uuid>,
@@ -181,7 +181,7 @@ impl FromRow<'_, PgRow> for AuditedItem {
         };
 
         Ok(Self {
-            named: row.try_get("named")?,
+            requested_id: row.try_get("named")?,
             source_table: row.try_get("source_table")?,
             message_id: row.try_get("message_id")?,
             dead_letter_id: row.try_get("dead_letter_id")?,
@@ -197,7 +197,7 @@ impl FromRow<'_, PgRow> for AuditedItem {
 
 /// Fetches the first `limit` items of an operation that have one of `results`, or any result if
 /// that is empty. Saved rows include message bodies only if `include_bodies` is set.
-pub async fn items(
+pub async fn fetch_items(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     limit: i64,
@@ -209,7 +209,7 @@ pub async fn items(
         .bind(limit)
         .bind(include_bodies)
         .bind(non_empty(results.to_vec()));
-    tx.rows("read the operation's items", items).await
+    tx.fetch_all("read the operation's items", items).await
 }
 
 /// A record of the chain.
@@ -236,7 +236,7 @@ impl AuditRecord {
 }
 
 /// Fetches the records after sequence number `after`, oldest first.
-pub async fn records(
+pub async fn fetch_records(
     tx: &mut ReadTx<'_>,
     after: i64,
     since: Option<&TimeBound>,
@@ -245,7 +245,7 @@ pub async fn records(
     tx.capabilities().require_operator_schema()?;
     let since = since.map(|bound| bound.resolve(tx.now()));
     let records = statement(RECORDS).bind(after).bind(since).bind(limit);
-    tx.rows("read the audit log", records).await
+    tx.fetch_all("read the audit log", records).await
 }
 
 /// The expected and the actual end of the chain.
@@ -260,9 +260,9 @@ pub struct ChainHead {
 }
 
 /// Fetches the head of the chain. Returns `None` if its row was deleted.
-pub async fn head(tx: &mut ReadTx<'_>) -> Result<Option<ChainHead>> {
+pub async fn fetch_head(tx: &mut ReadTx<'_>) -> Result<Option<ChainHead>> {
     tx.capabilities().require_approvals()?;
-    tx.optional("read the head of the audit log", statement(HEAD))
+    tx.fetch_optional("read the head of the audit log", statement(HEAD))
         .await
 }
 
@@ -281,7 +281,7 @@ pub struct AuditMismatch {
 ///
 /// The hashes of these records, and of all records up to `verified_to` (`None`: the whole chain),
 /// must already be verified.
-pub async fn difference(
+pub async fn find_mismatch(
     tx: &mut ReadTx<'_>,
     first: i64,
     last: i64,
@@ -292,22 +292,27 @@ pub async fn difference(
         .bind(last)
         .bind(verified_to)
         .bind(None::<i32>);
-    tx.optional("compare the audit log with the operations", query)
+    tx.fetch_optional("compare the audit log with the operations", query)
         .await
 }
 
 /// Fetches the head of the chain and its last `count` records.
-pub async fn end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<(ChainHead, Vec<AuditRecord>)>> {
+pub async fn fetch_tail(
+    tx: &mut ReadTx<'_>,
+    count: i32,
+) -> Result<Option<(ChainHead, Vec<AuditRecord>)>> {
     const ERROR_CONTEXT: &str = "read the end of the audit log";
 
     tx.capabilities().require_approvals()?;
-    let [head, records] = tx.batch(ERROR_CONTEXT, end_queries(count)).await?;
+    let [head, records] = tx
+        .batch(ERROR_CONTEXT, head_and_tail_queries(count))
+        .await?;
     let records = read(ERROR_CONTEXT, &records)?;
     let head: Option<ChainHead> = read(ERROR_CONTEXT, &head)?.pop();
     Ok(head.map(|head| (head, records)))
 }
 
-fn end_queries(count: i32) -> [Statement; 2] {
+fn head_and_tail_queries(count: i32) -> [Statement; 2] {
     let last = statement(RECORDS)
         .bind(None::<i64>)
         .bind(None::<Instant>)
@@ -315,16 +320,16 @@ fn end_queries(count: i32) -> [Statement; 2] {
     [statement(HEAD), last]
 }
 
-/// Runs [`difference`] on the last `count` records. The outer option is `None` if the query timed
+/// Runs [`find_mismatch`] on the last `count` records. The outer option is `None` if the query timed
 /// out, which it does after half a second.
-pub async fn difference_at_end(
+pub async fn find_mismatch_in_tail(
     tx: &mut ReadTx<'_>,
     count: i32,
 ) -> Result<Option<Option<AuditMismatch>>> {
     const ERROR_CONTEXT: &str = "compare the audit log with the operations";
 
     let [rows] = tx
-        .batch_within(ERROR_CONTEXT, None, [difference_query(count)])
+        .batch_with_timeout(ERROR_CONTEXT, None, [tail_mismatch_query(count)])
         .await?;
     match rows {
         Some(rows) => Ok(Some(read(ERROR_CONTEXT, &rows)?.pop())),
@@ -332,7 +337,7 @@ pub async fn difference_at_end(
     }
 }
 
-fn difference_query(count: i32) -> Statement {
+fn tail_mismatch_query(count: i32) -> Statement {
     // Trust the prune records of the whole chain, because only its end was verified here.
     statement(FIND_MISMATCH)
         .bind(None::<i64>)
@@ -341,27 +346,27 @@ fn difference_query(count: i32) -> Statement {
         .bind(count)
 }
 
-/// The queries of [`end`] and [`difference_at_end`]. Prefetch them last, because they limit later
+/// The queries of [`fetch_tail`] and [`find_mismatch_in_tail`]. Prefetch them last, because they limit later
 /// statements to half a second.
 pub fn chain_end_queries(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
-    if !tx.capabilities().approvals {
+    if !tx.capabilities().has_approvals {
         return Vec::new();
     }
 
-    let [head, records] = end_queries(count);
+    let [head, records] = head_and_tail_queries(count);
     vec![
         head,
         records,
         Statement::set_timeout(OPTIONAL_QUERY_TIMEOUT),
-        difference_query(count),
+        tail_mismatch_query(count),
     ]
 }
 
 /// Finds the oldest operation without an audit record.
-pub async fn unrecorded(tx: &mut ReadTx<'_>) -> Result<Option<Uuid>> {
+pub async fn find_unrecorded_operation(tx: &mut ReadTx<'_>) -> Result<Option<Uuid>> {
     let unrecorded = statement(FIND_UNRECORDED);
     let ids: Vec<Uuid> = tx
-        .ids("look for operations without an audit record", unrecorded)
+        .fetch_ids("look for operations without an audit record", unrecorded)
         .await?;
     Ok(ids.first().copied())
 }

@@ -11,7 +11,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
-use crate::store::postgres::failure::{failure, needs_approver};
+use crate::store::postgres::failure::{convert_error, needs_approver};
 use crate::store::postgres::session::{Store, TxAccess};
 use crate::store::service::read::require_service;
 use crate::store::service::schema::privileges;
@@ -67,7 +67,7 @@ impl Store {
     ///
     /// Fails with schema (7) without our schema, and with audit (11) if the record cannot be
     /// written. If the connection is lost, the error (8) says whether the change was committed.
-    pub async fn operate<T>(
+    pub async fn start_operation<T>(
         &mut self,
         spec: &OperationSpec,
         mode: CommitMode,
@@ -86,7 +86,7 @@ impl Store {
             }
             Err(TxFailure::Work(error))
                 if mode == CommitMode::Apply
-                    && !spec.named.is_empty()
+                    && !spec.requested_ids.is_empty()
                     && should_record_failure(&error) =>
             {
                 if self.record_failure(spec, &error).await.is_err() {
@@ -99,8 +99,8 @@ impl Store {
         }
     }
 
-    /// Like [`operate`](Self::operate), for `work` that always performs the whole operation.
-    pub async fn mutate(
+    /// Like [`start_operation`](Self::start_operation), for `work` that always performs the whole operation.
+    pub async fn run_operation(
         &mut self,
         spec: &OperationSpec,
         mode: CommitMode,
@@ -114,7 +114,7 @@ impl Store {
             ))
         };
 
-        match self.operate(spec, mode, perform).await? {
+        match self.start_operation(spec, mode, perform).await? {
             TxResult::Done(result) => Ok(result),
             TxResult::NeedsApprover(refusal) => Err(refusal),
             TxResult::Planned(..) | TxResult::RolledBack(()) => {
@@ -125,7 +125,7 @@ impl Store {
 
     /// Starts a parent operation. It is committed as running, with an audit record, so that it is
     /// visible if it never finishes.
-    pub async fn begin_operation(&mut self, spec: &OperationSpec) -> Result<()> {
+    pub async fn begin_parent_operation(&mut self, spec: &OperationSpec) -> Result<()> {
         let begin = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, spec).await?;
             operations::append_audit(tx).await
@@ -133,9 +133,9 @@ impl Store {
         Ok(self.transact(spec, CommitMode::Apply, begin).await?)
     }
 
-    /// Ends an operation from [`begin_operation`](Self::begin_operation) and writes its audit
+    /// Ends an operation from [`begin_parent_operation`](Self::begin_parent_operation) and writes its audit
     /// record.
-    pub async fn end_operation(
+    pub async fn end_parent_operation(
         &mut self,
         spec: &OperationSpec,
         outcomes: &[ItemOutcome],
@@ -163,7 +163,7 @@ impl Store {
         mode: CommitMode,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<T, TxFailure> {
-        match self.attempt(access, spec, mode, work).await {
+        match self.try_transact(access, spec, mode, work).await {
             Ok(TxEnd::Finished(value)) => Ok(value),
             Ok(TxEnd::InDoubt {
                 error,
@@ -191,7 +191,7 @@ impl Store {
         }
 
         let missing_grants = self
-            .read(async |tx| privileges::missing_for(tx, action.name()).await)
+            .read(async |tx| privileges::fetch_missing_grants(tx, action.name()).await)
             .await
             .unwrap_or_default();
         if !missing_grants.is_empty() && self.is_requester().await.unwrap_or_default() {
@@ -207,7 +207,7 @@ impl Store {
     }
 
     /// Runs `work` in a transaction and ends it. After an error, the caller must roll back.
-    async fn attempt<T>(
+    async fn try_transact<T>(
         &mut self,
         access: TxAccess,
         spec: &OperationSpec,
@@ -215,13 +215,13 @@ impl Store {
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<TxEnd<T>> {
         self.require_full_view()?;
-        let schema = self.scope().single()?.map(str::to_owned);
+        let schema = self.scope().single_schema()?.map(str::to_owned);
         let progress = self.progress();
         let trust = self.trust();
-        let timeouts = self.limits();
+        let timeouts = self.timeouts();
 
         let read = self.begin(schema.as_deref(), access).await?;
-        progress.changing(spec.operation_id);
+        progress.mark_changing(spec.operation_id);
 
         let mut tx = AuditedTx::new(read, spec, mode);
         tx.trust = trust;
@@ -235,12 +235,12 @@ impl Store {
             sqlx::raw_sql("SET CONSTRAINTS ALL IMMEDIATE")
                 .execute(&mut *tx.read.connection)
                 .await
-                .map_err(|error| failure("check the constraints", error))?;
+                .map_err(|error| convert_error("check the constraints", error))?;
             self.rollback().await?;
             return Ok(TxEnd::Finished(value));
         }
 
-        progress.committing();
+        progress.mark_committing();
         let committed = sqlx::raw_sql("COMMIT")
             .execute(&mut *tx.read.connection)
             .await;
@@ -254,16 +254,16 @@ impl Store {
             };
         }
 
-        progress.closed();
+        progress.mark_closed();
         if spec.action.changes_the_service() {
-            wakeups::queued(&mut tx, timeouts).await;
+            wakeups::send_queued(&mut tx, timeouts).await;
         }
         Ok(TxEnd::Finished(value))
     }
 
     /// Records a failed change in a separate transaction.
     async fn record_failure(&mut self, spec: &OperationSpec, error: &Error) -> Result<()> {
-        let schema = self.scope().single()?.map(str::to_owned);
+        let schema = self.scope().single_schema()?.map(str::to_owned);
         let read = self.begin(schema.as_deref(), TxAccess::Write).await?;
         let mut tx = AuditedTx::new(read, spec, CommitMode::Apply);
         operations::start(&mut tx, spec).await?;
@@ -277,18 +277,18 @@ impl Store {
             warnings: Vec::new(),
             after: Value::Null,
         };
-        let outcomes: Vec<ItemOutcome> = spec.named.iter().map(failed_outcome).collect();
+        let outcomes: Vec<ItemOutcome> = spec.requested_ids.iter().map(failed_outcome).collect();
         operations::settle(&mut tx, &outcomes, "failed", Some(&error.to_string())).await?;
         operations::append_audit(&mut tx).await?;
 
         let committed = sqlx::raw_sql("COMMIT")
             .execute(&mut *tx.read.connection)
             .await;
-        self.progress().closed();
+        self.progress().mark_closed();
 
         committed
             .map(drop)
-            .map_err(|error| failure("record the failure", error))
+            .map_err(|error| convert_error("record the failure", error))
     }
 
     /// Reconnects after a failed COMMIT and asks the server whether the transaction committed.
@@ -309,7 +309,9 @@ impl Store {
 
         for _ in 0..COMMIT_STATUS_ATTEMPTS {
             let status = self
-                .read_bare(async |tx| operations::transaction_status(tx, xid).await)
+                .read_without_service(async |tx| {
+                    operations::fetch_transaction_status(tx, xid).await
+                })
                 .await;
 
             match status.as_ref().map(|status| status.as_deref()) {
@@ -400,7 +402,7 @@ pub(super) struct CommitFailure {
 impl CommitFailure {
     pub fn new(error: sqlx::Error) -> Self {
         let server_answered = matches!(error, sqlx::Error::Database(_));
-        let error = failure("commit the change", error);
+        let error = convert_error("commit the change", error);
         let in_doubt = !server_answered || error.status() == ExitStatus::Unavailable;
         Self { error, in_doubt }
     }

@@ -38,13 +38,13 @@ pub struct OverdueRows {
 }
 
 /// Counts the parked rows that are overdue by at least a minute.
-pub async fn parked_overdue(tx: &mut ReadTx<'_>) -> Result<OverdueRows> {
+pub async fn count_parked_overdue(tx: &mut ReadTx<'_>) -> Result<OverdueRows> {
     require_readable_audit_log(tx)?;
     let query = parked_overdue_query(tx);
     fetch_single_row(tx, "look for parked rows that are overdue", query).await
 }
 
-/// The query of [`parked_overdue`], for prefetching.
+/// The query of [`count_parked_overdue`], for prefetching.
 pub fn parked_overdue_query(tx: &ReadTx<'_>) -> Statement {
     service_query(tx, PARKED_OVERDUE)
 }
@@ -60,10 +60,13 @@ pub struct ParkingOperation {
 }
 
 /// Lists the operations whose messages are still parked, latest first.
-pub async fn parked(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<ParkingOperation>> {
+pub async fn list_parking_operations(
+    tx: &mut ReadTx<'_>,
+    limit: i64,
+) -> Result<Vec<ParkingOperation>> {
     require_readable_audit_log(tx)?;
     let query = statement(PARKED).bind(tx.service()).bind(limit);
-    tx.rows("list the parked messages", query).await
+    tx.fetch_all("list the parked messages", query).await
 }
 
 /// Operations that await approval, and those that bypassed it within the last day.
@@ -81,7 +84,7 @@ pub struct ApprovalCounts {
     pub broken_by: Option<String>,
 }
 
-pub async fn approvals(tx: &mut ReadTx<'_>) -> Result<ApprovalCounts> {
+pub async fn count_approvals(tx: &mut ReadTx<'_>) -> Result<ApprovalCounts> {
     require_readable_audit_log(tx)?;
     tx.capabilities().require_approvals()?;
     let query = approvals_query(tx);
@@ -90,7 +93,7 @@ pub async fn approvals(tx: &mut ReadTx<'_>) -> Result<ApprovalCounts> {
 
 /// The query of [`approvals`], for prefetching.
 pub fn approvals_query(tx: &ReadTx<'_>) -> Statement {
-    if tx.capabilities().approvals {
+    if tx.capabilities().has_approvals {
         service_query(tx, APPROVALS)
     } else {
         statement(NOTHING)
@@ -108,15 +111,15 @@ pub struct InterruptedOperation {
 }
 
 /// Lists the interrupted operations. The list is empty if this role may not read the audit log.
-pub async fn interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<InterruptedOperation>> {
+pub async fn list_interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<InterruptedOperation>> {
     const ERROR_CONTEXT: &str = "look for interrupted operations";
     let [rows] = tx.batch(ERROR_CONTEXT, [interrupted_query(tx)]).await?;
     read(ERROR_CONTEXT, &rows)
 }
 
-/// The query of [`interrupted`], for prefetching.
+/// The query of [`list_interrupted`], for prefetching.
 pub fn interrupted_query(tx: &ReadTx<'_>) -> Statement {
-    if tx.capabilities().approvals {
+    if tx.capabilities().has_approvals {
         service_query(tx, INTERRUPTED)
     } else {
         statement(NOTHING)
@@ -158,14 +161,16 @@ pub struct Acknowledgement {
 
 /// Fetches the latest acknowledgement of each check, or none if this role may not read the audit
 /// log.
-pub async fn acknowledged(tx: &mut ReadTx<'_>) -> Result<Vec<Acknowledgement>> {
+pub async fn fetch_acknowledgements(tx: &mut ReadTx<'_>) -> Result<Vec<Acknowledgement>> {
     const ERROR_CONTEXT: &str = "look for acknowledgements";
-    let [rows] = tx.batch(ERROR_CONTEXT, [acknowledged_query(tx)]).await?;
+    let [rows] = tx
+        .batch(ERROR_CONTEXT, [acknowledgements_query(tx)])
+        .await?;
     read(ERROR_CONTEXT, &rows)
 }
 
-/// The query of [`acknowledged`], for prefetching.
-pub fn acknowledged_query(tx: &ReadTx<'_>) -> Statement {
+/// The query of [`fetch_acknowledgements`], for prefetching.
+pub fn acknowledgements_query(tx: &ReadTx<'_>) -> Statement {
     service_query(tx, ACKNOWLEDGED)
 }
 

@@ -14,7 +14,7 @@ use crate::domain::saga::{SagaDefinition, SagaMessageMatch, SagaStatus};
 use crate::error::{Error, Result};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::configured::query_failure;
+use crate::store::service::configured::explain_query_failure;
 use crate::store::service::sagas;
 use crate::store::service::sagas::library::{self, OwningSaga};
 
@@ -36,16 +36,16 @@ queries! {
 pub struct SagaLookup<'d> {
     pub configured: &'d [SagaDefinition],
     /// Whether to also look for the library's sagas that are not configured.
-    pub library: bool,
+    pub include_library: bool,
     /// Whether a failed saga query yields an unknown status instead of an error.
-    pub may_be_unknown: bool,
+    pub allow_unknown: bool,
 }
 
 /// Finds the sagas of dead letters, which are given as `(dead letter id, stream id)`. Dead letters
 /// without a saga are omitted.
 ///
-/// If a configured query fails, [`query_failure`] describes the error.
-pub async fn by_dead_letter(
+/// If a configured query fails, [`explain_query_failure`] describes the error.
+pub async fn find_for_dead_letters(
     tx: &mut ReadTx<'_>,
     lookup: SagaLookup<'_>,
     dead_letters: &[(Uuid, Option<Uuid>)],
@@ -57,7 +57,7 @@ pub async fn by_dead_letter(
         return Ok(sagas_by_dead_letter);
     }
 
-    let owners = if lookup.library
+    let owners = if lookup.include_library
         || lookup
             .configured
             .iter()
@@ -68,7 +68,7 @@ pub async fn by_dead_letter(
         Ok(SagaOwners::new())
     };
 
-    if lookup.library {
+    if lookup.include_library {
         for (dead_letter, stream) in with_streams(dead_letters) {
             if let Some(warning) = library_warning(&owners, lookup.configured, stream) {
                 sagas_by_dead_letter
@@ -89,20 +89,20 @@ pub async fn by_dead_letter(
         // Run the query even without ids, so that a broken one is noticed with the first messages.
         let statuses = match &owners {
             Err(error) if definition.is_library_saga() => {
-                Err(Error::new(error.status(), error.with_causes()))
+                Err(Error::new(error.status(), error.message_with_causes()))
             }
             _ => read_statuses(tx, definition, &distinct_ids(&saga_ids)).await?,
         };
         let statuses = match statuses {
-            Err(error) if !lookup.may_be_unknown => {
+            Err(error) if !lookup.allow_unknown => {
                 let unknown = "which sagas are closed (their messages must not run again)";
-                return Err(query_failure(
+                return Err(explain_query_failure(
                     error,
                     unknown,
                     &format!("[saga.{}]", definition.name),
                 ));
             }
-            statuses => statuses.map_err(|error| error.with_causes()),
+            statuses => statuses.map_err(|error| error.message_with_causes()),
         };
 
         for (dead_letter, saga_id) in saga_ids {
@@ -180,7 +180,7 @@ async fn fetch_library_owners(
         .filter_map(|(_, stream)| *stream)
         .collect();
     let owners = library::with_tables(tx, Some(library::QUICK_TIMEOUT), async |tx, tables| {
-        tables.owners(tx, streams).await
+        tables.fetch_owners(tx, streams).await
     })
     .await?;
 
@@ -203,7 +203,7 @@ fn library_warning(
         Err(error) => {
             return Some(format!(
                 "can't tell whether it belongs to a saga that has ended: {}",
-                error.with_causes()
+                error.message_with_causes()
             ));
         }
     };
@@ -242,7 +242,7 @@ async fn fetch_metadata_texts(
 ) -> Result<Vec<(Uuid, String)>> {
     let ids: Vec<Uuid> = dead_letters.iter().map(|(id, _)| *id).collect();
     let query = statement(METADATA_TEXTS).bind(ids).bind(path.to_vec());
-    let texts: Vec<MetadataText> = tx.rows("find the messages' sagas", query).await?;
+    let texts: Vec<MetadataText> = tx.fetch_all("find the messages' sagas", query).await?;
     Ok(texts
         .into_iter()
         .map(|row| (row.dead_letter_id, row.text))
@@ -282,11 +282,11 @@ async fn read_statuses(
     // The service may not know yet that one of our repairs has held the saga's messages in order to
     // compensate it.
     let ids: Vec<String> = statuses.keys().cloned().collect();
-    for repair in repairs::for_sagas(tx, &definition.name, Some(&ids)).await? {
+    for repair in repairs::fetch_for_sagas(tx, &definition.name, Some(&ids)).await? {
         let is_compensating = repair.repair == SagaRepair::Compensate && repair.state.is_open();
         if let Some(status) = statuses.get_mut(&repair.saga_id)
             && is_compensating
-            && status.terminal() != Some(true)
+            && status.is_terminal() != Some(true)
         {
             *status = SagaStatus::Compensating;
         }

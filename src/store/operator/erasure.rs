@@ -33,18 +33,18 @@ pub struct StreamLeftovers {
 
 /// Counts the remaining data of each purged stream among `streams`. If `streams` is `None`, finds
 /// all purged streams that have any.
-pub async fn leftovers(
+pub async fn count_leftovers(
     tx: &mut ReadTx<'_>,
     streams: Option<&[Uuid]>,
 ) -> Result<Vec<StreamLeftovers>> {
-    if !tx.capabilities().table(PURGE_MARKERS) {
+    if !tx.capabilities().has_table(PURGE_MARKERS) {
         return Ok(Vec::new());
     }
 
     let query = statement(LEFTOVERS)
         .bind(streams.map(<[Uuid]>::to_vec))
         .bind(tx.service());
-    tx.rows("find the remaining data of purged streams", query)
+    tx.fetch_all("find the remaining data of purged streams", query)
         .await
 }
 
@@ -58,7 +58,7 @@ pub async fn erase_saved_rows(
         .bind(tx.operation_id())
         .bind(streams.to_vec());
     let erased = tx
-        .rows::<(Uuid, i64)>("delete the saved rows", erase)
+        .fetch_all::<(Uuid, i64)>("delete the saved rows", erase)
         .await
         .map_err(|error| match error.status() {
             ExitStatus::Forbidden => error.hint(

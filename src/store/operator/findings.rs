@@ -19,7 +19,7 @@ use crate::domain::invariant::{Invariant, InvariantVerdict, Violation};
 use crate::domain::sort_order::TimeOrder;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::failure::failure;
+use crate::store::postgres::failure::convert_error;
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, columns, read};
 use crate::store::postgres::session::{Store, TxAccess};
@@ -84,9 +84,9 @@ pub struct InvariantCheck<'c> {
     pub verdict: InvariantVerdict,
     pub violations: &'c [Violation],
     /// Whether `violations` is the full list.
-    pub complete: bool,
+    pub is_complete: bool,
     /// The time of the query's snapshot.
-    pub at: Instant,
+    pub checked_at: Instant,
     /// Why the verdict is unknown.
     pub error: Option<&'c str>,
 }
@@ -124,10 +124,10 @@ impl Store {
         };
 
         let committed = sqlx::raw_sql("COMMIT").execute(&mut *tx.connection).await;
-        self.progress().closed();
+        self.progress().mark_closed();
         committed.map(|_| recorded).map_err(|error| {
             self.forget_connection();
-            failure("record the findings", error)
+            convert_error("record the findings", error)
         })
     }
 }
@@ -147,17 +147,17 @@ async fn record(
     let lock = statement(LOCK_INVARIANT)
         .bind(service.to_owned())
         .bind(invariant.name.clone());
-    tx.raw_rows("wait for a concurrent check of the invariant", lock)
+    tx.fetch_raw("wait for a concurrent check of the invariant", lock)
         .await?;
 
     let record_run = statement(RECORD_CHECK)
         .bind(service.to_owned())
         .bind(invariant.name.clone())
-        .bind(check.at)
+        .bind(check.checked_at)
         .bind(check.verdict.name())
         .bind(i64::try_from(violations.len()).unwrap_or(i64::MAX))
         .bind(check.error.map(str::to_owned));
-    tx.raw_rows("record the check", record_run).await?;
+    tx.fetch_raw("record the check", record_run).await?;
 
     if check.verdict == InvariantVerdict::Unknown {
         return Ok(Vec::new());
@@ -169,8 +169,8 @@ async fn record(
         .bind(invariant.saga.clone())
         .bind(invariant.severity.name())
         .bind(invariant.repair.name())
-        .bind(check.at)
-        .bind(check.complete)
+        .bind(check.checked_at)
+        .bind(check.is_complete)
         .bind(column(violations, |_| Uuid::now_v7()))
         .bind(column(violations, |violation| violation.key.clone()))
         .bind(column(violations, |violation| violation.saga_id.clone()))
@@ -178,7 +178,7 @@ async fn record(
             Json(violation.details.clone())
         }))
         .bind(column(violations, Violation::digest));
-    tx.rows("record the findings", record).await
+    tx.fetch_all("record the findings", record).await
 }
 
 /// Selects findings. An empty list matches everything.
@@ -268,7 +268,7 @@ pub async fn list(
         .bind(filter.since.as_ref().map(|bound| bound.resolve(tx.now())))
         .bind(filter.until.as_ref().map(|bound| bound.resolve(tx.now())))
         .bind(order == TimeOrder::Newest);
-    let rows: Vec<FindingRow> = tx.rows("list the findings", query).await?;
+    let rows: Vec<FindingRow> = tx.fetch_all("list the findings", query).await?;
 
     Ok(rows.into_iter().map(InvariantFinding::from).collect())
 }
@@ -285,14 +285,14 @@ pub async fn look_up(
         .bind(non_empty(services.to_vec()))
         .bind(ids.to_vec())
         .bind(keys.to_vec());
-    let rows: Vec<FindingRow> = tx.rows("look up the findings", query).await?;
+    let rows: Vec<FindingRow> = tx.fetch_all("look up the findings", query).await?;
     Ok(rows.into_iter().map(InvariantFinding::from).collect())
 }
 
 /// Fetches the history of these findings, oldest first.
-pub async fn changes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<FindingChange>> {
+pub async fn fetch_history(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<FindingChange>> {
     let query = statement(HISTORY).bind(ids.to_vec());
-    tx.rows("read the findings' history", query).await
+    tx.fetch_all("read the findings' history", query).await
 }
 
 columns!(FindingChange {
@@ -306,12 +306,12 @@ columns!(FindingChange {
 });
 
 /// Fetches a saga's findings and their history. Both are empty if our schema has no findings table.
-pub async fn for_saga(
+pub async fn fetch_for_saga(
     tx: &mut ReadTx<'_>,
     saga: &str,
     saga_id: &str,
 ) -> Result<(Vec<InvariantFinding>, Vec<FindingChange>)> {
-    if !tx.capabilities().findings {
+    if !tx.capabilities().has_findings {
         return Ok((Vec::new(), Vec::new()));
     }
 
@@ -321,7 +321,7 @@ pub async fn for_saga(
     findings.retain(|finding| finding.saga.as_deref().is_none_or(|name| name == saga));
 
     let ids: Vec<Uuid> = findings.iter().map(|finding| finding.finding_id).collect();
-    let changes = changes(tx, &ids).await?;
+    let changes = fetch_history(tx, &ids).await?;
     Ok((findings, changes))
 }
 
@@ -345,19 +345,19 @@ pub struct LastCheck {
 }
 
 /// Fetches the latest recorded check of each of the service's invariants.
-pub async fn last_checks(tx: &mut ReadTx<'_>) -> Result<Vec<LastCheck>> {
+pub async fn fetch_last_checks(tx: &mut ReadTx<'_>) -> Result<Vec<LastCheck>> {
     const ERROR_CONTEXT: &str = "read the last checks";
 
-    if !tx.capabilities().findings {
+    if !tx.capabilities().has_findings {
         return Ok(Vec::new());
     }
     let [checks] = tx.batch(ERROR_CONTEXT, [last_checks_query(tx)]).await?;
     read(ERROR_CONTEXT, &checks)
 }
 
-/// The query of [`last_checks`], for prefetching.
+/// The query of [`fetch_last_checks`], for prefetching.
 pub fn last_checks_query(tx: &ReadTx<'_>) -> Statement {
-    if !tx.capabilities().findings {
+    if !tx.capabilities().has_findings {
         return statement(NOTHING);
     }
     statement(LAST_CHECKS).bind(tx.service())
@@ -365,7 +365,7 @@ pub fn last_checks_query(tx: &ReadTx<'_>) -> Statement {
 
 /// Locks findings and returns the ids that exist.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    tx.ids("lock the findings", statement(LOCK).bind(ids.to_vec()))
+    tx.fetch_ids("lock the findings", statement(LOCK).bind(ids.to_vec()))
         .await
 }
 
@@ -393,11 +393,14 @@ pub async fn resolve(
         .bind(evidence.to_owned())
         .bind(ids)
         .bind(column(items, |(_, finding)| finding.digest.clone()));
-    tx.ids("resolve the findings", resolve).await
+    tx.fetch_ids("resolve the findings", resolve).await
 }
 
 /// Drops the violations whose findings a person has resolved.
-pub fn unresolved(mut violations: Vec<Violation>, recorded: &[RecordedFinding]) -> Vec<Violation> {
+pub fn without_resolved(
+    mut violations: Vec<Violation>,
+    recorded: &[RecordedFinding],
+) -> Vec<Violation> {
     violations.retain(|violation| {
         !recorded
             .iter()

@@ -38,7 +38,7 @@ pub async fn save_work_rows(
     ordinals: &[i32],
     ids: &[Uuid],
 ) -> Result<()> {
-    let is_split = table == WorkTable::Inbox && tx.capabilities().split_inbox();
+    let is_split = table == WorkTable::Inbox && tx.capabilities().has_split_inbox();
     let sql = if is_split { INBOX } else { WORK_ROWS };
     let record = statement(sql)
         .for_table(table.wh_name())

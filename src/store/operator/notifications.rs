@@ -6,7 +6,7 @@ use crate::domain::alert::PostedAlerts;
 use crate::error::{ExitStatus, Result};
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
-use crate::store::service::schema::capabilities::older_schema;
+use crate::store::service::schema::capabilities::older_schema_error;
 
 queries! {
     // $1 job  $2 the new state; null keeps the old one
@@ -39,9 +39,12 @@ impl Store {
             .bind(job.to_owned())
             .bind(posted.cloned().map(Json));
 
-        match self.unaudited("store the notification state", query).await {
+        match self
+            .write_unaudited("store the notification state", query)
+            .await
+        {
             Ok(mut rows) => Ok(rows.pop().map(|(Json(state),)| state).unwrap_or_default()),
-            Err(error) if error.status() == ExitStatus::Schema => Err(older_schema()),
+            Err(error) if error.status() == ExitStatus::Schema => Err(older_schema_error()),
             Err(error) => Err(error),
         }
     }

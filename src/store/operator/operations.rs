@@ -54,7 +54,7 @@ impl AuditedTx<'_> {
     /// Fetches the transaction id, in case the commit is lost. Call this before locking the audit
     /// chain.
     pub(super) async fn fetch_xid(&mut self) -> Result<()> {
-        self.xid = Some(transaction_id(self).await?);
+        self.xid = Some(fetch_transaction_id(self).await?);
         Ok(())
     }
 }
@@ -88,7 +88,7 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, spec: &OperationSpec
 
     tx.execute("start recording the change", start)
         .await
-        .map_err(|error| audit_failure(tx, error))?;
+        .map_err(|error| to_audit_error(tx, error))?;
     tx.parameters_recorded = *tx.parameters() == spec.parameters;
     Ok(())
 }
@@ -113,7 +113,7 @@ pub(super) async fn conclude(
         return write_totals(tx, totals).await;
     }
 
-    append_audit_after(tx, totals.doing(RECORDING_TOTALS)).await
+    append_audit_after(tx, totals.with_error_context(RECORDING_TOTALS)).await
 }
 
 /// Writes the outcomes of all items, the totals and the resolved options.
@@ -156,7 +156,7 @@ async fn write_totals(tx: &mut AuditedTx<'_>, totals: Statement) -> Result<()> {
     tx.execute(RECORDING_TOTALS, totals)
         .await
         .map(drop)
-        .map_err(|error| audit_failure(tx, error))
+        .map_err(|error| to_audit_error(tx, error))
 }
 
 #[derive(Clone, Copy, Debug, Default, FromRow)]
@@ -214,7 +214,7 @@ pub(super) async fn settle_items(
 
     tx.execute("record the results", settle)
         .await
-        .map_err(|error| audit_failure(tx, error))?;
+        .map_err(|error| to_audit_error(tx, error))?;
     Ok(())
 }
 
@@ -245,7 +245,7 @@ pub async fn record_done(
     let recorded_count = tx
         .execute("record the results", record)
         .await
-        .map_err(|error| audit_failure(tx, error))?;
+        .map_err(|error| to_audit_error(tx, error))?;
     if recorded_count != items.len() as u64 {
         return Err(Error::bug(
             "a completed item's dead letter no longer exists",
@@ -275,12 +275,12 @@ pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>) -> Result<()>
 /// In one round trip, runs `last_write`, fetches the transaction id in case the commit is lost, and
 /// appends to the audit chain.
 async fn append_audit_after(tx: &mut AuditedTx<'_>, last_write: Statement) -> Result<()> {
-    let get_xid = statement(TRANSACTION_ID).doing(GETTING_XID);
+    let get_xid = statement(TRANSACTION_ID).with_error_context(GETTING_XID);
     let append = statement(APPEND_AUDIT).bind(tx.operation_id());
     let [_, xid_rows, _] = tx
         .batch("write the audit record", [last_write, get_xid, append])
         .await
-        .map_err(|error| audit_failure(tx, error))?;
+        .map_err(|error| to_audit_error(tx, error))?;
 
     tx.xid = read::<TransactionId>(GETTING_XID, &xid_rows)?
         .pop()
@@ -293,10 +293,10 @@ struct TransactionId {
     xid: String,
 }
 
-/// Fetches the id of the current transaction, for [`transaction_status`].
-pub(super) async fn transaction_id(tx: &mut AuditedTx<'_>) -> Result<String> {
+/// Fetches the id of the current transaction, for [`fetch_transaction_status`].
+pub(super) async fn fetch_transaction_id(tx: &mut AuditedTx<'_>) -> Result<String> {
     let query = statement(TRANSACTION_ID);
-    let transaction: TransactionId = tx.row(GETTING_XID, query).await?;
+    let transaction: TransactionId = tx.fetch_one(GETTING_XID, query).await?;
     Ok(transaction.xid)
 }
 
@@ -307,16 +307,19 @@ struct TransactionStatus {
 
 /// Returns `committed`, `aborted` or `in progress`, or `None` if the server no longer knows the
 /// transaction.
-pub(super) async fn transaction_status(tx: &mut ReadTx<'_>, xid: &str) -> Result<Option<String>> {
+pub(super) async fn fetch_transaction_status(
+    tx: &mut ReadTx<'_>,
+    xid: &str,
+) -> Result<Option<String>> {
     let status = statement(TRANSACTION_STATUS).bind(xid.to_owned());
     let row: TransactionStatus = tx
-        .row("determine the outcome of the change", status)
+        .fetch_one("determine the outcome of the change", status)
         .await?;
     Ok(row.status)
 }
 
 /// Turns a generic failure into an audit failure. Errors with a specific exit code keep it.
-pub(super) fn audit_failure(tx: &AuditedTx<'_>, error: Error) -> Error {
+pub(super) fn to_audit_error(tx: &AuditedTx<'_>, error: Error) -> Error {
     match error.status() {
         ExitStatus::Failed | ExitStatus::Bug => Error::new(
             ExitStatus::Audit,

@@ -107,7 +107,7 @@ struct HandledType {
 
 /// Determines the fates of an operation's done items, in order. If `below` is given, only items
 /// with a lower ordinal are included.
-pub async fn item_fates(
+pub async fn fetch_item_fates(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     below: Option<i32>,
@@ -122,10 +122,10 @@ pub async fn item_fates(
             .bind(below)
             .bind(ERROR_TEXT_LENGTH)
     };
-    let items: Vec<ReleasedItem> = tx.rows(ERROR_CONTEXT, query(ITEMS)).await?;
+    let items: Vec<ReleasedItem> = tx.fetch_all(ERROR_CONTEXT, query(ITEMS)).await?;
     let mut rows: BTreeMap<i32, WorkRowTrace> = BTreeMap::new();
     for sql in [OUTBOX, INBOX, PERSPECTIVE] {
-        let table_rows: Vec<WorkRowTrace> = tx.rows(ERROR_CONTEXT, query(sql)).await?;
+        let table_rows: Vec<WorkRowTrace> = tx.fetch_all(ERROR_CONTEXT, query(sql)).await?;
         rows.extend(table_rows.into_iter().map(|row| (row.ordinal, row)));
     }
 
@@ -137,12 +137,12 @@ pub async fn item_fates(
                 .is_none_or(|row| !row.is_there && !row.evident)
         })
         .collect();
-    let handled_ids = handled_by_receptors(tx, &untraced_items).await?;
+    let handled_ids = find_handled_by_receptors(tx, &untraced_items).await?;
     let deletions = fetch_deletion_rules(tx, &untraced_items).await?;
 
     // If messages stay linked to their dead letters, the status shows whether the service finished
     // with them.
-    let is_linked = tx.capabilities().recovery().follows_message;
+    let is_linked = tx.capabilities().recovery_rules().follows_message;
     let mut fates = Vec::with_capacity(items.len());
     for item in items {
         let row = rows.remove(&item.ordinal);
@@ -151,7 +151,7 @@ pub async fn item_fates(
         } else {
             None
         };
-        fates.push(item_fate(
+        fates.push(determine_fate(
             item,
             row,
             linked_status,
@@ -162,7 +162,7 @@ pub async fn item_fates(
     Ok(fates)
 }
 
-fn item_fate(
+fn determine_fate(
     item: ReleasedItem,
     row: Option<WorkRowTrace>,
     linked_status: Option<RecoveryStatus>,
@@ -194,12 +194,14 @@ fn item_fate(
     let is_recovering = linked_status == Some(RecoveryStatus::RECOVERING);
     let observed = OutcomeEvidence {
         requested_recovery,
-        dead: item.dead_letter_id.is_some() && (item.open || item.never_ran) && !is_recovering,
+        has_new_dead_letter: item.dead_letter_id.is_some()
+            && (item.open || item.never_ran)
+            && !is_recovering,
         has_work_row: row.as_ref().is_some_and(|row| row.is_there),
-        waits: row.as_ref().is_some_and(|row| row.waits),
-        failed: row.as_ref().is_some_and(|row| row.has_failed_since(&item)),
-        evidence,
-        settled: linked_status == Some(RecoveryStatus::RECOVERED),
+        is_waiting: row.as_ref().is_some_and(|row| row.waits),
+        has_failed: row.as_ref().is_some_and(|row| row.has_failed_since(&item)),
+        proof_of_run: evidence,
+        is_settled: linked_status == Some(RecoveryStatus::RECOVERED),
         may_be_deleted: is_recovering || deletions.may_have_deleted(&item),
     };
     let (fate, evidence) = observed.fate();
@@ -221,13 +223,13 @@ fn item_fate(
 }
 
 /// Finds the messages of `untraced_items` that a receptor has handled since the operation began.
-async fn handled_by_receptors(
+async fn find_handled_by_receptors(
     tx: &mut ReadTx<'_>,
     untraced_items: &[&ReleasedItem],
 ) -> Result<BTreeSet<Uuid>> {
     if !tx
         .capabilities()
-        .column("wh_receptor_processing", "event_id")
+        .has_column("wh_receptor_processing", "event_id")
     {
         return Ok(BTreeSet::new());
     }
@@ -237,7 +239,8 @@ async fn handled_by_receptors(
 
     let ids: Vec<Uuid> = untraced_items.iter().map(|item| item.message_id).collect();
     let query = statement(RECEPTORS).bind(ids).bind(since);
-    tx.ids("check what receptors have handled", query).await
+    tx.fetch_ids("check what receptors have handled", query)
+        .await
 }
 
 /// The rules by which the service deletes unhandled messages (facts §6.11).
@@ -265,10 +268,12 @@ async fn fetch_deletion_rules(
 ) -> Result<DeletionRules> {
     let mut handled_types = None;
     if untraced_items.iter().any(|item| item.is_in_inbox())
-        && tx.capabilities().table("wh_message_associations")
+        && tx.capabilities().has_table("wh_message_associations")
     {
         let query = statement(HANDLED_TYPES);
-        let rows: Vec<HandledType> = tx.rows("check which messages were handled", query).await?;
+        let rows: Vec<HandledType> = tx
+            .fetch_all("check which messages were handled", query)
+            .await?;
         // An empty registry says nothing about any type.
         if !rows.is_empty() {
             handled_types = Some(rows.into_iter().map(|row| row.text).collect());
@@ -276,7 +281,7 @@ async fn fetch_deletion_rules(
     }
 
     // If the retention is unknown, any message may have been deleted.
-    let retention = match service_settings::stuck_inbox_retention(tx).await {
+    let retention = match service_settings::fetch_inbox_retention(tx).await {
         Err(error) if error.status() == ExitStatus::Config => Duration::ZERO,
         retention => retention?,
     };

@@ -112,8 +112,8 @@ impl RepairRow {
             saga_id: self.saga_id,
             invariant: self.invariant,
             may_have_effect: self.outside,
-            undone: self.undone,
-            remains: self.remains,
+            confirmed_probes: self.undone,
+            remaining: self.remains,
             why: self.why,
             tries: self.tries,
             started_at: self.started_at,
@@ -129,12 +129,12 @@ impl RepairRow {
 ///
 /// The list is empty if our schema has no repairs table. Fails with schema (7) on a repair from a
 /// newer version of whizbang.
-pub async fn for_sagas(
+pub async fn fetch_for_sagas(
     tx: &mut ReadTx<'_>,
     saga: &str,
     ids: Option<&[String]>,
 ) -> Result<Vec<RecordedRepair>> {
-    if !tx.capabilities().repairs {
+    if !tx.capabilities().has_repairs {
         return Ok(Vec::new());
     }
 
@@ -143,7 +143,7 @@ pub async fn for_sagas(
         .bind(service)
         .bind(saga.to_owned())
         .bind(ids.map(<[String]>::to_vec));
-    let rows: Vec<RepairRow> = tx.rows("look up the repairs", query).await?;
+    let rows: Vec<RepairRow> = tx.fetch_all("look up the repairs", query).await?;
     rows.into_iter().map(RepairRow::parse).collect()
 }
 
@@ -158,9 +158,9 @@ pub struct RepairHold {
 }
 
 /// Lists the holds of a repair attempt that are still in place, newest first.
-pub async fn held_by(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<RepairHold>> {
+pub async fn list_holds(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<RepairHold>> {
     let query = statement(LIST_HOLDS).bind(operation);
-    tx.rows("look up the repair's holds", query).await
+    tx.fetch_all("look up the repair's holds", query).await
 }
 
 /// The inputs for one attempt at a repair.
@@ -171,10 +171,10 @@ pub struct RepairAttempt<'b> {
     pub saga: &'b Saga,
     pub definition: &'b SagaDefinition,
     /// The record of an earlier attempt.
-    pub before: Option<&'b RecordedRepair>,
+    pub previous: Option<&'b RecordedRepair>,
     /// Who runs the repair, if it was planned and approved. `None` if its operation has already
     /// begun.
-    pub planned: Option<&'b Attribution>,
+    pub planned_attribution: Option<&'b Attribution>,
 }
 
 /// Why a repair was not started. Nothing was changed.
@@ -183,14 +183,14 @@ pub struct RepairRefusal {
     /// A stable, kebab-case name for the reason.
     pub code: &'static str,
     /// The reason, as a sentence fragment.
-    pub why: String,
+    pub reason: String,
 }
 
 impl RepairRefusal {
     pub fn new(code: &'static str, why: impl Into<String>) -> Self {
         Self {
             code,
-            why: why.into(),
+            reason: why.into(),
         }
     }
 }
@@ -203,14 +203,14 @@ impl Store {
         spec: &OperationSpec,
         attempt: RepairAttempt<'_>,
     ) -> Result<Option<RepairRefusal>> {
-        let Some(attribution) = attempt.planned else {
+        let Some(attribution) = attempt.planned_attribution else {
             let start = async |tx: &mut AuditedTx<'_>| start(tx, attempt).await;
             return Ok(self.transact(spec, CommitMode::Apply, start).await?);
         };
 
         // Roll back on a refusal, so that the approval is not consumed.
         let start = async |tx: &mut AuditedTx<'_>| match start(tx, attempt).await? {
-            Some(refusal) => Err(Error::conflict(refusal.why)),
+            Some(refusal) => Err(Error::conflict(refusal.reason)),
             None => Ok(None),
         };
         self.use_approval(spec, attribution, start).await
@@ -230,7 +230,7 @@ impl Store {
         let key = attempt.key.id();
         let is_external = matches!(call.callee, SagaCallee::Command(_));
         let make = async |tx: &mut AuditedTx<'_>| {
-            if attempt.planned.is_some() {
+            if attempt.planned_attribution.is_some() {
                 // A cancellation either comes first and stops the repair, or waits and finds its
                 // effect.
                 bulk::lock_operation(tx).await?;
@@ -303,14 +303,17 @@ impl Store {
         attribution: &Attribution,
         is_planned: bool,
     ) -> Result<()> {
-        let attribution = &attribution.with("probes", outcome.after["probes"].clone());
+        let attribution = &attribution.with_field("probes", outcome.after["probes"].clone());
 
         if is_planned {
             let perform = async |tx: &mut AuditedTx<'_>| {
                 record_result(tx, key, result).await?;
                 Ok(vec![outcome.clone()])
             };
-            return self.perform(spec, attribution, perform).await.map(drop);
+            return self
+                .perform_proposed(spec, attribution, perform)
+                .await
+                .map(drop);
         }
 
         let state = if outcome.result == ItemResult::Failed {
@@ -341,8 +344,8 @@ async fn record_result(
         .bind(key)
         .bind(tx.operation_id())
         .bind(result.state.name())
-        .bind(result.undone.clone())
-        .bind(result.remains.clone())
+        .bind(result.confirmed_probes.clone())
+        .bind(result.remaining.clone())
         .bind(result.why.clone())
         .bind(attempted_by);
     tx.execute("record the result of the repair", end).await?;
@@ -357,7 +360,7 @@ pub async fn require_no_effect(tx: &mut ReadTx<'_>, spec: &OperationSpec) -> Res
     }
 
     let in_effect: Vec<Uuid> = tx
-        .ids("read the repair", statement(IN_EFFECT).bind(id))
+        .fetch_ids("read the repair", statement(IN_EFFECT).bind(id))
         .await?;
     if in_effect.is_empty() {
         return Ok(());
@@ -400,8 +403,8 @@ async fn start(
         .bind(repair.name())
         .bind(attempt.saga.version.clone())
         .bind(tx.operation_id())
-        .bind(attempt.before.map(|before| before.state.name()));
-    let started: Vec<Uuid> = tx.ids("record the repair", start).await?;
+        .bind(attempt.previous.map(|before| before.state.name()));
+    let started: Vec<Uuid> = tx.fetch_ids("record the repair", start).await?;
 
     if started.is_empty() {
         return Ok(Some(RepairRefusal::new(

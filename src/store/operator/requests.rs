@@ -93,7 +93,7 @@ pub struct RunnerSummary {
 
 impl RunnerSummary {
     /// Describes the runners, as in `2 runners are alive, 1 request is waiting`.
-    pub fn sentence(&self, now: Instant) -> String {
+    pub fn describe(&self, now: Instant) -> String {
         let runners = match (self.alive, self.seen_at) {
             (_, None) => "no runner has registered".to_owned(),
             (0, Some(at)) => format!("no runner is alive (last seen {})", at.ago(now)),
@@ -155,7 +155,7 @@ pub struct ClaimedRequest {
     pub command: String,
 }
 
-/// The query of [`runners`], for prefetching.
+/// The query of [`fetch_runner_summary`], for prefetching.
 pub fn runners_query(tx: &ReadTx<'_>) -> Statement {
     if tx.capabilities().requests_readable {
         statement(RUNNERS).bind(tx.service())
@@ -165,17 +165,17 @@ pub fn runners_query(tx: &ReadTx<'_>) -> Statement {
 }
 
 /// Summarizes the service's runners. If the schema is too old for runners, there are none.
-pub async fn runners(tx: &mut ReadTx<'_>) -> Result<RunnerSummary> {
+pub async fn fetch_runner_summary(tx: &mut ReadTx<'_>) -> Result<RunnerSummary> {
     let query = runners_query(tx);
-    let runners = tx.optional("look for runners", query).await?;
+    let runners = tx.fetch_optional("look for runners", query).await?;
     Ok(runners.unwrap_or_default())
 }
 
-pub async fn status(tx: &mut ReadTx<'_>, request: Uuid) -> Result<Option<RequestStatus>> {
+pub async fn fetch_status(tx: &mut ReadTx<'_>, request: Uuid) -> Result<Option<RequestStatus>> {
     if !tx.capabilities().requests_readable {
         return Ok(None);
     }
-    tx.optional("read the request", statement(STATUS).bind(request))
+    tx.fetch_optional("read the request", statement(STATUS).bind(request))
         .await
 }
 
@@ -189,14 +189,15 @@ impl Store {
         let submit = statement(SUBMIT)
             .bind(service.to_owned())
             .bind(Json(submission));
-        let mut rows: Vec<(Option<Uuid>,)> = self.unaudited("submit the request", submit).await?;
+        let mut rows: Vec<(Option<Uuid>,)> =
+            self.write_unaudited("submit the request", submit).await?;
         Ok(rows.pop().and_then(|(id,)| id))
     }
 
     /// Cancels a request. Returns true if it has changed nothing, and now never will.
     pub async fn cancel_request(&mut self, request: Uuid) -> Result<bool> {
         let cancel = statement(CANCEL).bind(request);
-        let rows: Vec<(bool,)> = self.unaudited("cancel the request", cancel).await?;
+        let rows: Vec<(bool,)> = self.write_unaudited("cancel the request", cancel).await?;
         Ok(rows == [(true,)])
     }
 
@@ -204,7 +205,7 @@ impl Store {
     /// whether there were any.
     pub async fn abandon_request(&mut self, operation: Uuid) -> Result<bool> {
         let abandon = statement(ABANDON).bind(operation);
-        let rows: Vec<(bool,)> = self.unaudited("stop the request", abandon).await?;
+        let rows: Vec<(bool,)> = self.write_unaudited("stop the request", abandon).await?;
         Ok(rows == [(true,)])
     }
 
@@ -224,7 +225,7 @@ impl Store {
             .bind(running_ids)
             .bind(i32::try_from(capacity).unwrap_or_default());
 
-        self.unaudited("poll for requests", poll).await
+        self.write_unaudited("poll for requests", poll).await
     }
 
     pub async fn finish_request(
@@ -237,27 +238,27 @@ impl Store {
             .bind(request)
             .bind(runner)
             .bind(Json(reply));
-        self.unaudited::<(Uuid,)>("store the reply", finish)
+        self.write_unaudited::<(Uuid,)>("store the reply", finish)
             .await
             .map(drop)
     }
 
     /// Marks a runner as stopped, so that another one takes over its requests at once.
     pub async fn retire_runner(&mut self, runner: Uuid) -> Result<()> {
-        self.unaudited::<(Uuid,)>("sign off", statement(RETIRE).bind(runner))
+        self.write_unaudited::<(Uuid,)>("sign off", statement(RETIRE).bind(runner))
             .await
             .map(drop)
     }
 
     pub async fn forget_old_requests(&mut self, service: &str) -> Result<()> {
         let forget = statement(FORGET).bind(service.to_owned());
-        self.unaudited::<(Uuid,)>("delete old requests", forget)
+        self.write_unaudited::<(Uuid,)>("delete old requests", forget)
             .await?;
         Ok(())
     }
 
     /// Runs and commits one statement on those of our tables that are outside the audit log.
-    pub(super) async fn unaudited<T>(
+    pub(super) async fn write_unaudited<T>(
         &mut self,
         error_context: &str,
         statement: Statement,
@@ -268,14 +269,14 @@ impl Store {
         let write = async {
             let mut tx = self.begin(None, TxAccess::Write).await?;
             tx.capabilities().require_operator_schema()?;
-            let rows = tx.rows(error_context, statement).await?;
-            tx.control(error_context, "COMMIT").await?;
+            let rows = tx.fetch_all(error_context, statement).await?;
+            tx.run_control(error_context, "COMMIT").await?;
             Ok(rows)
         };
         let result: Result<Vec<T>> = write.await;
 
         if result.is_ok() {
-            self.progress().closed();
+            self.progress().mark_closed();
         } else {
             // The first error is the one to report.
             let _ = self.rollback().await;

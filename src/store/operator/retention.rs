@@ -2,7 +2,7 @@
 //! change. Operations, items, totals and the audit chain are kept.
 //!
 //! Code that reads an item's `before` or `after` must tell the user if they were pruned. Images
-//! that an open operation needs are never pruned: see [`needed`].
+//! that an open operation needs are never pruned: see [`find_needed_images`].
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -99,13 +99,16 @@ impl std::fmt::Display for PruneSummary {
 
 /// Lists the parts that still have images, from operations that ended at least `older_than` ago,
 /// oldest first.
-pub async fn parts(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Vec<OperationPart>> {
+pub async fn list_prunable_parts(
+    tx: &mut ReadTx<'_>,
+    older_than: Duration,
+) -> Result<Vec<OperationPart>> {
     tx.capabilities().require_approvals()?;
     let service = tx.capabilities().service.clone();
     let query = statement(PRUNABLE_PARTS)
         .bind(service)
         .bind(older_than.as_secs_f64());
-    tx.rows("find saved rows to prune", query).await
+    tx.fetch_all("find saved rows to prune", query).await
 }
 
 #[derive(FromRow)]
@@ -117,11 +120,14 @@ struct NeededImage {
 
 /// Finds the ordinals of the items whose images are still needed, because their messages are
 /// waiting or dead-lettered.
-pub async fn needed(tx: &mut ReadTx<'_>, parts: &[PartKey]) -> Result<BTreeMap<PartKey, Vec<i32>>> {
+pub async fn find_needed_images(
+    tx: &mut ReadTx<'_>,
+    parts: &[PartKey],
+) -> Result<BTreeMap<PartKey, Vec<i32>>> {
     let (operation_ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
     let query = statement(NEEDED_IMAGES).bind(operation_ids).bind(chunks);
     let images: Vec<NeededImage> = tx
-        .rows("check which saved rows are still needed", query)
+        .fetch_all("check which saved rows are still needed", query)
         .await?;
 
     let mut needed: BTreeMap<PartKey, Vec<i32>> = BTreeMap::new();
@@ -141,7 +147,7 @@ pub async fn prune(
     older_than: Duration,
     parts: &[PartKey],
 ) -> Result<Vec<PrunedPart>> {
-    let needed = needed(tx, parts).await?;
+    let needed = find_needed_images(tx, parts).await?;
     let keep = needed
         .iter()
         .flat_map(|((operation, _), items)| items.iter().map(|item| (*operation, *item)));
@@ -156,19 +162,22 @@ pub async fn prune(
         .bind(keep_operations)
         .bind(keep_ordinals);
 
-    tx.rows("prune the saved rows", prune).await
+    tx.fetch_all("prune the saved rows", prune).await
 }
 
 /// Summarizes the prunes of an operation. Returns `None` if nothing was pruned, or if our schema
 /// predates pruning.
-pub async fn pruned(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<PruneSummary>> {
-    tx.optional("check what was pruned", pruned_query(tx, operation))
+pub async fn fetch_prune_summary(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+) -> Result<Option<PruneSummary>> {
+    tx.fetch_optional("check what was pruned", prune_summary_query(tx, operation))
         .await
 }
 
-/// The query behind [`pruned`], for prefetching.
-pub fn pruned_query(tx: &ReadTx<'_>, operation: Uuid) -> Statement {
-    let sql = if tx.capabilities().operator_retention {
+/// The query behind [`fetch_prune_summary`], for prefetching.
+pub fn prune_summary_query(tx: &ReadTx<'_>, operation: Uuid) -> Statement {
+    let sql = if tx.capabilities().has_operator_retention {
         PRUNE_SUMMARY
     } else {
         NOTHING

@@ -13,7 +13,7 @@ use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::writes::undo::{items_query, ordinals};
+use crate::store::service::writes::undo::{fetch_ordinals, items_query};
 
 queries! {
     ITEMS = [include_str!("undo/items.sql")];
@@ -43,17 +43,17 @@ pub struct DoneItem {
     pub stream_id: Option<Uuid>,
     /// Whether the service was asked to requeue the message.
     pub handed_over: bool,
-    pub undone: bool,
+    pub is_undone: bool,
     /// Whether the record has a before-image or an after-image.
     pub has_image: bool,
     /// Whether the record has the dead letter's state after the change.
-    pub has_left: bool,
+    pub has_dead_letter_after_image: bool,
     /// The time for which the operation scheduled the row.
     pub scheduled_after: Option<Instant>,
     /// The recorded changes to other tables.
     pub side_effects: Option<Value>,
     /// The work row before the change, or `None` if the item is about a dead letter.
-    pub row: Option<WorkRow>,
+    pub row_before: Option<WorkRow>,
 }
 
 impl FromRow<'_, PgRow> for DoneItem {
@@ -77,12 +77,12 @@ impl FromRow<'_, PgRow> for DoneItem {
             dead_letter_id: row.try_get("dead_letter_id")?,
             stream_id: row.try_get("stream_id")?,
             handed_over: row.try_get("handed_over")?,
-            undone: row.try_get("undone")?,
+            is_undone: row.try_get("undone")?,
             has_image: row.try_get("has_image")?,
-            has_left: row.try_get("has_left")?,
+            has_dead_letter_after_image: row.try_get("has_left")?,
             scheduled_after: row.try_get("scheduled_after")?,
             side_effects: row.try_get("side_effects")?,
-            row: if is_row {
+            row_before: if is_row {
                 Some(WorkRow::from_row(row)?)
             } else {
                 None
@@ -93,18 +93,18 @@ impl FromRow<'_, PgRow> for DoneItem {
 
 /// Fetches the changes that `operation` made to `ids`, which are messages if `by_message` and dead
 /// letters otherwise.
-pub async fn done(
+pub async fn fetch_done_items(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     ids: &[Uuid],
     by_message: bool,
 ) -> Result<Vec<DoneItem>> {
-    let query = done_query(operation, ids, by_message);
-    tx.rows("read the operation's changes", query).await
+    let query = done_items_query(operation, ids, by_message);
+    tx.fetch_all("read the operation's changes", query).await
 }
 
-/// The query behind [`done`], for prefetching.
-pub fn done_query(operation: Uuid, ids: &[Uuid], by_message: bool) -> Statement {
+/// The query behind [`fetch_done_items`], for prefetching.
+pub fn done_items_query(operation: Uuid, ids: &[Uuid], by_message: bool) -> Statement {
     statement(ITEMS).bind(operation).bind(ids).bind(by_message)
 }
 
@@ -118,7 +118,7 @@ pub struct LastChange {
 
 /// Finds the actor's last change to the service that is neither an undo nor undone, and their last
 /// operation that is still waiting or was interrupted. The change may not be undoable.
-pub async fn last_change(
+pub async fn find_last_change(
     tx: &mut ReadTx<'_>,
     actor: &str,
 ) -> Result<(Option<LastChange>, Option<Uuid>)> {
@@ -128,7 +128,7 @@ pub async fn last_change(
         .bind(tx.service())
         .bind(tx.capabilities().is_requester);
     let (id, is_older, unfinished): (Option<Uuid>, Option<bool>, Option<Uuid>) =
-        tx.row("find the last change", query).await?;
+        tx.fetch_one("find the last change", query).await?;
 
     let change = id
         .zip(is_older)
@@ -136,7 +136,7 @@ pub async fn last_change(
     Ok((change, unfinished))
 }
 
-/// The query behind [`requeued_since`], for prefetching.
+/// The query behind [`find_requeued_since`], for prefetching.
 pub fn requeued_since_query(operation: Uuid, streams: &BTreeSet<Uuid>) -> Statement {
     statement(REQUEUED_SINCE)
         .bind(operation)
@@ -145,7 +145,7 @@ pub fn requeued_since_query(operation: Uuid, streams: &BTreeSet<Uuid>) -> Statem
 
 /// Finds, for each of these streams, the latest operation that has requeued other messages since
 /// `operation`.
-pub async fn requeued_since(
+pub async fn find_requeued_since(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     streams: &BTreeSet<Uuid>,
@@ -156,37 +156,37 @@ pub async fn requeued_since(
 
     let query = requeued_since_query(operation, streams);
     let rows: Vec<(Uuid, Uuid)> = tx
-        .rows("look for later changes to the streams", query)
+        .fetch_all("look for later changes to the streams", query)
         .await?;
     Ok(rows.into_iter().collect())
 }
 
 /// Finds the items whose events the service added to the event store during recovery.
-pub async fn events_added(
+pub async fn find_items_with_added_events(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     item_ordinals: &[i32],
 ) -> Result<BTreeSet<i32>> {
-    if item_ordinals.is_empty() || !tx.capabilities().recovery().follows_message {
+    if item_ordinals.is_empty() || !tx.capabilities().recovery_rules().follows_message {
         return Ok(BTreeSet::new());
     }
 
     let query = items_query(EVENTS_ADDED, operation, item_ordinals);
-    ordinals(tx, "check for events that will remain", query).await
+    fetch_ordinals(tx, "check for events that will remain", query).await
 }
 
 /// Finds the items whose projections the service told to rewind during recovery.
-pub async fn rewinds(
+pub async fn find_items_with_rewinds(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     item_ordinals: &[i32],
 ) -> Result<BTreeSet<i32>> {
-    if item_ordinals.is_empty() || !tx.capabilities().recovery().follows_message {
+    if item_ordinals.is_empty() || !tx.capabilities().recovery_rules().follows_message {
         return Ok(BTreeSet::new());
     }
 
     let query = items_query(REWINDS, operation, item_ordinals);
-    ordinals(tx, "look for projections that will rewind", query).await
+    fetch_ordinals(tx, "look for projections that will rewind", query).await
 }
 
 /// Reads the id of the reverted operation from an undo's parameters.

@@ -10,7 +10,7 @@ use crate::invocation::suggest::command;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::session::{Store, TxAccess};
 use crate::store::postgres::statement::statement;
-use crate::store::service::schema::capabilities::older_schema;
+use crate::store::service::schema::capabilities::older_schema_error;
 
 queries! {
     // Records who viewed message contents, if the policy requires it.
@@ -34,7 +34,7 @@ impl Store {
     ) -> Result<()> {
         let result = self.try_to_record(service, spec, message_count).await;
         if result.is_ok() {
-            self.progress().closed();
+            self.progress().mark_closed();
         } else {
             // The failed transaction must not block the reads that follow.
             let _ = self.rollback().await;
@@ -53,7 +53,7 @@ impl Store {
         let schema = if self.scope().covers_several() {
             Some(service.to_owned())
         } else {
-            self.scope().single()?.map(str::to_owned)
+            self.scope().single_schema()?.map(str::to_owned)
         };
         let read = self.begin(schema.as_deref(), TxAccess::Write).await?;
         let mut tx = AuditedTx::new(read, spec, CommitMode::Apply);
@@ -94,15 +94,16 @@ impl Store {
         let record = statement(RECORD)
             .bind(Json(view))
             .bind(message_count.map(|count| i64::try_from(count).unwrap_or(i64::MAX)));
-        let ViewRecorded { recorded } =
-            tx.row("record the payload view", record)
-                .await
-                .map_err(|error| match error.status() {
-                    ExitStatus::Schema => older_schema(),
-                    _ => error,
-                })?;
+        let ViewRecorded { recorded } = tx
+            .fetch_one("record the payload view", record)
+            .await
+            .map_err(|error| match error.status() {
+                ExitStatus::Schema => older_schema_error(),
+                _ => error,
+            })?;
 
         let end_statement = if recorded { "COMMIT" } else { "ROLLBACK" };
-        tx.control("record the payload view", end_statement).await
+        tx.run_control("record the payload view", end_statement)
+            .await
     }
 }

@@ -18,7 +18,7 @@ const MAX_LITERAL_ARRAY_LEN: usize = 256;
 /// A value that can be passed to a statement.
 pub(in crate::store) trait Argument {
     /// Formats the value as an untyped SQL expression, or returns `None` if it has to be bound.
-    fn literal(&self) -> Option<String>;
+    fn to_literal(&self) -> Option<String>;
 }
 
 /// The name of the transaction's service. The name comes from the catalog and is not trusted, so
@@ -28,21 +28,21 @@ pub(in crate::store) trait Argument {
 pub(in crate::store) struct ServiceName(pub(super) String);
 
 impl Argument for ServiceName {
-    fn literal(&self) -> Option<String> {
+    fn to_literal(&self) -> Option<String> {
         Some("current_setting('whizbang.service')".to_owned())
     }
 }
 
 /// Quotes `text` as a string constant that works regardless of `standard_conforming_strings`.
-pub(super) fn constant(text: &str) -> String {
+pub(super) fn quote_string(text: &str) -> String {
     format!("E'{}'", text.replace('\\', r"\\").replace('\'', "''"))
 }
 
 macro_rules! literal_from_display {
     ($($type:ty),+) => {
         $(impl Argument for $type {
-            fn literal(&self) -> Option<String> {
-                Some(constant(&self.to_string()))
+            fn to_literal(&self) -> Option<String> {
+                Some(quote_string(&self.to_string()))
             }
         })+
     };
@@ -51,71 +51,71 @@ macro_rules! literal_from_display {
 literal_from_display!(bool, i32, i64, f64, Uuid, &'static str);
 
 impl Argument for Instant {
-    fn literal(&self) -> Option<String> {
-        instant::image(*self).as_str().map(constant)
+    fn to_literal(&self) -> Option<String> {
+        instant::to_image_value(*self).as_str().map(quote_string)
     }
 }
 
 impl Argument for PgInterval {
-    fn literal(&self) -> Option<String> {
+    fn to_literal(&self) -> Option<String> {
         let Self {
             months,
             days,
             microseconds,
         } = self;
 
-        Some(constant(&format!(
+        Some(quote_string(&format!(
             "{months} months {days} days {microseconds} microseconds"
         )))
     }
 }
 
 impl Argument for String {
-    fn literal(&self) -> Option<String> {
+    fn to_literal(&self) -> Option<String> {
         None
     }
 }
 
 impl Argument for Value {
-    fn literal(&self) -> Option<String> {
+    fn to_literal(&self) -> Option<String> {
         None
     }
 }
 
 impl<T> Argument for Json<T> {
-    fn literal(&self) -> Option<String> {
+    fn to_literal(&self) -> Option<String> {
         None
     }
 }
 
 impl<T: Argument> Argument for Option<T> {
-    fn literal(&self) -> Option<String> {
+    fn to_literal(&self) -> Option<String> {
         match self {
-            Some(value) => value.literal(),
+            Some(value) => value.to_literal(),
             None => Some("NULL".to_owned()),
         }
     }
 }
 
 impl<T: Argument> Argument for &[T] {
-    fn literal(&self) -> Option<String> {
+    fn to_literal(&self) -> Option<String> {
         if self.len() > MAX_LITERAL_ARRAY_LEN {
             return None;
         }
-        let elements: Option<Vec<String>> = self.iter().map(T::literal).collect();
+        let elements: Option<Vec<String>> = self.iter().map(T::to_literal).collect();
         Some(format!("ARRAY[{}]", elements?.join(",")))
     }
 }
 
 impl<T: Argument> Argument for Vec<T> {
-    fn literal(&self) -> Option<String> {
-        self.as_slice().literal()
+    fn to_literal(&self) -> Option<String> {
+        self.as_slice().to_literal()
     }
 }
 
 impl<T: Argument> Argument for &Vec<T> {
-    fn literal(&self) -> Option<String> {
-        self.as_slice().literal()
+    fn to_literal(&self) -> Option<String> {
+        self.as_slice().to_literal()
     }
 }
 
@@ -127,13 +127,13 @@ mod tests {
 
     #[test]
     fn text_and_json_from_outside_have_no_literal() {
-        assert_eq!("a".to_owned().literal(), None);
-        assert_eq!(Some(vec![Some("a".to_owned())]).literal(), None);
-        assert_eq!(json!(1).literal(), None);
-        assert_eq!(vec![Json(1)].literal(), None);
+        assert_eq!("a".to_owned().to_literal(), None);
+        assert_eq!(Some(vec![Some("a".to_owned())]).to_literal(), None);
+        assert_eq!(json!(1).to_literal(), None);
+        assert_eq!(vec![Json(1)].to_literal(), None);
         assert!(
             !ServiceName("orders".to_owned())
-                .literal()
+                .to_literal()
                 .unwrap()
                 .contains("orders")
         );
@@ -141,13 +141,19 @@ mod tests {
 
     #[test]
     fn absent_values_have_a_literal_whatever_their_type() {
-        assert_eq!(None::<String>.literal().unwrap(), "NULL");
-        assert_eq!(Vec::<Value>::new().literal().unwrap(), "ARRAY[]");
+        assert_eq!(None::<String>.to_literal().unwrap(), "NULL");
+        assert_eq!(Vec::<Value>::new().to_literal().unwrap(), "ARRAY[]");
     }
 
     #[test]
     fn long_arrays_are_bound() {
-        assert_eq!(vec![Some(-1), None].literal().unwrap(), "ARRAY[E'-1',NULL]");
-        assert_eq!(vec![Uuid::nil(); MAX_LITERAL_ARRAY_LEN + 1].literal(), None);
+        assert_eq!(
+            vec![Some(-1), None].to_literal().unwrap(),
+            "ARRAY[E'-1',NULL]"
+        );
+        assert_eq!(
+            vec![Uuid::nil(); MAX_LITERAL_ARRAY_LEN + 1].to_literal(),
+            None
+        );
     }
 }

@@ -41,7 +41,7 @@ impl CommandQueue {
 
     /// Queues a command that need not run promptly: bound statements may run before it, and a
     /// commit or rollback makes it unnecessary.
-    pub fn push_for_later(&mut self, command: String) {
+    pub fn push_deferred(&mut self, command: String) {
         self.commands.push(command);
     }
 }
@@ -50,7 +50,7 @@ impl CommandQueue {
 #[derive(Default)]
 pub(super) struct StatementReply {
     pub rows: Vec<PgRow>,
-    pub changed: u64,
+    pub rows_affected: u64,
 }
 
 impl ReadTx<'_> {
@@ -87,7 +87,7 @@ impl ReadTx<'_> {
             .collect();
         let wires = statements
             .into_iter()
-            .map(|statement| self.wire(statement))
+            .map(|statement| self.to_wire(statement))
             .collect();
 
         let started_at = Instant::now();
@@ -99,7 +99,7 @@ impl ReadTx<'_> {
             ));
         }
 
-        let rows: u64 = replies.iter().map(|reply| reply.changed).sum();
+        let rows: u64 = replies.iter().map(|reply| reply.rows_affected).sum();
         debug!(rows, elapsed = ?started_at.elapsed(), "{error_context}");
         Ok(replies)
     }
@@ -111,7 +111,7 @@ impl ReadTx<'_> {
         error_context: &str,
         statement: Statement,
     ) -> Result<()> {
-        match self.wire(statement.clone()) {
+        match self.to_wire(statement.clone()) {
             WireStatement::Text(text) => self.queue.push(text),
             WireStatement::Bound(_) => {
                 self.run(error_context, vec![statement]).await?;
@@ -120,8 +120,8 @@ impl ReadTx<'_> {
         Ok(())
     }
 
-    pub(super) fn wire(&self, statement: Statement) -> WireStatement {
-        statement.into_wire(self.fit, &self.capabilities)
+    pub(super) fn to_wire(&self, statement: Statement) -> WireStatement {
+        statement.into_wire(self.rewrite, &self.capabilities)
     }
 
     /// Sends statements until one fails. Returns the replies to those that completed, and the error
@@ -206,13 +206,13 @@ impl ReadTx<'_> {
     }
 
     /// Runs transaction control commands.
-    pub(in crate::store) async fn control(
+    pub(in crate::store) async fn run_control(
         &mut self,
         error_context: &str,
         commands: &str,
     ) -> Result<()> {
         // Rolling back to a savepoint makes the transaction usable again.
-        self.broken = false;
+        self.is_aborted = false;
         self.send_or_abort(
             error_context,
             vec![WireStatement::Text(commands.to_owned())],
@@ -247,7 +247,7 @@ async fn collect_replies(
             Either::Left(completion) => {
                 replies.push(StatementReply {
                     rows: std::mem::take(&mut rows),
-                    changed: completion.rows_affected(),
+                    rows_affected: completion.rows_affected(),
                 });
             }
         }

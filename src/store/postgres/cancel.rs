@@ -6,7 +6,7 @@ use sqlx::Connection;
 
 use super::connect;
 use super::progress::{Backend, ConnectionProgress};
-use super::statement::bare;
+use super::statement::unrewritten_query;
 use crate::base::instant::Instant;
 
 queries! {
@@ -41,9 +41,9 @@ pub async fn cancel(
     };
 
     for backend in backends {
-        let cancel = bare(CANCEL)
+        let cancel = unrewritten_query(CANCEL)
             .bind(backend.pid)
-            .bind(Instant::from_pg_micros(backend.started));
+            .bind(Instant::from_pg_micros(backend.started_at_micros));
         let _ = cancel.execute(&mut connection).await;
     }
 

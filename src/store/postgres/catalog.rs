@@ -17,7 +17,7 @@ pub struct Capabilities {
     pub estimated_rows: BTreeMap<String, i64>,
     /// Unrecognized triggers and columns with defaults, which may affect inserts into the service's
     /// tables.
-    pub unknown: Vec<String>,
+    pub unknown_objects: Vec<String>,
     /// Era B: the dead letters are in `public`, shared by all services of the database.
     pub dead_letters_in_public: bool,
     /// `public` still has copies of dead letters from the time when all services kept them there
@@ -25,23 +25,23 @@ pub struct Capabilities {
     pub dead_letters_left_in_public: bool,
     /// The server is a standby. It may lag, and it has none of the primary's sessions and advisory
     /// locks.
-    pub standby: bool,
+    pub is_standby: bool,
     /// Row-level security applies to this transaction, so any result may be incomplete.
-    pub partial_view: bool,
+    pub has_partial_view: bool,
     /// The role may not use the service's schema.
-    pub locked_out: bool,
+    pub is_locked_out: bool,
     /// Our own schema `whizbang_operator` exists.
-    pub operator_schema: bool,
+    pub has_operator_schema: bool,
     /// Our schema has `approvals`, and therefore everything this version requires.
-    pub approvals: bool,
+    pub has_approvals: bool,
     /// Our schema has `findings`, which invariant checks maintain.
-    pub findings: bool,
+    pub has_findings: bool,
     /// Our schema has `repairs`, which ensures that a saga repair runs only once.
-    pub repairs: bool,
+    pub has_repairs: bool,
     /// Our schema has `pruned`, which records the row images that each prune removed.
-    pub operator_retention: bool,
+    pub has_operator_retention: bool,
     /// Our schema has `erase_items`, which deletes the saved rows of purged streams.
-    pub operator_erasure: bool,
+    pub has_operator_erasure: bool,
     /// This role may read the operation records.
     pub operations_readable: bool,
     /// Our schema has `requests`, and this role may read it.
@@ -49,5 +49,5 @@ pub struct Capabilities {
     /// This role may submit requests to a runner, and can't make changes itself.
     pub is_requester: bool,
     /// The service's tables that this role may read, and the functions that it may call.
-    pub granted: BTreeSet<String>,
+    pub granted_objects: BTreeSet<String>,
 }

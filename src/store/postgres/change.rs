@@ -37,7 +37,7 @@ pub struct OperationSpec {
     /// The command line after redaction.
     pub argv: Vec<String>,
     /// The ids as the operator gave them, so that the record of a failure can list them too.
-    pub named: Vec<String>,
+    pub requested_ids: Vec<String>,
 }
 
 /// A transaction that may change rows; its audit record is written when it ends.
@@ -55,7 +55,7 @@ pub struct AuditedTx<'c> {
     parameters: Value,
     /// Whether this transaction has recorded the current value of `parameters`.
     pub(in crate::store) parameters_recorded: bool,
-    /// How many savepoints [`attempt`](Self::attempt) has set.
+    /// How many savepoints [`try_in_savepoint`](Self::try_in_savepoint) has set.
     savepoint_count: u32,
     pub(in crate::store) mode: CommitMode,
     /// The ordinal of the first item of this transaction's chunk, which identifies the chunk.
@@ -161,14 +161,14 @@ impl<'c> AuditedTx<'c> {
         statement: Statement,
     ) -> Result<u64> {
         let replies = self.read.run(error_context, vec![statement]).await?;
-        Ok(replies.iter().map(|reply| reply.changed).sum())
+        Ok(replies.iter().map(|reply| reply.rows_affected).sum())
     }
 
     /// Runs `work` in a savepoint.
     ///
     /// If the server refuses it ([`ExitStatus::Failed`]), only `work` is rolled back and the
     /// refusal is returned as the inner error. Any other failure is returned as the outer error.
-    pub async fn attempt<T>(
+    pub async fn try_in_savepoint<T>(
         &mut self,
         work: impl AsyncFnOnce(&mut Self) -> Result<T>,
     ) -> Result<Result<T>> {
@@ -185,14 +185,14 @@ impl<'c> AuditedTx<'c> {
             Ok(value) => {
                 self.read
                     .queue
-                    .push_for_later(format!("RELEASE {savepoint}"));
+                    .push_deferred(format!("RELEASE {savepoint}"));
                 Ok(Ok(value))
             }
             Err(error) if error.status() == ExitStatus::Failed => {
                 self.recorded_ordinals = recorded_ordinals;
                 let rollback = format!("ROLLBACK TO {savepoint}; RELEASE {savepoint}");
                 self.read
-                    .control("roll back to the savepoint", &rollback)
+                    .run_control("roll back to the savepoint", &rollback)
                     .await?;
                 Ok(Err(error))
             }

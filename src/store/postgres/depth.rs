@@ -21,7 +21,7 @@ pub enum ReadDepth {
 pub(in crate::store) struct ScanBounds {
     pub depth: ReadDepth,
     /// Where scans stop, by column.
-    pub cuts: BTreeMap<&'static str, ScanCutoff>,
+    pub cutoffs: BTreeMap<&'static str, ScanCutoff>,
     omissions: SharedNotes,
 }
 
@@ -33,11 +33,11 @@ impl ScanBounds {
         }
     }
 
-    pub fn leave_out(&self, omission: String) {
+    pub fn note_omission(&self, omission: String) {
         self.omissions.insert(omission);
     }
 
-    pub fn left_out(&self) -> Vec<String> {
+    pub fn omissions(&self) -> Vec<String> {
         self.omissions.to_vec()
     }
 }

@@ -12,7 +12,7 @@ pub const LIVENESS_FUNCTION: &str = "wh_instance_is_live";
 const NEEDS_APPROVER: &str = "WB001";
 
 /// Converts a driver error into a user-facing one, whose message is "could not `error_context`".
-pub fn failure(error_context: &str, error: sqlx::Error) -> Error {
+pub fn convert_error(error_context: &str, error: sqlx::Error) -> Error {
     let Some(db_error) = error
         .as_database_error()
         .and_then(|error| error.try_downcast_ref::<PgDatabaseError>())

@@ -50,7 +50,7 @@ impl Encode<'_, Postgres> for Instant {
 
 /// Formats a time for the JSON image of a row. PostgreSQL accepts no sign before a year, and writes
 /// years before 1 as BC.
-pub fn image(at: Instant) -> Value {
+pub fn to_image_value(at: Instant) -> Value {
     let text = at.to_string();
     if let Some(unsigned) = text.strip_prefix('-')
         && let Some((year, rest)) = unsigned.split_once('-')

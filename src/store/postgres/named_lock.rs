@@ -12,9 +12,9 @@ use sqlx::Row;
 use sqlx::postgres::PgConnection;
 
 use super::connect;
-use super::failure::failure;
+use super::failure::convert_error;
 use super::session::Store;
-use super::statement::bare;
+use super::statement::unrewritten_query;
 use crate::error::{Error, ExitStatus, Result};
 
 queries! {
@@ -58,11 +58,11 @@ impl Store {
     /// Names are per database and shared by all of our processes. If the target has several
     /// servers, the store sticks to the one that holds the locks.
     pub async fn try_lock(&mut self, names: &[String]) -> Result<LockAttempt> {
-        let lock_error = |error| failure("acquire the named lock", error);
+        let lock_error = |error| convert_error("acquire the named lock", error);
         let connect::OpenConnection {
             mut connection,
             target,
-        } = connect::open(self.target(), self.limits().connect).await?;
+        } = connect::open(self.target(), self.timeouts().connect).await?;
         self.pin_to_server(target);
 
         // The isolation level is explicit because a default of repeatable read would hold a
@@ -72,7 +72,7 @@ impl Store {
             .execute(&mut connection)
             .await
             .map_err(lock_error)?;
-        bare(DISABLE_TIMEOUTS)
+        unrewritten_query(DISABLE_TIMEOUTS)
             .execute(&mut connection)
             .await
             .map_err(lock_error)?;
@@ -82,7 +82,7 @@ impl Store {
         names.dedup();
 
         for name in names {
-            let row = bare(TRY_LOCK)
+            let row = unrewritten_query(TRY_LOCK)
                 .bind(name.clone())
                 .fetch_one(&mut connection)
                 .await
@@ -100,8 +100,8 @@ impl Store {
 impl NamedLock {
     /// Checks that the locks are still held. Fails with unavailable (8) if their connection was
     /// lost.
-    pub async fn still_held(&mut self) -> Result<()> {
-        let ping = bare(PING).execute(&mut self.connection);
+    pub async fn ensure_held(&mut self) -> Result<()> {
+        let ping = unrewritten_query(PING).execute(&mut self.connection);
         match tokio::time::timeout(PING_TIMEOUT, ping).await {
             Ok(Ok(_)) => Ok(()),
             _ => Err(Error::new(

@@ -4,9 +4,9 @@ use sqlx::postgres::{PgConnection, PgDatabaseError, PgSslMode};
 use sqlx::{Connection, Row};
 
 use super::connect;
-use super::failure::failure;
+use super::failure::convert_error;
 use super::session::Store;
-use super::statement::bare;
+use super::statement::unrewritten_query;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::SslMode;
 
@@ -21,7 +21,7 @@ impl Store {
     /// Opens a session with a custom start-up setting. A server keeps it, while a pooler refuses or
     /// drops it. A pooler in session mode that forwards all start-up settings cannot be detected.
     pub async fn is_direct(&mut self) -> Result<bool> {
-        let timeout = self.limits().connect;
+        let timeout = self.timeouts().connect;
         // Connect first, to decide which of several servers is meant.
         self.connection().await?;
         let target = self.target().clone();
@@ -36,13 +36,13 @@ impl Store {
         };
 
         let error_context = "detect a connection pooler";
-        let row = bare(DIRECT)
+        let row = unrewritten_query(DIRECT)
             .fetch_one(&mut connection)
             .await
-            .map_err(|error| failure(error_context, error))?;
+            .map_err(|error| convert_error(error_context, error))?;
         let is_direct: Option<bool> = row
             .try_get("direct")
-            .map_err(|error| failure(error_context, error))?;
+            .map_err(|error| convert_error(error_context, error))?;
 
         // A failure to close the connection is harmless.
         let _ = connection.close().await;
@@ -62,13 +62,13 @@ impl Store {
         // These modes try TLS first, so they use it whenever requiring it succeeds.
         let options = connect::options(target).ssl_mode(PgSslMode::Require);
         let connecting = PgConnection::connect_with(&options);
-        match tokio::time::timeout(self.limits().connect, connecting).await {
+        match tokio::time::timeout(self.timeouts().connect, connecting).await {
             Ok(Ok(connection)) => {
                 let _ = connection.close().await;
                 Ok(true)
             }
             Ok(Err(sqlx::Error::Tls(_))) => Ok(false),
-            Ok(Err(error)) => Err(failure(
+            Ok(Err(error)) => Err(convert_error(
                 "determine whether the connection is encrypted",
                 error,
             )),

@@ -10,7 +10,7 @@ use std::time::Duration;
 use sqlx::postgres::PgRow;
 
 use super::batch::StatementReply;
-use super::failure::failure;
+use super::failure::convert_error;
 use super::read::ReadTx;
 use super::statement::{Statement, WireStatement};
 use crate::error::{ExitStatus, Result};
@@ -20,7 +20,7 @@ pub(in crate::store) const OPTIONAL_QUERY_TIMEOUT: Duration = Duration::from_mil
 
 /// Rolls back and releases the savepoint `within`, which discards the timeouts and failures since
 /// it was set.
-pub(in crate::store) const LEAVE_SAVEPOINT: &str =
+pub(in crate::store) const ROLL_BACK_SAVEPOINT: &str =
     "ROLLBACK TO SAVEPOINT within; RELEASE SAVEPOINT within";
 
 type StatementResult = Result<StatementReply, sqlx::Error>;
@@ -61,7 +61,7 @@ impl ReadTx<'_> {
 
     /// The statement's SQL with its arguments inlined, or `None` if they have to be bound.
     fn inlined_sql(&self, statement: &Statement) -> Option<String> {
-        self.wire(statement.clone()).text().map(str::to_owned)
+        self.to_wire(statement.clone()).text().map(str::to_owned)
     }
 
     /// Takes the prefetched results of `statements`, provided that all of them were prefetched.
@@ -106,7 +106,7 @@ impl ReadTx<'_> {
             .zip(statements)
             .map(|(result, statement)| {
                 result.map_err(|error| {
-                    failure(statement.error_context.unwrap_or(error_context), error)
+                    convert_error(statement.error_context.unwrap_or(error_context), error)
                 })
             })
             .collect();
@@ -115,7 +115,7 @@ impl ReadTx<'_> {
 
     /// Runs statements with a timeout for each, which defaults to [`OPTIONAL_QUERY_TIMEOUT`]. A
     /// statement that times out yields `None`.
-    pub(in crate::store) async fn batch_within<const N: usize>(
+    pub(in crate::store) async fn batch_with_timeout<const N: usize>(
         &mut self,
         error_context: &str,
         timeout: Option<Duration>,
@@ -131,7 +131,7 @@ impl ReadTx<'_> {
 
         let mut rows = std::array::from_fn(|_| None);
         for (rows, result) in rows.iter_mut().zip(results) {
-            *rows = match result.map_err(|error| failure(error_context, error)) {
+            *rows = match result.map_err(|error| convert_error(error_context, error)) {
                 Ok(reply) => Some(reply.rows),
                 Err(error) if error.status() == ExitStatus::Timeout => None,
                 Err(error) => return Err(error),
@@ -163,19 +163,23 @@ impl ReadTx<'_> {
 
             let mut message = vec![WireStatement::Text(savepoint_command.to_owned())];
             if let Some(timeout) = timeout {
-                message.push(self.wire(Statement::set_timeout(timeout)));
+                message.push(self.to_wire(Statement::set_timeout(timeout)));
             }
             // Rolling back to the savepoint discarded the earlier settings.
             for setting in completed
                 .iter()
                 .filter(|statement| statement.changes_setting())
             {
-                message.push(self.wire(setting.clone()));
+                message.push(self.to_wire(setting.clone()));
             }
 
             let first_pending = message.len();
-            message.extend(pending.iter().map(|statement| self.wire(statement.clone())));
-            message.push(WireStatement::Text(LEAVE_SAVEPOINT.to_owned()));
+            message.extend(
+                pending
+                    .iter()
+                    .map(|statement| self.to_wire(statement.clone())),
+            );
+            message.push(WireStatement::Text(ROLL_BACK_SAVEPOINT.to_owned()));
 
             let (replies, send_error) = self.send(message).await;
             // A failure outside the statements aborts the transaction, and so does a lost
@@ -199,7 +203,7 @@ impl ReadTx<'_> {
             }
 
             if is_aborted {
-                self.broken = true;
+                self.is_aborted = true;
                 return results;
             }
 

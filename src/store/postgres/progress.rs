@@ -49,7 +49,7 @@ struct ProgressState {
 pub struct Backend {
     pub pid: i32,
     /// The transaction's start (its `now()`), as PostgreSQL's raw microseconds.
-    pub started: i64,
+    pub started_at_micros: i64,
 }
 
 impl ConnectionProgress {
@@ -61,7 +61,7 @@ impl ConnectionProgress {
         self.with_state(|state| state.server.clone())
     }
 
-    pub(in crate::store) fn connected(&self, server: ConnectTarget) {
+    pub(in crate::store) fn mark_connected(&self, server: ConnectTarget) {
         self.with_state(|state| state.server = Some(server));
     }
 
@@ -104,7 +104,7 @@ impl ConnectionProgress {
         backends
     }
 
-    pub(in crate::store) fn opened(&self, backend: Backend) {
+    pub(in crate::store) fn mark_opened(&self, backend: Backend) {
         self.with_state(|state| {
             state.phase = TxPhase::Open;
             state.backend = Some(backend);
@@ -112,15 +112,15 @@ impl ConnectionProgress {
         });
     }
 
-    pub(in crate::store) fn changing(&self, operation: Uuid) {
+    pub(in crate::store) fn mark_changing(&self, operation: Uuid) {
         self.with_state(|state| state.operation = Some(operation));
     }
 
-    pub(in crate::store) fn committing(&self) {
+    pub(in crate::store) fn mark_committing(&self) {
         self.with_state(|state| state.phase = TxPhase::Committing);
     }
 
-    pub(in crate::store) fn closed(&self) {
+    pub(in crate::store) fn mark_closed(&self) {
         self.with_state(|state| {
             state.phase = TxPhase::Idle;
             state.backend = None;

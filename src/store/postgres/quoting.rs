@@ -1,6 +1,6 @@
 //! Quoting of schema and role names.
 
 /// Quotes any name as an SQL identifier.
-pub fn quoted(name: &str) -> String {
+pub fn quote_identifier(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
 }

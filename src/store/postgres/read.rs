@@ -12,10 +12,10 @@ use super::argument::ServiceName;
 use super::batch::CommandQueue;
 use super::catalog::Capabilities;
 use super::depth::ScanBounds;
-use super::failure::failure;
+use super::failure::convert_error;
 use super::notes::SharedNotes;
 use super::prefetch::PrefetchedResults;
-use super::session::{SqlRewriter, StoreTimeouts, settings};
+use super::session::{SqlRewriter, StoreTimeouts, queue_settings};
 use super::statement::Statement;
 use crate::base::instant::Instant;
 use crate::error::{Error, Result};
@@ -41,15 +41,15 @@ use crate::error::{Error, Result};
 pub struct ReadTx<'c> {
     pub(in crate::store) connection: &'c mut PgConnection,
     pub(in crate::store) capabilities: Capabilities,
-    pub(in crate::store) fit: SqlRewriter,
+    pub(in crate::store) rewrite: SqlRewriter,
     pub(in crate::store) now: Instant,
     pub(in crate::store) queue: CommandQueue,
     pub(in crate::store) prefetched: PrefetchedResults,
     /// Whether a failure aborted the transaction.
-    pub(in crate::store) broken: bool,
+    pub(in crate::store) is_aborted: bool,
     pub(in crate::store) bounds: ScanBounds,
     /// The tables and functions that optional checks were not allowed to use.
-    pub(in crate::store) denied: SharedNotes,
+    pub(in crate::store) denied_objects: SharedNotes,
 }
 
 /// Implements `FromRow` for a domain type, so that the domain layer need not depend on the
@@ -81,7 +81,7 @@ pub enum DecodedRow<T> {
 pub struct UnreadableRow {
     pub id: Uuid,
     /// The decoding error, which names the column.
-    pub why: String,
+    pub reason: String,
 }
 
 impl<T> DecodedRow<T> {
@@ -92,7 +92,7 @@ impl<T> DecodedRow<T> {
         }
     }
 
-    pub fn read(self) -> Option<T> {
+    pub fn into_read(self) -> Option<T> {
         match self {
             Self::Read(value) => Some(value),
             Self::Unreadable(_) => None,
@@ -130,7 +130,7 @@ where
             Ok(value) => Ok(Self::Read(value)),
             Err(error) => Ok(Self::Unreadable(UnreadableRow {
                 id: row.try_get(id_column)?,
-                why: error.to_string(),
+                reason: error.to_string(),
             })),
         }
     }
@@ -138,7 +138,7 @@ where
 
 impl fmt::Display for UnreadableRow {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "row {} could not be read: {}", self.id, self.why)
+        write!(f, "row {} could not be read: {}", self.id, self.reason)
     }
 }
 
@@ -148,25 +148,25 @@ where
     T: for<'r> FromRow<'r, PgRow>,
 {
     rows.iter()
-        .map(|row| T::from_row(row).map_err(|error| failure(error_context, error)))
+        .map(|row| T::from_row(row).map_err(|error| convert_error(error_context, error)))
         .collect()
 }
 
 /// Decodes the ids in the first column of `rows`.
-pub(in crate::store) fn read_ids<C: FromIterator<Uuid>>(
+pub(in crate::store) fn decode_ids<C: FromIterator<Uuid>>(
     error_context: &str,
     rows: &[PgRow],
 ) -> Result<C> {
     rows.iter()
         .map(|row| {
             row.try_get(0)
-                .map_err(|error| failure(error_context, error))
+                .map_err(|error| convert_error(error_context, error))
         })
         .collect()
 }
 
 /// Decodes rows, with a placeholder for each that cannot be decoded.
-pub(in crate::store) fn read_each<T>(
+pub(in crate::store) fn decode_each<T>(
     error_context: &str,
     id_column: &str,
     rows: &[PgRow],
@@ -176,13 +176,14 @@ where
 {
     rows.iter()
         .map(|row| {
-            DecodedRow::from_row(row, id_column).map_err(|error| failure(error_context, error))
+            DecodedRow::from_row(row, id_column)
+                .map_err(|error| convert_error(error_context, error))
         })
         .collect()
 }
 
-/// Like [`read_each`], but pairs each row with a key that can always be read.
-pub(in crate::store) fn read_keyed<K, T>(
+/// Like [`decode_each`], but pairs each row with a key that can always be read.
+pub(in crate::store) fn decode_keyed<K, T>(
     error_context: &str,
     id_column: &str,
     rows: &[PgRow],
@@ -194,7 +195,7 @@ where
     rows.iter()
         .map(|row| Ok((K::from_row(row)?, DecodedRow::from_row(row, id_column)?)))
         .collect::<Result<_, sqlx::Error>>()
-        .map_err(|error| failure(error_context, error))
+        .map_err(|error| convert_error(error_context, error))
 }
 
 impl ReadTx<'_> {
@@ -208,8 +209,8 @@ impl ReadTx<'_> {
     }
 
     /// Whether a failure aborted the transaction.
-    pub fn is_broken(&self) -> bool {
-        self.broken
+    pub fn is_aborted(&self) -> bool {
+        self.is_aborted
     }
 
     /// The service's schema, as an argument.
@@ -219,9 +220,9 @@ impl ReadTx<'_> {
 
     /// Converts a driver error and marks the transaction as aborted.
     pub(super) fn abort_with(&mut self, error_context: &str, error: sqlx::Error) -> Error {
-        self.broken = true;
+        self.is_aborted = true;
         self.queue = CommandQueue::default();
-        failure(error_context, error)
+        convert_error(error_context, error)
     }
 
     /// Sets the timeout for each later statement.
@@ -234,11 +235,11 @@ impl ReadTx<'_> {
     /// Queues the settings again after the transaction has ended, because the next batch runs as
     /// its own transaction.
     pub(in crate::store) fn requeue_settings(&mut self, timeouts: StoreTimeouts) {
-        self.queue = settings(&self.capabilities, timeouts);
+        self.queue = queue_settings(&self.capabilities, timeouts);
     }
 
     /// Runs a statement and decodes all of its rows.
-    pub(in crate::store) async fn rows<T>(
+    pub(in crate::store) async fn fetch_all<T>(
         &mut self,
         error_context: &str,
         statement: Statement,
@@ -248,25 +249,25 @@ impl ReadTx<'_> {
     {
         read(
             error_context,
-            &self.raw_rows(error_context, statement).await?,
+            &self.fetch_raw(error_context, statement).await?,
         )
     }
 
     /// Runs a statement and collects the ids in its first column.
-    pub(in crate::store) async fn ids<C: FromIterator<Uuid>>(
+    pub(in crate::store) async fn fetch_ids<C: FromIterator<Uuid>>(
         &mut self,
         error_context: &str,
         statement: Statement,
     ) -> Result<C> {
-        read_ids(
+        decode_ids(
             error_context,
-            &self.raw_rows(error_context, statement).await?,
+            &self.fetch_raw(error_context, statement).await?,
         )
     }
 
     /// Streams a statement's rows to `on_row`, so that they are never all in memory. The rows are
     /// transferred in binary format, which is faster to decode.
-    pub(in crate::store) async fn each<T>(
+    pub(in crate::store) async fn for_each_row<T>(
         &mut self,
         error_context: &str,
         statement: Statement,
@@ -277,26 +278,26 @@ impl ReadTx<'_> {
     {
         self.flush(error_context).await?;
         let query = statement
-            .into_bound(self.fit, &self.capabilities)
+            .into_bound(self.rewrite, &self.capabilities)
             .into_query()
-            .map_err(|error| failure(error_context, error))?;
+            .map_err(|error| convert_error(error_context, error))?;
 
         let mut rows = query.fetch(&mut *self.connection);
         // This is `abort_with`, which can't be called while the stream borrows the connection.
         let mut abort = |error| {
-            self.broken = true;
+            self.is_aborted = true;
             self.queue = CommandQueue::default();
-            failure(error_context, error)
+            convert_error(error_context, error)
         };
         while let Some(row) = rows.try_next().await.map_err(&mut abort)? {
-            on_row(T::from_row(&row).map_err(|error| failure(error_context, error))?);
+            on_row(T::from_row(&row).map_err(|error| convert_error(error_context, error))?);
         }
 
         Ok(())
     }
 
     /// Runs a statement and decodes its rows, with a placeholder for each that cannot be decoded.
-    pub(in crate::store) async fn decoded<T>(
+    pub(in crate::store) async fn fetch_lenient<T>(
         &mut self,
         error_context: &str,
         id_column: &str,
@@ -305,16 +306,16 @@ impl ReadTx<'_> {
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        read_each(
+        decode_each(
             error_context,
             id_column,
-            &self.raw_rows(error_context, statement).await?,
+            &self.fetch_raw(error_context, statement).await?,
         )
     }
 
-    /// Like [`decoded`](Self::decoded), but pairs each row with a key that always decodes, such as
+    /// Like [`fetch_lenient`](Self::fetch_lenient), but pairs each row with a key that always decodes, such as
     /// its sort position.
-    pub(in crate::store) async fn keyed<K, T>(
+    pub(in crate::store) async fn fetch_keyed<K, T>(
         &mut self,
         error_context: &str,
         id_column: &str,
@@ -324,15 +325,15 @@ impl ReadTx<'_> {
         K: for<'r> FromRow<'r, PgRow>,
         T: for<'r> FromRow<'r, PgRow>,
     {
-        read_keyed(
+        decode_keyed(
             error_context,
             id_column,
-            &self.raw_rows(error_context, statement).await?,
+            &self.fetch_raw(error_context, statement).await?,
         )
     }
 
     /// Runs a statement that always returns one row, and decodes that row.
-    pub(in crate::store) async fn row<T>(
+    pub(in crate::store) async fn fetch_one<T>(
         &mut self,
         error_context: &str,
         statement: Statement,
@@ -340,13 +341,13 @@ impl ReadTx<'_> {
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        self.optional(error_context, statement)
+        self.fetch_optional(error_context, statement)
             .await?
-            .ok_or_else(|| failure(error_context, sqlx::Error::RowNotFound))
+            .ok_or_else(|| convert_error(error_context, sqlx::Error::RowNotFound))
     }
 
     /// Runs a statement and decodes its first row, if any.
-    pub(in crate::store) async fn optional<T>(
+    pub(in crate::store) async fn fetch_optional<T>(
         &mut self,
         error_context: &str,
         statement: Statement,
@@ -354,15 +355,15 @@ impl ReadTx<'_> {
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        let rows = self.raw_rows(error_context, statement).await?;
+        let rows = self.fetch_raw(error_context, statement).await?;
         rows.first()
-            .map(|row| T::from_row(row).map_err(|error| failure(error_context, error)))
+            .map(|row| T::from_row(row).map_err(|error| convert_error(error_context, error)))
             .transpose()
     }
 
-    /// Like [`rows`](Self::rows), but gives up and returns `None` after half a second. Use it for
+    /// Like [`fetch_all`](Self::fetch_all), but gives up and returns `None` after half a second. Use it for
     /// optional information.
-    pub(in crate::store) async fn rows_in_time<T>(
+    pub(in crate::store) async fn fetch_if_quick<T>(
         &mut self,
         error_context: &str,
         statement: Statement,
@@ -370,11 +371,12 @@ impl ReadTx<'_> {
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        self.rows_within(None, error_context, statement).await
+        self.fetch_with_timeout(None, error_context, statement)
+            .await
     }
 
-    /// Like [`rows_in_time`](Self::rows_in_time), with a custom timeout.
-    pub(in crate::store) async fn rows_within<T>(
+    /// Like [`fetch_if_quick`](Self::fetch_if_quick), with a custom timeout.
+    pub(in crate::store) async fn fetch_with_timeout<T>(
         &mut self,
         timeout: Option<Duration>,
         error_context: &str,
@@ -384,13 +386,13 @@ impl ReadTx<'_> {
         T: for<'r> FromRow<'r, PgRow>,
     {
         let [rows] = self
-            .batch_within(error_context, timeout, [statement])
+            .batch_with_timeout(error_context, timeout, [statement])
             .await?;
         rows.map(|rows| read(error_context, &rows)).transpose()
     }
 
     /// Runs a statement and returns its rows without decoding them.
-    pub(in crate::store) async fn raw_rows(
+    pub(in crate::store) async fn fetch_raw(
         &mut self,
         error_context: &str,
         statement: Statement,

@@ -9,18 +9,18 @@ use futures_util::FutureExt;
 use sqlx::postgres::{PgConnection, PgRow};
 use sqlx::{AssertSqlSafe, Connection, FromRow};
 
-use super::argument::constant;
+use super::argument::quote_string;
 use super::batch::CommandQueue;
 use super::catalog::Capabilities;
 use super::depth::{ReadDepth, ScanBounds, ScanCutoff};
-use super::failure::failure;
+use super::failure::convert_error;
 use super::notes::SharedNotes;
 use super::prefetch::PrefetchedResults;
 use super::progress::{Backend, ConnectionProgress};
 use super::query::Query;
-use super::quoting::quoted;
+use super::quoting::quote_identifier;
 use super::read::ReadTx;
-use super::statement::{with_literals, without_comments};
+use super::statement::{inline_literals, strip_comments};
 use crate::base::instant::Instant;
 use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
@@ -65,8 +65,8 @@ pub(in crate::store) struct SchemaProbe {
     /// Returns [`TransactionStart`], followed by the rows that `choose` reads.
     pub query: Query,
     /// Chooses the service from the catalog rows and returns its capabilities.
-    pub choose: fn(&[PgRow], WantedService<'_>) -> Result<Capabilities, sqlx::Error>,
-    pub fit: SqlRewriter,
+    pub choose_service: fn(&[PgRow], WantedService<'_>) -> Result<Capabilities, sqlx::Error>,
+    pub rewrite: SqlRewriter,
 }
 
 /// Which service to use: the named one, or else the first in the search path, or else the only one.
@@ -136,7 +136,7 @@ impl Store {
     }
 
     /// Creates a store with its own connection to the same server.
-    pub fn another(&self) -> Self {
+    pub fn new_connection(&self) -> Self {
         Self {
             trust: self.trust.clone(),
             denied_objects: self.denied_objects.clone(),
@@ -156,7 +156,7 @@ impl Store {
         self.target.forbid_prompts();
         if let Some(server) = &mut self.server {
             server.forbid_prompts();
-            self.progress.connected(server.clone());
+            self.progress.mark_connected(server.clone());
         }
     }
 
@@ -170,13 +170,13 @@ impl Store {
     }
 
     /// The unrecognized objects in the schemas used so far.
-    pub fn unknown(&self) -> &BTreeSet<String> {
+    pub fn unknown_objects(&self) -> &BTreeSet<String> {
         &self.unknown_objects
     }
 
     /// The tables and functions for which checks were skipped so far, because the role has no grant
     /// for them.
-    pub fn denied(&self) -> Vec<String> {
+    pub fn denied_objects(&self) -> Vec<String> {
         self.denied_objects.to_vec()
     }
 
@@ -217,8 +217,8 @@ impl Store {
     }
 
     /// Descriptions of what bounded reads have omitted so far.
-    pub fn left_out(&self) -> Vec<String> {
-        self.bounds.left_out()
+    pub fn omissions(&self) -> Vec<String> {
+        self.bounds.omissions()
     }
 
     pub fn progress(&self) -> ConnectionProgress {
@@ -260,11 +260,11 @@ impl Store {
     }
 
     /// Sets the `statement_timeout` of all later transactions.
-    pub fn limit_statements(&mut self, timeout: Duration) {
+    pub fn set_statement_timeout(&mut self, timeout: Duration) {
         self.timeouts.statement = timeout;
     }
 
-    pub fn limits(&self) -> StoreTimeouts {
+    pub fn timeouts(&self) -> StoreTimeouts {
         self.timeouts
     }
 
@@ -274,7 +274,7 @@ impl Store {
         if result.is_err() {
             let _ = self.rollback().await;
         } else if let Some(connection) = &mut self.connection {
-            self.progress.closed();
+            self.progress.mark_closed();
 
             // A statement whose error was handled may still have responses pending, which would
             // hold back the rollback.
@@ -294,7 +294,7 @@ impl Store {
             Some(connection) => connection,
             None => {
                 let opened = super::connect::open(&self.target, self.timeouts.connect).await?;
-                self.progress.connected(opened.target.clone());
+                self.progress.mark_connected(opened.target.clone());
                 self.server = Some(opened.target);
                 opened.connection
             }
@@ -323,8 +323,8 @@ impl Store {
             TxAccess::Fenced => "BEGIN ISOLATION LEVEL REPEATABLE READ;",
         };
         let (now, backend, mut capabilities) = self.probe_or_reconnect(begin, schema).await?;
-        capabilities.partial_view = self.partial_view && access == TxAccess::Read;
-        self.on_standby = capabilities.standby;
+        capabilities.has_partial_view = self.partial_view && access == TxAccess::Read;
+        self.on_standby = capabilities.is_standby;
 
         let Self {
             connection: Some(connection),
@@ -338,24 +338,24 @@ impl Store {
             return Err(Error::bug("the connection is gone"));
         };
 
-        unknown_objects.extend(capabilities.unknown.iter().cloned());
-        let queue = settings(&capabilities, timeouts);
+        unknown_objects.extend(capabilities.unknown_objects.iter().cloned());
+        let queue = queue_settings(&capabilities, timeouts);
         let mut tx = ReadTx {
             queue,
             connection,
             capabilities,
-            fit: probe.fit,
+            rewrite: probe.rewrite,
             now,
             prefetched: PrefetchedResults::default(),
-            broken: false,
+            is_aborted: false,
             bounds,
-            denied: denied_objects.clone(),
+            denied_objects: denied_objects.clone(),
         };
         if access == TxAccess::Write {
             tx.flush("begin a transaction").await?;
         }
 
-        progress.opened(backend);
+        progress.mark_opened(backend);
         *server_now = Some(now);
         Ok(tx)
     }
@@ -388,7 +388,7 @@ impl Store {
 
         match probe_schema(self.connection().await?, begin, probe, wanted).await {
             Err(error) if was_idle && error.status() == ExitStatus::Unavailable => {
-                tracing::debug!("reconnect: {}", error.with_causes());
+                tracing::debug!("reconnect: {}", error.message_with_causes());
                 self.connection = None;
                 let opened = super::connect::open(self.target(), self.timeouts.connect).await?;
                 let connection = self.connection.insert(opened.connection);
@@ -400,21 +400,21 @@ impl Store {
 
     /// Rolls back, and drops the connection if that fails.
     pub(in crate::store) async fn rollback(&mut self) -> Result<()> {
-        self.progress.closed();
+        self.progress.mark_closed();
         let Some(connection) = &mut self.connection else {
             return Ok(());
         };
 
         if let Err(error) = sqlx::raw_sql("ROLLBACK").execute(connection).await {
             self.connection = None;
-            return Err(failure("end the transaction", error));
+            return Err(convert_error("end the transaction", error));
         }
         Ok(())
     }
 
     /// Drops the connection, for example after it was lost.
     pub fn forget_connection(&mut self) {
-        self.progress.closed();
+        self.progress.mark_closed();
         self.connection = None;
         self.server = None;
     }
@@ -439,24 +439,25 @@ pub(in crate::store) async fn probe_schema(
     wanted: WantedService<'_>,
 ) -> Result<(Instant, Backend, Capabilities)> {
     let error_context = "begin a transaction";
-    let sql = format!("{begin}{}", without_comments(&probe.query.text()));
+    let sql = format!("{begin}{}", strip_comments(&probe.query.text()));
     let rows = sqlx::raw_sql(AssertSqlSafe(sql))
         .fetch_all(connection)
         .await
-        .map_err(|error| failure(error_context, error))?;
+        .map_err(|error| convert_error(error_context, error))?;
     let Some((first, relations)) = rows.split_first() else {
         return Err(Error::bug("the transaction has no start time"));
     };
 
-    let start = TransactionStart::from_row(first).map_err(|error| failure(error_context, error))?;
-    let mut capabilities =
-        (probe.choose)(relations, wanted).map_err(|error| failure(error_context, error))?;
-    capabilities.standby = start.standby;
+    let start =
+        TransactionStart::from_row(first).map_err(|error| convert_error(error_context, error))?;
+    let mut capabilities = (probe.choose_service)(relations, wanted)
+        .map_err(|error| convert_error(error_context, error))?;
+    capabilities.is_standby = start.standby;
 
     let now = Instant::from_unix_micros(start.now);
     let backend = Backend {
         pid: start.pid,
-        started: now.to_pg_micros(),
+        started_at_micros: now.to_pg_micros(),
     };
     Ok((now, backend, capabilities))
 }
@@ -466,7 +467,7 @@ pub(in crate::store) fn search_path(capabilities: &Capabilities) -> String {
     let mut path = "pg_catalog".to_owned();
     if !capabilities.service.is_empty() {
         path.push_str(", ");
-        path.push_str(&quoted(&capabilities.service));
+        path.push_str(&quote_identifier(&capabilities.service));
     }
 
     if capabilities.dead_letters_in_public {
@@ -479,11 +480,11 @@ pub(in crate::store) fn search_path(capabilities: &Capabilities) -> String {
 ///
 /// This is the only place where a name from the catalog is written into SQL as a value. Binding it
 /// would add two round trips to every transaction.
-pub(in crate::store) fn settings(
+pub(in crate::store) fn queue_settings(
     capabilities: &Capabilities,
     timeouts: StoreTimeouts,
 ) -> CommandQueue {
-    let row_security = if capabilities.partial_view {
+    let row_security = if capabilities.has_partial_view {
         "on"
     } else {
         "off"
@@ -495,9 +496,9 @@ pub(in crate::store) fn settings(
         &capabilities.service,
         row_security,
     ];
-    let literals = values.map(constant);
+    let literals = values.map(quote_string);
 
-    CommandQueue::starting_with(with_literals(&SETTINGS.text(), &literals))
+    CommandQueue::starting_with(inline_literals(&SETTINGS.text(), &literals))
 }
 
 fn timeout_setting(timeout: Duration) -> String {

@@ -58,15 +58,15 @@ pub(in crate::store) fn statement_if(condition: bool, query: Query) -> Statement
 }
 
 /// Creates a driver query to run directly on a connection, without rewriting it for a schema.
-pub(in crate::store) fn bare(query: Query) -> BoundQuery {
-    sqlx::query(AssertSqlSafe(without_comments(&query.text()))).persistent(false)
+pub(in crate::store) fn unrewritten_query(query: Query) -> BoundQuery {
+    sqlx::query(AssertSqlSafe(strip_comments(&query.text()))).persistent(false)
 }
 
 impl Statement {
     /// Creates a statement from SQL in the configuration. It is not rewritten, because the user's
     /// tables may be named like shapes. It is never sent as text, so the server accepts only a
     /// single statement.
-    pub(in crate::store) fn configured(sql: String) -> Self {
+    pub(in crate::store) fn from_configured_sql(sql: String) -> Self {
         Self {
             query: None,
             sql: sql.into(),
@@ -86,7 +86,11 @@ impl Statement {
         V: Argument + Encode<'v, Postgres> + Type<Postgres>,
     {
         self.literals = self.literals.and_then(|mut literals| {
-            literals.push(format!("({}::{})", value.literal()?, V::type_info().name()));
+            literals.push(format!(
+                "({}::{})",
+                value.to_literal()?,
+                V::type_info().name()
+            ));
             Some(literals)
         });
 
@@ -99,7 +103,7 @@ impl Statement {
     }
 
     /// Stops the statement's scan of `outbox_part` or `dead_letters_part` at `scan_cutoff`.
-    pub(in crate::store) fn up_to(self, scan_cutoff: Option<ScanCutoff>) -> Self {
+    pub(in crate::store) fn with_scan_cutoff(self, scan_cutoff: Option<ScanCutoff>) -> Self {
         Self {
             scan_cutoff,
             ..self
@@ -108,7 +112,7 @@ impl Statement {
 
     /// Gives the statement its own error context, for a batch whose other statements do something
     /// else.
-    pub(in crate::store) fn doing(self, error_context: &'static str) -> Self {
+    pub(in crate::store) fn with_error_context(self, error_context: &'static str) -> Self {
         Self {
             error_context: Some(error_context),
             ..self
@@ -116,7 +120,7 @@ impl Statement {
     }
 
     /// Fills in a placeholder, such as `{table}`.
-    pub(in crate::store) fn fill(self, placeholder: &str, sql: &str) -> Self {
+    pub(in crate::store) fn fill_placeholder(self, placeholder: &str, sql: &str) -> Self {
         Self {
             sql: self.sql.replace(placeholder, sql).into(),
             ..self
@@ -132,7 +136,7 @@ impl Statement {
             .find(|line| line.split_whitespace().next() == Some("INSERT"))
             .unwrap_or_default()
             .to_owned();
-        self.fill(&clause, "")
+        self.fill_placeholder(&clause, "")
     }
 
     pub(in crate::store) fn is_declared_for(&self, table: &str) -> bool {
@@ -140,7 +144,7 @@ impl Statement {
             .is_some_and(|query| query.tables.contains(&table))
     }
 
-    pub(in crate::store) fn ends_in(&self, part: &str) -> bool {
+    pub(in crate::store) fn ends_with(&self, part: &str) -> bool {
         self.sql.ends_with(part)
     }
 
@@ -161,7 +165,11 @@ impl Statement {
     }
 
     /// Returns the SQL for a schema, with its `$n` parameters still in place.
-    pub(in crate::store) fn fitted(&self, rewrite: SqlRewriter, schema: &Capabilities) -> String {
+    pub(in crate::store) fn rewritten_sql(
+        &self,
+        rewrite: SqlRewriter,
+        schema: &Capabilities,
+    ) -> String {
         if self.is_built_in() {
             rewrite(&self.sql, schema, self.scan_cutoff)
         } else {
@@ -176,17 +184,18 @@ impl Statement {
         }
 
         match &self.literals {
-            Some(literals) => {
-                WireStatement::Text(with_literals(&self.fitted(rewrite, schema), literals))
-            }
+            Some(literals) => WireStatement::Text(inline_literals(
+                &self.rewritten_sql(rewrite, schema),
+                literals,
+            )),
             None => WireStatement::Bound(self.into_bound(rewrite, schema)),
         }
     }
 
     pub(super) fn into_bound(self, rewrite: SqlRewriter, schema: &Capabilities) -> BoundStatement {
-        let mut sql = self.fitted(rewrite, schema);
+        let mut sql = self.rewritten_sql(rewrite, schema);
         if self.is_built_in() {
-            sql = without_comments(&sql);
+            sql = strip_comments(&sql);
         }
 
         BoundStatement {
@@ -228,13 +237,13 @@ impl BoundStatement {
 }
 
 /// Strips the comments from `sql`, because the database's encoding may lack their characters.
-pub(super) fn without_comments(sql: &str) -> String {
-    with_literals(sql, &[])
+pub(super) fn strip_comments(sql: &str) -> String {
+    inline_literals(sql, &[])
 }
 
 /// Replaces the parameters of `sql` by `literals` and drops its comments. Quoted text stays as it
 /// is.
-pub(super) fn with_literals(sql: &str, literals: &[String]) -> String {
+pub(super) fn inline_literals(sql: &str, literals: &[String]) -> String {
     let mut text = String::with_capacity(sql.len());
     let mut rest = sql;
     while let Some(start) = rest.find(['\'', '"', '-', '$']) {
@@ -279,7 +288,7 @@ mod tests {
     #[test]
     fn parameters_are_replaced_only_in_code() {
         let sql = "-- $1 isn't here\nSELECT $2 - $1, '$1 -- it''s', \"$2\" -- $1\nWHERE $10";
-        let text = with_literals(sql, &["one".to_owned(), "$1".to_owned()]);
+        let text = inline_literals(sql, &["one".to_owned(), "$1".to_owned()]);
         assert_eq!(text, "\nSELECT $1 - one, '$1 -- it''s', \"$2\" \nWHERE $10");
     }
 
@@ -316,7 +325,7 @@ mod tests {
         }
 
         for query in Query::all() {
-            assert!(without_comments(&query.text()).is_ascii(), "{}", query.name);
+            assert!(strip_comments(&query.text()).is_ascii(), "{}", query.name);
         }
 
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -325,7 +334,7 @@ mod tests {
             .filter(|path| path.extension().unwrap() == "sql")
         {
             assert!(
-                without_comments(&std::fs::read_to_string(path).unwrap()).is_ascii(),
+                strip_comments(&std::fs::read_to_string(path).unwrap()).is_ascii(),
                 "{path:?}"
             );
         }
@@ -342,7 +351,10 @@ mod tests {
     #[test]
     fn configured_sql_never_goes_as_text() {
         assert_eq!(
-            to_wire(Statement::configured("SELECT 1; SELECT 2".to_owned())).text(),
+            to_wire(Statement::from_configured_sql(
+                "SELECT 1; SELECT 2".to_owned()
+            ))
+            .text(),
             None
         );
     }

@@ -54,18 +54,18 @@ struct ColumnsRow {
 /// Runs a query and returns its rows in order.
 ///
 /// An error aborts the transaction, so give each query its own.
-pub async fn rows(
+pub async fn fetch_rows(
     tx: &mut ReadTx<'_>,
     error_context: &str,
     query: ConfiguredQuery<'_>,
 ) -> Result<Vec<ConfiguredRow>> {
     let mut rows = Vec::new();
-    each(tx, error_context, query, |row| rows.push(row)).await?;
+    for_each_row(tx, error_context, query, |row| rows.push(row)).await?;
     Ok(rows)
 }
 
-/// Like [`rows`], but streams each row to `on_row` instead of collecting them.
-pub async fn each(
+/// Like [`fetch_rows`], but streams each row to `on_row` instead of collecting them.
+pub async fn for_each_row(
     tx: &mut ReadTx<'_>,
     error_context: &str,
     query: ConfiguredQuery<'_>,
@@ -76,12 +76,12 @@ pub async fn each(
     }
 
     let sql = format!("{} LIMIT {}", wrap_query(ROWS, query.sql), query.limit);
-    let mut statement = Statement::configured(sql);
+    let mut statement = Statement::from_configured_sql(sql);
     for argument in query.arguments {
         statement = statement.bind((*argument).to_owned());
     }
 
-    tx.each(error_context, statement, |row: ColumnsRow| {
+    tx.for_each_row(error_context, statement, |row: ColumnsRow| {
         on_row(row.columns.0)
     })
     .await
@@ -92,7 +92,7 @@ pub async fn each(
 ///
 /// `undetermined` completes "cannot determine ..", and `section` locates the query, such as
 /// `[saga.checkout]`.
-pub fn query_failure(error: Error, undetermined: &str, section: &str) -> Error {
+pub fn explain_query_failure(error: Error, undetermined: &str, section: &str) -> Error {
     // Earlier chunks of a bulk change may be committed, so the message makes no claim about what
     // changed.
     let message = format!("cannot determine {undetermined}");
@@ -151,7 +151,7 @@ pub(in crate::store) async fn run_repair(
     let highest_parameter = (1..=arguments.len())
         .rev()
         .find(|number| sql.contains(&format!("${number}")));
-    let mut statement = Statement::configured(sql.to_owned());
+    let mut statement = Statement::from_configured_sql(sql.to_owned());
     for argument in &arguments[..highest_parameter.unwrap_or_default()] {
         statement = statement.bind((*argument).to_owned());
     }

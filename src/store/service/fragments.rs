@@ -1,16 +1,16 @@
 //! Pieces of SQL that the queries of several modules share. Each file documents its parameters.
 
 /// Defines `passing`: the dead letters that pass a filter. The query's own parameters start at $20.
-pub const PASSING: &str = include_str!("fragments/passing.sql");
-/// Follows [`PASSING`], and adds the scope of each dead letter.
+pub const FILTERED_DEAD_LETTERS: &str = include_str!("fragments/passing.sql");
+/// Follows [`FILTERED_DEAD_LETTERS`], and adds the scope of each dead letter.
 pub const SCOPED: &str = include_str!("fragments/scoped.sql");
-/// Follows [`PASSING`], and adds whether a dead letter needs a decision.
+/// Follows [`FILTERED_DEAD_LETTERS`], and adds whether a dead letter needs a decision.
 pub const NEEDS_DECISION: &str = include_str!("fragments/needs_decision.sql");
-/// Follows [`PASSING`], and defines `matching`: what a change selects. The query's own parameters
+/// Follows [`FILTERED_DEAD_LETTERS`], and defines `matching`: what a change selects. The query's own parameters
 /// start at $23.
 pub const MATCHING: &str = include_str!("fragments/matching_dead_letters.sql");
 /// Selects the messages that the given dead letter ids or message ids refer to.
-pub const ASKED: &str = include_str!("fragments/asked.sql");
+pub const REQUESTED_MESSAGES: &str = include_str!("fragments/asked.sql");
 /// The rows that a replay requeues.
 pub const TO_REPLAY: &str = include_str!("fragments/replayed.sql");
 /// Pairs new dead letters with the work rows that they were promoted from.

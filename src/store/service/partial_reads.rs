@@ -1,14 +1,14 @@
 //! Reads only a part of a very large table, if the store's depth is bounded.
 //!
 //! A part is a range of an index. [`narrow`] finds the id at its edge and notes what is omitted,
-//! and statements then stop at that [`cut`]. If the table ends before the edge, they read
+//! and statements then stop at that [`scan_cutoff`]. If the table ends before the edge, they read
 //! everything, so outdated statistics never make a complete result look partial.
 
 use uuid::Uuid;
 
 use super::filters::verdict_filter::AdmittedCases;
 use super::filters::{self, FilterContext};
-use super::fragments::PASSING;
+use super::fragments::FILTERED_DEAD_LETTERS;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
@@ -32,7 +32,7 @@ queries! {
     // branch runs. Nearly all random ids sort after today's UUIDv7 (facts §1.9). They are not
     // counted, so that they can't displace new ones.
     // $20 dead letters before it  $21 the newest
-    DEAD_LETTERS = [PASSING, "
+    DEAD_LETTERS = [FILTERED_DEAD_LETTERS, "
         (SELECT d.dead_letter_id FROM passing AS d
          WHERE $21 AND d.dead_letter_id <
                rpad(lpad(to_hex((extract(epoch FROM now() + '1 day') * 1000)::bigint), 12, '0'),
@@ -75,7 +75,7 @@ impl TablePart {
 
 /// Returns the store's row limit, if it has one and the statistics say that the part's table is
 /// very large.
-pub fn bound(tx: &ReadTx<'_>, part: TablePart) -> Option<i32> {
+pub fn row_limit(tx: &ReadTx<'_>, part: TablePart) -> Option<i32> {
     let ReadDepth::Bounded(row_limit) = tx.bounds.depth else {
         return None;
     };
@@ -105,7 +105,7 @@ pub async fn narrow(tx: &mut ReadTx<'_>, part: TablePart) -> bool {
 
 /// Like [`narrow`], for a list that begins at the given end of the table.
 pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: TablePart, end: TimeOrder) -> bool {
-    let Some(bound) = bound(tx, part) else {
+    let Some(bound) = row_limit(tx, part) else {
         return false;
     };
 
@@ -122,15 +122,15 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: TablePart, end: TimeO
             .bind(is_newest_first)
             .bind(costly_row_limit),
         TablePart::Scheduled => statement(SCHEDULED).bind(costly_row_limit),
-        TablePart::DeadLetters => filters::unfiltered(DEAD_LETTERS, tx)
-            .up_to(None)
+        TablePart::DeadLetters => filters::bind_empty_filter(DEAD_LETTERS, tx)
+            .with_scan_cutoff(None)
             .bind(dead_letter_limit)
             .bind(is_newest_first),
     };
 
     // Prefetching keeps a failure from aborting the transaction.
     tx.prefetch(vec![query.clone()]).await;
-    let mut edges: Vec<Uuid> = tx.ids(ERROR_CONTEXT, query).await.unwrap_or_default();
+    let mut edges: Vec<Uuid> = tx.fetch_ids(ERROR_CONTEXT, query).await.unwrap_or_default();
     let Some(edge) = edges.pop() else {
         return false;
     };
@@ -146,7 +146,7 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: TablePart, end: TimeO
         }
         TablePart::DeadLetters => describe_omission(end, dead_letter_limit, "dead letters"),
     };
-    leave_out(tx, &omission);
+    note_omission(tx, &omission);
     true
 }
 
@@ -156,7 +156,7 @@ pub(super) async fn narrow_dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
 ) -> Result<bool> {
-    let Some(bound) = bound(tx, TablePart::DeadLetters) else {
+    let Some(bound) = row_limit(tx, TablePart::DeadLetters) else {
         return Ok(false);
     };
     let Some(omission) = stop_after(tx, filter, TimeOrder::Newest, bound / COST_FACTOR).await?
@@ -164,7 +164,7 @@ pub(super) async fn narrow_dead_letters(
         return Ok(false);
     };
 
-    leave_out(tx, &omission);
+    note_omission(tx, &omission);
     Ok(true)
 }
 
@@ -177,11 +177,13 @@ pub(super) async fn narrow_search(
     filter: &DeadLetterFilter,
     end: TimeOrder,
 ) -> Result<Option<String>> {
-    match bound(tx, TablePart::DeadLetters) {
+    match row_limit(tx, TablePart::DeadLetters) {
         Some(bound) if filter.messages.has_client_side_conditions() => {
             stop_after(tx, filter, end, bound / COST_FACTOR).await
         }
-        Some(bound) if filter.messages.searches() => stop_after(tx, filter, end, bound / 2).await,
+        Some(bound) if filter.messages.has_text_search() => {
+            stop_after(tx, filter, end, bound / 2).await
+        }
         _ => Ok(None),
     }
 }
@@ -197,13 +199,13 @@ async fn stop_after(
     end: TimeOrder,
     row_limit: i32,
 ) -> Result<Option<String>> {
-    tx.bounds.cuts.remove(TablePart::DeadLetters.column());
+    tx.bounds.cutoffs.remove(TablePart::DeadLetters.column());
     let cheap_filter = DeadLetterFilter {
-        messages: filter.messages.without_searches(),
+        messages: filter.messages.without_text_search(),
         ..filter.clone()
     };
 
-    let query = filters::dead_letters(
+    let query = filters::bind_dead_letter_filter(
         DEAD_LETTERS,
         &cheap_filter,
         &AdmittedCases::ANY,
@@ -211,13 +213,13 @@ async fn stop_after(
     )
     .bind(row_limit)
     .bind(end == TimeOrder::Newest);
-    let mut edges: Vec<Uuid> = tx.ids(ERROR_CONTEXT, query).await?;
+    let mut edges: Vec<Uuid> = tx.fetch_ids(ERROR_CONTEXT, query).await?;
     let Some(edge) = edges.pop() else {
         return Ok(None);
     };
 
     set_cutoff(tx, TablePart::DeadLetters, end, edge);
-    let noun = if cheap_filter.narrows() {
+    let noun = if cheap_filter.has_sql_conditions() {
         "dead letters that may match"
     } else {
         "dead letters"
@@ -238,7 +240,7 @@ fn set_cutoff(tx: &mut ReadTx<'_>, part: TablePart, end: TimeOrder, edge: Uuid) 
         operator,
         edge,
     };
-    tx.bounds.cuts.insert(column, cutoff);
+    tx.bounds.cutoffs.insert(column, cutoff);
 }
 
 fn describe_omission(end: TimeOrder, count: i32, noun: &str) -> String {
@@ -251,12 +253,12 @@ fn describe_omission(end: TimeOrder, count: i32, noun: &str) -> String {
 }
 
 /// Notes something that a complete read would have included.
-pub(super) fn leave_out(tx: &ReadTx<'_>, omission: &str) {
+pub(super) fn note_omission(tx: &ReadTx<'_>, omission: &str) {
     tx.bounds
-        .leave_out(format!("{omission} in {}", tx.capabilities().service));
+        .note_omission(format!("{omission} in {}", tx.capabilities().service));
 }
 
 /// The scan cutoff, if the transaction was narrowed to `part`.
-pub(super) fn cut(tx: &ReadTx<'_>, part: TablePart) -> Option<ScanCutoff> {
-    tx.bounds.cuts.get(&part.column()).copied()
+pub(super) fn scan_cutoff(tx: &ReadTx<'_>, part: TablePart) -> Option<ScanCutoff> {
+    tx.bounds.cutoffs.get(&part.column()).copied()
 }

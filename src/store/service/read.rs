@@ -21,12 +21,12 @@ queries! {
 /// The first query of every transaction.
 pub(in crate::store) const PROBE: SchemaProbe = SchemaProbe {
     query: SESSION_PROBE,
-    choose: |rows, wanted| {
+    choose_service: |rows, wanted| {
         let relations: Result<Vec<CatalogRelation>, _> =
             rows.iter().map(CatalogRelation::from_row).collect();
         Ok(choose_service(relations?, wanted))
     },
-    fit: shapes::fit,
+    rewrite: shapes::rewrite,
 };
 
 impl Store {
@@ -43,7 +43,7 @@ impl Store {
         &mut self,
         work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
     ) -> Result<T> {
-        let schema = self.scope().single()?.map(str::to_owned);
+        let schema = self.scope().single_schema()?.map(str::to_owned);
         self.read_in(schema.as_deref(), work).await
     }
 
@@ -60,7 +60,7 @@ impl Store {
         let mut schemas = match self.scope() {
             ServiceScope::Named(schemas) => schemas.clone(),
             _ => {
-                self.read_bare(async |tx| Ok(tx.capabilities().services.clone()))
+                self.read_without_service(async |tx| Ok(tx.capabilities().services.clone()))
                     .await?
             }
         };
@@ -108,11 +108,16 @@ impl Store {
 
     /// Runs `work` in a read transaction that needs no service, as doctor, migrate and the audit
     /// do. If a service can be chosen, the transaction has its capabilities.
-    pub async fn read_bare<T>(
+    pub async fn read_without_service<T>(
         &mut self,
         work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
     ) -> Result<T> {
-        let schema = self.scope().single().ok().flatten().map(str::to_owned);
+        let schema = self
+            .scope()
+            .single_schema()
+            .ok()
+            .flatten()
+            .map(str::to_owned);
         let mut tx = self.begin(schema.as_deref(), TxAccess::Read).await?;
         let result = work(&mut tx).await;
         self.end_read(result).await
@@ -123,7 +128,7 @@ pub(in crate::store) fn require_service(
     capabilities: &Capabilities,
     schema: Option<&str>,
 ) -> Result<()> {
-    if capabilities.locked_out {
+    if capabilities.is_locked_out {
         let service = &capabilities.service;
         let message = format!("this role is not allowed to use schema '{service}'");
         let grants = command!("migrate grants --role NAME");
@@ -202,12 +207,12 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
     let may_use = |name: &str| find(name).is_some_and(CatalogRelation::is_granted);
 
     Capabilities {
-        operator_schema: exists("operations"),
-        approvals: exists("approvals"),
-        findings: exists("findings"),
-        repairs: exists("repairs"),
-        operator_retention: exists("pruned"),
-        operator_erasure: exists("erase_items()"),
+        has_operator_schema: exists("operations"),
+        has_approvals: exists("approvals"),
+        has_findings: exists("findings"),
+        has_repairs: exists("repairs"),
+        has_operator_retention: exists("pruned"),
+        has_operator_erasure: exists("erase_items()"),
         operations_readable: may_use("operations") && may_use("items"),
         requests_readable: may_use("requests"),
         is_requester: may_use("submit_request()")
@@ -249,17 +254,21 @@ fn add_relation_details(
     for relation in relations {
         let is_own = relation.schema == service;
         if is_own && !relation.is_usable {
-            capabilities.locked_out = true;
+            capabilities.is_locked_out = true;
         }
         if is_own && relation.is_granted() {
-            capabilities.granted.insert(relation.relation.clone());
+            capabilities
+                .granted_objects
+                .insert(relation.relation.clone());
         }
 
         let is_shared_dead_letters = capabilities.dead_letters_in_public
             && relation.schema == "public"
             && relation.relation == DEAD_LETTERS;
         if is_own || is_shared_dead_letters {
-            capabilities.unknown.extend(relation.unknown_objects());
+            capabilities
+                .unknown_objects
+                .extend(relation.unknown_objects());
             capabilities
                 .estimated_rows
                 .insert(relation.relation.clone(), relation.estimated_rows);
@@ -311,7 +320,7 @@ impl CatalogRelation {
         let triggers = self
             .triggers
             .iter()
-            .filter(|trigger| !columns::TRIGGERS.contains(&trigger.as_str()));
+            .filter(|trigger| !columns::KNOWN_TRIGGERS.contains(&trigger.as_str()));
 
         columns
             .map(|column| format!("column {schema}.{relation}.{column}"))
@@ -419,7 +428,7 @@ mod tests {
         };
         let own = choose_service(relations(), named("o"));
         assert!(!own.dead_letters_in_public);
-        assert!(own.dead_letters());
+        assert!(own.has_dead_letters());
         assert!(own.dead_letters_left_in_public);
         assert_eq!(choose_service(relations(), named("x")).service, "");
     }

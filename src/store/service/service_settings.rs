@@ -27,10 +27,10 @@ struct SettingValueRow {
 
 /// Reads how long after receipt the service's maintenance deletes an unleased inbox row, even an
 /// unprocessed one. A setting that is not a number of days is a configuration error.
-pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
+pub async fn fetch_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
     let days = |days: u64| Duration::from_secs(days.saturating_mul(SECONDS_PER_DAY));
     let setting: Option<SettingValueRow> = tx
-        .optional("read the service's settings", inbox_retention_query(tx))
+        .fetch_optional("read the service's settings", inbox_retention_query(tx))
         .await?;
     let Some(SettingValueRow { value }) = setting else {
         return Ok(days(DEFAULT_INBOX_RETENTION_DAYS));
@@ -47,7 +47,7 @@ pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
     })
 }
 
-/// The query behind [`stuck_inbox_retention`], for prefetching.
+/// The query behind [`fetch_inbox_retention`], for prefetching.
 pub fn inbox_retention_query(tx: &ReadTx<'_>) -> Statement {
-    statement_if(tx.capabilities().table("wh_settings"), VALUE).bind(INBOX_RETENTION)
+    statement_if(tx.capabilities().has_table("wh_settings"), VALUE).bind(INBOX_RETENTION)
 }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{audit, record_operations, verdict};
+use super::{audit, record_operations, verify_audit};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
@@ -60,7 +60,7 @@ async fn the_record_of_a_long_chain_is_read_in_pages() {
     )
     .await;
 
-    assert_eq!(verdict(&db)["records"], 350);
+    assert_eq!(verify_audit(&db)["records"], 350);
     assert_eq!(
         audit(&db, &["export", "-o", "ids"]).stdout.lines().count(),
         350
@@ -71,5 +71,5 @@ async fn the_record_of_a_long_chain_is_read_in_pages() {
          UPDATE whizbang_operator.audit SET body = body || ' ' WHERE sequence = 301",
     )
     .await;
-    assert_eq!(verdict(&db)["broken_record"], 301);
+    assert_eq!(verify_audit(&db)["broken_record"], 301);
 }

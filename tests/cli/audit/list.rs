@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{audit, change};
+use super::{audit, change_dead_letter};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -28,9 +28,9 @@ async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
         .insert(DeadLetter::outbox().source(message).stream(stream))
         .await;
     let second = db.insert(DeadLetter::inbox()).await;
-    let hold = change(&db, "hold", first, &["--actor", "ana", "--ticket", "INC-7"]);
-    let give_up = change(&db, "give-up", second, &["--actor", "bob"]);
-    let refused = change(&db, "unhold", second, &["--actor", "bob"]);
+    let hold = change_dead_letter(&db, "hold", first, &["--actor", "ana", "--ticket", "INC-7"]);
+    let give_up = change_dead_letter(&db, "give-up", second, &["--actor", "bob"]);
+    let refused = change_dead_letter(&db, "unhold", second, &["--actor", "bob"]);
 
     let listed = |args: &[&str]| list_ids(&db, args);
     assert_eq!(listed(&[]), [&*refused, &*give_up, &*hold]);
@@ -81,7 +81,7 @@ async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
     for clock in ["2020-01-01T00:00:00Z", "2100-01-01T00:00:00Z"] {
         let lines = |args: &[&str]| {
             let output = Whizbang::new(&db)
-                .now(clock)
+                .with_clock(clock)
                 .args(["audit"])
                 .args(args)
                 .run()
@@ -104,8 +104,8 @@ async fn a_list_shows_what_was_undone(db: TestDatabase) {
     let mut screens = Screens::new();
     let kept = db.insert(DeadLetter::outbox()).await;
     let other = db.insert(DeadLetter::outbox()).await;
-    let undone = change(&db, "hold", other, &[]);
-    change(&db, "hold", kept, &[]);
+    let undone = change_dead_letter(&db, "hold", other, &[]);
+    change_dead_letter(&db, "hold", kept, &[]);
 
     let undo = ["undo", &undone, "--reason", "a mistake", "--yes"];
     Whizbang::new(&db).args(undo).run().expect_status(0);

@@ -19,7 +19,7 @@ fn audit(db: &TestDatabase, args: &[&str]) -> Output {
 }
 
 /// Changes a dead letter and returns the operation id.
-fn change(db: &TestDatabase, verb: &str, id: Uuid, extra_args: &[&str]) -> String {
+fn change_dead_letter(db: &TestDatabase, verb: &str, id: Uuid, extra_args: &[&str]) -> String {
     let output = Whizbang::new(db)
         .args([
             "dlq",
@@ -40,7 +40,7 @@ fn change(db: &TestDatabase, verb: &str, id: Uuid, extra_args: &[&str]) -> Strin
         .to_owned()
 }
 
-fn verdict(db: &TestDatabase) -> Value {
+fn verify_audit(db: &TestDatabase) -> Value {
     let output = audit(db, &["verify", "-o", "json"]);
     let verdict = output.json()["data"][0].clone();
     assert_eq!(
@@ -56,7 +56,7 @@ async fn record_operations(db: &TestDatabase, records: usize) -> Vec<String> {
     let mut operations = Vec::new();
     for _ in 0..records {
         let id = db.insert(DeadLetter::outbox()).await;
-        operations.push(change(db, "hold", id, &[]));
+        operations.push(change_dead_letter(db, "hold", id, &[]));
     }
     operations
 }

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::{audit, record_operations, verdict};
+use super::{audit, record_operations, verify_audit};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -118,7 +118,7 @@ async fn an_operator_can_append_only_own_records_to_the_real_chain() {
         .await
         .unwrap();
     assert_eq!(sequence, 2);
-    assert_eq!(verdict(&db)["result"], "whole");
+    assert_eq!(verify_audit(&db)["result"], "whole");
 }
 
 #[tokio::test]

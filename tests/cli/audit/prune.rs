@@ -19,7 +19,7 @@ on_every_era!(
     many_chunks_are_pruned_and_verified,
 );
 
-fn change(db: &TestDatabase, args: &[&str]) -> Output {
+fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
         .args(args)
         .args(["--reason", "r", "--yes", "-o", "json"])
@@ -45,7 +45,7 @@ fn operation(output: &Output) -> String {
 }
 
 fn prune(db: &TestDatabase, args: &[&str]) -> Output {
-    change(
+    run_change(
         db,
         &[&["audit", "prune", "--older-than", "180d"], args].concat(),
     )
@@ -89,7 +89,7 @@ async fn backdate_operations(db: &TestDatabase) {
     .await;
 }
 
-async fn images(db: &TestDatabase) -> i64 {
+async fn count_images(db: &TestDatabase) -> i64 {
     db.scalar(
         "SELECT count(*) FROM whizbang_operator.items \
          WHERE before IS NOT NULL OR jsonb_typeof(after) <> 'null'",
@@ -98,18 +98,18 @@ async fn images(db: &TestDatabase) -> i64 {
 }
 
 /// Parks a message and deletes its row. Returns the operation id.
-async fn parked_and_gone(db: &TestDatabase) -> String {
+async fn park_and_delete(db: &TestDatabase) -> String {
     let id = db.insert(Row::outbox()).await;
-    let parked = operation(&change(db, &["park", &id.to_string()]).expect_status(0));
+    let parked = operation(&run_change(db, &["park", &id.to_string()]).expect_status(0));
     db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'"))
         .await;
     parked
 }
 
 async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
-    let parked = parked_and_gone(&db).await;
+    let parked = park_and_delete(&db).await;
     backdate_operations(&db).await;
-    let young = parked_and_gone(&db).await;
+    let young = park_and_delete(&db).await;
     verify(&db, 0);
 
     let rest = "SELECT jsonb_agg(to_jsonb(i) - '{before,after}'::text[] ORDER BY i.operation_id)
@@ -164,9 +164,9 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     let mut screens = Screens::new();
     for table in WorkTable::ALL {
         let row = db.insert(table.row()).await.to_string();
-        change(&db, &["park", "--accept-deletion", &row]).expect_status(0);
+        run_change(&db, &["park", "--accept-deletion", &row]).expect_status(0);
         let row = db.insert(table.row().attempts(12)).await.to_string();
-        change(&db, &["promote", "--generation", "1", &row]).expect_status(0);
+        run_change(&db, &["promote", "--generation", "1", &row]).expect_status(0);
     }
 
     let finished = db
@@ -183,14 +183,14 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
         "300d",
         "--assume-own",
     ];
-    let purge = operation(&change(&db, &purge).expect_status(0));
+    let purge = operation(&run_change(&db, &purge).expect_status(0));
     backdate_operations(&db).await;
 
     let pruned = prune(&db, &[]).expect_status(0);
     assert_eq!(pruned.json()["summary"]["matched"], 0);
     screens.add_stderr(&pruned);
 
-    change(&db, &["dlq", "restore", &purge]).expect_status(0);
+    run_change(&db, &["dlq", "restore", &purge]).expect_status(0);
     Whizbang::new(&db)
         .args(["dlq", "show", &finished])
         .run()
@@ -201,7 +201,7 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
         db.insert(Row::outbox()).await.to_string(),
         db.insert(Row::outbox()).await.to_string(),
     ];
-    change(&db, &["park", &ids[0], &ids[1]]).expect_status(0);
+    run_change(&db, &["park", &ids[0], &ids[1]]).expect_status(0);
     backdate_operations(&db).await;
     db.execute(&format!(
         "DELETE FROM wh_outbox WHERE message_id = '{}'",
@@ -209,11 +209,11 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     ))
     .await;
 
-    let before = images(&db).await;
+    let before = count_images(&db).await;
     prune(&db, &["--expect", "1"]).expect_status(0);
 
     // The prune removed one image, and added one for its own item.
-    assert_eq!(images(&db).await, before - 1 + 1);
+    assert_eq!(count_images(&db).await, before - 1 + 1);
 
     verify(&db, 0);
     db.execute("DELETE FROM wh_outbox").await;
@@ -225,7 +225,7 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
 async fn images_that_an_open_undo_needs_are_kept() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
-    let parked = parked_and_gone(&db).await;
+    let parked = park_and_delete(&db).await;
     backdate_operations(&db).await;
 
     let undo = operation(&plan(&db, &["operation", "undo", &parked]));
@@ -233,17 +233,17 @@ async fn images_that_an_open_undo_needs_are_kept() {
     screens.add_stderr(&pruned);
     assert_eq!(pruned.json()["summary"]["matched"], 0);
 
-    change(&db, &["operation", "cancel", &undo]).expect_status(0);
+    run_change(&db, &["operation", "cancel", &undo]).expect_status(0);
     prune(&db, &["--expect", "1"]).expect_status(0);
     verify(&db, 0);
 }
 
 async fn a_dry_run_reports_and_changes_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
-    let parked = parked_and_gone(&db).await;
+    let parked = park_and_delete(&db).await;
     backdate_operations(&db).await;
 
-    let before = images(&db).await;
+    let before = count_images(&db).await;
     let dry_run = prune(&db, &["--dry-run"]).expect_status(0);
     assert_eq!(dry_run.json()["data"][0]["id"], parked);
     assert_eq!(dry_run.json()["summary"]["pending"], 1);
@@ -260,16 +260,16 @@ async fn a_dry_run_reports_and_changes_nothing(db: TestDatabase) {
         (&[], 2),
         (&["--older-than", "1y"], 0),
     ] {
-        change(&db, &[&["audit", "prune"], words].concat()).expect_status(status);
+        run_change(&db, &[&["audit", "prune"], words].concat()).expect_status(status);
     }
 
-    assert_eq!(images(&db).await, before);
+    assert_eq!(count_images(&db).await, before);
 }
 
 #[tokio::test]
 async fn the_configuration_says_how_long_images_stay() {
     let db = TestDatabase::new(Era::C).await;
-    parked_and_gone(&db).await;
+    park_and_delete(&db).await;
     backdate_operations(&db).await;
 
     let dir = tempfile::tempdir().unwrap();
@@ -298,7 +298,7 @@ async fn the_configuration_says_how_long_images_stay() {
 
 async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
     let mut screens = Screens::new();
-    let parked = parked_and_gone(&db).await;
+    let parked = park_and_delete(&db).await;
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
 
     let purge = [
@@ -310,17 +310,17 @@ async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
         "1d",
         "--assume-own",
     ];
-    let purge = operation(&change(&db, &purge).expect_status(0));
+    let purge = operation(&run_change(&db, &purge).expect_status(0));
     backdate_operations(&db).await;
 
     let prune_id = operation(&prune(&db, &[]).expect_status(0));
     let read = |args: &[&str]| Whizbang::new(&db).args(args).args(["-o", "json"]).run();
 
-    let refused = change(&db, &["operation", "undo", &parked]).expect_status(6);
+    let refused = run_change(&db, &["operation", "undo", &parked]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "pruned");
     assert!(refused.stdout.contains(&prune_id), "{}", refused.stdout);
 
-    let refused = change(&db, &["dlq", "restore", &purge]).expect_status(6);
+    let refused = run_change(&db, &["dlq", "restore", &purge]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "pruned");
     assert!(refused.stdout.contains(&prune_id), "{}", refused.stdout);
 
@@ -346,7 +346,7 @@ async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
             .contains(&prune_id)
     );
 
-    let refused = change(&db, &["operation", "undo", &prune_id]).expect_status(6);
+    let refused = run_change(&db, &["operation", "undo", &prune_id]).expect_status(6);
     screens.add_stderr(&refused);
 }
 
@@ -362,9 +362,9 @@ async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
     ))
     .await;
 
-    change(&db, &["dlq", "hold", "--type", "Bulk.*", "--chunk", "7"]).expect_status(0);
+    run_change(&db, &["dlq", "hold", "--type", "Bulk.*", "--chunk", "7"]).expect_status(0);
     let planned = operation(&plan(&db, &["dlq", "give-up", "--type", "Bulk.*"]));
-    change(&db, &["operation", "cancel", &planned]).expect_status(0);
+    run_change(&db, &["operation", "cancel", &planned]).expect_status(0);
     db.execute("DELETE FROM wh_dead_letters").await;
     backdate_operations(&db).await;
     prune(&db, &["--expect", "1"]).expect_status(0);
@@ -390,7 +390,7 @@ async fn a_prune_hides_no_change() {
 
     // An operation that was tampered with before the prune is reported and not pruned.
     let db = TestDatabase::new(Era::C).await;
-    let parked = parked_and_gone(&db).await;
+    let parked = park_and_delete(&db).await;
     backdate_operations(&db).await;
 
     db.execute(&format!(
@@ -413,7 +413,7 @@ async fn a_prune_hides_no_change() {
         "DELETE FROM whizbang_operator.pruned",
     ] {
         let db = TestDatabase::new(Era::C).await;
-        let parked = parked_and_gone(&db).await;
+        let parked = park_and_delete(&db).await;
         backdate_operations(&db).await;
         prune(&db, &[]).expect_status(0);
         verify(&db, 0);
@@ -426,8 +426,8 @@ async fn a_prune_hides_no_change() {
 
     // A row in `pruned` that no prune in the hash chain backs is detected.
     let db = TestDatabase::new(Era::C).await;
-    let parked = parked_and_gone(&db).await;
-    let other = parked_and_gone(&db).await;
+    let parked = park_and_delete(&db).await;
+    let other = park_and_delete(&db).await;
     db.execute(&format!(
         "{replica} UPDATE whizbang_operator.items SET before = NULL, after = NULL
          WHERE operation_id = '{parked}';
@@ -442,7 +442,7 @@ async fn a_prune_hides_no_change() {
 #[tokio::test]
 async fn after_a_prune_only_the_broken_record_is_named() {
     let db = TestDatabase::new(Era::C).await;
-    parked_and_gone(&db).await;
+    park_and_delete(&db).await;
     backdate_operations(&db).await;
 
     let prune_id = operation(&prune(&db, &[]).expect_status(0));
@@ -462,7 +462,7 @@ async fn after_a_prune_only_the_broken_record_is_named() {
 #[tokio::test]
 async fn only_a_prune_may_remove_images() {
     let db = TestDatabase::new(Era::C).await;
-    let parked = parked_and_gone(&db).await;
+    let parked = park_and_delete(&db).await;
     let refused = |sql: &str, error: &str| {
         let output = psql(&db, sql);
         assert_ne!(output.status, 0, "{sql}");

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{audit, change};
+use super::{audit, change_dead_letter};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
@@ -25,7 +25,7 @@ async fn an_operation_shows_what_it_changed(db: TestDatabase) {
     let id = db
         .insert(DeadLetter::outbox().source(message).stream(stream))
         .await;
-    let operation = change(&db, "hold", id, &[]);
+    let operation = change_dead_letter(&db, "hold", id, &[]);
 
     for target in [
         &operation,
@@ -64,7 +64,7 @@ async fn an_operation_shows_what_it_changed(db: TestDatabase) {
 }
 
 /// Changes one row and returns the differences that the audit shows.
-fn changes(db: &TestDatabase, verb: &[&str], id: Uuid) -> Vec<String> {
+fn change_and_diff(db: &TestDatabase, verb: &[&str], id: Uuid) -> Vec<String> {
     let id = id.to_string();
     let fixed = [&id, "--reason", "test", "--yes", "-o", "ids"];
     Whizbang::new(db)
@@ -92,7 +92,7 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
                 .leased_by(gone, "-1m")
         };
 
-        let shown = changes(&db, &["retry", "--reset-attempts"], db.insert(row()).await);
+        let shown = change_and_diff(&db, &["retry", "--reset-attempts"], db.insert(row()).await);
         let names: BTreeSet<&str> = shown
             .iter()
             .map(|change| change.split(':').next().unwrap())
@@ -108,7 +108,7 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
         // With few attempts the row keeps its own failure reason, so no column changes.
         let id = db.insert(row().attempts(1).failures(1)).await;
         assert_eq!(
-            changes(&db, &["promote", "--generation", "g"], id),
+            change_and_diff(&db, &["promote", "--generation", "g"], id),
             [""; 0],
             "{table:?}"
         );
@@ -122,7 +122,7 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
         "recovered"
     };
     assert_eq!(
-        changes(&db, &replay, id),
+        change_and_diff(&db, &replay, id),
         [format!("status: pending → {status}")]
     );
 }
@@ -136,7 +136,7 @@ async fn bodies_are_shown_only_with_raw(db: TestDatabase) {
                 .column("metadata", json!({"apiToken": "s3cret"})),
         )
         .await;
-    let operation = change(&db, "hold", id, &[]);
+    let operation = change_dead_letter(&db, "hold", id, &[]);
 
     let shown = audit(&db, &["show", &operation, "-o", "json"])
         .expect_status(0)

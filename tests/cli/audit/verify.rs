@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{change, record_operations, verdict};
+use super::{change_dead_letter, record_operations, verify_audit};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
@@ -12,11 +12,11 @@ use crate::support::row::Row;
 on_every_era!(an_untouched_audit_verifies);
 
 async fn an_untouched_audit_verifies(db: TestDatabase) {
-    assert_eq!(verdict(&db)["records"], 0);
+    assert_eq!(verify_audit(&db)["records"], 0);
 
     record_operations(&db, 2).await;
     let id = db.insert(Row::outbox()).await;
-    change(&db, "hold", id, &[]);
+    change_dead_letter(&db, "hold", id, &[]);
 
     // The hash of a record depends on neither the writer's nor the reader's time zone.
     db.execute(&format!(
@@ -26,7 +26,7 @@ async fn an_untouched_audit_verifies(db: TestDatabase) {
     .await;
     record_operations(&db, 1).await;
 
-    let verdict = verdict(&db);
+    let verdict = verify_audit(&db);
     assert_eq!(
         (&verdict["records"], &verdict["first"], &verdict["last"]),
         (&json!(4), &json!(1), &json!(4))
@@ -37,14 +37,14 @@ async fn an_untouched_audit_verifies(db: TestDatabase) {
 async fn assert_tampering_is_found(sql: &str, record: Value, code: &str) -> String {
     let db = TestDatabase::new(Era::C).await;
     record_operations(&db, 5).await;
-    assert_eq!(verdict(&db)["result"], "whole");
+    assert_eq!(verify_audit(&db)["result"], "whole");
 
     db.execute(&format!(
         "SET session_replication_role = replica; SET search_path = whizbang_operator; {sql}"
     ))
     .await;
 
-    let verdict = verdict(&db);
+    let verdict = verify_audit(&db);
     assert_eq!(
         (&verdict["broken_record"], &verdict["code"]),
         (&record, &json!(code)),

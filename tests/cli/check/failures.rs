@@ -48,7 +48,7 @@ async fn any_failure_gives_the_unknown_state() {
     );
     assert_eq!(
         whizbang()
-            .run_into(std::path::Path::new("/dev/full"))
+            .run_with_stdout(std::path::Path::new("/dev/full"))
             .status,
         3
     );
@@ -132,7 +132,7 @@ async fn a_check_that_fails_on_a_busy_server_stops_no_other() {
         .await;
 
     let proxy = Proxy::new(&db);
-    proxy.be_ready_late();
+    proxy.delay_ready_for_query();
     let answer = parse_plugin_output(
         &Whizbang::new(&db)
             .env("WHIZBANG_DATABASE_URL", proxy.url())

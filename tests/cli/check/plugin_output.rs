@@ -76,14 +76,14 @@ pub fn parse_plugin_output(output: &Output) -> PluginOutput {
         output: output.clone(),
         status: output.status,
         status_line: text.trim_end().to_owned(),
-        perf: performance_data(data.trim()),
+        perf: parse_performance_data(data.trim()),
         details,
     }
 }
 
 /// `'label'=value[UOM];[warn];[crit];[min];[max]`, separated by blanks; quotes in a label are
 /// doubled.
-fn performance_data(mut text: &str) -> BTreeMap<String, PerformanceDatum> {
+fn parse_performance_data(mut text: &str) -> BTreeMap<String, PerformanceDatum> {
     let mut found = BTreeMap::new();
     while !text.is_empty() {
         let mut label = String::new();

@@ -21,17 +21,17 @@ on_every_era!(
     a_dry_run_says_what_would_refuse_the_real_run,
 );
 
-async fn waiting_row(db: &TestDatabase) -> String {
+async fn insert_waiting_row(db: &TestDatabase) -> String {
     db.insert(Row::outbox().failed("boom").scheduled_in("5m"))
         .await
         .to_string()
 }
 
-fn change(db: &TestDatabase, args: &[&str]) -> Whizbang {
+fn change_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
     Whizbang::new(db).args(args).args(["--reason", "r"])
 }
 
-async fn operations(db: &TestDatabase) -> Vec<Uuid> {
+async fn fetch_operation_ids(db: &TestDatabase) -> Vec<Uuid> {
     let ids: Option<Vec<Uuid>> = db
         .scalar(
             "SELECT array_agg(operation_id ORDER BY started_at) FROM whizbang_operator.operations",
@@ -50,7 +50,7 @@ fn without_os_error(stderr: &str) -> String {
 
 async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::EPlus]);
-    let row = waiting_row(&db).await;
+    let row = insert_waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
     let generation = ["--generation", GENERATION];
     let steps: [(&str, &[&str]); 6] = [
@@ -66,13 +66,13 @@ async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestD
     ];
 
     for (changes, (format, words)) in (1..).zip(steps) {
-        let output = change(&db, words)
+        let output = change_command(&db, words)
             .args(["--yes", "-o", format])
-            .run_into(Path::new("/dev/full"))
+            .run_with_stdout(Path::new("/dev/full"))
             .expect_status(74);
 
         let stderr = &output.stderr;
-        let operations = operations(&db).await;
+        let operations = fetch_operation_ids(&db).await;
         assert_eq!(operations.len(), changes, "{stderr}");
         screens.add_part(&output, "stderr", without_os_error(stderr));
 
@@ -88,25 +88,25 @@ async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestD
         }
     }
 
-    let refused = change(&db, &["park", &dead, "--yes"])
-        .run_into(Path::new("/dev/full"))
+    let refused = change_command(&db, &["park", &dead, "--yes"])
+        .run_with_stdout(Path::new("/dev/full"))
         .expect_status(74);
     screens.add_part(&refused, "stderr", without_os_error(&refused.stderr));
 
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
-    let migrated = change(&db, &["migrate", "run", "--yes"])
+    let migrated = change_command(&db, &["migrate", "run", "--yes"])
         .by_owner()
-        .run_into(Path::new("/dev/full"))
+        .run_with_stdout(Path::new("/dev/full"))
         .expect_status(74);
     screens.add_part(&migrated, "stderr", without_os_error(&migrated.stderr));
 }
 
 async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
-    let row = waiting_row(&db).await;
+    let row = insert_waiting_row(&db).await;
     let before = db.checksum_wh_tables().await;
 
     for more in [&["--yes"][..], &["--dry-run"], &[]] {
-        let output = change(&db, &["park", &row, "--columns", "nonsense"])
+        let output = change_command(&db, &["park", &row, "--columns", "nonsense"])
             .args(more)
             .run();
         assert!(
@@ -116,12 +116,15 @@ async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
     }
 
     assert_eq!(
-        (db.checksum_wh_tables().await, operations(&db).await),
+        (
+            db.checksum_wh_tables().await,
+            fetch_operation_ids(&db).await
+        ),
         (before, Vec::<Uuid>::new())
     );
 
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
-    change(&db, &["migrate", "run", "--yes", "--columns", "nonsense"])
+    change_command(&db, &["migrate", "run", "--yes", "--columns", "nonsense"])
         .run()
         .expect_status(2);
 
@@ -133,10 +136,10 @@ async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
 
 async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
     let parked = db.insert(Row::outbox().parked()).await.to_string();
-    let waiting = waiting_row(&db).await;
+    let waiting = insert_waiting_row(&db).await;
     let unknown = Uuid::from_u128(1).to_string();
     let run = |extra_args: &[&str]| -> Output {
-        change(
+        change_command(
             &db,
             &["park", &parked, &unknown, "zzz", &waiting, "-o", "ids"],
         )
@@ -159,7 +162,7 @@ async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
     );
 
     // The ids that `promote` prints can be used to look up the new dead letters.
-    let promote = change(
+    let promote = change_command(
         &db,
         &[
             "promote",
@@ -175,7 +178,7 @@ async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
     let promoted = promote.run().expect_status(3).stdout;
     assert_eq!(promoted, format!("{waiting}\n"));
 
-    let replay = change(
+    let replay = change_command(
         &db,
         &[
             "replay",
@@ -210,7 +213,7 @@ async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
 
     for words in verbs {
         for (mode, kind) in [("--yes", "change"), ("--dry-run", "preview")] {
-            let output = change(&db, words)
+            let output = change_command(&db, words)
                 .args([mode, "-o", "json"])
                 .stdin("")
                 .run()
@@ -234,7 +237,7 @@ async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
     }
 
     assert!(
-        operations(&db).await.is_empty(),
+        fetch_operation_ids(&db).await.is_empty(),
         "nothing was done, and nothing is recorded"
     );
 }
@@ -315,7 +318,7 @@ fn assert_dry_run_predicts(
 
 async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::EPlus]);
-    let row = waiting_row(&db).await;
+    let row = insert_waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
     let verbs: [&[&str]; 4] = [
         &["park", &row],
@@ -330,7 +333,7 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
         .run();
     db.execute(&grants.stdout).await;
     assert_dry_run_predicts(&mut screens, &verbs, &PERMISSION_DENIED, |words| {
-        change(&db, words).env("WHIZBANG_DATABASE_URL", &url)
+        change_command(&db, words).env("WHIZBANG_DATABASE_URL", &url)
     });
 
     let mut holder = db.connect().await;
@@ -339,7 +342,7 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
         .await
         .unwrap();
     assert_dry_run_predicts(&mut screens, &verbs, &LOCK_TIMEOUT, |words| {
-        change(&db, words).args(["--lock-timeout", "50ms"])
+        change_command(&db, words).args(["--lock-timeout", "50ms"])
     });
     holder.execute("ROLLBACK").await.unwrap();
 
@@ -348,7 +351,9 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
         "ALTER DATABASE {name} SET default_transaction_read_only = on"
     ))
     .await;
-    assert_dry_run_predicts(&mut screens, &verbs, &READ_ONLY, |words| change(&db, words));
+    assert_dry_run_predicts(&mut screens, &verbs, &READ_ONLY, |words| {
+        change_command(&db, words)
+    });
 
     // A session opened earlier can still write.
     let reset = format!("ALTER DATABASE {name} RESET ALL");
@@ -359,6 +364,6 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
 
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     assert_dry_run_predicts(&mut screens, &verbs, &NO_OPERATOR_SCHEMA, |words| {
-        change(&db, words)
+        change_command(&db, words)
     });
 }

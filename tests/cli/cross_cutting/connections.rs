@@ -24,10 +24,10 @@ struct PrivateServer {
 impl PrivateServer {
     fn start(folder: TempDir) -> Self {
         let spec = ServerSpec {
-            folder: folder.path().to_path_buf(),
+            dir: folder.path().to_path_buf(),
             listen: ListenMode::SocketAndTcp(0),
             settings: Vec::new(),
-            durable: false,
+            is_durable: false,
         };
 
         Self {
@@ -41,7 +41,7 @@ impl PrivateServer {
     }
 
     fn query(&self, sql: &str) -> String {
-        let output = Command::new(self.server.psql())
+        let output = Command::new(self.server.psql_path())
             .args([&self.server.url("postgres"), "-XAtc", sql])
             .output();
         let output = output.unwrap();
@@ -102,7 +102,7 @@ fn finding_text(output: Output, check: &str) -> String {
     finding["finding"].as_str().unwrap().to_owned()
 }
 
-fn shell(folder: &Path, command: &str) -> String {
+fn run_shell(folder: &Path, command: &str) -> String {
     let output = Command::new("sh")
         .args(["-ec", command])
         .current_dir(folder)
@@ -113,7 +113,7 @@ fn shell(folder: &Path, command: &str) -> String {
 }
 
 /// The backquoted parts of a text, in order.
-fn quoted(text: &str) -> Vec<&str> {
+fn backquoted_parts(text: &str) -> Vec<&str> {
     text.split('`').skip(1).step_by(2).collect()
 }
 
@@ -137,12 +137,12 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
 
     // Run the advice as printed, except that psql is pointed at this server.
     let advice = output.stderr.replace('\n', " ");
-    let remedy = quoted(&advice)
+    let remedy = backquoted_parts(&advice)
         .into_iter()
         .find(|command| command.starts_with("openssl"))
         .unwrap()
         .to_owned();
-    shell(&server.data(), &remedy);
+    run_shell(&server.data(), &remedy);
     server.reload();
 
     let trusted = server.data().join("server.crt");
@@ -168,7 +168,7 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
     let service = "sslmode=require&channel_binding=require";
     let output = server.doctor("db.example", service).expect_status(78);
     let advice = output.stderr.replace('\n', " ");
-    let better = *quoted(&advice).first().unwrap();
+    let better = *backquoted_parts(&advice).first().unwrap();
     let url = format!(
         "postgresql://postgres:{}@db.example:{}/postgres?hostaddr=127.0.0.1&{better}",
         server.server.password().unwrap(),
@@ -188,7 +188,7 @@ fn the_first_suitable_server_is_used() {
     let copy = tempfile::tempdir().unwrap();
     drop(primary.server);
 
-    shell(
+    run_shell(
         copy.path(),
         &format!(
             "cp -a {}/. . && cp -a data/PG_VERSION data/standby.signal",

@@ -32,11 +32,11 @@ on_every_era!(slow: a_pooler_in_transaction_mode_serves_reads_and_changes);
 // This test is slow, so it runs on only two eras.
 on_eras!([era_c C, era_e_plus EPlus] a_server_that_goes_away_at_any_moment_leaves_all_or_nothing);
 
-fn connecting_to(url: &str) -> Whizbang {
+fn command_for_url(url: &str) -> Whizbang {
     Whizbang::without_database().env("WHIZBANG_DATABASE_URL", url)
 }
 
-fn park(program: Whizbang, id: Uuid) -> Whizbang {
+fn park_command(program: Whizbang, id: Uuid) -> Whizbang {
     program
         .args(["park", "--yes", "--reason", "incident"])
         .args([id.to_string()])
@@ -81,7 +81,7 @@ fn add_server_error(screens: &mut Screens, output: &Output, status: i32, text: &
 }
 
 /// Takes a lock in a transaction that stays open until the returned connection is dropped.
-pub async fn hold(db: &TestDatabase, sql: &str) -> PgConnection {
+pub async fn hold_lock(db: &TestDatabase, sql: &str) -> PgConnection {
     let mut holder = db.connect().await;
     holder.execute("BEGIN").await.unwrap();
     holder
@@ -93,22 +93,22 @@ pub async fn hold(db: &TestDatabase, sql: &str) -> PgConnection {
 
 const LOCK_TABLE: &str = "LOCK TABLE wh_dead_letters IN ACCESS EXCLUSIVE MODE";
 
-pub async fn until_it_waits(db: &TestDatabase) {
-    until(db, "count(*) FILTER (WHERE wait_event_type = 'Lock') = 1").await;
+pub async fn wait_until_blocked(db: &TestDatabase) {
+    wait_for_sessions(db, "count(*) FILTER (WHERE wait_event_type = 'Lock') = 1").await;
 }
 
 /// Waits until whizbang has no open transaction, which shows that abandoned work was stopped on the
 /// server.
-async fn until_it_is_gone(db: &TestDatabase) {
-    until(db, "count(xact_start) = 0").await;
+async fn wait_until_idle(db: &TestDatabase) {
+    wait_for_sessions(db, "count(xact_start) = 0").await;
 }
 
-pub async fn until(db: &TestDatabase, condition: &str) {
+pub async fn wait_for_sessions(db: &TestDatabase, condition: &str) {
     let sql = format!(
         "SELECT {condition} FROM pg_stat_activity
          WHERE datname = current_database() AND application_name = 'whizbang-cli'"
     );
-    db.until(&sql).await;
+    db.wait_until(&sql).await;
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn a_missing_connection_setting_is_reported() {
 fn an_unreachable_server_is_reported() {
     let mut screens = Screens::new();
 
-    let output = connecting_to("postgresql://oncall@127.0.0.1:1/orders")
+    let output = command_for_url("postgresql://oncall@127.0.0.1:1/orders")
         .args(["dlq", "list"])
         .run();
 
@@ -142,7 +142,7 @@ async fn a_wrong_password_is_reported_but_not_shown() {
     let mut url = url::Url::parse(&db.tcp_url()).unwrap();
     url.set_password(Some("wrong-horse")).unwrap();
 
-    let output = connecting_to(url.as_str()).args(["dlq", "list"]).run();
+    let output = command_for_url(url.as_str()).args(["dlq", "list"]).run();
 
     assert!(!output.stderr.contains("wrong-horse"));
     add_error(&mut screens, &output, 8);
@@ -154,7 +154,7 @@ async fn an_unknown_database_is_reported() {
     let db = TestDatabase::empty().await;
     let url = db.url().replace(db.name(), "no_such_database");
 
-    let output = connecting_to(&url).args(["dlq", "list"]).run();
+    let output = command_for_url(&url).args(["dlq", "list"]).run();
 
     add_server_error(&mut screens, &output, 8, "no_such_database");
 }
@@ -190,10 +190,12 @@ async fn one_of_several_schemas_must_be_named(db: TestDatabase) {
     let output = Whizbang::new(&db).args(["dlq", "list"]).run();
     add_error(&mut screens, &output, 2);
 
-    let output = park(Whizbang::new(&db), id).run();
+    let output = park_command(Whizbang::new(&db), id).run();
     add_error(&mut screens, &output, 2);
 
-    let output = park(Whizbang::new(&db), id).args(["--all-schemas"]).run();
+    let output = park_command(Whizbang::new(&db), id)
+        .args(["--all-schemas"])
+        .run();
     add_error(&mut screens, &output, 2);
 }
 
@@ -203,10 +205,10 @@ async fn a_role_without_privileges_is_refused(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     let before = db.checksum_wh_tables().await;
 
-    let output = connecting_to(&url).args(["dlq", "list"]).run();
+    let output = command_for_url(&url).args(["dlq", "list"]).run();
     add_error(&mut screens, &output, 9);
 
-    let output = park(connecting_to(&url), id).run();
+    let output = park_command(command_for_url(&url), id).run();
     add_error(&mut screens, &output, 9);
 
     db.execute(&format!(
@@ -216,15 +218,15 @@ async fn a_role_without_privileges_is_refused(db: TestDatabase) {
     ))
     .await;
 
-    connecting_to(&url)
+    command_for_url(&url)
         .args(["dlq", "list"])
         .run()
         .expect_status(0);
-    let output = park(connecting_to(&url), id).run();
+    let output = park_command(command_for_url(&url), id).run();
     add_server_error(&mut screens, &output, 9, "permission denied");
 
     // The plan needs no privilege to change anything.
-    let preview = park(connecting_to(&url), id)
+    let preview = park_command(command_for_url(&url), id)
         .args(["--dry-run", "-o", "json"])
         .run()
         .expect_status(0)
@@ -248,10 +250,10 @@ async fn a_read_only_server_allows_only_reads_and_dry_runs(db: TestDatabase) {
         .run()
         .expect_status(0);
 
-    let output = park(Whizbang::new(&db), id).run();
+    let output = park_command(Whizbang::new(&db), id).run();
     add_server_error(&mut screens, &output, 9, "read-only transaction");
 
-    let preview = park(Whizbang::new(&db), id)
+    let preview = park_command(Whizbang::new(&db), id)
         .args(["--dry-run", "-o", "json"])
         .run()
         .expect_status(0)
@@ -262,7 +264,7 @@ async fn a_read_only_server_allows_only_reads_and_dry_runs(db: TestDatabase) {
 
 async fn waiting_for_a_locked_table_times_out(db: TestDatabase) {
     let mut screens = Screens::new();
-    let _holder = hold(&db, LOCK_TABLE).await;
+    let _holder = hold_lock(&db, LOCK_TABLE).await;
 
     let output = Whizbang::new(&db)
         .args(["dlq", "list", "--lock-timeout", "200ms"])
@@ -275,9 +277,9 @@ async fn waiting_for_a_locked_row_times_out(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
-    let _holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
+    let _holder = hold_lock(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
 
-    let output = park(Whizbang::new(&db), id)
+    let output = park_command(Whizbang::new(&db), id)
         .args(["--lock-timeout", "200ms"])
         .run();
 
@@ -288,13 +290,13 @@ async fn waiting_for_a_locked_row_times_out(db: TestDatabase) {
 async fn a_failed_change_leaves_a_record_that_its_id_finds(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
 
-    let _held = hold(
+    let _held = hold_lock(
         &db,
         &format!("SELECT FROM {SCHEMA}.wh_outbox WHERE message_id = '{id}' FOR UPDATE"),
     )
     .await;
 
-    park(Whizbang::new(&db), id)
+    park_command(Whizbang::new(&db), id)
         .args(["--lock-timeout", "200ms"])
         .run()
         .expect_status(6);
@@ -311,7 +313,7 @@ async fn a_failed_change_leaves_a_record_that_its_id_finds(db: TestDatabase) {
 
 async fn a_slow_statement_times_out(db: TestDatabase) {
     let mut screens = Screens::new();
-    let _holder = hold(&db, LOCK_TABLE).await;
+    let _holder = hold_lock(&db, LOCK_TABLE).await;
     let limits = ["--statement-timeout", "200ms", "--lock-timeout", "20s"];
 
     let output = Whizbang::new(&db).args(["dlq", "list"]).args(limits).run();
@@ -322,9 +324,9 @@ async fn a_slow_statement_times_out(db: TestDatabase) {
 async fn a_command_that_takes_too_long_is_stopped_on_the_server_too(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
-    let holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
+    let holder = hold_lock(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
 
-    let output = park(Whizbang::new(&db), id)
+    let output = park_command(Whizbang::new(&db), id)
         .args(["--timeout", "500ms", "--lock-timeout", "20s"])
         .run();
 
@@ -332,7 +334,7 @@ async fn a_command_that_takes_too_long_is_stopped_on_the_server_too(db: TestData
     let error = expect_error(&output, 10);
     assert!(error.contains("--timeout"), "{error}");
 
-    until_it_is_gone(&db).await;
+    wait_until_idle(&db).await;
     drop(holder);
     assert_eq!(before, db.checksum_wh_tables().await);
 }
@@ -341,15 +343,15 @@ async fn ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done(db: Test
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
-    let holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
+    let holder = hold_lock(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
 
-    let program = park(Whizbang::new(&db), id).args(["--lock-timeout", "60s"]);
+    let program = park_command(Whizbang::new(&db), id).args(["--lock-timeout", "60s"]);
     let running = program.spawn();
-    until_it_waits(&db).await;
+    wait_until_blocked(&db).await;
     running.signal(Signal::SIGINT);
     add_error(&mut screens, &running.wait(), 130);
 
-    until_it_is_gone(&db).await;
+    wait_until_idle(&db).await;
     drop(holder);
     assert_eq!(before, db.checksum_wh_tables().await);
     assert_eq!(
@@ -364,19 +366,21 @@ async fn a_hangup_stops_it_on_the_server_too_except_under_nohup() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db.insert(Row::outbox()).await;
-    let holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
+    let holder = hold_lock(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
 
-    let waiting = || park(Whizbang::new(&db), id).args(["--lock-timeout", "60s"]);
+    let waiting = || park_command(Whizbang::new(&db), id).args(["--lock-timeout", "60s"]);
 
     // The test runner may ignore SIGHUP, and child processes would inherit that.
-    let running = waiting().through(["env", "--default-signal=HUP"]).spawn();
-    until_it_waits(&db).await;
+    let running = waiting()
+        .with_wrapper(["env", "--default-signal=HUP"])
+        .spawn();
+    wait_until_blocked(&db).await;
     running.signal(Signal::SIGHUP);
     add_error(&mut screens, &running.wait(), 130);
-    until_it_is_gone(&db).await;
+    wait_until_idle(&db).await;
 
-    let running = waiting().through(["nohup"]).spawn();
-    until_it_waits(&db).await;
+    let running = waiting().with_wrapper(["nohup"]).spawn();
+    wait_until_blocked(&db).await;
     running.signal(Signal::SIGHUP);
     drop(holder);
     running.wait().expect_status(0);
@@ -395,7 +399,7 @@ async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDat
     for round_trips in 0..60 {
         let proxy = Proxy::new(&db);
         proxy.cut_after(round_trips);
-        let program = park(connecting_to(proxy.url()), id);
+        let program = park_command(command_for_url(proxy.url()), id);
         let output = program.run();
         let parked = db.checksum_wh_tables().await != untouched;
         assert_eq!(
@@ -433,9 +437,11 @@ async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDat
 async fn a_change_whose_commit_is_lost_asks_the_server_for_its_outcome(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let proxy = Proxy::new(&db);
-    proxy.lose_the_answer_to_commit();
+    proxy.drop_next_commit_response();
 
-    let output = park(connecting_to(proxy.url()), id).run().expect_status(8);
+    let output = park_command(command_for_url(proxy.url()), id)
+        .run()
+        .expect_status(8);
     assert!(output.stderr.contains("was committed"), "{}", output.stderr);
 
     let operation: Uuid = db
@@ -463,12 +469,12 @@ async fn a_pooler_in_transaction_mode_serves_reads_and_changes(db: TestDatabase)
     // Keep the pooler's two sessions busy, so that consecutive transactions rarely get the same
     // one.
     let programs: Vec<_> = (0..4)
-        .map(|_| connecting_to(pooler.url()).args(["dlq", "list", "-o", "json"]))
+        .map(|_| command_for_url(pooler.url()).args(["dlq", "list", "-o", "json"]))
         .collect();
     let running: Vec<_> = programs.iter().map(Whizbang::spawn).collect();
 
     for id in ids {
-        let report = park(connecting_to(pooler.url()), id)
+        let report = park_command(command_for_url(pooler.url()), id)
             .args(["--accept-deletion", "-o", "json"])
             .run();
         assert_eq!(

@@ -44,7 +44,7 @@ async fn a_time_that_a_clock_change_skips_is_refused() {
 #[tokio::test]
 async fn an_empty_error_text_is_refused_beside_another_filter() {
     let db = TestDatabase::new(Era::C).await;
-    db.insert(DeadLetter::alone()).await;
+    db.insert(DeadLetter::outbox_without_stream()).await;
     let before = db.checksum_wh_tables().await;
 
     for command in [&["replay"][..], &["dlq", "give-up"], &["park"]] {
@@ -108,7 +108,7 @@ fn run(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).args(line.split(' ')).run()
 }
 
-fn ids(db: &TestDatabase, line: &str) -> Vec<String> {
+fn list_ids(db: &TestDatabase, line: &str) -> Vec<String> {
     run(db, &format!("{line} -o ids"))
         .expect_status(0)
         .stdout
@@ -117,14 +117,14 @@ fn ids(db: &TestDatabase, line: &str) -> Vec<String> {
         .collect()
 }
 
-async fn held(db: &TestDatabase) -> Vec<Uuid> {
+async fn fetch_held_ids(db: &TestDatabase) -> Vec<Uuid> {
     db.scalar(
         "SELECT ARRAY(SELECT dead_letter_id FROM wh_dead_letters WHERE operator_disposition = 2)",
     )
     .await
 }
 
-fn order(tenant: &str) -> Value {
+fn order_body(tenant: &str) -> Value {
     json!({"h": [{"sc": {"v": {"Sc": {"t": tenant}}}}], "p": {"orderNumber": "SO-77"}})
 }
 
@@ -135,7 +135,7 @@ async fn a_tenant_narrows_lists_changes_and_searches() {
     let mut rows = Vec::new();
     for tenant in ["acme", "souq"] {
         letters.push(
-            db.insert(DeadLetter::outbox().body(order(tenant)))
+            db.insert(DeadLetter::outbox().body(order_body(tenant)))
                 .await
                 .to_string(),
         );
@@ -148,9 +148,9 @@ async fn a_tenant_narrows_lists_changes_and_searches() {
         rows.push(db.insert(row).await.to_string());
     }
 
-    assert_eq!(ids(&db, "dlq list --tenant acme"), letters[..1]);
-    assert_eq!(ids(&db, "poison list --tenant souq"), rows[1..]);
-    assert_eq!(ids(&db, "stream blocked --tenant souq"), rows[1..]);
+    assert_eq!(list_ids(&db, "dlq list --tenant acme"), letters[..1]);
+    assert_eq!(list_ids(&db, "poison list --tenant souq"), rows[1..]);
+    assert_eq!(list_ids(&db, "stream blocked --tenant souq"), rows[1..]);
 
     for search in [
         "find SO-77 --tenant souq",
@@ -166,16 +166,16 @@ async fn a_tenant_narrows_lists_changes_and_searches() {
     }
 
     assert_eq!(
-        ids(&db, &format!("find {} --tenant acme", rows[0])),
+        list_ids(&db, &format!("find {} --tenant acme", rows[0])),
         rows[..1]
     );
-    assert!(ids(&db, &format!("find {} --tenant acme", rows[1])).is_empty());
-    assert!(ids(&db, "find SO-77 nobody").is_empty());
+    assert!(list_ids(&db, &format!("find {} --tenant acme", rows[1])).is_empty());
+    assert!(list_ids(&db, "find SO-77 nobody").is_empty());
     assert_eq!(
-        ids(&db, "dead-letter --tenant acme --reason r --yes").len(),
+        list_ids(&db, "dead-letter --tenant acme --reason r --yes").len(),
         1
     );
-    assert_eq!(ids(&db, "poison list"), rows[1..]);
+    assert_eq!(list_ids(&db, "poison list"), rows[1..]);
 }
 
 #[tokio::test]
@@ -185,8 +185,11 @@ async fn the_group_without_an_error_text_can_be_selected() {
     let silent = db
         .insert(DeadLetter::outbox().column("error_text", Value::Null))
         .await;
-    assert_eq!(ids(&db, "dlq list --signature none"), [silent.to_string()]);
+    assert_eq!(
+        list_ids(&db, "dlq list --signature none"),
+        [silent.to_string()]
+    );
 
     run(&db, "dlq hold --signature none --reason r --yes").expect_status(0);
-    assert_eq!(held(&db).await, [silent]);
+    assert_eq!(fetch_held_ids(&db).await, [silent]);
 }

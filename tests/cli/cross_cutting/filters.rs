@@ -31,26 +31,26 @@ const CAUSES: [&str; 2] = [
     "System.IO.IOException: disk 3 is full",
 ];
 
-fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
+fn json_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
     Whizbang::new(db).args(args).args(["-o", "json"])
 }
 
-fn change(db: &TestDatabase, args: &[&str]) -> Whizbang {
-    program(db, args).args(["--reason", "the broker is back"])
+fn change_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
+    json_command(db, args).args(["--reason", "the broker is back"])
 }
 
-fn matched(output: &Output) -> u64 {
+fn matched_count(output: &Output) -> u64 {
     output.json()["summary"]["matched"].as_u64().unwrap()
 }
 
-fn done(output: &Output) -> u64 {
+fn done_count(output: &Output) -> u64 {
     output.json()["summary"]["done"].as_u64().unwrap()
 }
 
 /// The rows of a list.
 fn list_rows(db: &TestDatabase, list: [&str; 2], filter: &[&str]) -> Vec<Value> {
     let words = [&list[..], filter, &["--limit", "1000"]].concat();
-    program(db, &words).run().expect_status(0).json()["data"]
+    json_command(db, &words).run().expect_status(0).json()["data"]
         .as_array()
         .unwrap()
         .clone()
@@ -58,7 +58,7 @@ fn list_rows(db: &TestDatabase, list: [&str; 2], filter: &[&str]) -> Vec<Value> 
 
 fn histogram_total(db: &TestDatabase, noun: &str, filter: &[&str]) -> u64 {
     let words = [&[noun, "histogram", "--by", "reason"], filter].concat();
-    let histogram = program(db, &words).run().expect_status(0).json();
+    let histogram = json_command(db, &words).run().expect_status(0).json();
     histogram["data"]
         .as_array()
         .unwrap()
@@ -150,10 +150,10 @@ async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
             "{filter:?}"
         );
 
-        let plan = change(&db, &[&["park", "--all"], filter, &["--dry-run"]].concat())
+        let plan = change_command(&db, &[&["park", "--all"], filter, &["--dry-run"]].concat())
             .run()
             .expect_status(0);
-        assert_eq!(matched(&plan), found as u64, "{filter:?}");
+        assert_eq!(matched_count(&plan), found as u64, "{filter:?}");
 
         let count_by = |dimension: &str| -> u64 {
             let lines = plan.json()["data"].as_array().unwrap().clone();
@@ -220,10 +220,10 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     for (filter, expected) in filters {
         assert_eq!(list_poison(&db, filter).len(), expected, "{filter:?}");
 
-        let plan = change(&db, &[&["retry", "--all", "--dry-run"], filter].concat())
+        let plan = change_command(&db, &[&["retry", "--all", "--dry-run"], filter].concat())
             .run()
             .expect_status(0);
-        assert_eq!(matched(&plan), expected as u64, "{filter:?}");
+        assert_eq!(matched_count(&plan), expected as u64, "{filter:?}");
     }
 
     for verb in [
@@ -233,7 +233,7 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
         &["promote", "--generation", "g"],
     ] {
         for selection in [&["--type", "Lost.*"][..], &[&ids[0], &ids[1]]] {
-            let refused = change(&db, &[verb, selection, &["--yes"]].concat())
+            let refused = change_command(&db, &[verb, selection, &["--yes"]].concat())
                 .run()
                 .expect_status(6);
             for row in refused.json()["data"].as_array().unwrap() {
@@ -246,10 +246,10 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
                      USING (message_id) WHERE s IS NULL";
     assert_eq!(db.scalar::<i64>(stateless).await, 2);
 
-    let retried = change(&db, &["retry", "--all", "--yes"])
+    let retried = change_command(&db, &["retry", "--all", "--yes"])
         .run()
         .expect_status(0);
-    assert_eq!(done(&retried), 3);
+    assert_eq!(done_count(&retried), 3);
     assert_eq!(db.scalar::<i64>(stateless).await, 0);
 }
 
@@ -309,13 +309,13 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
             "{filter:?}"
         );
 
-        let plan = change(
+        let plan = change_command(
             &db,
             &[&["dlq", "give-up", "--all"], filter, &["--dry-run"]].concat(),
         )
         .run();
         assert_eq!(
-            matched(&plan.expect_status(0)),
+            matched_count(&plan.expect_status(0)),
             expected as u64,
             "{filter:?}"
         );
@@ -342,7 +342,7 @@ async fn a_plan_counts_each_error_however_often_it_comes_again(db: TestDatabase)
     let groups = counts(list_rows(&db, ["dlq", "groups"], &[]), "signature");
     assert_eq!(groups.values().copied().max(), Some(5));
 
-    let plan = change(&db, &["dlq", "give-up", "--all", "--dry-run"])
+    let plan = change_command(&db, &["dlq", "give-up", "--all", "--dry-run"])
         .run()
         .expect_status(0);
     let mut lines = plan.json()["data"].as_array().unwrap().clone();
@@ -369,7 +369,7 @@ async fn count_selected_rows(db: &TestDatabase, condition: &str) -> i64 {
 
 /// Plans a change and applies it as another actor. The plan's options must still apply.
 fn plan_and_apply(db: &TestDatabase, args: &[&str]) -> Output {
-    let plan = change(db, &[args, &["--plan-only"]].concat())
+    let plan = change_command(db, &[args, &["--plan-only"]].concat())
         .run()
         .expect_status(0)
         .json();
@@ -385,7 +385,7 @@ fn plan_and_apply(db: &TestDatabase, args: &[&str]) -> Output {
         "--actor",
         "bea",
     ];
-    change(db, &apply).run()
+    change_command(db, &apply).run()
 }
 
 async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
@@ -439,10 +439,10 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
         let changed = if nth % 2 == 0 {
             plan_and_apply(&db, &words)
         } else {
-            change(&db, &[&words[..], &["--yes"]].concat()).run()
+            change_command(&db, &[&words[..], &["--yes"]].concat()).run()
         };
 
-        assert_eq!(done(&changed.expect_status(0)), 18, "{verb:?}");
+        assert_eq!(done_count(&changed.expect_status(0)), 18, "{verb:?}");
         assert_eq!(count_selected_rows(&db, after).await, expected, "{verb:?}");
     }
 
@@ -455,10 +455,10 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
     );
 
     // No row is leased, so there is nothing to release.
-    let released = change(&db, &["release", "--all", "--yes"])
+    let released = change_command(&db, &["release", "--all", "--yes"])
         .run()
         .expect_status(0);
-    assert_eq!(matched(&released), 0);
+    assert_eq!(matched_count(&released), 0);
 
     Whizbang::new(&db)
         .args(["audit", "verify"])
@@ -498,21 +498,25 @@ async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDa
         "4",
     ];
 
-    let changed = change(&db, &[&park[..], &["--table", "inbox"]].concat())
+    let changed = change_command(&db, &[&park[..], &["--table", "inbox"]].concat())
         .run()
         .expect_status(0);
-    assert_eq!((done(&changed), parked(&db).await), (6, (0, 6)));
+    assert_eq!((done_count(&changed), parked(&db).await), (6, (0, 6)));
 
-    let changed = change(&db, &park).run().expect_status(0);
+    let changed = change_command(&db, &park).run().expect_status(0);
     assert_eq!(
-        (matched(&changed), done(&changed), parked(&db).await),
+        (
+            matched_count(&changed),
+            done_count(&changed),
+            parked(&db).await
+        ),
         (6, 6, (6, 6))
     );
 
-    let changed = change(&db, &["unpark", "--type", "Twin", "--yes", "--chunk", "4"])
+    let changed = change_command(&db, &["unpark", "--type", "Twin", "--yes", "--chunk", "4"])
         .run()
         .expect_status(0);
-    assert_eq!((done(&changed), parked(&db).await), (12, (0, 0)));
+    assert_eq!((done_count(&changed), parked(&db).await), (12, (0, 0)));
 }
 
 // We print `promote $ID --table outbox`. With an empty variable, only the table remains.
@@ -530,12 +534,12 @@ async fn a_table_alone_selects_nothing(db: TestDatabase) {
 
     for verb in verbs {
         let lost = [verb, &["--table", "outbox", "--yes"]].concat();
-        let refused = change(&db, &lost).run().expect_status(2);
+        let refused = change_command(&db, &lost).run().expect_status(2);
         screens.add(&refused);
 
         let all = [verb, &["--table", "outbox", "--all", "--dry-run"]].concat();
         assert_eq!(
-            matched(&change(&db, &all).run().expect_status(0)),
+            matched_count(&change_command(&db, &all).run().expect_status(0)),
             1,
             "{verb:?}"
         );
@@ -547,7 +551,7 @@ async fn a_note_is_added_to_all_that_a_filter_finds(db: TestDatabase) {
         db.insert(DeadLetter::outbox().message_type(name)).await;
     }
 
-    let noted = change(
+    let noted = change_command(
         &db,
         &[
             "dlq",
@@ -559,7 +563,7 @@ async fn a_note_is_added_to_all_that_a_filter_finds(db: TestDatabase) {
         ],
     )
     .run();
-    assert_eq!(done(&noted.expect_status(0)), 2);
+    assert_eq!(done_count(&noted.expect_status(0)), 2);
 
     let noted_letters: i64 = db
         .scalar(
@@ -571,7 +575,7 @@ async fn a_note_is_added_to_all_that_a_filter_finds(db: TestDatabase) {
 }
 
 async fn an_invalid_regular_expression_is_named(db: TestDatabase) {
-    let failed = program(&db, &["dlq", "list", "--error-matches", "("])
+    let failed = json_command(&db, &["dlq", "list", "--error-matches", "("])
         .run()
         .expect_status(2);
     assert!(

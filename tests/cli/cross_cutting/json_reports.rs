@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 use whizbang::testing::Cli;
 use whizbang::testing::ReportOutline;
-use whizbang::testing::kinds;
+use whizbang::testing::all_report_kinds;
 
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION};
@@ -203,7 +203,7 @@ fn check_that_no_flag_is_ignored(command: &str, dry_run: impl Fn(&[&str]) -> Out
 type Placeholders = BTreeMap<&'static str, String>;
 
 /// Makes a change, and returns the id of its operation.
-fn change(db: &TestDatabase, args: &[&str]) -> String {
+fn run_change(db: &TestDatabase, args: &[&str]) -> String {
     let report = Whizbang::new(db)
         .args(args)
         .args(["--yes", "--reason", "r", "-o", "json"])
@@ -230,7 +230,7 @@ async fn add_work_rows(db: &TestDatabase) -> Placeholders {
         .await;
 
     let parked = db.insert(Row::outbox()).await.to_string();
-    let operation = change(db, &["park", &parked]);
+    let operation = run_change(db, &["park", &parked]);
 
     Placeholders::from([
         ("STREAM", stream.to_string()),
@@ -243,7 +243,7 @@ async fn add_work_rows(db: &TestDatabase) -> Placeholders {
 
 async fn add_stuck_saga(db: &TestDatabase) -> Placeholders {
     saga::create_tables(db).await;
-    saga::repair::prepare(db).await;
+    saga::repair::create_refunds_table(db).await;
     let stuck = saga::checkout(1, "PAID")
         .times("-2h", "-1h")
         .insert(db)
@@ -252,7 +252,7 @@ async fn add_stuck_saga(db: &TestDatabase) -> Placeholders {
         .await;
 
     Whizbang::new(db)
-        .config(&saga::repair::by_sql())
+        .config(&saga::repair::sql_compensation_config())
         .args(["saga", "complete", &stuck, "--reason", "r", "--yes"])
         .run()
         .expect_status(5);
@@ -299,7 +299,7 @@ async fn add_operations(db: &TestDatabase) -> Placeholders {
         .insert(DeadLetter::outbox().message_type("Gone"))
         .await
         .to_string();
-    let settled = change(
+    let settled = run_change(
         db,
         &["replay", &gone, "--allow-lossy", "--allow-out-of-order"],
     );
@@ -310,7 +310,7 @@ async fn add_operations(db: &TestDatabase) -> Placeholders {
     db.insert(DeadLetter::outbox().at("-2d").status(4)).await;
     operations.insert(
         "PURGED",
-        change(db, &["dlq", "purge", "--older-than", "1d"]),
+        run_change(db, &["dlq", "purge", "--older-than", "1d"]),
     );
 
     // The tested `dlq purge` needs something to delete, too.
@@ -365,7 +365,7 @@ fn check_command(db: &TestDatabase, command: &str, arguments: &[&str]) -> Vec<St
             program = program.by_owner();
         }
         program
-            .config(&saga::repair::by_sql())
+            .config(&saga::repair::sql_compensation_config())
             .args(command.split(' '))
             .args(arguments)
             .args(flags)
@@ -420,7 +420,7 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
         "message-journey",
         "profile",
     ];
-    let all: BTreeSet<&str> = kinds()
+    let all: BTreeSet<&str> = all_report_kinds()
         .iter()
         .map(|kind| kind.name)
         .filter(|name| !elsewhere.contains(name))
@@ -434,8 +434,10 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
 
 /// Checks a report against its kind, and returns the kind's name.
 fn check_report(report: &Value, context: &str) -> String {
-    let kinds_by_name: BTreeMap<&str, ReportOutline> =
-        kinds().into_iter().map(|kind| (kind.name, kind)).collect();
+    let kinds_by_name: BTreeMap<&str, ReportOutline> = all_report_kinds()
+        .into_iter()
+        .map(|kind| (kind.name, kind))
+        .collect();
     let keys = |value: &Value| {
         value
             .as_object()
@@ -459,7 +461,7 @@ fn check_report(report: &Value, context: &str) -> String {
     let columns: Vec<&str> = kind
         .columns
         .iter()
-        .filter(|column| !column.table_only && !column.per_service)
+        .filter(|column| !column.table_only && !column.is_per_service)
         .map(|column| column.key)
         .collect();
 

@@ -20,7 +20,7 @@ on_every_era!(
 const WARNING: &str = "`--thorough`";
 
 /// Stores 24 stuck streams and 24 dead letters, with statistics that claim millions.
-async fn fill(db: &TestDatabase) {
+async fn insert_stuck_work(db: &TestDatabase) {
     db.insert(Row::live_instance()).await;
     for stream in 1..=24 {
         db.insert(
@@ -44,7 +44,7 @@ async fn fill(db: &TestDatabase) {
 
 async fn filled_database() -> TestDatabase {
     let db = TestDatabase::new(Era::D).await;
-    fill(&db).await;
+    insert_stuck_work(&db).await;
     db
 }
 
@@ -56,7 +56,7 @@ fn run(db: &TestDatabase, line: &str) -> Output {
 }
 
 async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
-    fill(&db).await;
+    insert_stuck_work(&db).await;
 
     for line in [
         "overview",
@@ -86,7 +86,7 @@ async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
 }
 
 async fn a_search_stops_at_the_end_of_its_part(db: TestDatabase) {
-    fill(&db).await;
+    insert_stuck_work(&db).await;
     db.execute("UPDATE wh_dead_letters SET error_text = 'no broker'")
         .await;
 
@@ -261,7 +261,7 @@ async fn an_empty_part_is_no_all_clear_and_a_stream_says_what_it_lacks() {
 #[tokio::test]
 async fn doctor_does_not_vouch_for_positions_that_it_did_not_read() {
     let db = TestDatabase::new(Era::EPlus).await;
-    fill(&db).await;
+    insert_stuck_work(&db).await;
 
     let part = run(&db, "doctor");
     assert!(

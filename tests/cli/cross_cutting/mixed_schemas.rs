@@ -15,7 +15,7 @@ use crate::support::row::Row;
 on_eras!([era_c C, era_e_plus EPlus] slow: every_read_command_works_between_two_eras);
 
 /// Columns that some schemas lack, with their types.
-const COLUMNS: [(&str, &str, &str); 11] = [
+const OPTIONAL_COLUMNS: [(&str, &str, &str); 11] = [
     ("wh_dead_letters", "stack_id", "bigint"),
     ("wh_event_store", "commit_sequence", "bigint"),
     ("wh_event_store", "flags", "integer"),
@@ -30,7 +30,7 @@ const COLUMNS: [(&str, &str, &str); 11] = [
 ];
 
 /// Tables that some schemas lack, with their definitions.
-const TABLES: [(&str, &str); 12] = [
+const OPTIONAL_TABLES: [(&str, &str); 12] = [
     (
         "wh_dlq_probe_campaigns",
         "fingerprint text, generation text, started_at timestamptz, probe_ids uuid[], verdict int, \
@@ -150,7 +150,7 @@ struct Ids {
 }
 
 /// Inserts a row of each kind, all in one stream.
-async fn fill(db: &TestDatabase) -> Ids {
+async fn insert_sample_rows(db: &TestDatabase) -> Ids {
     let stream = Uuid::now_v7();
     db.insert(Row::live_instance()).await;
     let event = db.insert(Row::stored_event(stream, 1)).await;
@@ -242,7 +242,7 @@ fn assert_commands_work(db: &TestDatabase, commands: &[String], ids: &Ids, state
 }
 
 async fn every_read_command_works_between_two_eras(db: TestDatabase) {
-    let ids = fill(&db).await;
+    let ids = insert_sample_rows(&db).await;
     let commands = read_commands();
     assert!(commands.len() > 15, "{commands:?}");
 
@@ -262,7 +262,7 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
         )
     };
 
-    for (table, column, kind) in COLUMNS {
+    for (table, column, kind) in OPTIONAL_COLUMNS {
         let relation: String = db.scalar(&schema_of(table)).await;
         if relation.is_empty() {
             continue;
@@ -289,7 +289,7 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
         db.execute(undo).await;
     }
 
-    for (table, columns) in TABLES {
+    for (table, columns) in OPTIONAL_TABLES {
         let relation: String = db.scalar(&schema_of(table)).await;
         let (change, undo) = if relation.is_empty() {
             (

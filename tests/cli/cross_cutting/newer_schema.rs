@@ -21,7 +21,7 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).run()
 }
 
-fn change(db: &TestDatabase, args: &[&str]) -> Output {
+fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
     run(db, &[args, &["--reason", "r", "--yes"]].concat())
 }
 
@@ -72,8 +72,8 @@ async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
     );
 
     let id = db.insert(Row::outbox()).await;
-    change(&db, &["promote", "--generation", "1", &id.to_string()]).expect_status(0);
-    change(&db, &["replay", "--allow-out-of-order", &id.to_string()]).expect_status(0);
+    run_change(&db, &["promote", "--generation", "1", &id.to_string()]).expect_status(0);
+    run_change(&db, &["replay", "--allow-out-of-order", &id.to_string()]).expect_status(0);
 
     let tier: i32 = db
         .scalar(&format!(
@@ -102,7 +102,7 @@ async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
         .await
         .to_string();
     let before = db.checksum_wh_tables().await;
-    let refused = change(&db, &["park", &parked]).expect_status(7);
+    let refused = run_change(&db, &["park", &parked]).expect_status(7);
     assert!(
         refused.stderr.contains("--allow-unknown-schema"),
         "{}",
@@ -110,7 +110,7 @@ async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
     );
     assert_eq!(db.checksum_wh_tables().await, before);
 
-    change(&db, &["park", "--allow-unknown-schema", &parked]).expect_status(0);
+    run_change(&db, &["park", "--allow-unknown-schema", &parked]).expect_status(0);
     let table = WorkTable::Outbox;
     let parked: bool = db
         .scalar(&format!(

@@ -15,7 +15,7 @@ on_every_era!(
     every_change_by_filter_succeeds_a_second_time,
 );
 
-fn change(db: &TestDatabase, args: &[&str]) -> Output {
+fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
         .args(args)
         .args(["--reason", "nightly", "--yes", "-o", "json"])
@@ -24,14 +24,14 @@ fn change(db: &TestDatabase, args: &[&str]) -> Output {
 
 /// The numbers of matched and of changed items of a successful run.
 #[track_caller]
-fn counts(output: Output) -> Value {
+fn matched_and_done(output: Output) -> Value {
     let summary = &output.expect_status(0).json()["summary"];
     json!([summary["matched"], summary["done"]])
 }
 
 async fn give_up_120(db: &TestDatabase) {
     db.insert(
-        DeadLetter::alone()
+        DeadLetter::outbox_without_stream()
             .status(4)
             .column("operator_disposition", 3),
     )
@@ -57,9 +57,9 @@ async fn dead_letters_that_were_given_up_do_not_stop_a_recurring_replay(db: Test
         &["--expect", "1"],
         &["--expect", "121"],
     ] {
-        db.insert(DeadLetter::alone()).await;
+        db.insert(DeadLetter::outbox_without_stream()).await;
         assert_eq!(
-            counts(change(&db, &[&["replay", "--all"], limit].concat())),
+            matched_and_done(run_change(&db, &[&["replay", "--all"], limit].concat())),
             json!([1, 1]),
             "{limit:?}"
         );
@@ -68,8 +68,8 @@ async fn dead_letters_that_were_given_up_do_not_stop_a_recurring_replay(db: Test
             .await;
     }
 
-    db.insert(DeadLetter::alone()).await;
-    change(&db, &["replay", "--all", "--expect", "2"]).expect_status(6);
+    db.insert(DeadLetter::outbox_without_stream()).await;
+    run_change(&db, &["replay", "--all", "--expect", "2"]).expect_status(6);
 }
 
 #[tokio::test]
@@ -77,9 +77,9 @@ async fn rows_that_a_flag_or_a_status_includes_still_count() {
     let db = TestDatabase::new(Era::C).await;
     give_up_120(&db).await;
 
-    change(&db, &["replay", "--all", "--override-disposition"]).expect_status(2);
+    run_change(&db, &["replay", "--all", "--override-disposition"]).expect_status(2);
     let by_status =
-        change(&db, &["replay", "--status", "given-up", "--expect", "120"]).expect_status(6);
+        run_change(&db, &["replay", "--status", "given-up", "--expect", "120"]).expect_status(6);
     assert_eq!(by_status.json()["data"][0]["code"], "given-up");
 
     let ignored = Whizbang::new(&db)
@@ -91,7 +91,7 @@ async fn rows_that_a_flag_or_a_status_includes_still_count() {
 async fn every_change_by_filter_succeeds_a_second_time(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     db.insert(Row::outbox().leased_by(gone, "-1m")).await;
-    db.insert(DeadLetter::alone()).await;
+    db.insert(DeadLetter::outbox_without_stream()).await;
 
     let commands: [&[&str]; 8] = [
         &["release-lease"],
@@ -106,8 +106,16 @@ async fn every_change_by_filter_succeeds_a_second_time(db: TestDatabase) {
 
     for words in commands {
         let words = [words, &["--all"]].concat();
-        assert_eq!(counts(change(&db, &words)), json!([1, 1]), "{words:?}");
-        assert_eq!(counts(change(&db, &words)), json!([0, 0]), "{words:?}");
+        assert_eq!(
+            matched_and_done(run_change(&db, &words)),
+            json!([1, 1]),
+            "{words:?}"
+        );
+        assert_eq!(
+            matched_and_done(run_change(&db, &words)),
+            json!([0, 0]),
+            "{words:?}"
+        );
     }
 }
 
@@ -117,10 +125,10 @@ async fn a_row_that_is_parked_until_a_time_is_still_unparked() {
     let parked = db.insert(Row::outbox()).await;
     db.insert(Row::outbox().failed("boom").scheduled_in("1h"))
         .await;
-    change(&db, &["park", &parked.to_string(), "--until", "+2h"]).expect_status(0);
+    run_change(&db, &["park", &parked.to_string(), "--until", "+2h"]).expect_status(0);
 
     assert_eq!(
-        counts(change(&db, &["unpark", "--all", "--expect", "2"])),
+        matched_and_done(run_change(&db, &["unpark", "--all", "--expect", "2"])),
         json!([1, 1])
     );
 }

@@ -17,7 +17,7 @@ fn whizbang(db: &TestDatabase, line: &str) -> Whizbang {
     Whizbang::new(db).args(line.split(' '))
 }
 
-fn rows(db: &TestDatabase, line: &str) -> Vec<Value> {
+fn fetch_rows(db: &TestDatabase, line: &str) -> Vec<Value> {
     let output = whizbang(db, line)
         .args(["-o", "json"])
         .run()
@@ -32,7 +32,7 @@ async fn set_parameter(db: &TestDatabase, setting: &str) {
 }
 
 /// Relabels a database. Its contents are ASCII, which is valid in every encoding.
-async fn in_encoding(encoding: &str) -> TestDatabase {
+async fn database_in_encoding(encoding: &str) -> TestDatabase {
     let db = TestDatabase::new(Era::EPlus).await;
     db.execute(&format!(
         "UPDATE pg_database SET encoding = pg_char_to_encoding('{encoding}'), datcollate = 'C',
@@ -41,7 +41,7 @@ async fn in_encoding(encoding: &str) -> TestDatabase {
     ))
     .await;
 
-    db.hang_up();
+    db.close_idle_connection();
     db
 }
 
@@ -57,13 +57,13 @@ async fn find_searches_documents_of_any_depth() {
     .await;
 
     for text in ["TREE-1", "LEAF-2"] {
-        assert_eq!(rows(&db, &format!("find {text}")).len(), 1, "{text}");
+        assert_eq!(fetch_rows(&db, &format!("find {text}")).len(), 1, "{text}");
     }
 }
 
 #[tokio::test]
 async fn an_invalid_byte_hides_no_dead_letter() {
-    let db = in_encoding("SQL_ASCII").await;
+    let db = database_in_encoding("SQL_ASCII").await;
     db.insert(DeadLetter::outbox()).await;
     let odd = db.insert(DeadLetter::outbox()).await;
     db.execute(&format!(
@@ -81,7 +81,7 @@ async fn an_invalid_byte_hides_no_dead_letter() {
         ),
         ("find ltig", 1),
     ] {
-        assert_eq!(rows(&db, line).len(), count, "{line}");
+        assert_eq!(fetch_rows(&db, line).len(), count, "{line}");
     }
 
     // An export is exact or fails.
@@ -92,7 +92,7 @@ async fn an_invalid_byte_hides_no_dead_letter() {
         export.stderr
     );
 
-    let doctor = rows(&db, "doctor");
+    let doctor = fetch_rows(&db, "doctor");
     let encoding = doctor
         .iter()
         .find(|row| row["check"] == "encoding")
@@ -110,14 +110,19 @@ async fn an_invalid_byte_hides_no_dead_letter() {
 async fn our_sql_works_in_other_encodings() {
     let config = "[[invariant]]\nname = 'none'\nquery = \"SELECT 'a' AS key WHERE false\"";
     for encoding in ["LATIN1", "KOI8R"] {
-        let db = in_encoding(encoding).await;
-        let id = db.insert(DeadLetter::alone().error("timeout")).await;
+        let db = database_in_encoding(encoding).await;
+        let id = db
+            .insert(DeadLetter::outbox_without_stream().error("timeout"))
+            .await;
 
         whizbang(&db, "invariant check none")
             .config(config)
             .run()
             .expect_status(0);
-        assert_eq!(rows(&db, "dlq list --error-contains timeout").len(), 1);
+        assert_eq!(
+            fetch_rows(&db, "dlq list --error-contains timeout").len(),
+            1
+        );
 
         whizbang(&db, &format!("replay {id} --reason fixed --yes"))
             .run()
@@ -128,7 +133,9 @@ async fn our_sql_works_in_other_encodings() {
 #[tokio::test]
 async fn text_filters_work_under_a_nondeterministic_collation() {
     let db = TestDatabase::new(Era::EPlus).await;
-    let id = db.insert(DeadLetter::alone().error("timeout")).await;
+    let id = db
+        .insert(DeadLetter::outbox_without_stream().error("timeout"))
+        .await;
     db.insert(Row::outbox().attempts(20).failed("timeout"))
         .await;
     db.execute(
@@ -157,14 +164,14 @@ async fn text_filters_work_under_a_nondeterministic_collation() {
             "--type *Order*",
         ] {
             assert_eq!(
-                rows(&db, &format!("{list} {filter}")).len(),
+                fetch_rows(&db, &format!("{list} {filter}")).len(),
                 1,
                 "{list} {filter}"
             );
         }
     }
 
-    assert_eq!(rows(&db, "find timeout").len(), 2);
+    assert_eq!(fetch_rows(&db, "find timeout").len(), 2);
 
     for verb in ["dlq hold", "dlq unhold", "replay"] {
         whizbang(&db, &format!("{verb} {id} --reason test --yes"))
@@ -205,11 +212,11 @@ async fn an_answer_survives_the_idle_session_timeout() {
 
     let mut terminal = hold.spawn_on_terminal();
     terminal.expect("[y/N]");
-    db.until(NO_SESSION).await;
+    db.wait_until(NO_SESSION).await;
     terminal.send_line("y");
     terminal.finish().expect_status(0);
 
-    assert_eq!(rows(&db, "dlq list --status held").len(), 1);
+    assert_eq!(fetch_rows(&db, "dlq list --status held").len(), 1);
 }
 
 #[tokio::test]
@@ -234,7 +241,7 @@ async fn loops_outlast_a_restart_of_the_server() {
 #[tokio::test]
 async fn a_failed_edit_keeps_the_text() {
     let db = TestDatabase::new(Era::EPlus).await;
-    let id: Uuid = db.insert(DeadLetter::alone()).await;
+    let id: Uuid = db.insert(DeadLetter::outbox_without_stream()).await;
     let edit_with = |editor: &str| -> (Output, String) {
         let dir = tempfile::tempdir().unwrap();
         let edit = whizbang(&db, &format!("dlq edit {id} --reason typo --yes"));

@@ -25,7 +25,7 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
 }
 
 /// Runs a change with a reason and without a prompt.
-fn change(db: &TestDatabase, args: &[&str]) -> Output {
+fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
     run(db, &[args, &["--reason", "r", "--yes"]].concat())
 }
 
@@ -59,7 +59,7 @@ async fn a_stream_id_is_recognized_where_a_message_is_expected(db: TestDatabase)
             .contains(&row.to_string())
     );
 
-    let refused = change(&db, &["park", &stream.to_string()]).expect_status(6);
+    let refused = run_change(&db, &["park", &stream.to_string()]).expect_status(6);
     screens.add(&refused);
 }
 
@@ -81,7 +81,7 @@ async fn an_unknown_id_is_no_match(db: TestDatabase) {
 async fn an_operation_or_schedule_id_is_recognized_where_a_stream_is_expected(db: TestDatabase) {
     let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
-    change(&db, &["park", &row]).expect_status(0);
+    run_change(&db, &["park", &row]).expect_status(0);
 
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
@@ -126,7 +126,7 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     let event = db.insert(Row::stored_event(Uuid::now_v7(), 1)).await;
     let instance = db.insert(Row::gone_instance()).await;
     let schedule = db.insert(Row::schedule(1)).await;
-    change(&db, &["retry", &row.to_string(), "--at", "+2h"]).expect_status(0);
+    run_change(&db, &["retry", &row.to_string(), "--at", "+2h"]).expect_status(0);
 
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
@@ -148,7 +148,7 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
 
     for id in [stream, dead_stream, event, instance, schedule, operation] {
         for words in dead_letter_verbs.iter().chain(&work_row_verbs) {
-            let refused = change(&db, &[*words, &[&id.to_string()]].concat()).expect_status(6);
+            let refused = run_change(&db, &[*words, &[&id.to_string()]].concat()).expect_status(6);
             screens.add(&refused);
         }
 
@@ -157,7 +157,7 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     }
 
     for words in dead_letter_verbs {
-        let refused = change(&db, &[words, &[&row.to_string()]].concat()).expect_status(6);
+        let refused = run_change(&db, &[words, &[&row.to_string()]].concat()).expect_status(6);
         screens.add(&refused);
     }
 
@@ -170,7 +170,7 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
         screens.add(&shown);
     }
 
-    let wrong_table = change(&db, &["park", &row.to_string(), "--table", "inbox"]);
+    let wrong_table = run_change(&db, &["park", &row.to_string(), "--table", "inbox"]);
     screens.add(&wrong_table.expect_status(6));
 }
 
@@ -196,7 +196,7 @@ async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
         .await;
     let dead = dead.to_string();
 
-    let wrong_table = change(&db, &["replay", &row, "--table", "inbox"]);
+    let wrong_table = run_change(&db, &["replay", &row, "--table", "inbox"]);
     screens.add(&wrong_table.expect_status(6));
 
     db.execute("DELETE FROM wh_dead_letters").await;
@@ -224,7 +224,7 @@ async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
     }
 
     for (verb, id) in [("park", &row), ("replay", &dead)] {
-        screens.add(&change(&db, &[verb, id]).expect_status(6));
+        screens.add(&run_change(&db, &[verb, id]).expect_status(6));
     }
 }
 

@@ -21,7 +21,7 @@ async fn database_with_a_row() -> (TestDatabase, String) {
     (db, id.to_string())
 }
 
-fn production(db: &TestDatabase) -> Whizbang {
+fn production_command(db: &TestDatabase) -> Whizbang {
     let config = format!(
         "[profile.live]\nurl = '{}'\nschema = 'orders_svc'\nenvironment = 'production'\n",
         db.operator_url()
@@ -33,7 +33,7 @@ fn production(db: &TestDatabase) -> Whizbang {
         .args(["--profile", "live"])
 }
 
-async fn parked(db: &TestDatabase) -> i64 {
+async fn count_parked(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM orders_svc.wh_outbox WHERE scheduled_for = 'infinity'")
         .await
 }
@@ -42,7 +42,7 @@ async fn parked(db: &TestDatabase) -> i64 {
 async fn the_target_is_shown_and_yes_skips_the_prompt() {
     let (db, id) = database_with_a_row().await;
 
-    let output = production(&db)
+    let output = production_command(&db)
         .args(["park", &id, "--reason", "r", "--yes"])
         .run()
         .expect_status(0);
@@ -52,7 +52,7 @@ async fn the_target_is_shown_and_yes_skips_the_prompt() {
         shown.contains("production") && shown.contains(db.name()) && shown.contains("orders_svc"),
         "{shown}"
     );
-    assert_eq!(parked(&db).await, 1);
+    assert_eq!(count_parked(&db).await, 1);
 }
 
 #[tokio::test]
@@ -60,13 +60,13 @@ async fn without_a_terminal_it_is_not_approved() {
     let (db, id) = database_with_a_row().await;
 
     assert_eq!(
-        production(&db)
+        production_command(&db)
             .args(["park", &id, "--reason", "r"])
             .run()
             .status,
         5
     );
-    assert_eq!(parked(&db).await, 0);
+    assert_eq!(count_parked(&db).await, 0);
 }
 
 #[tokio::test]
@@ -74,14 +74,14 @@ async fn the_name_of_the_database_has_to_be_typed() {
     let (db, id) = database_with_a_row().await;
 
     for (typed, status, expected) in [("y", 5, 0), (db.name(), 0, 1)] {
-        let program = production(&db).args(["park", &id, "--reason", "r"]);
+        let program = production_command(&db).args(["park", &id, "--reason", "r"]);
         let mut terminal = program.spawn_on_terminal();
         terminal.expect("database name");
         terminal.send_line(typed);
 
         let output = terminal.finish();
         assert_eq!(
-            (output.status, parked(&db).await),
+            (output.status, count_parked(&db).await),
             (status, expected),
             "{typed}: {}",
             output.stdout

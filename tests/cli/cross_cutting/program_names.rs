@@ -4,7 +4,7 @@ use std::os::unix::process::CommandExt;
 use std::process::Command;
 
 /// Runs whizbang under `name`, and returns its standard output and standard error.
-fn printed(name: &str, line: &str) -> String {
+fn run_under_name(name: &str, line: &str) -> String {
     let mut program = Command::new(env!("CARGO_BIN_EXE_whizbang"));
     let output = program
         .arg0(name)
@@ -31,10 +31,10 @@ fn whatever_is_printed_names_the_program_as_it_was_started() {
     ];
 
     for line in lines.into_iter().chain(["man", "man dlq list"]) {
-        let text = printed("/usr/bin/whizbang-ops", line);
+        let text = run_under_name("/usr/bin/whizbang-ops", line);
         assert!(text.contains("whizbang-ops "), "{line}: {text}");
         // With an unknown name, the program calls itself `whizbang`.
-        let plain = printed("/opt/whizbang-0.1.0", line);
+        let plain = run_under_name("/opt/whizbang-0.1.0", line);
         assert_eq!(text.replace("whizbang-ops", "whizbang"), plain, "{line}");
     }
 }

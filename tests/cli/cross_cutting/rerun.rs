@@ -31,7 +31,7 @@ on_eras!(
 
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 
-pub fn change(db: &TestDatabase, args: &[&str]) -> Output {
+pub fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
         .args(args)
         .args(["--reason", "r", "--yes", "-o", "json"])
@@ -40,27 +40,27 @@ pub fn change(db: &TestDatabase, args: &[&str]) -> Output {
 
 /// Makes a change of one item, and returns the item.
 #[track_caller]
-pub fn done(db: &TestDatabase, args: &[&str]) -> Value {
-    change(db, args).expect_status(0).json()["data"][0].clone()
+pub fn expect_done(db: &TestDatabase, args: &[&str]) -> Value {
+    run_change(db, args).expect_status(0).json()["data"][0].clone()
 }
 
 /// Expects a change of one item to be refused, and returns the code.
 #[track_caller]
-fn refusal(db: &TestDatabase, args: &[&str]) -> Value {
-    change(db, args).expect_status(6).json()["data"][0]["code"].clone()
+fn expect_refusal(db: &TestDatabase, args: &[&str]) -> Value {
+    run_change(db, args).expect_status(6).json()["data"][0]["code"].clone()
 }
 
 /// Promotes a row, and returns the operation's id.
 #[track_caller]
 pub fn promote(db: &TestDatabase, id: Uuid) -> String {
-    operation(change(
+    operation_id(run_change(
         db,
         &["promote", &id.to_string(), "--generation", "1"],
     ))
 }
 
 #[track_caller]
-pub fn operation(output: Output) -> String {
+pub fn operation_id(output: Output) -> String {
     output.expect_status(0).json()["summary"]["operation_id"]
         .as_str()
         .unwrap()
@@ -87,7 +87,7 @@ fn show(db: &TestDatabase, letter: &str) -> Output {
 }
 
 /// Returns the replay outlook that `dlq show` reports.
-fn outlook(db: &TestDatabase, letter: &str) -> String {
+fn fetch_outlook(db: &TestDatabase, letter: &str) -> String {
     show(db, letter).json()["data"][0]["replay"]
         .as_str()
         .unwrap()
@@ -95,7 +95,7 @@ fn outlook(db: &TestDatabase, letter: &str) -> String {
 }
 
 /// Exports all dead letters, and deletes them.
-pub async fn move_to_file(db: &TestDatabase, status: &[&str]) -> String {
+pub async fn export_and_delete(db: &TestDatabase, status: &[&str]) -> String {
     let exported = Whizbang::new(db).args(["dlq", "export"]).args(status).run();
     db.execute("DELETE FROM wh_dead_letters").await;
     exported.expect_status(0).stdout
@@ -109,30 +109,31 @@ pub fn import(db: &TestDatabase, lines: &str, flags: &[&str]) -> Output {
 async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
-    db.insert(DeadLetter::outbox_of_e().stream(stream)).await;
+    db.insert(DeadLetter::outbox_in_era_e().stream(stream))
+        .await;
 
-    let exported = move_to_file(&db, &[]).await;
+    let exported = export_and_delete(&db, &[]).await;
     db.insert(
-        DeadLetter::outbox_of_e()
+        DeadLetter::outbox_in_era_e()
             .stream(stream)
             .status(4)
             .at("-200d"),
     )
     .await;
 
-    let deleted = operation(change(&db, &["dlq", "purge", "--older-than", "90d"]));
+    let deleted = operation_id(run_change(&db, &["dlq", "purge", "--older-than", "90d"]));
     let promoted = promote(&db, db.insert(Row::outbox().stream(stream)).await);
     let pending = db
-        .insert(DeadLetter::outbox_of_e().stream(stream))
+        .insert(DeadLetter::outbox_in_era_e().stream(stream))
         .await
         .to_string();
     let held = db
-        .insert(DeadLetter::outbox_of_e().stream(stream))
+        .insert(DeadLetter::outbox_in_era_e().stream(stream))
         .await
         .to_string();
-    let hold = operation(change(&db, &["dlq", "hold", &held]));
+    let hold = operation_id(run_change(&db, &["dlq", "hold", &held]));
     let parked = db.insert(Row::inbox().stream(stream)).await.to_string();
-    let park = operation(change(&db, &["park", &parked, "--accept-deletion"]));
+    let park = operation_id(run_change(&db, &["park", &parked, "--accept-deletion"]));
     purge_stream(&db, stream).await;
 
     let before = db.checksum_wh_tables().await;
@@ -149,13 +150,16 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
 
     for words in revivals {
         assert_eq!(
-            refusal(&db, &[words, &["--again", OUT_OF_ORDER]].concat()),
+            expect_refusal(&db, &[words, &["--again", OUT_OF_ORDER]].concat()),
             "stream-purged",
             "{words:?}"
         );
     }
 
-    assert_eq!(refusal(&db, &["dlq", "restore", &deleted]), "stream-purged");
+    assert_eq!(
+        expect_refusal(&db, &["dlq", "restore", &deleted]),
+        "stream-purged"
+    );
 
     for flags in [&[][..], &["--as-they-were"]] {
         assert_eq!(
@@ -167,18 +171,18 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
     screens.add_field(&show(&db, &pending), "/data/0/replay");
 
-    done(&db, &["dlq", "give-up", &pending]);
+    expect_done(&db, &["dlq", "give-up", &pending]);
 }
 
 async fn a_marker_for_one_projection_is_no_purge(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = db
-        .insert(DeadLetter::outbox_of_e().stream(stream))
+        .insert(DeadLetter::outbox_in_era_e().stream(stream))
         .await
         .to_string();
     mark_purged(&db, stream, PERSPECTIVE).await;
 
-    done(&db, &["replay", &letter, OUT_OF_ORDER]);
+    expect_done(&db, &["replay", &letter, OUT_OF_ORDER]);
 }
 
 async fn a_handled_event_needs_again(db: TestDatabase) {
@@ -194,17 +198,20 @@ async fn a_handled_event_needs_again(db: TestDatabase) {
         .insert(DeadLetter::inbox().source(event).stream(stream).reason(5))
         .await
         .to_string();
-    let exported = move_to_file(&db, &[]).await;
+    let exported = export_and_delete(&db, &[]).await;
 
     let refused = import(&db, &exported, &["--as-they-were"]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "already-handled");
 
     import(&db, &exported, &[]).expect_status(0);
-    assert_eq!(refusal(&db, &["replay", &letter]), "already-handled");
-    assert_eq!(refusal(&db, &["dlq", "unhold", &letter]), "already-handled");
-    assert!(outlook(&db, &letter).contains("--again"));
+    assert_eq!(expect_refusal(&db, &["replay", &letter]), "already-handled");
+    assert_eq!(
+        expect_refusal(&db, &["dlq", "unhold", &letter]),
+        "already-handled"
+    );
+    assert!(fetch_outlook(&db, &letter).contains("--again"));
 
-    done(&db, &["replay", &letter, "--again"]);
+    expect_done(&db, &["replay", &letter, "--again"]);
 }
 
 async fn an_event_that_was_never_handled_needs_no_flag(db: TestDatabase) {
@@ -222,11 +229,11 @@ async fn an_event_that_was_never_handled_needs_no_flag(db: TestDatabase) {
 
     db.execute("UPDATE wh_receptor_handled_coverage SET covers_from = now() + interval '1 day'")
         .await;
-    assert_eq!(refusal(&db, &["replay", &letter]), "ran-since");
+    assert_eq!(expect_refusal(&db, &["replay", &letter]), "ran-since");
 
     db.execute("UPDATE wh_receptor_handled_coverage SET covers_from = now() - interval '1 day'")
         .await;
-    done(&db, &["replay", &letter]);
+    expect_done(&db, &["replay", &letter]);
 }
 
 fn keyed_event(stream: Uuid, version: i32, key: &str) -> Row {
@@ -249,12 +256,18 @@ async fn a_superseded_event_needs_a_flag(db: TestDatabase) {
     let promote_first = promote(&db, first);
 
     db.insert(keyed_event(stream, 1, "stock")).await;
-    done(&db, &["undo", &promote_first]);
+    expect_done(&db, &["undo", &promote_first]);
     db.insert(keyed_event(stream, 2, "price")).await;
-    assert_eq!(refusal(&db, &["undo", &promote_second]), "superseded");
-    assert_eq!(refusal(&db, &["replay", &second.to_string()]), "superseded");
+    assert_eq!(
+        expect_refusal(&db, &["undo", &promote_second]),
+        "superseded"
+    );
+    assert_eq!(
+        expect_refusal(&db, &["replay", &second.to_string()]),
+        "superseded"
+    );
 
-    done(&db, &["undo", &promote_second, OUT_OF_ORDER]);
+    expect_done(&db, &["undo", &promote_second, OUT_OF_ORDER]);
 }
 
 async fn a_superseded_event_may_return_ahead_of_its_successor(db: TestDatabase) {
@@ -277,11 +290,11 @@ async fn a_superseded_event_may_return_ahead_of_its_successor(db: TestDatabase) 
     let promoted = promote(&db, events[0]);
     // The service's recovery would append it to the stream.
     assert_eq!(
-        refusal(&db, &["dlq", "unhold", &events[0].to_string()]),
+        expect_refusal(&db, &["dlq", "unhold", &events[0].to_string()]),
         "superseded"
     );
 
-    done(&db, &["undo", &promoted]);
+    expect_done(&db, &["undo", &promoted]);
 }
 
 async fn set_lifecycle(db: &TestDatabase, stream: Uuid, state: &str, sealed_at: &str) {
@@ -316,16 +329,16 @@ async fn an_event_of_a_sealed_stream_is_refused(db: TestDatabase) {
     let command = db.insert(event_letter(stream, false)).await.to_string();
 
     assert_eq!(
-        refusal(&db, &["replay", &event, OUT_OF_ORDER]),
+        expect_refusal(&db, &["replay", &event, OUT_OF_ORDER]),
         "stream-sealed"
     );
     assert_eq!(
-        refusal(&db, &["dlq", "retry-by-service", &event]),
+        expect_refusal(&db, &["dlq", "retry-by-service", &event]),
         "stream-sealed"
     );
     screens.add_field(&show(&db, &event), "/data/0/replay");
 
-    done(&db, &["replay", &command, OUT_OF_ORDER]);
+    expect_done(&db, &["replay", &command, OUT_OF_ORDER]);
 }
 
 async fn an_event_of_an_archived_stream_waits_for_its_restore(db: TestDatabase) {
@@ -336,27 +349,27 @@ async fn an_event_of_an_archived_stream_waits_for_its_restore(db: TestDatabase) 
         .await
         .to_string();
     let replay = ["replay", &letter, OUT_OF_ORDER];
-    assert_eq!(refusal(&db, &replay), "stream-archived");
+    assert_eq!(expect_refusal(&db, &replay), "stream-archived");
 
     let request = format!("VALUES ('{stream}', 'Restoring', now(), now())");
     db.execute(&format!(
         "INSERT INTO wh_archive_restore_requests {request}"
     ))
     .await;
-    assert_eq!(refusal(&db, &replay), "awaits-restore");
+    assert_eq!(expect_refusal(&db, &replay), "awaits-restore");
 
     db.execute(
         "UPDATE wh_archive_restore_requests SET state = 'Failed', error = 'version_conflict'",
     )
     .await;
-    assert_eq!(refusal(&db, &replay), "restore-failed");
-    assert!(outlook(&db, &letter).contains("version_conflict"));
+    assert_eq!(expect_refusal(&db, &replay), "restore-failed");
+    assert!(fetch_outlook(&db, &letter).contains("version_conflict"));
 
     db.execute("UPDATE wh_archive_restore_requests SET state = 'Restored'")
         .await;
     db.execute("UPDATE wh_stream_lifecycle SET state = 'Active'")
         .await;
-    done(&db, &replay);
+    expect_done(&db, &replay);
 }
 
 async fn an_item_without_its_events_body_is_refused(db: TestDatabase) {
@@ -369,7 +382,7 @@ async fn an_item_without_its_events_body_is_refused(db: TestDatabase) {
     db.execute("DELETE FROM wh_event_body").await;
 
     assert_eq!(
-        refusal(&db, &["replay", &letter, OUT_OF_ORDER]),
+        expect_refusal(&db, &["replay", &letter, OUT_OF_ORDER]),
         "event-body-missing"
     );
 }
@@ -393,7 +406,7 @@ async fn lateness_is_judged_by_version(db: TestDatabase) {
         let letter = db
             .insert(DeadLetter::perspective().stream(stream).event(own))
             .await;
-        change(&db, &["replay", &letter.to_string()]).expect_status(status);
+        run_change(&db, &["replay", &letter.to_string()]).expect_status(status);
     }
 }
 
@@ -403,21 +416,24 @@ async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestData
     let head = db.insert(Row::outbox().stream(stream).at("-3m")).await;
     let follower = db.insert(Row::outbox().stream(stream).at("-2m")).await;
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
-    done(&db, &["undo", &promote(&db, head)]);
+    expect_done(&db, &["undo", &promote(&db, head)]);
 
     let promoted = promote(&db, head);
     db.execute(&format!(
         "DELETE FROM wh_outbox WHERE message_id = '{follower}'"
     ))
     .await;
-    assert_eq!(refusal(&db, &["undo", &promoted]), "out-of-order");
-    assert_eq!(refusal(&db, &["replay", &head.to_string()]), "out-of-order");
+    assert_eq!(expect_refusal(&db, &["undo", &promoted]), "out-of-order");
     assert_eq!(
-        refusal(&db, &["dlq", "unhold", &head.to_string()]),
+        expect_refusal(&db, &["replay", &head.to_string()]),
+        "out-of-order"
+    );
+    assert_eq!(
+        expect_refusal(&db, &["dlq", "unhold", &head.to_string()]),
         "out-of-order"
     );
 
-    done(&db, &["undo", &promoted, OUT_OF_ORDER]);
+    expect_done(&db, &["undo", &promoted, OUT_OF_ORDER]);
 }
 
 async fn undoing_the_promote_of_a_late_item_flags_the_rewind(db: TestDatabase) {
@@ -430,9 +446,9 @@ async fn undoing_the_promote_of_a_late_item_flags_the_rewind(db: TestDatabase) {
             .await,
     );
     db.insert(Row::cursor(stream, Some(second))).await;
-    assert_eq!(refusal(&db, &["undo", &promoted]), "out-of-order");
+    assert_eq!(expect_refusal(&db, &["undo", &promoted]), "out-of-order");
 
-    done(&db, &["undo", &promoted, OUT_OF_ORDER]);
+    expect_done(&db, &["undo", &promoted, OUT_OF_ORDER]);
     let trigger =
         "SELECT rewind_trigger_event_id FROM wh_perspective_cursors WHERE status & 32 > 0";
     assert_eq!(db.scalar::<Uuid>(trigger).await, first);
@@ -466,9 +482,9 @@ async fn a_replay_that_finds_no_gap_needs_a_flag(db: TestDatabase) {
         .await
         .to_string();
 
-    assert_eq!(refusal(&db, &["replay", &letter]), "out-of-order");
+    assert_eq!(expect_refusal(&db, &["replay", &letter]), "out-of-order");
     assert_eq!(
-        done(&db, &["replay", &letter, OUT_OF_ORDER])["after"]["placed"],
+        expect_done(&db, &["replay", &letter, OUT_OF_ORDER])["after"]["placed"],
         "tail"
     );
 }
@@ -477,17 +493,17 @@ async fn an_inbox_row_past_the_cap_is_parked_only_with_a_reset(db: TestDatabase)
     let at_cap = db.insert(Row::inbox().attempts(10)).await.to_string();
     let past_cap = db.insert(Row::inbox().attempts(11)).await.to_string();
 
-    done(&db, &["park", &at_cap, "--accept-deletion"]);
+    expect_done(&db, &["park", &at_cap, "--accept-deletion"]);
     assert_eq!(
-        refusal(&db, &["park", &past_cap, "--accept-deletion"]),
+        expect_refusal(&db, &["park", &past_cap, "--accept-deletion"]),
         "past-cap"
     );
     assert_eq!(
-        refusal(&db, &["park", &past_cap, "--until", "+2h"]),
+        expect_refusal(&db, &["park", &past_cap, "--until", "+2h"]),
         "past-cap"
     );
 
-    done(
+    expect_done(
         &db,
         &["park", &past_cap, "--accept-deletion", "--reset-attempts"],
     );

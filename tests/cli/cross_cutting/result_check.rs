@@ -14,7 +14,11 @@ use crate::support::row::Row;
 on_newer_eras!(an_unplanned_result_is_rolled_back);
 
 /// Runs a change with an interfering trigger, then without. Returns the operation id.
-async fn change(db: &TestDatabase, (on, meddling): (&str, &str), args: &[&str]) -> String {
+async fn assert_rolls_back_then_succeeds(
+    db: &TestDatabase,
+    (on, meddling): (&str, &str),
+    args: &[&str],
+) -> String {
     db.execute(&format!(
         "CREATE FUNCTION meddle() RETURNS trigger
            LANGUAGE plpgsql AS 'BEGIN {meddling}; RETURN NEW; END';
@@ -81,8 +85,8 @@ async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
             .insert(table.row().stream(Uuid::now_v7()).leased_by(gone, "1h"))
             .await
             .to_string();
-        let operation = change(&db, updated, &["release", &leased]).await;
-        change(&db, updated, &["operation", "undo", &operation]).await;
+        let operation = assert_rolls_back_then_succeeds(&db, updated, &["release", &leased]).await;
+        assert_rolls_back_then_succeeds(&db, updated, &["operation", "undo", &operation]).await;
 
         let stream = Uuid::now_v7();
         let event = db.insert(Row::stored_event(stream, 1)).await;
@@ -90,33 +94,38 @@ async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
             .insert(table.row().stream(stream).event(event))
             .await
             .to_string();
-        let operation = change(&db, updated, &["park", "--accept-deletion", &id]).await;
-        change(&db, updated, &["operation", "undo", &operation]).await;
+        let operation =
+            assert_rolls_back_then_succeeds(&db, updated, &["park", "--accept-deletion", &id])
+                .await;
+        assert_rolls_back_then_succeeds(&db, updated, &["operation", "undo", &operation]).await;
 
-        change(
+        assert_rolls_back_then_succeeds(
             &db,
             updated,
             &["retry", "--at", "+1h", "--accept-deletion", &id],
         )
         .await;
 
-        change(&db, updated, &["retry", &id]).await;
+        assert_rolls_back_then_succeeds(&db, updated, &["retry", &id]).await;
 
-        let operation = change(&db, died, &["promote", "--generation", "1", &id]).await;
-        change(&db, inserted, &["operation", "undo", &operation]).await;
-        change(&db, died, &["promote", "--generation", "1", &id]).await;
-        change(&db, decided, &["dlq", "note", &id, "seen"]).await;
-        change(&db, decided, &["dlq", "unhold", &id]).await;
+        let operation =
+            assert_rolls_back_then_succeeds(&db, died, &["promote", "--generation", "1", &id])
+                .await;
+        assert_rolls_back_then_succeeds(&db, inserted, &["operation", "undo", &operation]).await;
+        assert_rolls_back_then_succeeds(&db, died, &["promote", "--generation", "1", &id]).await;
+        assert_rolls_back_then_succeeds(&db, decided, &["dlq", "note", &id, "seen"]).await;
+        assert_rolls_back_then_succeeds(&db, decided, &["dlq", "unhold", &id]).await;
 
-        let operation = change(&db, decided, &["dlq", "give-up", &id]).await;
-        change(&db, decided, &["operation", "undo", &operation]).await;
-        change(&db, decided, &["dlq", "hold", &id]).await;
+        let operation =
+            assert_rolls_back_then_succeeds(&db, decided, &["dlq", "give-up", &id]).await;
+        assert_rolls_back_then_succeeds(&db, decided, &["operation", "undo", &operation]).await;
+        assert_rolls_back_then_succeeds(&db, decided, &["dlq", "hold", &id]).await;
         if table == WorkTable::Inbox && db.era() >= Era::E {
             continue;
         }
 
         let replay = ["replay", "--allow-lossy", "--allow-out-of-order", &id];
-        let operation = change(&db, inserted, &replay).await;
-        change(&db, decided, &["operation", "undo", &operation]).await;
+        let operation = assert_rolls_back_then_succeeds(&db, inserted, &replay).await;
+        assert_rolls_back_then_succeeds(&db, decided, &["operation", "undo", &operation]).await;
     }
 }

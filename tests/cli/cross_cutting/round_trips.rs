@@ -11,10 +11,10 @@ use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 
 /// The proxy doesn't count the trips of connecting: one to ask for TLS and one to log in.
-const CONNECTING: usize = 2;
+const CONNECT_ROUND_TRIPS: usize = 2;
 
 /// Runs a change, which has to succeed. Returns its round trips and its operation.
-fn change(db: &TestDatabase, args: &[&str]) -> (usize, String) {
+fn measure_change(db: &TestDatabase, args: &[&str]) -> (usize, String) {
     let proxy = Proxy::new(db);
     let change = Whizbang::new(db)
         .env("WHIZBANG_DATABASE_URL", proxy.url())
@@ -30,7 +30,7 @@ fn change(db: &TestDatabase, args: &[&str]) -> (usize, String) {
         .to_owned();
 
     (
-        proxy.round_trips() + CONNECTING * proxy.connections(),
+        proxy.round_trips() + CONNECT_ROUND_TRIPS * proxy.connections(),
         operation,
     )
 }
@@ -42,7 +42,7 @@ async fn a_single_change_takes_few_round_trips() {
     let mut counts = Vec::new();
     for table in WorkTable::ALL {
         let mut count = |name: &'static str, limit: usize, words: &[&str]| {
-            let (trips, operation) = change(&db, words);
+            let (trips, operation) = measure_change(&db, words);
             counts.push((table.name(), name, trips, limit));
             operation
         };

@@ -26,21 +26,21 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).run()
 }
 
-fn data(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
+fn fetch_rows(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
     run(db, &[args, &["-o", "json"]].concat()).json()["data"]
         .as_array()
         .unwrap()
         .clone()
 }
 
-fn lane(db: &TestDatabase, stream: Uuid) -> Value {
-    data(db, &["stream", "blocked", &stream.to_string()]).remove(0)
+fn fetch_lane(db: &TestDatabase, stream: Uuid) -> Value {
+    fetch_rows(db, &["stream", "blocked", &stream.to_string()]).remove(0)
 }
 
 #[track_caller]
 fn assert_ok(db: &TestDatabase, check: &str) {
     run(db, &["check", check]).expect_status(0);
-    let needs = data(db, &["overview"]).remove(0)["needs"].clone();
+    let needs = fetch_rows(db, &["overview"]).remove(0)["needs"].clone();
     assert!(
         !needs
             .as_array()
@@ -62,7 +62,7 @@ fn assert_reported(db: &TestDatabase, check: &str, state: i32, stream: Uuid, evi
             .contains(evidence)
     );
 
-    let needs = data(db, &["overview"]).remove(0)["needs"].clone();
+    let needs = fetch_rows(db, &["overview"]).remove(0)["needs"].clone();
     let need = needs
         .as_array()
         .unwrap()
@@ -80,7 +80,7 @@ fn assert_reported(db: &TestDatabase, check: &str, state: i32, stream: Uuid, evi
     let reports_problem = |row: &Value| {
         row["status"] == "problem" && row["finding"].as_str().unwrap().contains(evidence)
     };
-    assert!(data(db, &["doctor"]).iter().any(reports_problem));
+    assert!(fetch_rows(db, &["doctor"]).iter().any(reports_problem));
 
     for args in [
         &["stream", "blocked"][..],
@@ -91,7 +91,7 @@ fn assert_reported(db: &TestDatabase, check: &str, state: i32, stream: Uuid, evi
     }
 }
 
-async fn waiting_message(db: &TestDatabase) -> Uuid {
+async fn insert_waiting_message(db: &TestDatabase) -> Uuid {
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-2m")).await;
     stream
@@ -136,14 +136,14 @@ async fn an_overdue_schedule_is_reported_unless_it_is_paused_or_acknowledged() {
 async fn an_instance_on_standby_does_not_count_as_working() {
     let mut screens = Screens::new();
     let db = running_service().await;
-    let stream = waiting_message(&db).await;
+    let stream = insert_waiting_message(&db).await;
     db.execute(
         "UPDATE wh_service_instances SET lifecycle_phase = 'StandingBy', startup_stage = 70",
     )
     .await;
     assert_reported(&db, "instances", 2, stream, "StandingBy");
 
-    let stuck = lane(&db, stream);
+    let stuck = fetch_lane(&db, stream);
     assert_eq!(
         [&stuck["cause"], &stuck["state"]],
         ["instance-not-claiming", "stalled"]
@@ -180,12 +180,12 @@ async fn require_a_map(db: &TestDatabase) {
 #[tokio::test]
 async fn a_missing_partition_map_matters_only_in_map_mode() {
     let db = running_service().await;
-    let stream = waiting_message(&db).await;
+    let stream = insert_waiting_message(&db).await;
     assert_ok(&db, "partition-map");
 
     require_a_map(&db).await;
     assert_reported(&db, "partition-map", 2, stream, "partition_ownership_mode");
-    assert_eq!(lane(&db, stream)["cause"], "partition-map-invalid");
+    assert_eq!(fetch_lane(&db, stream)["cause"], "partition-map-invalid");
 
     // An expired map stays valid while its members are alive.
     db.execute(
@@ -204,7 +204,7 @@ async fn a_missing_partition_map_matters_only_in_map_mode() {
 #[tokio::test]
 async fn a_required_role_is_reported_once_it_has_been_vacant_for_minutes() {
     let db = running_service().await;
-    let stream = waiting_message(&db).await;
+    let stream = insert_waiting_message(&db).await;
     db.execute(
         "INSERT INTO wh_role_assignments (role, last_vacated_at)
              VALUES ('migrator', now() - interval '20 days'), ('maintainer', now());
@@ -225,7 +225,10 @@ async fn a_required_role_is_reported_once_it_has_been_vacant_for_minutes() {
     )
     .await;
     assert_reported(&db, "roles", 1, stream, "maintainer");
-    assert_eq!(data(&db, &["check", "roles"])[0]["measures"][0]["value"], 2);
+    assert_eq!(
+        fetch_rows(&db, &["check", "roles"])[0]["measures"][0]["value"],
+        2
+    );
 
     db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1 hour'")
         .await;
@@ -253,9 +256,9 @@ async fn an_overdue_rewind_is_reported(db: TestDatabase) {
 
     db.insert(Row::perspective_event().stream(stream).event(event))
         .await;
-    assert_eq!(lane(&db, stream)["state"], "stalled");
+    assert_eq!(fetch_lane(&db, stream)["state"], "stalled");
     assert_eq!(
-        data(&db, &["stream", "blocked", "--stalled"])[0]["cause"],
+        fetch_rows(&db, &["stream", "blocked", "--stalled"])[0]["cause"],
         "cursor-rewinding"
     );
 }
@@ -271,7 +274,7 @@ async fn a_large_cursor_table_is_searched_in_full_only_on_request() {
     )
     .await;
 
-    let quick = data(&db, &["check"])
+    let quick = fetch_rows(&db, &["check"])
         .into_iter()
         .find(|row| row["check"] == "rewinds")
         .expect("a hint");
@@ -285,7 +288,7 @@ async fn a_large_cursor_table_is_searched_in_full_only_on_request() {
 
 async fn rows_that_maintenance_should_have_deleted_are_reported(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
-    let stream = waiting_message(&db).await;
+    let stream = insert_waiting_message(&db).await;
     db.insert(Row::deduplication(Uuid::now_v7(), 1).column("first_seen_at", time("-50d")))
         .await;
     assert_reported(&db, "maintenance", 1, stream, "wh_message_deduplication");
@@ -327,11 +330,11 @@ async fn an_item_without_an_event_body_is_reported_and_can_be_given_up() {
     db.execute("DELETE FROM wh_event_body").await;
     assert_reported(&db, "event-bodies", 1, stream, &item);
     assert_eq!(
-        data(&db, &["stream", "blocked", "--stalled"])[0]["cause"],
+        fetch_rows(&db, &["stream", "blocked", "--stalled"])[0]["cause"],
         "never-event-body-missing"
     );
 
-    let remedy = lane(&db, stream)["remedies"][0]["command"].clone();
+    let remedy = fetch_lane(&db, stream)["remedies"][0]["command"].clone();
     assert!(remedy.as_str().unwrap().contains("--give-up"), "{remedy}");
 
     let give_up = [

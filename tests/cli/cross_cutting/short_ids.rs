@@ -15,7 +15,7 @@ fn run(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).args(line.split(' ')).run()
 }
 
-fn ids(db: &TestDatabase, line: &str) -> Vec<String> {
+fn list_ids(db: &TestDatabase, line: &str) -> Vec<String> {
     run(db, &format!("{line} -o ids"))
         .expect_status(0)
         .stdout
@@ -33,7 +33,7 @@ async fn two_dead_letters() -> TestDatabase {
     db
 }
 
-async fn held(db: &TestDatabase) -> Vec<Uuid> {
+async fn fetch_held_ids(db: &TestDatabase) -> Vec<Uuid> {
     db.scalar(
         "SELECT ARRAY(SELECT dead_letter_id FROM wh_dead_letters WHERE operator_disposition = 2)",
     )
@@ -43,8 +43,11 @@ async fn held(db: &TestDatabase) -> Vec<Uuid> {
 #[tokio::test]
 async fn a_read_only_command_takes_either_end_of_an_id() {
     let db = two_dead_letters().await;
-    assert_eq!(ids(&db, "dlq show aaaa1111"), [FIRST]);
-    assert_eq!(ids(&db, "dlq show 0198C9A4-0000-7000-8000-0000b"), [SECOND]);
+    assert_eq!(list_ids(&db, "dlq show aaaa1111"), [FIRST]);
+    assert_eq!(
+        list_ids(&db, "dlq show 0198C9A4-0000-7000-8000-0000b"),
+        [SECOND]
+    );
 
     run(&db, "dlq diff aaaa1111 bbbb2222").expect_status(0);
     let ambiguous = run(&db, "dlq show 0198c9a4").expect_status(2);
@@ -72,9 +75,12 @@ async fn only_id_arguments_are_expanded() {
         .await
         .to_string();
 
-    assert_eq!(ids(&db, "dlq list --stream=dddd4444"), [letter.as_str()]);
     assert_eq!(
-        ids(&db, "dlq list --error-contains aaaa1111"),
+        list_ids(&db, "dlq list --stream=dddd4444"),
+        [letter.as_str()]
+    );
+    assert_eq!(
+        list_ids(&db, "dlq list --error-contains aaaa1111"),
         [letter.as_str()]
     );
 }
@@ -92,7 +98,7 @@ async fn an_unattended_change_needs_whole_ids() {
 
     let with_yes = Whizbang::new(&db).args("dlq hold aaaa1111 --reason r --yes".split(' '));
     with_yes.spawn_on_terminal().finish().expect_status(2);
-    assert!(held(&db).await.is_empty());
+    assert!(fetch_held_ids(&db).await.is_empty());
 }
 
 #[tokio::test]
@@ -126,7 +132,7 @@ async fn a_terminal_asks_for_the_reason_once_and_confirms_the_whole_id() {
         "{}",
         output.stdout
     );
-    assert_eq!(held(&db).await, [FIRST.parse::<Uuid>().unwrap()]);
+    assert_eq!(fetch_held_ids(&db).await, [FIRST.parse::<Uuid>().unwrap()]);
 
     let reason: String = db
         .scalar("SELECT reason FROM whizbang_operator.operations")
@@ -146,5 +152,5 @@ async fn an_empty_reason_changes_nothing() {
 
     terminal.finish().expect_status(2);
 
-    assert!(held(&db).await.is_empty());
+    assert!(fetch_held_ids(&db).await.is_empty());
 }

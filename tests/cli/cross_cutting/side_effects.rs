@@ -3,7 +3,9 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::cross_cutting::rerun::{change, done, import, move_to_file, operation, promote};
+use crate::cross_cutting::rerun::{
+    expect_done, export_and_delete, import, operation_id, promote, run_change,
+};
 use crate::on_eras;
 use crate::support::command::Output;
 use crate::support::data::DeadLetter;
@@ -26,7 +28,7 @@ on_eras!(
 
 /// Undoes the last change.
 fn undo(db: &TestDatabase) -> Output {
-    change(db, &["undo"]).expect_status(0)
+    run_change(db, &["undo"]).expect_status(0)
 }
 
 async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: TestDatabase) {
@@ -41,13 +43,16 @@ async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: 
     .await;
 
     // The trial before each change inserts an outbox row too. That must not count.
-    let letter = db.insert(DeadLetter::alone()).await.to_string();
+    let letter = db
+        .insert(DeadLetter::outbox_without_stream())
+        .await
+        .to_string();
     assert_eq!(
-        done(&db, &["dlq", "note", &letter, "seen"])["after"]["side_effects"],
+        expect_done(&db, &["dlq", "note", &letter, "seen"])["after"]["side_effects"],
         Value::Null
     );
 
-    let replayed = done(&db, &["replay", &letter]);
+    let replayed = expect_done(&db, &["replay", &letter]);
     assert_eq!(replayed["after"]["side_effects"], json!(["history"]));
     assert!(
         replayed["warnings"].to_string().contains("history"),
@@ -68,7 +73,7 @@ async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
 
     let row = db.insert(Row::outbox()).await.to_string();
     assert_eq!(
-        done(&db, &["park", &row])["after"]["side_effects"],
+        expect_done(&db, &["park", &row])["after"]["side_effects"],
         "unknown"
     );
     screens.add_field(&undo(&db), "/summary/warnings");
@@ -76,7 +81,7 @@ async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
 
 /// Adds a collective item that one handler has finished and another has begun. Returns the item and
 /// its event.
-async fn half_applied(db: &TestDatabase) -> (Uuid, Uuid) {
+async fn insert_half_applied_item(db: &TestDatabase) -> (Uuid, Uuid) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     db.execute(&format!(
@@ -94,7 +99,7 @@ async fn half_applied(db: &TestDatabase) -> (Uuid, Uuid) {
     (db.insert(item).await, event)
 }
 
-async fn progress(db: &TestDatabase) -> Value {
+async fn fetch_progress(db: &TestDatabase) -> Value {
     db.scalar(
         "SELECT coalesce(jsonb_agg(p ORDER BY entry_key), '[]') \
          FROM wh_collective_apply_progress AS p",
@@ -103,34 +108,34 @@ async fn progress(db: &TestDatabase) -> Value {
 }
 
 async fn undoing_a_promote_keeps_collective_progress(db: TestDatabase) {
-    let (item, _) = half_applied(&db).await;
+    let (item, _) = insert_half_applied_item(&db).await;
     let before = db.checksum_wh_tables().await;
 
     let promoted = promote(&db, item);
-    assert_eq!(progress(&db).await.as_array().unwrap().len(), 3);
+    assert_eq!(fetch_progress(&db).await.as_array().unwrap().len(), 3);
 
-    done(&db, &["undo", &promoted]);
+    expect_done(&db, &["undo", &promoted]);
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
 async fn restoring_a_purge_brings_collective_progress_back(db: TestDatabase) {
-    let (item, _) = half_applied(&db).await;
+    let (item, _) = insert_half_applied_item(&db).await;
     promote(&db, item);
-    done(&db, &["dlq", "give-up", &item.to_string()]);
+    expect_done(&db, &["dlq", "give-up", &item.to_string()]);
     db.execute("UPDATE wh_dead_letters SET dead_lettered_at = now() - interval '200 days'")
         .await;
 
     let before = db.checksum_wh_tables().await;
-    let purged = operation(change(&db, &["dlq", "purge", "--older-than", "90d"]));
-    assert_eq!(progress(&db).await.as_array().unwrap().len(), 1);
+    let purged = operation_id(run_change(&db, &["dlq", "purge", "--older-than", "90d"]));
+    assert_eq!(fetch_progress(&db).await.as_array().unwrap().len(), 1);
 
-    done(&db, &["dlq", "restore", &purged]);
+    expect_done(&db, &["dlq", "restore", &purged]);
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
 async fn a_recovered_dead_letter_does_not_abandon_its_event(db: TestDatabase) {
-    let (item, _) = half_applied(&db).await;
-    let before = progress(&db).await;
+    let (item, _) = insert_half_applied_item(&db).await;
+    let before = fetch_progress(&db).await;
     promote(&db, item);
     db.execute(
         "UPDATE wh_dead_letters SET recovery_status = 3, recovered_at = now() - interval '200 days',
@@ -138,27 +143,27 @@ async fn a_recovered_dead_letter_does_not_abandon_its_event(db: TestDatabase) {
     )
     .await;
 
-    let purged = operation(change(&db, &["dlq", "purge", "--older-than", "90d"]));
-    done(&db, &["dlq", "restore", &purged]);
-    assert_eq!(progress(&db).await, before);
+    let purged = operation_id(run_change(&db, &["dlq", "purge", "--older-than", "90d"]));
+    expect_done(&db, &["dlq", "restore", &purged]);
+    assert_eq!(fetch_progress(&db).await, before);
 
-    let exported = move_to_file(&db, &["--status", "recovered"]).await;
+    let exported = export_and_delete(&db, &["--status", "recovered"]).await;
     import(&db, &exported, &[]).expect_status(0);
-    assert_eq!(progress(&db).await, before);
+    assert_eq!(fetch_progress(&db).await, before);
 }
 
 async fn undoing_an_import_keeps_collective_progress(db: TestDatabase) {
-    let (item, event) = half_applied(&db).await;
+    let (item, event) = insert_half_applied_item(&db).await;
     promote(&db, item);
-    let exported = move_to_file(&db, &[]).await;
+    let exported = export_and_delete(&db, &[]).await;
     db.execute(&format!(
         "INSERT INTO wh_collective_apply_progress (event_id, entry_key, through_id, applied_at)
          VALUES ('{event}', 'AddBonus', gen_random_uuid(), now())"
     ))
     .await;
 
-    let before = progress(&db).await;
-    let imported = operation(import(&db, &exported, &[]));
-    done(&db, &["undo", &imported]);
-    assert_eq!(progress(&db).await, before);
+    let before = fetch_progress(&db).await;
+    let imported = operation_id(import(&db, &exported, &[]));
+    expect_done(&db, &["undo", &imported]);
+    assert_eq!(fetch_progress(&db).await, before);
 }

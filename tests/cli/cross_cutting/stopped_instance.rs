@@ -18,7 +18,7 @@ on_every_era!(
 
 /// The number of streams with an unclaimed projection row that one instance owns. It also owns one
 /// more stream, whose row it has claimed.
-const OWNED: i64 = 12;
+const OWNED_STREAM_COUNT: i64 = 12;
 
 struct Service {
     owner: Uuid,
@@ -30,13 +30,13 @@ struct Service {
 
 /// Inserts two live instances, the streams that one of them owns, and one stream that is stuck
 /// regardless of the instances.
-async fn service(db: &TestDatabase) -> Service {
+async fn insert_service(db: &TestDatabase) -> Service {
     // The heartbeat is in the future, so that the instance stays alive throughout the test.
     let alive = || Row::live_instance().column("last_heartbeat_at", time("1h"));
     db.insert(alive()).await;
     let owner = db.insert(alive()).await;
     let mut streams = Vec::new();
-    for number in 0..=OWNED {
+    for number in 0..=OWNED_STREAM_COUNT {
         let stream = Uuid::now_v7();
         let event = db.insert(Row::stored_event(stream, 1)).await;
         db.insert(Row::active_stream(stream, Some(owner))).await;
@@ -45,7 +45,7 @@ async fn service(db: &TestDatabase) -> Service {
             .stream(stream)
             .event(event)
             .at("-9m");
-        db.insert(if number == OWNED {
+        db.insert(if number == OWNED_STREAM_COUNT {
             item.attempts(1).leased_by(owner, "4m")
         } else {
             item
@@ -64,7 +64,7 @@ async fn service(db: &TestDatabase) -> Service {
 }
 
 /// Sets the instance's last heartbeat.
-async fn silent_since(db: &TestDatabase, instance: Uuid, when: &str) {
+async fn set_last_heartbeat(db: &TestDatabase, instance: Uuid, when: &str) {
     let heartbeat = time(when);
     db.execute(&format!(
         "UPDATE wh_service_instances SET last_heartbeat_at = '{heartbeat}' \
@@ -77,17 +77,17 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).run()
 }
 
-fn json(db: &TestDatabase, args: &[&str]) -> Value {
+fn run_json(db: &TestDatabase, args: &[&str]) -> Value {
     run(db, &[args, &["-o", "json"]].concat()).json()
 }
 
 /// The number of stalled streams. Every command that counts them must agree.
 #[track_caller]
-fn stalled_streams(db: &TestDatabase) -> i64 {
-    let overview = json(db, &["overview"])["data"][0]["stalled_streams"]
+fn count_stalled_streams(db: &TestDatabase) -> i64 {
+    let overview = run_json(db, &["overview"])["data"][0]["stalled_streams"]
         .as_i64()
         .unwrap();
-    let listed = json(db, &["stream", "blocked", "--stalled", "--limit", "100"]);
+    let listed = run_json(db, &["stream", "blocked", "--stalled", "--limit", "100"]);
     let metrics = run(db, &["metrics"]).expect_status(0).stdout;
     let sample_value = |line: &str| line.rsplit(' ').next().unwrap().parse::<i64>().unwrap();
     let metric = metrics
@@ -152,11 +152,11 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
         owner,
         stream,
         worked_on,
-    } = service(&db).await;
-    assert_eq!(stalled_streams(&db), 1);
+    } = insert_service(&db).await;
+    assert_eq!(count_stalled_streams(&db), 1);
 
-    silent_since(&db, owner, "-45s").await;
-    assert_eq!(stalled_streams(&db), 1);
+    set_last_heartbeat(&db, owner, "-45s").await;
+    assert_eq!(count_stalled_streams(&db), 1);
 
     let owner_id = owner.to_string();
     for args in [&["overview"][..], &["stream", "blocked"]] {
@@ -188,8 +188,8 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
     assert!(leased.text.contains(&owner_id), "{}", leased.text);
     assert_eq!(leased.remedies, ["wait"]);
 
-    silent_since(&db, owner, "-16m").await;
-    assert_eq!(stalled_streams(&db), 1 + OWNED);
+    set_last_heartbeat(&db, owner, "-16m").await;
+    assert_eq!(count_stalled_streams(&db), 1 + OWNED_STREAM_COUNT);
 
     let overdue = Explanation::for_stream(&db, stream);
     assert_eq!(overdue.lane["cause"], "unclaimed-owned-by-another");
@@ -203,7 +203,7 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
         "UPDATE wh_service_instances SET started_at = now() WHERE instance_id <> '{owner}'"
     ))
     .await;
-    assert_eq!(stalled_streams(&db), 1);
+    assert_eq!(count_stalled_streams(&db), 1);
 }
 
 async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
@@ -212,10 +212,10 @@ async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
         owner,
         stream,
         worked_on,
-    } = service(&db).await;
+    } = insert_service(&db).await;
     db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1 hour'")
         .await;
-    assert_eq!(stalled_streams(&db), 1);
+    assert_eq!(count_stalled_streams(&db), 1);
 
     let overview = run(&db, &["overview"]).expect_status(0);
     assert!(
@@ -241,9 +241,9 @@ async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
 }
 
 async fn a_lease_of_an_instance_that_stopped_is_no_finding_at_once(db: TestDatabase) {
-    let Service { owner, .. } = service(&db).await;
+    let Service { owner, .. } = insert_service(&db).await;
     let violated = || {
-        let report = json(
+        let report = run_json(
             &db,
             &[
                 "invariant",
@@ -256,9 +256,9 @@ async fn a_lease_of_an_instance_that_stopped_is_no_finding_at_once(db: TestDatab
         report["data"][0]["violations"].as_i64().unwrap()
     };
 
-    silent_since(&db, owner, "-45s").await;
+    set_last_heartbeat(&db, owner, "-45s").await;
     assert_eq!(violated(), 0);
 
-    silent_since(&db, owner, "-16m").await;
+    set_last_heartbeat(&db, owner, "-16m").await;
     assert_eq!(violated(), 1);
 }

@@ -19,7 +19,7 @@ use crate::support::row::{Row, time};
 on_every_era!(a_command_in_a_refusal_works_when_pasted);
 
 /// The backquoted commands in a text.
-fn commands(text: &str) -> Vec<&str> {
+fn backquoted_commands(text: &str) -> Vec<&str> {
     text.split('`')
         .skip(1)
         .step_by(2)
@@ -28,7 +28,7 @@ fn commands(text: &str) -> Vec<&str> {
 }
 
 /// Splits a command as a shell would, and fills in a reason.
-fn words(command: &str) -> Vec<String> {
+fn split_command(command: &str) -> Vec<String> {
     command
         .replace("'..'", "test")
         .split_whitespace()
@@ -56,7 +56,7 @@ async fn lines_with_suggestions(db: &TestDatabase, twice: Uuid) -> Vec<Vec<Strin
 
     let held = db
         .insert(
-            DeadLetter::alone()
+            DeadLetter::outbox_without_stream()
                 .status(2)
                 .column("operator_disposition", 2),
         )
@@ -92,12 +92,12 @@ async fn lines_with_suggestions(db: &TestDatabase, twice: Uuid) -> Vec<Vec<Strin
 
     let mut lines = Vec::new();
     for (verb, id) in changes {
-        lines.push(words(&format!(
+        lines.push(split_command(&format!(
             "{verb} {id} --dry-run --reason test -o json"
         )));
     }
     for (noun, id) in reads {
-        lines.push(words(&format!("{noun} show {id} -o json")));
+        lines.push(split_command(&format!("{noun} show {id} -o json")));
     }
     lines
 }
@@ -112,7 +112,7 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
             .args(["--schema", SCHEMA])
             .run();
         let text = [output.stdout.as_str(), &output.stderr].concat();
-        let printed = commands(&text);
+        let printed = backquoted_commands(&text);
         assert!(!printed.is_empty(), "{line:?}: {text}");
 
         for command in printed {
@@ -127,7 +127,7 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
                 "{command}"
             );
 
-            let words = words(command);
+            let words = split_command(command);
             let dry_run: &[&str] = if words.iter().any(|word| word == "--reason") {
                 &["--dry-run", "-o", "json"]
             } else {
@@ -220,7 +220,7 @@ fn every_suggested_command_in_the_sources_parses() {
 
             checked_count += 1;
             let line = SuggestedCommand::new(fill_placeholders(command)).line();
-            if let Err(error) = Cli::try_parse_from(words(&line))
+            if let Err(error) = Cli::try_parse_from(split_command(&line))
                 && error.kind() != ErrorKind::DisplayHelp
             {
                 rejected.push(format!("{}: {line}: {error}", path.display()));
@@ -243,13 +243,13 @@ fn every_mentioned_command_in_the_sources_exists() {
 
     let mut checked_count = 0;
     for (path, code) in sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")) {
-        for command in code.lines().flat_map(commands) {
+        for command in code.lines().flat_map(backquoted_commands) {
             if command.contains(" ..") {
                 continue;
             }
 
             checked_count += 1;
-            if let Err(error) = Cli::try_parse_from(words(command)) {
+            if let Err(error) = Cli::try_parse_from(split_command(command)) {
                 let file = path.display();
                 assert!(
                     acceptable.contains(&error.kind()),
@@ -281,7 +281,7 @@ async fn a_suggested_command_keeps_awkward_values_when_pasted_into_a_shell() {
         let (_, flags) = suggested.unwrap_or_else(|| panic!("{list:?}"));
         let script = format!("exec \"$0\" dlq list -o ids {flags}");
         let pasted = Whizbang::new(&db)
-            .through(["bash", "-c", &script])
+            .with_wrapper(["bash", "-c", &script])
             .run()
             .expect_status(0);
         assert_eq!(pasted.stdout.trim(), id.to_string(), "{flags}");

@@ -14,7 +14,12 @@ use crate::support::screens::Screens;
 on_every_era!(whatever_shows_a_body_in_production_leaves_a_record);
 
 /// The program with a profile for `environment`.
-fn in_environment(environment: &str, url: &str, db: &TestDatabase, args: &[&str]) -> Whizbang {
+fn command_in_environment(
+    environment: &str,
+    url: &str,
+    db: &TestDatabase,
+    args: &[&str],
+) -> Whizbang {
     let profile = format!(
         "[profile.p]\nurl = '{url}'\nschema = 'orders_svc'\nenvironment = '{environment}'\n"
     );
@@ -24,12 +29,12 @@ fn in_environment(environment: &str, url: &str, db: &TestDatabase, args: &[&str]
     program.args(["--profile", "p"]).args(args)
 }
 
-fn production(db: &TestDatabase, args: &[&str]) -> Whizbang {
-    in_environment("production", &db.operator_url(), db, args)
+fn production_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
+    command_in_environment("production", &db.operator_url(), db, args)
 }
 
 /// Fetches the recorded views of message bodies that match `extra_args`, newest first.
-fn recorded_looks(db: &TestDatabase, extra_args: &[&str]) -> Vec<Value> {
+fn fetch_recorded_views(db: &TestDatabase, extra_args: &[&str]) -> Vec<Value> {
     let list = [
         &["audit", "list", "--action", "look", "-o", "json"],
         extra_args,
@@ -39,20 +44,24 @@ fn recorded_looks(db: &TestDatabase, extra_args: &[&str]) -> Vec<Value> {
     listed["data"].as_array().unwrap().clone()
 }
 
-async fn dead_letter(db: &TestDatabase) -> (String, String) {
+async fn insert_dead_letter(db: &TestDatabase) -> (String, String) {
     let message = Uuid::now_v7();
     let body = json!({"p": {"sku": "A-1", "customer": {"name": "Maria Lopez"}}});
     let letter = db
-        .insert(DeadLetter::alone().source(message).body(body))
+        .insert(
+            DeadLetter::outbox_without_stream()
+                .source(message)
+                .body(body),
+        )
         .await;
     (message.to_string(), letter.to_string())
 }
 
 async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
     let mut screens = Screens::new();
-    let (message, letter) = dead_letter(&db).await;
-    let (_, other) = dead_letter(&db).await;
-    production(
+    let (message, letter) = insert_dead_letter(&db).await;
+    let (_, other) = insert_dead_letter(&db).await;
+    production_command(
         &db,
         &["dlq", "note", &letter, "seen", "--reason", "r", "--yes"],
     )
@@ -83,11 +92,11 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
 
     for (index, command) in commands.into_iter().enumerate() {
         let reason = format!("look {index}");
-        let program = production(&db, &[command, &["--reason", &reason]].concat());
+        let program = production_command(&db, &[command, &["--reason", &reason]].concat());
         let shown = program.stdin(r#"{"sku": "A-2"}"#).run();
         shown.expect_status(0);
 
-        let records = recorded_looks(
+        let records = fetch_recorded_views(
             &db,
             &["--target", if index % 2 == 0 { &letter } else { &message }],
         );
@@ -103,10 +112,10 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
         &["dlq", "show", &letter],
         &["dlq", "list"],
     ] {
-        production(&db, quiet).run().expect_status(0);
+        production_command(&db, quiet).run().expect_status(0);
     }
 
-    assert_eq!(recorded_looks(&db, &[]).len(), commands.len());
+    assert_eq!(fetch_recorded_views(&db, &[]).len(), commands.len());
 
     let records_with_body: i64 = db
         .scalar("SELECT count(*) FROM whizbang_operator.audit WHERE body LIKE '%Maria%'")
@@ -116,18 +125,20 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
         "what was seen is no part of the record"
     );
 
-    production(&db, &["audit", "verify"]).run().expect_status(0);
-    assert_a_look_is_no_change(&mut screens, &db, &message, &letter);
+    production_command(&db, &["audit", "verify"])
+        .run()
+        .expect_status(0);
+    assert_view_is_not_a_change(&mut screens, &db, &message, &letter);
 }
 
 /// Asserts that a recorded view is not on the message's timeline and cannot be undone.
-fn assert_a_look_is_no_change(
+fn assert_view_is_not_a_change(
     screens: &mut Screens,
     db: &TestDatabase,
     message: &str,
     letter: &str,
 ) {
-    let timeline = production(db, &["message", "show", message, "-o", "json"])
+    let timeline = production_command(db, &["message", "show", message, "-o", "json"])
         .run()
         .json();
     assert!(
@@ -135,21 +146,21 @@ fn assert_a_look_is_no_change(
         "{timeline}"
     );
 
-    let undone = production(db, &["undo", "--reason", "r", "--yes"])
+    let undone = production_command(db, &["undo", "--reason", "r", "--yes"])
         .run()
         .expect_status(0);
     screens.add(&undone);
 
-    let look = recorded_looks(db, &[])[0]["operation_id"]
+    let look = fetch_recorded_views(db, &[])[0]["operation_id"]
         .as_str()
         .unwrap()
         .to_owned();
-    let refused = production(db, &["undo", &look, "--reason", "r", "--yes"])
+    let refused = production_command(db, &["undo", &look, "--reason", "r", "--yes"])
         .run()
         .expect_status(6);
     screens.add(&refused);
 
-    let shown = production(db, &["audit", "show", &look])
+    let shown = production_command(db, &["audit", "show", &look])
         .run()
         .expect_status(0);
     let line = shown.stderr.lines().find(|line| line.contains(letter));
@@ -191,11 +202,11 @@ async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts() {
 async fn an_export_is_recorded_by_its_filter_and_its_number() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
-    dead_letter(&db).await;
-    dead_letter(&db).await;
+    insert_dead_letter(&db).await;
+    insert_dead_letter(&db).await;
 
     let where_flag = ["--where", "payload.customer.name=Maria Lopez"];
-    production(&db, &[&["dlq", "export"], &where_flag[..]].concat())
+    production_command(&db, &[&["dlq", "export"], &where_flag[..]].concat())
         .run()
         .expect_status(0);
 
@@ -217,9 +228,9 @@ async fn an_export_is_recorded_by_its_filter_and_its_number() {
 async fn the_policy_says_where_looks_are_recorded() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
-    let (message, _) = dead_letter(&db).await;
+    let (message, _) = insert_dead_letter(&db).await;
     let look = |environment: &str| {
-        let shown = in_environment(
+        let shown = command_in_environment(
             environment,
             &db.operator_url(),
             &db,
@@ -227,7 +238,7 @@ async fn the_policy_says_where_looks_are_recorded() {
         )
         .run();
         assert!(!shown.expect_status(0).stderr.contains("warning"));
-        recorded_looks(&db, &[]).len()
+        fetch_recorded_views(&db, &[]).len()
     };
 
     let set = |args: &[&str]| {
@@ -255,9 +266,9 @@ async fn the_policy_says_where_looks_are_recorded() {
 async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
-    let (message, _) = dead_letter(&db).await;
+    let (message, _) = insert_dead_letter(&db).await;
     let look = |environment: &str, url: &str| -> Output {
-        let shown = in_environment(
+        let shown = command_in_environment(
             environment,
             url,
             &db,
@@ -284,7 +295,7 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
         .run();
     db.execute(&grants.expect_status(0).stdout).await;
     assert!(!look("production", &reader).stderr.contains("warning"));
-    assert_eq!(recorded_looks(&db, &[])[0]["database_role"], role);
+    assert_eq!(fetch_recorded_views(&db, &[])[0]["database_role"], role);
 
     let read_only = format!(
         "{}&options=-c%20default_transaction_read_only%3Don",

@@ -26,7 +26,7 @@ fn run(db: &TestDatabase, line: &str) -> Output {
 }
 
 /// The row of a check in the JSON of `check` or `doctor`.
-fn row(output: &Output, check: &str) -> Value {
+fn check_row(output: &Output, check: &str) -> Value {
     let report = output.json();
     let found = report["data"]
         .as_array()
@@ -40,7 +40,7 @@ fn row(output: &Output, check: &str) -> Value {
 }
 
 /// The value of the first sample of a metric that has `label`.
-fn sample<'o>(output: &'o Output, name: &str, label: &str) -> Option<&'o str> {
+fn metric_value<'o>(output: &'o Output, name: &str, label: &str) -> Option<&'o str> {
     let mut samples = output
         .stdout
         .lines()
@@ -61,18 +61,18 @@ async fn hidden_rows_are_an_error() {
     let list = run(&db, "dlq list --fail-if-found").expect_status(9);
     assert!(list.stderr.contains("--partial-view"), "{list:?}");
     assert_eq!(
-        row(
+        check_row(
             &run(&db, "check dead-letters -o json").expect_status(3),
             "dead-letters"
         )["state"],
         "unknown"
     );
     assert_eq!(
-        row(&run(&db, "doctor -o json"), "row-security")["status"],
+        check_row(&run(&db, "doctor -o json"), "row-security")["status"],
         "problem"
     );
     assert_eq!(
-        sample(&run(&db, "metrics").expect_status(9), "whizbang_up", ""),
+        metric_value(&run(&db, "metrics").expect_status(9), "whizbang_up", ""),
         Some("0")
     );
 }
@@ -109,7 +109,7 @@ async fn a_partial_view_is_marked_and_changes_nothing() {
     run(&db, "check dead-letters -w 5 --partial-view").expect_status(3);
     run(&db, "check dead-letters -c 0 --partial-view").expect_status(2);
     assert_eq!(
-        sample(&run(&db, "metrics --partial-view"), "whizbang_partial", ""),
+        metric_value(&run(&db, "metrics --partial-view"), "whizbang_partial", ""),
         Some("1")
     );
     assert_eq!(
@@ -152,19 +152,19 @@ async fn a_standby_of_unknown_lag_is_never_ok() {
 
     let check = run(&db, "check dead-letters instances -o json").expect_status(3);
     for name in ["standby", "dead-letters", "instances"] {
-        assert_eq!(row(&check, name)["state"], "unknown", "{name}");
+        assert_eq!(check_row(&check, name)["state"], "unknown", "{name}");
     }
 
     let doctor = run(&db, "doctor -o json");
-    assert_eq!(row(&doctor, "standby")["status"], "warning");
-    assert_eq!(row(&doctor, "instances")["status"], "note");
+    assert_eq!(check_row(&doctor, "standby")["status"], "warning");
+    assert_eq!(check_row(&doctor, "instances")["status"], "note");
 
     let metrics = run(&db, "metrics").expect_status(0);
     assert_eq!(
-        sample(&metrics, "whizbang_check_state", "\"standby\""),
+        metric_value(&metrics, "whizbang_check_state", "\"standby\""),
         Some("3")
     );
-    assert_eq!(sample(&metrics, "whizbang_instances", ""), None);
+    assert_eq!(metric_value(&metrics, "whizbang_instances", ""), None);
     assert_eq!(
         run(&db, "overview -o json").json()["data"][0]["needs"][0]["check"],
         json!("standby")
@@ -172,7 +172,7 @@ async fn a_standby_of_unknown_lag_is_never_ok() {
 
     db.execute("SELECT pg_wal_replay_pause()").await;
     assert_eq!(
-        row(&run(&db, "check standby -o json"), "standby")["measures"][1]["value"],
+        check_row(&run(&db, "check standby -o json"), "standby")["measures"][1]["value"],
         1
     );
 }
@@ -184,13 +184,13 @@ async fn an_acknowledgement_survives_later_runs_and_reaches_the_metrics() {
     run(&db, "invariant check").expect_status(1);
 
     let before = run(&db, "metrics").expect_status(0);
-    assert_eq!(sample(&before, "whizbang_up", ""), Some("1"));
+    assert_eq!(metric_value(&before, "whizbang_up", ""), Some("1"));
     assert_eq!(
-        sample(&before, "whizbang_check_acknowledged", "\"invariants\""),
+        metric_value(&before, "whizbang_check_acknowledged", "\"invariants\""),
         Some("0")
     );
     assert_eq!(
-        sample(
+        metric_value(
             &before,
             "whizbang_operation_items_total",
             "action=\"park\",result=\"done\""
@@ -207,7 +207,7 @@ async fn an_acknowledgement_survives_later_runs_and_reaches_the_metrics() {
         .await;
     run(&db, "check invariants").expect_status(0);
     assert_eq!(
-        sample(
+        metric_value(
             &run(&db, "metrics"),
             "whizbang_check_acknowledged",
             "\"invariants\""
@@ -218,7 +218,7 @@ async fn an_acknowledgement_survives_later_runs_and_reaches_the_metrics() {
 
 #[tokio::test]
 async fn hidden_sagas_close_no_findings() {
-    let (db, _) = repair::paid("PAID").await;
+    let (db, _) = repair::database_with_checkout("PAID").await;
     let config = repair::config("settle = \"1ms\"", &format!("sql = \"{}\"", repair::REFUND));
     let reconcile = || whizbang(&db, "reconcile checkout").config(&config);
     reconcile().run().expect_status(0);

@@ -10,7 +10,7 @@ use sqlx::postgres::{PgConnectOptions, PgConnection};
 use sqlx::{Connection, Executor};
 use tempfile::TempDir;
 
-use crate::support::cluster::need_programs;
+use crate::support::cluster::require_postgres;
 use crate::support::command::{Output, Whizbang};
 
 /// A demo in its own directory. It is stopped on drop.
@@ -18,7 +18,7 @@ pub struct Demo(pub TempDir);
 
 impl Demo {
     pub fn new() -> Self {
-        need_programs();
+        require_postgres();
         Self(tempfile::tempdir().unwrap())
     }
 

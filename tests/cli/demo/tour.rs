@@ -86,7 +86,9 @@ fn ctrl_c_in_the_tour_leaves_an_intact_audit_log_and_a_running_server() {
     let program = demo.command(&["demo"]);
 
     // A shell makes its background jobs ignore Ctrl-C, and the test suite may be one.
-    let mut tour = program.through(["env", "--default-signal=INT"]).spawn();
+    let mut tour = program
+        .with_wrapper(["env", "--default-signal=INT"])
+        .spawn();
     while tour.is_running() && !demo.0.path().join("config.toml").is_file() {
         std::thread::sleep(Duration::from_millis(2));
     }

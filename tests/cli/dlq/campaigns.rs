@@ -23,7 +23,7 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).run()
 }
 
-fn held() -> Row {
+fn held_dead_letter() -> Row {
     DeadLetter::outbox()
         .status(2)
         .column("error_fingerprint", ERROR)
@@ -32,8 +32,8 @@ fn held() -> Row {
 
 async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
     let mut screens = Screens::new();
-    let probe = db.insert(held()).await;
-    let other = db.insert(held()).await;
+    let probe = db.insert(held_dead_letter()).await;
+    let other = db.insert(held_dead_letter()).await;
 
     let before = run(&db, &["dlq", "campaigns", "-o", "json"])
         .expect_status(0)
@@ -97,11 +97,12 @@ async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
 
 async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
     for _ in 0..3 {
-        db.insert(held()).await;
+        db.insert(held_dead_letter()).await;
     }
 
     // A dead letter with an operator's decision is not part of the cohort.
-    db.insert(held().column("operator_disposition", 2)).await;
+    db.insert(held_dead_letter().column("operator_disposition", 2))
+        .await;
     let before = db.checksum_wh_tables().await;
     let release = |extra_args: &[&str]| {
         let program = Whizbang::new(&db).args([
@@ -139,8 +140,9 @@ async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
 async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
     let mut screens = Screens::new();
     let schedule = db.insert(Row::schedule(1)).await;
-    db.insert(held()).await;
-    db.insert(held().occurrence_of(schedule, 1)).await;
+    db.insert(held_dead_letter()).await;
+    db.insert(held_dead_letter().occurrence_of(schedule, 1))
+        .await;
 
     let before = db.checksum_wh_tables().await;
 

@@ -28,7 +28,7 @@ fn diff(db: &TestDatabase, ids: &[Uuid], args: &[&str]) -> Output {
         .run()
 }
 
-fn report(db: &TestDatabase, ids: &[Uuid], args: &[&str]) -> Value {
+fn diff_json(db: &TestDatabase, ids: &[Uuid], args: &[&str]) -> Value {
     diff(db, ids, &[args, &["-o", "json"]].concat())
         .expect_status(0)
         .json()
@@ -51,7 +51,7 @@ async fn two_dead_letters_are_compared_path_by_path(db: TestDatabase) {
         )
         .await;
 
-    let found = report(&db, &[left, right], &[]);
+    let found = diff_json(&db, &[left, right], &[]);
     assert_eq!(found["kind"], "dead-letter-diff");
 
     let change = |path: &str, change: &str, left: Value, right: Value| {
@@ -148,7 +148,7 @@ async fn a_secret_that_changed_is_reported_and_not_shown(db: TestDatabase) {
     assert_eq!(paths, ["body.card", "body.user.password"]);
     assert_eq!(rows[0]["left"], "[redacted]");
 
-    let raw = report(&db, &ids, &["--raw"]);
+    let raw = diff_json(&db, &ids, &["--raw"]);
     assert_eq!(raw["data"][0]["path"], "body.card.number");
     assert_eq!(
         (&raw["data"][0]["left"], &raw["data"][0]["right"]),
@@ -169,7 +169,7 @@ async fn one_dead_letter_is_compared_with_its_event(db: TestDatabase) {
                 .body(json!({"orderId": "4711", "total": 12.5})),
         )
         .await;
-    assert_eq!(report(&db, &[same], &[])["data"], json!([]));
+    assert_eq!(diff_json(&db, &[same], &[])["data"], json!([]));
 
     // The event store has no envelopes.
     let enveloped =
@@ -177,7 +177,7 @@ async fn one_dead_letter_is_compared_with_its_event(db: TestDatabase) {
     let enveloped = db
         .insert(letter.clone().id(Uuid::now_v7()).body(enveloped))
         .await;
-    assert_eq!(report(&db, &[enveloped], &[])["data"], json!([]));
+    assert_eq!(diff_json(&db, &[enveloped], &[])["data"], json!([]));
 
     let other = db
         .insert(
@@ -186,7 +186,7 @@ async fn one_dead_letter_is_compared_with_its_event(db: TestDatabase) {
                 .body(json!({"orderId": "4712", "total": 12.5})),
         )
         .await;
-    let found = report(&db, &[other], &[]);
+    let found = diff_json(&db, &[other], &[]);
     assert_eq!(
         found["data"],
         json!([{"path": "body.orderId", "change": "changed", "left": "4712", "right": "4711"}])

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::dispositions::is_due;
-use super::{data, run};
+use super::{data_rows, run};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -55,7 +55,7 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
     }
 
     let due = run(&db, &["dlq", "due", "-o", "json"]).expect_status(0);
-    let rows: Vec<_> = data(&due)
+    let rows: Vec<_> = data_rows(&due)
         .iter()
         .map(|row| {
             (
@@ -113,7 +113,11 @@ async fn due_pages_by_time(db: TestDatabase) {
         }
 
         let page = run(&db, &args).expect_status(0);
-        seen.extend(data(&page).iter().map(|row| row["dead_letter_id"].clone()));
+        seen.extend(
+            data_rows(&page)
+                .iter()
+                .map(|row| row["dead_letter_id"].clone()),
+        );
         after = page.json()["page"]["next"].as_str().map(str::to_owned);
         if after.is_none() {
             break;
@@ -168,7 +172,10 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
         output.stdout.lines().map(str::to_owned).collect()
     };
     let listed = run(&db, &["dlq", "list", "--table", "outbox", "-o", "json"]);
-    let signature = data(&listed)[0]["signature"].as_str().unwrap().to_owned();
+    let signature = data_rows(&listed)[0]["signature"]
+        .as_str()
+        .unwrap()
+        .to_owned();
 
     for filter in [
         ["--table", "outbox"],
@@ -203,7 +210,7 @@ async fn due_does_not_promise_to_recover_into_an_unknown_table(db: TestDatabase)
 
     let output = run(&db, &["dlq", "due", "-o", "json"]).expect_status(0);
 
-    let due = data(&output);
+    let due = data_rows(&output);
     assert_eq!(
         (&due[0]["what"], &due[0]["attempt"]),
         (&json!("unknown"), &Value::Null)
@@ -238,7 +245,7 @@ async fn due_continues_after_a_row_that_cannot_be_read(db: TestDatabase) {
     .await;
 
     let first = run(&db, &["dlq", "due", "--limit", "2", "-o", "json"]).expect_status(0);
-    assert_eq!(data(&first)[1]["dead_letter_id"], json!(due[1]));
+    assert_eq!(data_rows(&first)[1]["dead_letter_id"], json!(due[1]));
 
     let cursor = first.json()["page"]["next"].as_str().unwrap().to_owned();
     let last = run(&db, &["dlq", "due", "--after", &cursor, "-o", "ids"]).expect_status(0);

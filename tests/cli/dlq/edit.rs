@@ -29,7 +29,7 @@ crate::on_eras!([era_d D, era_c C] a_brokers_message_can_be_edited);
 
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 
-fn edit(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Whizbang {
+fn edit_command(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Whizbang {
     let fixed = [
         "dlq",
         "edit",
@@ -48,8 +48,8 @@ fn edit(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Whizbang {
 }
 
 /// Edits with a body from standard input.
-fn send(db: &TestDatabase, id: Uuid, body: &str, flags: &[&str]) -> Output {
-    edit(db, id, &[&["--body", "-", "--yes"], flags].concat())
+fn edit_from_stdin(db: &TestDatabase, id: Uuid, body: &str, flags: &[&str]) -> Output {
+    edit_command(db, id, &[&["--body", "-", "--yes"], flags].concat())
         .stdin(body)
         .run()
 }
@@ -65,7 +65,7 @@ fn new_message(output: &Output) -> Uuid {
         .unwrap()
 }
 
-async fn row(db: &TestDatabase, table: &str, message: Uuid) -> Value {
+async fn fetch_row(db: &TestDatabase, table: &str, message: Uuid) -> Value {
     let split: bool = db
         .scalar("SELECT to_regclass('wh_inbox_state') IS NOT NULL")
         .await;
@@ -83,14 +83,14 @@ async fn row(db: &TestDatabase, table: &str, message: Uuid) -> Value {
     .await
 }
 
-async fn letter(db: &TestDatabase, id: Uuid) -> Value {
+async fn fetch_dead_letter(db: &TestDatabase, id: Uuid) -> Value {
     db.scalar(&format!(
         "SELECT to_jsonb(d) FROM wh_dead_letters AS d WHERE d.dead_letter_id = '{id}'"
     ))
     .await
 }
 
-fn differing(left: &Value, right: &Value) -> Vec<String> {
+fn differing_columns(left: &Value, right: &Value) -> Vec<String> {
     let left = left.as_object().unwrap();
     let right = right.as_object().unwrap();
     let mut names: Vec<String> = left
@@ -103,7 +103,7 @@ fn differing(left: &Value, right: &Value) -> Vec<String> {
 }
 
 /// Inserts a work row and promotes it. Returns the id of its dead letter.
-async fn promoted_letter(db: &TestDatabase, row: Row) -> Uuid {
+async fn insert_and_promote(db: &TestDatabase, row: Row) -> Uuid {
     let message = db.insert(row).await;
     let report = Whizbang::new(db)
         .args(["promote", "--reason", "r", "--yes"])
@@ -130,7 +130,7 @@ fn compare_with_replay(mut edited: Value, replayed: &Value, time: &str) -> Vec<S
 
     // An edit creates a new message, so its row is not linked to the old dead letter.
     let ignored = [time, "recovered_from_dead_letter_id", "chain_emitted_at"];
-    let mut differences = differing(&edited, replayed);
+    let mut differences = differing_columns(&edited, replayed);
     differences.retain(|name| !ignored.contains(&name.as_str()));
     differences
 }
@@ -158,7 +158,7 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
 
                 letters.push(if promoted {
                     let row = table.row().stream(stream).id(message).status(3).at("-1h");
-                    promoted_letter(db, row).await
+                    insert_and_promote(db, row).await
                 } else {
                     db.insert(table.dead_letter().stream(stream).source(message).at("-1h"))
                         .await
@@ -166,7 +166,7 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
             }
 
             let flags = [OUT_OF_ORDER, "--allow-lossy"];
-            let output = send(&db, letters[0], r#"{"sku": "B-2"}"#, &flags);
+            let output = edit_from_stdin(&db, letters[0], r#"{"sku": "B-2"}"#, &flags);
 
             if stored && db.era() >= Era::E {
                 // The service would store the new message as another event.
@@ -186,8 +186,8 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
                 .expect_status(0);
 
             let name = table.name();
-            let edited = row(&db, name, new).await;
-            let replayed = row(&other, name, message).await;
+            let edited = fetch_row(&db, name, new).await;
+            let replayed = fetch_row(&other, name, message).await;
             assert_eq!(
                 compare_with_replay(edited, &replayed, time),
                 ["event_data", "message_id"],
@@ -208,11 +208,11 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
 async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await;
-    let before = letter(&db, id).await;
+    let before = fetch_dead_letter(&db, id).await;
 
-    let output = send(&db, id, r#"{"sku": "B-2"}"#, &[OUT_OF_ORDER]).expect_status(0);
+    let output = edit_from_stdin(&db, id, r#"{"sku": "B-2"}"#, &[OUT_OF_ORDER]).expect_status(0);
     let new = new_message(&output);
-    let after = letter(&db, id).await;
+    let after = fetch_dead_letter(&db, id).await;
 
     let changed = [
         "operator_actor",
@@ -220,7 +220,7 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
         "operator_notes",
         "recovery_status",
     ];
-    assert_eq!(differing(&before, &after), changed);
+    assert_eq!(differing_columns(&before, &after), changed);
     assert_eq!(
         (&after["recovery_status"], &after["operator_disposition"]),
         (&json!(4), &json!(3))
@@ -278,7 +278,7 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
     }
 
     // A dead letter can be edited only once.
-    send(&db, id, r#"{"sku": "C-3"}"#, &[OUT_OF_ORDER]).expect_status(6);
+    edit_from_stdin(&db, id, r#"{"sku": "C-3"}"#, &[OUT_OF_ORDER]).expect_status(6);
 }
 
 async fn numbers_keep_every_digit(db: TestDatabase) {
@@ -290,7 +290,8 @@ async fn numbers_keep_every_digit(db: TestDatabase) {
     .await;
 
     let edited = body.replace("1200", "12000");
-    let output = send(&db, id, &edited, &[OUT_OF_ORDER, "--allow-lossy"]).expect_status(0);
+    let output =
+        edit_from_stdin(&db, id, &edited, &[OUT_OF_ORDER, "--allow-lossy"]).expect_status(0);
     let mut lines = output.stderr.lines();
     let shows_both_numbers = |line: &str| {
         line.matches("12345678901234567890.1200").count() == 2 && line.contains(".12000")
@@ -314,7 +315,7 @@ async fn an_unchanged_body_changes_nothing(db: TestDatabase) {
         .await;
     let before = db.checksum_wh_tables().await;
 
-    let output = send(&db, id, &body, &[OUT_OF_ORDER]).expect_status(0);
+    let output = edit_from_stdin(&db, id, &body, &[OUT_OF_ORDER]).expect_status(0);
 
     screens.add_stderr(&output);
     assert_eq!(before, db.checksum_wh_tables().await);
@@ -329,7 +330,7 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await;
     for body in ["", "{\"sku\": }", "{} {}", r#"{"sku": "\u0000"}"#] {
-        let output = send(&db, id, body, &[OUT_OF_ORDER]).expect_status(2);
+        let output = edit_from_stdin(&db, id, body, &[OUT_OF_ORDER]).expect_status(2);
         screens.add_part(
             &output,
             &format!("stderr for the body '{body}'"),
@@ -337,11 +338,11 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
         );
     }
 
-    edit(&db, id, &["--body", "/nowhere/body.json", "--yes"])
+    edit_command(&db, id, &["--body", "/nowhere/body.json", "--yes"])
         .run()
         .expect_status(2);
 
-    let output = edit(&db, id, &["--yes"]).run().expect_status(2);
+    let output = edit_command(&db, id, &["--yes"]).run().expect_status(2);
     assert!(output.stderr.contains("--body FILE"), "{}", output.stderr);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
@@ -349,7 +350,8 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
         0
     );
 
-    let output = send(&db, id, r#"{"p": {"sku": "B-2"}}"#, &[OUT_OF_ORDER]).expect_status(2);
+    let output =
+        edit_from_stdin(&db, id, r#"{"p": {"sku": "B-2"}}"#, &[OUT_OF_ORDER]).expect_status(2);
     screens.add_part(
         &output,
         "stderr for an envelope without its id",
@@ -357,14 +359,14 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
     );
 
     // Any JSON is accepted: as the payload, or as the whole body if the old one is not an envelope.
-    let null = send(&db, id, "null", &[OUT_OF_ORDER]).expect_status(0);
-    let body = row(&db, "wh_outbox", new_message(&null)).await["event_data"].clone();
+    let null = edit_from_stdin(&db, id, "null", &[OUT_OF_ORDER]).expect_status(0);
+    let body = fetch_row(&db, "wh_outbox", new_message(&null)).await["event_data"].clone();
     assert!(body["p"].is_null() && !body["h"].is_null(), "{body}");
 
     let bare = db
         .insert(DeadLetter::outbox().body(json!({"sku": "A-1"})))
         .await;
-    let null = send(&db, bare, "null", &[OUT_OF_ORDER, "--allow-lossy"]);
+    let null = edit_from_stdin(&db, bare, "null", &[OUT_OF_ORDER, "--allow-lossy"]);
     if db.era() >= Era::E {
         // The service's function treats a JSON null body as missing.
         assert_eq!(
@@ -373,7 +375,7 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
         );
     } else {
         let null = null.expect_status(0);
-        assert!(row(&db, "wh_outbox", new_message(&null)).await["event_data"].is_null());
+        assert!(fetch_row(&db, "wh_outbox", new_message(&null)).await["event_data"].is_null());
     }
 }
 
@@ -399,11 +401,19 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
         .await;
 
     let message = Uuid::now_v7();
-    db.insert(DeadLetter::alone().source(message).at("-2h"))
-        .await;
+    db.insert(
+        DeadLetter::outbox_without_stream()
+            .source(message)
+            .at("-2h"),
+    )
+    .await;
 
     let newer = db
-        .insert(DeadLetter::alone().source(message).at("-1h"))
+        .insert(
+            DeadLetter::outbox_without_stream()
+                .source(message)
+                .at("-1h"),
+        )
         .await;
     let before = db.checksum_wh_tables().await;
 
@@ -417,13 +427,13 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
     ];
 
     for (id, code) in refusals {
-        let output = send(&db, id, "{}", &[OUT_OF_ORDER]).expect_status(6);
+        let output = edit_from_stdin(&db, id, "{}", &[OUT_OF_ORDER]).expect_status(6);
         assert_eq!(output.json()["data"][0]["code"], code, "{output:?}");
     }
 
     assert_eq!(before, db.checksum_wh_tables().await);
 
-    send(
+    edit_from_stdin(
         &db,
         given_up,
         "{}",
@@ -431,7 +441,7 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
     )
     .expect_status(0);
 
-    send(
+    edit_from_stdin(
         &db,
         newer,
         "{}",
@@ -450,8 +460,8 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
 
 async fn a_body_that_changed_meanwhile_is_left_alone(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
-    let editor = editor(r#"echo '{"sku": "B-2"}' > "$1""#);
-    let mut terminal = on_terminal(&db, id, &editor).spawn_on_terminal();
+    let editor = create_editor(r#"echo '{"sku": "B-2"}' > "$1""#);
+    let mut terminal = edit_with_editor(&db, id, &editor).spawn_on_terminal();
     terminal.expect("edit 1 of 1?");
     db.execute(
         r#"UPDATE wh_dead_letters SET envelope = '{"event_data": {"other": 1}, "metadata": {}}'"#,
@@ -466,17 +476,20 @@ async fn a_body_that_changed_meanwhile_is_left_alone(db: TestDatabase) {
         .scalar("SELECT (SELECT count(*) FROM wh_outbox) + (SELECT count(*) FROM wh_dead_letters)")
         .await;
     assert_eq!(
-        (rows, letter(&db, id).await["recovery_status"].clone()),
+        (
+            rows,
+            fetch_dead_letter(&db, id).await["recovery_status"].clone()
+        ),
         (1, json!(0))
     );
 }
 
 async fn a_dry_run_sends_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
-    let id = db.insert(DeadLetter::alone()).await;
+    let id = db.insert(DeadLetter::outbox_without_stream()).await;
     let before = db.checksum_wh_tables().await;
 
-    let output = edit(&db, id, &["--body", "-", "--dry-run"])
+    let output = edit_command(&db, id, &["--body", "-", "--dry-run"])
         .stdin("{}")
         .run()
         .expect_status(0);
@@ -487,11 +500,11 @@ async fn a_dry_run_sends_nothing(db: TestDatabase) {
 
 async fn a_brokers_message_can_be_edited(db: TestDatabase) {
     let broker = db.insert(DeadLetter::broker()).await;
-    send(&db, broker, r#""raw""#, &["--allow-lossy"]).expect_status(0);
+    edit_from_stdin(&db, broker, r#""raw""#, &["--allow-lossy"]).expect_status(0);
 }
 
 /// Creates a fake editor that runs `script`, with the file to edit in `$1`.
-fn editor(script: &str) -> tempfile::TempDir {
+fn create_editor(script: &str) -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("editor");
     std::fs::write(&path, format!("#!/bin/sh\n{script}\n")).unwrap();
@@ -499,7 +512,7 @@ fn editor(script: &str) -> tempfile::TempDir {
     dir
 }
 
-fn on_terminal(db: &TestDatabase, id: Uuid, editor: &tempfile::TempDir) -> Whizbang {
+fn edit_with_editor(db: &TestDatabase, id: Uuid, editor: &tempfile::TempDir) -> Whizbang {
     Whizbang::new(db)
         .args(["dlq", "edit", "--reason", "a wrong sku", OUT_OF_ORDER])
         .args([id.to_string()])
@@ -514,8 +527,8 @@ async fn the_editor_shows_the_body_and_asks(db: TestDatabase) {
         let script = r#"stat -c %a "$1" "$(dirname "$1")" > "$TMPDIR/modes"
                         cp "$1" "$TMPDIR/seen"
                         echo '{"sku": "B-2"}' > "$1""#;
-        let editor = editor(script);
-        let mut terminal = on_terminal(&db, id, &editor).spawn_on_terminal();
+        let editor = create_editor(script);
+        let mut terminal = edit_with_editor(&db, id, &editor).spawn_on_terminal();
         terminal.expect("sku: ");
         terminal.expect("edit 1 of 1?");
         terminal.send(&format!("{answer}\r"));
@@ -527,7 +540,10 @@ async fn the_editor_shows_the_body_and_asks(db: TestDatabase) {
         assert_eq!(read("modes"), "600\n700\n");
 
         let seen: Value = serde_json::from_str(&read("seen")).unwrap();
-        assert_eq!(seen, letter(&db, id).await["envelope"]["event_data"]);
+        assert_eq!(
+            seen,
+            fetch_dead_letter(&db, id).await["envelope"]["event_data"]
+        );
         assert!(read("seen").lines().count() > 1, "laid out");
 
         // The draft is gone.
@@ -543,8 +559,8 @@ async fn a_body_that_is_not_json_can_be_edited_again(db: TestDatabase) {
     let script =
         r#"if grep -q oops "$1"; then echo '{"sku": "B-2"}' > "$1"; else echo '{oops' > "$1"; fi"#;
     for (again, status) in [(false, 5), (true, 0)] {
-        let editor = editor(script);
-        let mut terminal = on_terminal(&db, id, &editor).spawn_on_terminal();
+        let editor = create_editor(script);
+        let mut terminal = edit_with_editor(&db, id, &editor).spawn_on_terminal();
         terminal.expect("the body is not valid JSON");
         terminal.expect("edit it again?");
         terminal.send(if again { "y" } else { "n" });
@@ -560,7 +576,7 @@ async fn a_body_that_is_not_json_can_be_edited_again(db: TestDatabase) {
 
     // An editor that fails changes nothing.
     let other = db.insert(DeadLetter::outbox()).await;
-    let output = on_terminal(&db, other, &editor("exit 3"))
+    let output = edit_with_editor(&db, other, &create_editor("exit 3"))
         .spawn_on_terminal()
         .finish();
     assert_eq!(output.status, 5, "{}", output.stdout);
@@ -570,7 +586,9 @@ async fn sensitive_values_are_not_printed(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let body = r#"{"card": {"number": "4111"}, "note": {"password": "hunter2", "x": 1}}"#;
 
-    let stderr = send(&db, id, body, &[OUT_OF_ORDER]).expect_status(0).stderr;
+    let stderr = edit_from_stdin(&db, id, body, &[OUT_OF_ORDER])
+        .expect_status(0)
+        .stderr;
     assert!(
         stderr.contains("note") && stderr.contains("[redacted]"),
         "{stderr}"

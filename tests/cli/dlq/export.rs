@@ -30,7 +30,7 @@ fn export(db: &TestDatabase, args: &[&str]) -> Output {
 }
 
 /// Returns the expected export, as serialized by PostgreSQL itself.
-async fn expected(db: &TestDatabase) -> String {
+async fn expected_export(db: &TestDatabase) -> String {
     let mut connection = db.connect().await;
     sqlx::query("SET timezone = 'UTC'")
         .execute(&mut connection)
@@ -69,7 +69,7 @@ async fn every_column_is_exported_as_the_server_writes_it(db: TestDatabase) {
     db.insert(DeadLetter::perspective()).await;
 
     let output = export(&db, &[]).expect_status(0);
-    assert_eq!(output.stdout, expected(&db).await);
+    assert_eq!(output.stdout, expected_export(&db).await);
     assert!(
         output
             .stdout
@@ -199,7 +199,7 @@ async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
     .await;
 
     let output = export(&db, &[]).expect_status(0);
-    let expected = expected(&db).await;
+    let expected = expected_export(&db).await;
     assert!(
         output.stdout == expected,
         "{} bytes, not {}",
@@ -223,7 +223,10 @@ async fn a_file_is_written_atomically_and_never_replaced_by_accident(db: TestDat
 
     let first = program(&[name]).run().expect_status(0);
     assert_eq!(first.stdout, "");
-    assert_eq!(fs::read_to_string(&file).unwrap(), expected(&db).await);
+    assert_eq!(
+        fs::read_to_string(&file).unwrap(),
+        expected_export(&db).await
+    );
 
     let mode = std::os::unix::fs::PermissionsExt::mode(&fs::metadata(&file).unwrap().permissions());
     assert_eq!(mode & 0o777, 0o600);
@@ -238,7 +241,10 @@ async fn a_file_is_written_atomically_and_never_replaced_by_accident(db: TestDat
     assert_eq!(fs::read_to_string(&file).unwrap(), "mine");
 
     program(&[name, "--force"]).run().expect_status(0);
-    assert_eq!(fs::read_to_string(&file).unwrap(), expected(&db).await);
+    assert_eq!(
+        fs::read_to_string(&file).unwrap(),
+        expected_export(&db).await
+    );
     assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
 
     program(&[dir.path().join("no/such/folder").to_str().unwrap()])
@@ -255,7 +261,7 @@ async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
 
     let path = pipe.clone();
     let program = Whizbang::new(&db).args(["dlq", "export"]);
-    let running = std::thread::spawn(move || program.run_into(&path));
+    let running = std::thread::spawn(move || program.run_with_stdout(&path));
 
     // Open the pipe without reading, so that it fills up long before the first page is written.
     let reader = fs::File::open(&pipe).unwrap();

@@ -6,7 +6,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-async fn with_a_refusal() -> TestDatabase {
+async fn database_with_refused_event() -> TestDatabase {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(
         DeadLetter::outbox()
@@ -25,7 +25,7 @@ async fn with_a_refusal() -> TestDatabase {
 
 #[tokio::test]
 async fn promote_records_the_latest_real_build() {
-    let db = with_a_refusal().await;
+    let db = database_with_refused_event().await;
     let id = db.insert(Row::outbox().failed("boom")).await.to_string();
     Whizbang::new(&db)
         .args(["promote", &id, "--reason", "r", "--yes"])
@@ -42,7 +42,7 @@ async fn promote_records_the_latest_real_build() {
 
 #[tokio::test]
 async fn errors_are_new_only_in_a_real_build() {
-    let db = with_a_refusal().await;
+    let db = database_with_refused_event().await;
     let groups = Whizbang::new(&db)
         .args(["dlq", "groups", "-o", "json"])
         .run()

@@ -30,14 +30,14 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
         .run()
 }
 
-fn groups(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
+fn fetch_groups(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
     run(db, args).expect_status(0).json()["data"]
         .as_array()
         .unwrap()
         .clone()
 }
 
-fn timeout(order: u32) -> String {
+fn timeout_error(order: u32) -> String {
     format!(
         "System.TimeoutException: order {order} took longer than {}s\n   at \
          Shop.Orders.Publisher.Send() in /src/Publisher.cs:line {order}",
@@ -55,7 +55,7 @@ async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDataba
                 .row()
                 .attempts(12)
                 .failures(12)
-                .failed(&timeout(order))
+                .failed(&timeout_error(order))
         };
         let dead = db.insert(failing()).await;
         db.insert(failing()).await;
@@ -74,18 +74,18 @@ async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDataba
             .expect_status(0);
     }
 
-    let found = groups(&db, &["--work"]);
+    let found = fetch_groups(&db, &["--work"]);
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(
         (&found[0]["count"], &found[0]["work_rows"]),
         (&json!(3), &json!(3))
     );
-    assert_eq!(groups(&db, &[])[0]["work_rows"], Value::Null);
+    assert_eq!(fetch_groups(&db, &[])[0]["work_rows"], Value::Null);
 
     // An error seen only in work rows forms a group with zero dead letters.
     db.insert(Row::outbox().failed("System.FormatException: no such currency"))
         .await;
-    let found = groups(&db, &["--work"]);
+    let found = fetch_groups(&db, &["--work"]);
     assert_eq!(found.len(), 2);
     assert_eq!(
         (&found[1]["count"], &found[1]["work_rows"]),
@@ -95,9 +95,9 @@ async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDataba
         (&found[1]["first_seen"], &found[1]["new"]),
         (&Value::Null, &Value::Null)
     );
-    assert_eq!(groups(&db, &["--work", "--table", "broker"]).len(), 0);
+    assert_eq!(fetch_groups(&db, &["--work", "--table", "broker"]).len(), 0);
     assert_eq!(
-        groups(&db, &["--work", "--table", "inbox"])[0]["work_rows"],
+        fetch_groups(&db, &["--work", "--table", "inbox"])[0]["work_rows"],
         1
     );
 
@@ -107,7 +107,7 @@ async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDataba
 
 async fn a_group_has_its_count_its_streams_and_its_times(db: TestDatabase) {
     let stream = Uuid::now_v7();
-    let letter = |order, at: &str| DeadLetter::outbox().error(&timeout(order)).at(at);
+    let letter = |order, at: &str| DeadLetter::outbox().error(&timeout_error(order)).at(at);
     db.insert(letter(1, "2026-03-01T10:00:00Z").stream(stream))
         .await;
 
@@ -124,7 +124,7 @@ async fn a_group_has_its_count_its_streams_and_its_times(db: TestDatabase) {
     db.insert(letter(4, "2026-03-01T11:00:00Z").column("stream_id", Value::Null))
         .await;
 
-    let found = groups(&db, &[]);
+    let found = fetch_groups(&db, &[]);
     assert_eq!(found.len(), 1);
 
     let group = &found[0];
@@ -147,12 +147,13 @@ async fn a_group_has_its_count_its_streams_and_its_times(db: TestDatabase) {
 
 async fn the_signature_of_a_group_finds_its_dead_letters(db: TestDatabase) {
     for order in 0..3 {
-        db.insert(DeadLetter::inbox().error(&timeout(order))).await;
+        db.insert(DeadLetter::inbox().error(&timeout_error(order)))
+            .await;
     }
 
     db.insert(DeadLetter::inbox().error("System.FormatException: no such currency"))
         .await;
-    for group in groups(&db, &[]) {
+    for group in fetch_groups(&db, &[]) {
         let signature = group["signature"].as_str().unwrap();
         let listed = Whizbang::new(&db)
             .args(["dlq", "list", "--signature", signature, "-o", "ids"])
@@ -225,7 +226,7 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
         &["--newer-than", "150m"],
         &["--table", "outbox"],
     ] {
-        let mut found: Vec<_> = groups(&db, filter)
+        let mut found: Vec<_> = fetch_groups(&db, filter)
             .into_iter()
             .map(|group| {
                 (
@@ -258,14 +259,14 @@ async fn an_untyped_error_is_recognized_from_filtered_out_rows_too(db: TestDatab
     db.insert(letter("System.FormatException: x", "3.0", "-1h"))
         .await;
 
-    let found = groups(&db, &["--generation", "2.0"]);
+    let found = fetch_groups(&db, &["--generation", "2.0"]);
     assert_eq!(
         (&found[0]["new"], &found[0]["new_in"]),
         (&json!(false), &json!("1.0")),
         "{found:?}"
     );
 
-    let found = groups(&db, &["--generation", "3.0"]);
+    let found = fetch_groups(&db, &["--generation", "3.0"]);
     assert_eq!(
         (&found[0]["new"], &found[0]["new_in"]),
         (&json!(true), &json!("3.0")),
@@ -277,9 +278,10 @@ async fn empty_errors_are_a_group_without_a_signature(db: TestDatabase) {
     db.insert(DeadLetter::outbox().column("error_text", Value::Null))
         .await;
     db.insert(DeadLetter::inbox().error("  ")).await;
-    db.insert(DeadLetter::inbox().error(&timeout(1))).await;
+    db.insert(DeadLetter::inbox().error(&timeout_error(1)))
+        .await;
 
-    let found = groups(&db, &[]);
+    let found = fetch_groups(&db, &[]);
     assert_eq!(found.len(), 2);
     assert_eq!(
         (&found[0]["signature"], &found[0]["count"]),
@@ -287,7 +289,7 @@ async fn empty_errors_are_a_group_without_a_signature(db: TestDatabase) {
     );
 
     let signature = found[1]["signature"].as_str().unwrap().to_owned();
-    assert_eq!(groups(&db, &["--signature", &signature]).len(), 1);
+    assert_eq!(fetch_groups(&db, &["--signature", &signature]).len(), 1);
 }
 
 async fn the_largest_groups_come_first_and_the_rest_is_counted(db: TestDatabase) {
@@ -302,7 +304,7 @@ async fn the_largest_groups_come_first_and_the_rest_is_counted(db: TestDatabase)
         }
     }
 
-    let counts: Vec<_> = groups(&db, &[])
+    let counts: Vec<_> = fetch_groups(&db, &[])
         .iter()
         .map(|group| group["count"].clone())
         .collect();
@@ -335,7 +337,8 @@ async fn the_largest_groups_come_first_and_the_rest_is_counted(db: TestDatabase)
 
 async fn groups_of_several_services_stay_apart(db: TestDatabase) {
     add_billing_service(&db).await;
-    db.insert(DeadLetter::outbox().error(&timeout(1))).await;
+    db.insert(DeadLetter::outbox().error(&timeout_error(1)))
+        .await;
     if db.era() != Era::B {
         db.execute(&format!(
             "INSERT INTO {BILLING}.wh_dead_letters SELECT * FROM wh_dead_letters"
@@ -343,7 +346,7 @@ async fn groups_of_several_services_stay_apart(db: TestDatabase) {
         .await;
     }
 
-    let found = groups(&db, &["--all-schemas"]);
+    let found = fetch_groups(&db, &["--all-schemas"]);
     let services: Vec<_> = found
         .iter()
         .map(|group| group["service"].as_str().unwrap())

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{data, run};
+use super::{data_rows, run};
 use crate::on_every_era;
 use crate::support::command::Output;
 use crate::support::data::{DeadLetter, GENERATION, MESSAGE_TYPE};
@@ -48,7 +48,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
         ("stream", &stream, ""),
     ] {
         let output = histogram(&db, &["--by", by]);
-        let rows = data(&output);
+        let rows = data_rows(&output);
         assert_eq!(
             (&rows[0]["group"], &rows[0]["count"], &rows[0]["share"]),
             (&json!(first), &json!(3), &json!(0.75))
@@ -65,14 +65,14 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     }
 
     let most = histogram(&db, &["--by", "stream", "--limit", "1"]);
-    assert_eq!(data(&most).len(), 1);
-    assert_eq!(data(&most)[0]["group"], stream);
+    assert_eq!(data_rows(&most).len(), 1);
+    assert_eq!(data_rows(&most)[0]["group"], stream);
     assert_eq!(
         most.json()["summary"],
         json!({"by": "stream", "groups": 2, "total": 4})
     );
 
-    let ages: Vec<_> = data(&histogram(&db, &["--by", "age"]))
+    let ages: Vec<_> = data_rows(&histogram(&db, &["--by", "age"]))
         .iter()
         .map(|row| (row["group"].clone(), row["count"].clone()))
         .collect();
@@ -126,7 +126,7 @@ async fn a_histogram_by_signature_groups_similar_errors(db: TestDatabase) {
     db.insert(DeadLetter::inbox().column("error_text", Value::Null))
         .await;
 
-    let rows = data(&histogram(&db, &["--by", "signature"]));
+    let rows = data_rows(&histogram(&db, &["--by", "signature"]));
     assert_eq!(
         (&rows[0]["count"], &rows[1]["count"], &rows[1]["group"]),
         (&json!(2), &json!(1), &Value::Null)
@@ -145,7 +145,7 @@ async fn a_histogram_by_signature_groups_similar_errors(db: TestDatabase) {
         &["dlq", "list", "--signature", signature, "-o", "json"],
     )
     .expect_status(0);
-    assert_eq!(data(&list).len(), 2);
+    assert_eq!(data_rows(&list).len(), 2);
 
     let by_reason = histogram(&db, &["--signature", signature]);
     assert_eq!(by_reason.json()["summary"]["total"], 2);

@@ -59,12 +59,12 @@ fn import(db: &TestDatabase, lines: &str, args: &[&str]) -> Output {
 
 async fn csv_round_trips_exactly(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D]);
-    insert_some(&db).await;
+    insert_dead_letters(&db).await;
     let before = db.checksum_wh_tables().await;
     let csv = export_as(&db, "csv");
     let count: i64 = db.scalar("SELECT count(*) FROM wh_dead_letters").await;
     for more in [&[][..], &["--chunk", "1", "--max-items", "50"]] {
-        clear(&db).await;
+        delete_dead_letters(&db).await;
         let args = [&["--as-they-were", "--yes"], more].concat();
         let done = import(&db, &csv, &args).expect_status(0);
         assert_eq!(done.json()["summary"]["done"], count);
@@ -88,7 +88,7 @@ async fn csv_round_trips_exactly(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
-async fn clear(db: &TestDatabase) {
+async fn delete_dead_letters(db: &TestDatabase) {
     db.execute("DELETE FROM wh_dead_letters").await;
 }
 
@@ -102,7 +102,7 @@ fn with_column(lines: &str, column: &str, value: &Value) -> String {
     lines.lines().map(change).collect()
 }
 
-async fn insert_some(db: &TestDatabase) -> Vec<Uuid> {
+async fn insert_dead_letters(db: &TestDatabase) -> Vec<Uuid> {
     let odd = db
         .insert(
             DeadLetter::outbox()
@@ -135,10 +135,10 @@ async fn insert_some(db: &TestDatabase) -> Vec<Uuid> {
 }
 
 async fn an_export_round_trips_exactly(db: TestDatabase) {
-    insert_some(&db).await;
+    insert_dead_letters(&db).await;
     let before = db.checksum_wh_tables().await;
     let lines = export(&db);
-    clear(&db).await;
+    delete_dead_letters(&db).await;
 
     let output = import(&db, &lines, &["--yes", "--as-they-were"]).expect_status(0);
     assert_eq!(output.json()["summary"]["done"], 3);
@@ -147,13 +147,13 @@ async fn an_export_round_trips_exactly(db: TestDatabase) {
 }
 
 async fn unsettled_dead_letters_are_imported_as_held(db: TestDatabase) {
-    let ids = insert_some(&db).await;
+    let ids = insert_dead_letters(&db).await;
     for table in WorkTable::ALL {
         db.insert(table.row()).await;
     }
 
     let lines = export(&db);
-    clear(&db).await;
+    delete_dead_letters(&db).await;
 
     import(&db, &lines, &["--yes"]).expect_status(0);
 
@@ -191,9 +191,9 @@ async fn unsettled_dead_letters_are_imported_as_held(db: TestDatabase) {
 }
 
 async fn a_second_import_changes_nothing(db: TestDatabase) {
-    insert_some(&db).await;
+    insert_dead_letters(&db).await;
     let lines = export(&db);
-    clear(&db).await;
+    delete_dead_letters(&db).await;
 
     let first = import(&db, &lines, &["--yes"]).expect_status(0).json();
     let operation = first["summary"]["operation_id"]
@@ -256,7 +256,7 @@ async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;
     let line = export(&db);
-    clear(&db).await;
+    delete_dead_letters(&db).await;
 
     let extra = with_column(&line, "colour", &json!("red"));
     let mut short: Value = serde_json::from_str(&line).unwrap();
@@ -292,7 +292,7 @@ async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
 async fn a_value_that_does_not_fit_its_column_stops_the_whole_import(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let line = export(&db);
-    clear(&db).await;
+    delete_dead_letters(&db).await;
 
     for (column, value) in [
         ("attempts_when_dlq", json!("many")),
@@ -325,9 +325,9 @@ async fn a_value_that_does_not_fit_its_column_stops_the_whole_import(db: TestDat
 }
 
 async fn a_dry_run_imports_nothing(db: TestDatabase) {
-    insert_some(&db).await;
+    insert_dead_letters(&db).await;
     let lines = export(&db);
-    clear(&db).await;
+    delete_dead_letters(&db).await;
 
     let before = db.checksum_wh_tables().await;
     let output = import(&db, &lines, &["--dry-run"]).expect_status(0).json();
@@ -343,13 +343,13 @@ async fn a_dry_run_imports_nothing(db: TestDatabase) {
 }
 
 async fn a_large_import_is_one_operation_of_several_chunks(db: TestDatabase) {
-    insert_some(&db).await;
+    insert_dead_letters(&db).await;
     for _ in 0..4 {
         db.insert(DeadLetter::outbox()).await;
     }
 
     let lines = export(&db);
-    clear(&db).await;
+    delete_dead_letters(&db).await;
 
     // Import only the first lines, as if an earlier import had been interrupted.
     let first_lines: String = lines
@@ -399,7 +399,7 @@ async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
     }
 
     let lines = export(&db);
-    clear(&db).await;
+    delete_dead_letters(&db).await;
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("letters.ndjson");
     std::fs::write(&file, &lines).unwrap();
@@ -409,7 +409,8 @@ async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
         .args(["dlq", "import", file.to_str().unwrap()])
         .args(args)
         .spawn();
-    db.until("SELECT count(*) >= 3 FROM wh_dead_letters").await;
+    db.wait_until("SELECT count(*) >= 3 FROM wh_dead_letters")
+        .await;
     running.signal(Signal::SIGKILL);
     assert_eq!(running.wait().status, -9);
 
@@ -444,7 +445,7 @@ async fn a_column_added_since_the_export_stays_empty(db: TestDatabase) {
     line.as_object_mut()
         .unwrap()
         .remove("error_fingerprint_version");
-    clear(&db).await;
+    delete_dead_letters(&db).await;
 
     import(&db, &format!("{line}\n"), &["--yes"]).expect_status(0);
 
@@ -478,7 +479,7 @@ fn utf16(text: &str) -> Vec<u8> {
 #[tokio::test]
 async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
     let db = TestDatabase::new(Era::EPlus).await;
-    insert_some(&db).await;
+    insert_dead_letters(&db).await;
     let before = db.checksum_wh_tables().await;
     let lines = export(&db);
     let csv = export_as(&db, "csv");
@@ -535,7 +536,7 @@ async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
     ];
 
     for (form, text) in forms {
-        clear(&db).await;
+        delete_dead_letters(&db).await;
         let args = [
             "dlq",
             "import",
@@ -562,7 +563,7 @@ async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
     db.insert(DeadLetter::outbox()).await;
 
     let line = export(&db);
-    clear(&db).await;
+    delete_dead_letters(&db).await;
     for text in [
         with_column(&line, "dead_lettered_at", &json!("03.04.2026 10:00")).into_bytes(),
         [line.as_bytes(), b"{\"a\": \"M\xfcller\"}\n"].concat(),
@@ -594,7 +595,7 @@ async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDataba
         .await;
     let lines = export(&db);
     let file = tempfile::NamedTempFile::new().unwrap();
-    clear(&db).await;
+    delete_dead_letters(&db).await;
     std::fs::write(&file, &lines).unwrap();
 
     let program = Whizbang::new(&db).args([

@@ -37,7 +37,7 @@ fn dlq_list(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(["dlq", "list"]).args(args).run()
 }
 
-fn ids(db: &TestDatabase, args: &[&str]) -> Vec<Uuid> {
+fn list_ids(db: &TestDatabase, args: &[&str]) -> Vec<Uuid> {
     let output = dlq_list(db, &[args, &["-o", "ids"]].concat()).expect_status(0);
     output
         .stdout
@@ -57,7 +57,7 @@ async fn dead_letters_are_newest_first_and_unfiltered(db: TestDatabase) {
 
     let middle = db.insert(DeadLetter::inbox()).await;
     let new = db.insert(DeadLetter::perspective().status(4)).await;
-    assert_eq!(ids(&db, &[]), [new, middle, old]);
+    assert_eq!(list_ids(&db, &[]), [new, middle, old]);
 }
 
 /// The plain first page uses a different statement.
@@ -101,7 +101,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let wanted = db.insert(distinctive_letter(stream)).await;
     let other = db.insert(DeadLetter::inbox().at("-10m")).await;
-    assert_eq!(ids(&db, &[]), [other, wanted]);
+    assert_eq!(list_ids(&db, &[]), [other, wanted]);
 
     let signature =
         dlq_list(&db, &["--status", "held", "-o", "json"]).json()["data"][0]["signature"].clone();
@@ -131,7 +131,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
             "body.customer.name=Ann",
         ],
     ] {
-        assert_eq!(ids(&db, filter), [wanted], "{filter:?}");
+        assert_eq!(list_ids(&db, filter), [wanted], "{filter:?}");
     }
 
     for filter in [
@@ -142,7 +142,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
         &["--generation", GENERATION],
         &["--where", "payload.orderId=4711"],
     ] {
-        assert_eq!(ids(&db, filter), [other], "{filter:?}");
+        assert_eq!(list_ids(&db, filter), [other], "{filter:?}");
     }
 }
 
@@ -164,9 +164,9 @@ async fn filters_explain_local_times_empty_results_and_unknown_values(db: TestDa
     );
 
     // A percent sign is a literal, not a wildcard, and all conditions must match.
-    assert!(ids(&db, &["--error-contains", "100%pool"]).is_empty());
+    assert!(list_ids(&db, &["--error-contains", "100%pool"]).is_empty());
     assert!(
-        ids(
+        list_ids(
             &db,
             &["--where", "tenant=acme", "--where", "customer.name=Bob"]
         )
@@ -174,7 +174,7 @@ async fn filters_explain_local_times_empty_results_and_unknown_values(db: TestDa
     );
 
     // A wrong path prefix looks like an empty result, so it gets a hint.
-    assert!(ids(&db, &["--where", "body.tenant=acme"]).is_empty());
+    assert!(list_ids(&db, &["--where", "body.tenant=acme"]).is_empty());
 
     let empty = dlq_list(&db, &["--where", "name=Ann"]).expect_status(0);
     screens.add(&empty);
@@ -208,7 +208,10 @@ async fn a_page_ends_with_a_cursor_that_leads_to_the_next(db: TestDatabase) {
 
     // A dead letter that arrives between two pages does not shift them.
     db.insert(DeadLetter::outbox()).await;
-    assert_eq!(ids(&db, &["--limit", "3", "--after", &cursor]), all[2..]);
+    assert_eq!(
+        list_ids(&db, &["--limit", "3", "--after", &cursor]),
+        all[2..]
+    );
 
     let last = dlq_list(&db, &["--limit", "3", "--after", &cursor, "-o", "json"]).json();
     assert_eq!(last["page"]["next"], Value::Null);
@@ -238,7 +241,7 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
     }
 
     let oldest = ["--all-schemas", "--sort", "oldest"];
-    assert_eq!(ids(&db, &oldest), all);
+    assert_eq!(list_ids(&db, &oldest), all);
 
     let mut paged = Vec::new();
     let mut after = None::<String>;
@@ -294,7 +297,7 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
             let run = |args: &[&str]| {
                 let ages = [flag, "1h"];
                 Whizbang::new(&db)
-                    .now(clock)
+                    .with_clock(clock)
                     .args(args)
                     .args(ages)
                     .run()
@@ -429,7 +432,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
     let id = Uuid::now_v7();
     let letters = insert_odd_rows(&db, id).await;
 
-    assert_eq!(ids(&db, &[]), letters);
+    assert_eq!(list_ids(&db, &[]), letters);
 
     for format in [
         &["-o", "json"][..],

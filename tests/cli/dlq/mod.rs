@@ -27,6 +27,6 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).run()
 }
 
-fn data(output: &Output) -> Vec<Value> {
+fn data_rows(output: &Output) -> Vec<Value> {
     output.json()["data"].as_array().unwrap().clone()
 }

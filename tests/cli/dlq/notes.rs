@@ -39,7 +39,9 @@ async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatab
     run(&["dlq", "note", &message, "they answered"]);
 
     let source: Uuid = message.parse().unwrap();
-    let newer = db.insert(DeadLetter::alone().source(source).at("5m")).await;
+    let newer = db
+        .insert(DeadLetter::outbox_without_stream().source(source).at("5m"))
+        .await;
     run(&[
         "replay",
         &newer.to_string(),

@@ -37,7 +37,7 @@ fn purge(db: &TestDatabase, args: &[&str]) -> Output {
     )
 }
 
-fn operation(output: &Output) -> String {
+fn operation_id(output: &Output) -> String {
     output.json()["summary"]["operation_id"]
         .as_str()
         .unwrap()
@@ -49,7 +49,7 @@ fn totals(output: &Output) -> [u64; 3] {
     ["done", "skipped", "failed"].map(|name| summary[name].as_u64().unwrap())
 }
 
-fn finished(letter: Row, status: i32, at: &str) -> Row {
+fn finished_dead_letter(letter: Row, status: i32, at: &str) -> Row {
     let letter = letter.at("-60d").status(status);
     if status == 3 {
         letter.column("recovered_at", time(at))
@@ -58,7 +58,7 @@ fn finished(letter: Row, status: i32, at: &str) -> Row {
     }
 }
 
-async fn letters(db: &TestDatabase) -> Value {
+async fn fetch_dead_letters(db: &TestDatabase) -> Value {
     db.scalar(
         "SELECT coalesce(jsonb_agg(to_jsonb(d) ORDER BY d.dead_letter_id), '[]') \
          FROM wh_dead_letters AS d",
@@ -66,16 +66,23 @@ async fn letters(db: &TestDatabase) -> Value {
     .await
 }
 
-async fn count(db: &TestDatabase) -> i64 {
+async fn count_dead_letters(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM wh_dead_letters").await
 }
 
 async fn a_purge_takes_only_old_finished_dead_letters(db: TestDatabase) {
     let mut gone = Vec::new();
     for table in WorkTable::ALL {
-        gone.push(db.insert(finished(table.dead_letter(), 4, "")).await);
-        gone.push(db.insert(finished(table.dead_letter(), 3, "-40d")).await);
-        db.insert(finished(table.dead_letter(), 3, "-1d")).await;
+        gone.push(
+            db.insert(finished_dead_letter(table.dead_letter(), 4, ""))
+                .await,
+        );
+        gone.push(
+            db.insert(finished_dead_letter(table.dead_letter(), 3, "-40d"))
+                .await,
+        );
+        db.insert(finished_dead_letter(table.dead_letter(), 3, "-1d"))
+            .await;
 
         for status in [0, 1, 2] {
             db.insert(table.dead_letter().at("-60d").status(status))
@@ -85,7 +92,7 @@ async fn a_purge_takes_only_old_finished_dead_letters(db: TestDatabase) {
         db.insert(table.dead_letter().at("-1d").status(4)).await;
     }
 
-    let before = letters(&db).await;
+    let before = fetch_dead_letters(&db).await;
     assert_eq!(
         purge(&db, &[]).expect_status(0).json()["summary"]["matched"],
         gone.len()
@@ -102,7 +109,7 @@ async fn a_purge_takes_only_old_finished_dead_letters(db: TestDatabase) {
         })
         .cloned()
         .collect();
-    assert_eq!(letters(&db).await, json!(left));
+    assert_eq!(fetch_dead_letters(&db).await, json!(left));
 
     let kept: i64 = db
         .scalar("SELECT (parameters ->> 'keep_seconds')::bigint FROM whizbang_operator.operations")
@@ -116,7 +123,8 @@ async fn a_purge_takes_only_old_finished_dead_letters(db: TestDatabase) {
 }
 
 async fn a_purge_needs_a_bound_on_age(db: TestDatabase) {
-    db.insert(finished(DeadLetter::outbox(), 4, "")).await;
+    db.insert(finished_dead_letter(DeadLetter::outbox(), 4, ""))
+        .await;
     for args in [
         &["purge", "--yes"][..],
         &["purge", "--status", "given-up", "--yes"],
@@ -130,18 +138,19 @@ async fn a_purge_needs_a_bound_on_age(db: TestDatabase) {
     }
 
     dlq(&db, &["purge", "--older-than", "30d", "--dry-run"]).expect_status(0);
-    assert_eq!(count(&db).await, 1);
+    assert_eq!(count_dead_letters(&db).await, 1);
 }
 
 async fn what_was_purged_comes_back_as_it_was(db: TestDatabase) {
     for table in WorkTable::ALL {
-        let odd = finished(table.dead_letter(), 4, "")
+        let odd = finished_dead_letter(table.dead_letter(), 4, "")
             .error("a 'quoted' \\ text\nwith ünïcode")
             .column("next_recovery_at", "infinity")
             .column("retried_on_generations", json!(["a,b", "{c}", ""]))
             .column("dead_lettered_at", "2021-03-04T05:06:07.123456Z");
         db.insert(odd).await;
-        db.insert(finished(table.dead_letter(), 3, "-40d")).await;
+        db.insert(finished_dead_letter(table.dead_letter(), 3, "-40d"))
+            .await;
     }
 
     let exact =
@@ -153,24 +162,27 @@ async fn what_was_purged_comes_back_as_it_was(db: TestDatabase) {
 
     let before = db.checksum_wh_tables().await;
     let purged = purge(&db, &["--chunk", "4", "--keep", "90d"]).expect_status(0);
-    assert_eq!((totals(&purged), count(&db).await), ([6, 0, 0], 0));
+    assert_eq!(
+        (totals(&purged), count_dead_letters(&db).await),
+        ([6, 0, 0], 0)
+    );
 
-    let restore_command = format!("whizbang dlq restore {}", operation(&purged));
+    let restore_command = format!("whizbang dlq restore {}", operation_id(&purged));
     assert!(
         purged.stderr.contains(&restore_command),
         "{}",
         purged.stderr
     );
 
-    let restore = ["restore", &operation(&purged), "--chunk", "4"];
+    let restore = ["restore", &operation_id(&purged), "--chunk", "4"];
     dlq(&db, &[&restore[..], &["--dry-run"]].concat()).expect_status(0);
-    assert_eq!(count(&db).await, 0);
+    assert_eq!(count_dead_letters(&db).await, 0);
 
     let plan = dlq(&db, &[&restore[..], &["--plan-only"]].concat()).expect_status(0);
     let apply = [
         "operation",
         "apply",
-        &operation(&plan),
+        &operation_id(&plan),
         "--yes",
         "--reason",
         "r",
@@ -193,41 +205,48 @@ async fn single_dead_letters_are_restored_by_id(db: TestDatabase) {
     let mut ids = Vec::new();
     for _ in 0..3 {
         ids.push(
-            db.insert(finished(DeadLetter::outbox(), 4, ""))
+            db.insert(finished_dead_letter(DeadLetter::outbox(), 4, ""))
                 .await
                 .to_string(),
         );
     }
 
-    let purged = operation(&purge(&db, &[]).expect_status(0));
+    let purged = operation_id(&purge(&db, &[]).expect_status(0));
     let unknown = Uuid::now_v7().to_string();
     let restored = dlq(
         &db,
         &["restore", &purged, &ids[1], &ids[1], &unknown, "--yes"],
     )
     .expect_status(3);
-    assert_eq!((totals(&restored), count(&db).await), ([1, 0, 1], 1));
+    assert_eq!(
+        (totals(&restored), count_dead_letters(&db).await),
+        ([1, 0, 1], 1)
+    );
 
     // Only a purge can be restored.
-    let restored = operation(&restored);
+    let restored = operation_id(&restored);
     dlq(&db, &["restore", &restored, &ids[1], "--yes"]).expect_status(6);
 }
 
 async fn restore_does_not_overwrite_existing_rows(db: TestDatabase) {
-    let id = db.insert(finished(DeadLetter::outbox(), 4, "")).await;
-    let purged = operation(&purge(&db, &[]).expect_status(0));
+    let id = db
+        .insert(finished_dead_letter(DeadLetter::outbox(), 4, ""))
+        .await;
+    let purged = operation_id(&purge(&db, &[]).expect_status(0));
     db.insert(DeadLetter::inbox().id(id)).await;
 
-    let before = letters(&db).await;
+    let before = fetch_dead_letters(&db).await;
     assert_eq!(
         totals(&dlq(&db, &["restore", &purged, "--yes"]).expect_status(6)),
         [0, 1, 0]
     );
-    assert_eq!(before, letters(&db).await);
+    assert_eq!(before, fetch_dead_letters(&db).await);
 }
 
 async fn a_dead_letter_that_is_no_longer_finished_is_not_purged(db: TestDatabase) {
-    let id = db.insert(finished(DeadLetter::outbox(), 4, "")).await;
+    let id = db
+        .insert(finished_dead_letter(DeadLetter::outbox(), 4, ""))
+        .await;
     let plan = dlq(&db, &["purge", "--older-than", "30d", "--plan-only"]).expect_status(0);
     db.execute(&format!(
         "UPDATE wh_dead_letters SET recovery_status = 0 WHERE dead_letter_id = '{id}'"
@@ -237,7 +256,7 @@ async fn a_dead_letter_that_is_no_longer_finished_is_not_purged(db: TestDatabase
     let apply = [
         "operation",
         "apply",
-        &operation(&plan),
+        &operation_id(&plan),
         "--yes",
         "--reason",
         "r",
@@ -250,7 +269,7 @@ async fn a_dead_letter_that_is_no_longer_finished_is_not_purged(db: TestDatabase
         "{}",
         output.stdout
     );
-    assert_eq!(count(&db).await, 1);
+    assert_eq!(count_dead_letters(&db).await, 1);
 }
 
 async fn evidence_that_a_message_ran_is_kept_while_needed(db: TestDatabase) {
@@ -258,8 +277,12 @@ async fn evidence_that_a_message_ran_is_kept_while_needed(db: TestDatabase) {
     let open = db
         .insert(DeadLetter::outbox().source(message).at("-90d").status(2))
         .await;
-    db.insert(finished(DeadLetter::outbox().source(message), 3, "-40d"))
-        .await;
+    db.insert(finished_dead_letter(
+        DeadLetter::outbox().source(message),
+        3,
+        "-40d",
+    ))
+    .await;
 
     let output = purge(&db, &[]).expect_status(6);
     assert!(output.stdout.contains("still-needed"), "{}", output.stdout);
@@ -277,7 +300,8 @@ async fn evidence_that_a_message_ran_is_kept_while_needed(db: TestDatabase) {
 
 async fn purging_a_possibly_foreign_dead_letter_needs_a_flag(db: TestDatabase) {
     add_billing_service(&db).await;
-    db.insert(finished(DeadLetter::outbox(), 4, "")).await;
+    db.insert(finished_dead_letter(DeadLetter::outbox(), 4, ""))
+        .await;
     let our_schema = ["--schema", "orders_svc"];
 
     assert!(
@@ -288,16 +312,17 @@ async fn purging_a_possibly_foreign_dead_letter_needs_a_flag(db: TestDatabase) {
     );
 
     purge(&db, &[&our_schema[..], &["--assume-own"]].concat()).expect_status(0);
-    assert_eq!(count(&db).await, 0);
+    assert_eq!(count_dead_letters(&db).await, 0);
 }
 
 async fn a_dead_letter_that_could_not_be_restored_is_not_purged(db: TestDatabase) {
-    db.insert(finished(DeadLetter::outbox(), 4, "")).await;
+    db.insert(finished_dead_letter(DeadLetter::outbox(), 4, ""))
+        .await;
     db.execute("UPDATE wh_dead_letters SET envelope = 'null'")
         .await;
 
     let output = purge(&db, &[]).expect_status(6);
 
     assert!(output.stdout.contains("odd-body"), "{}", output.stdout);
-    assert_eq!(count(&db).await, 1);
+    assert_eq!(count_dead_letters(&db).await, 1);
 }

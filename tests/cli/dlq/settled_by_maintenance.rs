@@ -18,7 +18,7 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).args(["-o", "json"]).run()
 }
 
-fn json(db: &TestDatabase, args: &[&str]) -> Value {
+fn run_json(db: &TestDatabase, args: &[&str]) -> Value {
     run(db, args).json()
 }
 
@@ -32,7 +32,7 @@ async fn a_settled_dead_letter_is_not_shown_as_replayed() {
         .to_string();
     db.execute(SETTLE).await;
 
-    let shown = json(&db, &["dlq", "show", &id])["data"][0].clone();
+    let shown = run_json(&db, &["dlq", "show", &id])["data"][0].clone();
     assert_eq!(
         (&shown["status"], &shown["never_ran"]),
         (&"recovered".into(), &true.into())
@@ -43,7 +43,7 @@ async fn a_settled_dead_letter_is_not_shown_as_replayed() {
     }
 
     assert_eq!(
-        json(&db, &["report", "--since", "1h"])["data"][0]["not_recovered"],
+        run_json(&db, &["report", "--since", "1h"])["data"][0]["not_recovered"],
         1
     );
 }
@@ -73,7 +73,7 @@ async fn a_message_that_maintenance_settled_does_not_count_as_handled() {
         .await;
     db.execute(SETTLE).await;
 
-    let outcome = json(&db, &["operation", "watch", &operation]);
+    let outcome = run_json(&db, &["operation", "watch", &operation]);
     assert_eq!(
         (
             &outcome["summary"]["refused"],

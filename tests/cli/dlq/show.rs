@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{data, run};
+use super::{data_rows, run};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -52,7 +52,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
         let show = run(&db, &["dlq", "show", &id.to_string(), "-o", "json"]).expect_status(0);
         assert_eq!(show.json()["kind"], "dead-letter");
 
-        let rows = data(&show);
+        let rows = data_rows(&show);
         let ids: Vec<_> = rows
             .iter()
             .map(|row| row["dead_letter_id"].clone())
@@ -107,7 +107,7 @@ async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
     ] {
         let id = db.insert(row).await.to_string();
         let show = run(&db, &["dlq", "show", &id, "-o", "json"]).expect_status(0);
-        let outlook = data(&show)[0]["outlook"].as_str().unwrap().to_owned();
+        let outlook = data_rows(&show)[0]["outlook"].as_str().unwrap().to_owned();
         screens.add_part(&show, &format!("outlook: {case}"), &outlook);
         outlooks.push(outlook);
     }
@@ -200,7 +200,7 @@ async fn copies_in_other_schemas_are_named(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::C]);
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let show = || {
-        data(
+        data_rows(
             &run(
                 &db,
                 &["dlq", "show", &id, "-o", "json", "--schema", "orders_svc"],

@@ -36,7 +36,7 @@ fn sweep(db: &TestDatabase, args: &[&str]) -> Output {
 
 /// All dead letters by id, without the values that only we write, and with times reduced to set or
 /// unset.
-async fn letters(db: &TestDatabase) -> Value {
+async fn fetch_dead_letters(db: &TestDatabase) -> Value {
     db.scalar(
         "SELECT coalesce(jsonb_object_agg(d.dead_letter_id,
            to_jsonb(d) - '{operator_notes,operator_actor}'::text[]
@@ -86,8 +86,8 @@ async fn a_sweep_has_the_same_result_as_that_of_the_service(db: TestDatabase) {
         }
     }
 
-    let before = letters(&db).await;
-    assert_eq!(before, letters(&other).await);
+    let before = fetch_dead_letters(&db).await;
+    assert_eq!(before, fetch_dead_letters(&other).await);
 
     let released: i32 = other
         .scalar(&format!(
@@ -99,7 +99,7 @@ async fn a_sweep_has_the_same_result_as_that_of_the_service(db: TestDatabase) {
         (&dry_run["matched"], &dry_run["ready"]),
         (&json!(released), &json!(released))
     );
-    assert_eq!(before, letters(&db).await);
+    assert_eq!(before, fetch_dead_letters(&db).await);
 
     let output = sweep(&db, &["--yes", "--chunk", "4"]).expect_status(0);
     assert_eq!(output.json()["summary"]["done"], released);
@@ -108,7 +108,10 @@ async fn a_sweep_has_the_same_result_as_that_of_the_service(db: TestDatabase) {
         "{}",
         output.stderr
     );
-    assert_eq!(letters(&db).await, letters(&other).await);
+    assert_eq!(
+        fetch_dead_letters(&db).await,
+        fetch_dead_letters(&other).await
+    );
     assert_eq!(
         sweep(&db, &["--yes"]).expect_status(0).json()["summary"]["matched"],
         0
@@ -174,7 +177,7 @@ async fn what_the_service_would_run_twice_is_not_swept(db: TestDatabase) {
     let given_up = db
         .insert(DeadLetter::outbox().column("operator_disposition", 3))
         .await;
-    let before = letters(&db).await;
+    let before = fetch_dead_letters(&db).await;
 
     let output = sweep(&db, &["--yes", "--assume-own", "--break-at-most-once"]).expect_status(6);
     assert_eq!(output.json()["summary"]["skipped"], 2);
@@ -183,7 +186,7 @@ async fn what_the_service_would_run_twice_is_not_swept(db: TestDatabase) {
         .scalar("SELECT string_agg(code, ' ' ORDER BY code) FROM whizbang_operator.items")
         .await;
     assert_eq!(codes, "already-back given-up");
-    assert_eq!(before, letters(&db).await, "{back} {given_up}");
+    assert_eq!(before, fetch_dead_letters(&db).await, "{back} {given_up}");
 }
 
 async fn a_planned_sweep_is_applied_later(db: TestDatabase) {

@@ -17,7 +17,7 @@ on_every_era!(
 
 /// Inserts old dead letters whose ids sort after every UUIDv7 and grow with age. Returns the ids,
 /// newest first.
-async fn old_letters(db: &TestDatabase, count: u128) -> Vec<Uuid> {
+async fn insert_old_dead_letters(db: &TestDatabase, count: u128) -> Vec<Uuid> {
     let mut ids = Vec::new();
     for age in 1..=count {
         let id = Uuid::from_u128(0xf000_0000_0000_4000_8000_0000_0000_0000 + age);
@@ -30,7 +30,7 @@ async fn old_letters(db: &TestDatabase, count: u128) -> Vec<Uuid> {
 }
 
 /// Follows the cursors to the end of the list, and returns the ids.
-fn pages(db: &TestDatabase, flags: &[&str], mut cursor: Option<String>) -> Value {
+fn fetch_all_pages(db: &TestDatabase, flags: &[&str], mut cursor: Option<String>) -> Value {
     let mut ids = Vec::new();
     loop {
         let mut list = Whizbang::new(db)
@@ -88,7 +88,7 @@ async fn a_new_match_beyond_the_first_page_is_reported() {
 }
 
 async fn a_new_dead_letter_comes_before_old_ones_with_random_ids(db: TestDatabase) {
-    let mut ids = old_letters(&db, 4).await;
+    let mut ids = insert_old_dead_letters(&db, 4).await;
     let watch = Whizbang::new(&db).args(["dlq", "list", "--limit", "2", "--fail-if-new", "seen"]);
     watch.run().expect_status(12);
     watch.run().expect_status(0);
@@ -96,22 +96,25 @@ async fn a_new_dead_letter_comes_before_old_ones_with_random_ids(db: TestDatabas
     ids.insert(0, db.insert(DeadLetter::outbox()).await);
 
     watch.run().expect_status(12);
-    assert_eq!(pages(&db, &[], None), json!(ids));
+    assert_eq!(fetch_all_pages(&db, &[], None), json!(ids));
 
     ids.reverse();
-    assert_eq!(pages(&db, &["--sort", "oldest"], None), json!(ids));
+    assert_eq!(
+        fetch_all_pages(&db, &["--sort", "oldest"], None),
+        json!(ids)
+    );
 }
 
 #[tokio::test]
 async fn a_released_cursor_continues_the_list_that_it_came_from() {
     let db = TestDatabase::new(Era::C).await;
-    let old = old_letters(&db, 5).await;
+    let old = insert_old_dead_letters(&db, 5).await;
     let new = db.insert(DeadLetter::outbox()).await;
 
-    let newest_first = pages(&db, &[], Some(format!("{}~orders_svc", old[3])));
+    let newest_first = fetch_all_pages(&db, &[], Some(format!("{}~orders_svc", old[3])));
     assert_eq!(newest_first, json!([old[2], old[1], old[0], new]));
 
-    let oldest_first = pages(
+    let oldest_first = fetch_all_pages(
         &db,
         &["--sort", "oldest"],
         Some(format!("oldest~{}~orders_svc", old[0])),
@@ -144,7 +147,7 @@ async fn the_newest_dead_letter_of_a_message_is_shown_first(db: TestDatabase) {
 #[tokio::test]
 async fn a_truncated_list_of_ids_warns_even_when_quiet() {
     let db = TestDatabase::new(Era::C).await;
-    old_letters(&db, 3).await;
+    insert_old_dead_letters(&db, 3).await;
     let list = |limit| {
         Whizbang::new(&db)
             .args(["dlq", "list", "-q", "-o", "ids", "--limit", limit])

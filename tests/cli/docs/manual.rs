@@ -28,7 +28,7 @@ fn is_blessing() -> bool {
     std::env::var_os("WHIZBANG_BLESS").is_some()
 }
 
-fn pages() -> Vec<(PathBuf, String)> {
+fn read_pages() -> Vec<(PathBuf, String)> {
     let folders =
         ["docs", "docs/development"].map(|folder| std::fs::read_dir(root().join(folder)).unwrap());
     let docs = folders
@@ -59,7 +59,7 @@ fn anchor(heading: &str) -> String {
 #[test]
 fn every_link_leads_somewhere() {
     let mut links = 0;
-    for (page, text) in pages() {
+    for (page, text) in read_pages() {
         for link in text
             .split("](")
             .skip(1)
@@ -170,7 +170,7 @@ impl Ids {
     /// Replaces the ids of a page by those of this demo.
     fn translate(&self, text: &str) -> String {
         let mut translated = text.to_owned();
-        for id in ids(text) {
+        for id in distinct_ids(text) {
             let counterpart = self
                 .created
                 .get(id)
@@ -182,9 +182,9 @@ impl Ids {
         translated
     }
 
-    fn learn(&mut self, shown: &str, printed: &str) {
+    fn record_created_ids(&mut self, shown: &str, printed: &str) {
         let created = |text| {
-            ids(text)
+            distinct_ids(text)
                 .into_iter()
                 .filter(|id| !self.incident_ids.contains_key(&suffix(id)))
                 .map(str::to_owned)
@@ -199,7 +199,7 @@ fn suffix(id: &str) -> String {
 }
 
 /// Returns the distinct ids in `text`, in order.
-fn ids(text: &str) -> Vec<&str> {
+fn distinct_ids(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
     for word in text.split(|c: char| !c.is_ascii_hexdigit() && c != '-') {
         if word.len() == 36 && Uuid::parse_str(word).is_ok() && !found.contains(&word) {
@@ -210,7 +210,7 @@ fn ids(text: &str) -> Vec<&str> {
 }
 
 /// Splits a command line into arguments, honouring single quotes.
-fn words(command: &str) -> Vec<String> {
+fn split_command(command: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     for (number, part) in command.split('\'').enumerate() {
         if number % 2 == 1 {
@@ -226,13 +226,13 @@ fn words(command: &str) -> Vec<String> {
 
 /// Runs a command on a terminal and returns its output. While a canary waits, a simulated service
 /// handles the replayed messages.
-async fn printed(demo: &Demo, command: &str) -> String {
+async fn run_example(demo: &Demo, command: &str) -> String {
     let program = Whizbang::without_database()
         .env("WHIZBANG_DEMO_DIR", demo.0.path())
         .env("WHIZBANG_PROFILE", "demo")
         .env("WHIZBANG_ACTOR", "maria@oncall-2")
         .env("NO_COLOR", "1");
-    let words = words(command);
+    let words = split_command(command);
     assert_eq!(words[0], "whizbang", "{command}");
 
     let terminal = program.args(&words[1..]).spawn_on_terminal();
@@ -344,8 +344,8 @@ async fn examples_are_what_the_program_prints(name: &str) {
             }
 
             let command = ids.translate(&command[2..]);
-            let printed = printed(&demo, &command).await;
-            ids.learn(&shown, &printed);
+            let printed = run_example(&demo, &command).await;
+            ids.record_created_ids(&shown, &printed);
 
             if normalize(&shown) != normalize(&printed) {
                 different.push(format!(
@@ -388,7 +388,7 @@ examples! {
 
 #[test]
 fn every_page_with_examples_is_tested() {
-    for (path, text) in pages() {
+    for (path, text) in read_pages() {
         let tested = WITH_EXAMPLES.iter().any(|name| path.ends_with(name));
         assert_eq!(
             text.contains("\n```console\n"),
@@ -400,7 +400,7 @@ fn every_page_with_examples_is_tested() {
 }
 
 /// The words in the picture, without those that depend on the clock: numbers, ids and "just now".
-fn text_of(svg: &str) -> Vec<String> {
+fn svg_words(svg: &str) -> Vec<String> {
     let parts = svg
         .split('<')
         .skip(1)
@@ -426,7 +426,7 @@ fn the_picture_shows_what_the_program_prints() {
         .env("WHIZBANG_PROFILE", "demo");
     let mut terminal = program
         .args(["watch", "--every", "1h"])
-        .spawn_on_terminal_of(30, 100);
+        .spawn_on_terminal_with_size(30, 100);
     terminal.wait_for("all lists", |screen| {
         screen.contains("PayOutSellers") && !screen.contains("loading")
     });
@@ -435,15 +435,15 @@ fn the_picture_shows_what_the_program_prints() {
         screen.contains(">   PayOutSellers") && screen.contains("retry --break-at-most-once")
     });
 
-    let svg = anstyle_svg::Term::new().render_svg(&terminal.picture());
+    let svg = anstyle_svg::Term::new().render_svg(&terminal.render_styled());
     let picture = root().join("docs/triage.svg");
     if is_blessing() {
         std::fs::write(picture, svg).unwrap();
     } else {
         let stored = std::fs::read_to_string(picture).unwrap();
         assert_eq!(
-            text_of(&stored),
-            text_of(&svg),
+            svg_words(&stored),
+            svg_words(&svg),
             "run `WHIZBANG_BLESS=1 cargo test --test cli manual`"
         );
     }

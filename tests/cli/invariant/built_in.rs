@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::line;
+use super::invariant_row;
 use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
@@ -34,9 +34,9 @@ fn check(db: &TestDatabase, args: &[&str]) -> Output {
 
 /// The keys that violate a built-in invariant. The exit code must be 1 if there are any, otherwise
 /// 0.
-fn keys(db: &TestDatabase, name: &str) -> Vec<String> {
+fn violating_keys(db: &TestDatabase, name: &str) -> Vec<String> {
     let output = check(db, &[name]);
-    let line = line(&output.json(), name);
+    let line = invariant_row(&output.json(), name);
     let keys: Vec<String> = serde_json::from_value(line["keys"].clone()).unwrap();
     let verdict = if keys.is_empty() { "holds" } else { "violated" };
     assert_eq!(line["verdict"].as_str(), Some(verdict), "{line}");
@@ -115,7 +115,11 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
     // Recovered just now, so it may still be in flight.
     db.insert(recovered(second, "-1m")).await;
     let name = "recovered-but-nowhere";
-    assert_eq!(keys(&db, name), [message.to_string()], "there is no cursor");
+    assert_eq!(
+        violating_keys(&db, name),
+        [message.to_string()],
+        "there is no cursor"
+    );
 
     let cursor = |event: Uuid, at: &str, status: i32| {
         format!(
@@ -127,14 +131,14 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
     };
     db.execute(&cursor(first, "-1m", 2)).await;
     assert_eq!(
-        keys(&db, name),
+        violating_keys(&db, name),
         [message.to_string()],
         "the cursor is behind it"
     );
 
     db.execute(&cursor(second, "-2h", 2)).await;
     assert_eq!(
-        keys(&db, name),
+        violating_keys(&db, name),
         [message.to_string()],
         "the cursor did nothing since"
     );
@@ -142,7 +146,7 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
     for (event, at, status) in [(second, "-1m", 2), (first, "-2h", 2 + 32)] {
         db.execute(&cursor(event, at, status)).await;
         assert!(
-            keys(&db, name).is_empty(),
+            violating_keys(&db, name).is_empty(),
             "it ran, or the cursor goes back for it"
         );
     }
@@ -156,11 +160,11 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
     )
     .await;
 
-    assert!(keys(&db, name).is_empty(), "it waits");
+    assert!(violating_keys(&db, name).is_empty(), "it waits");
 
     db.execute("DELETE FROM wh_perspective_events").await;
     db.insert(DeadLetter::perspective().source(message)).await;
-    assert!(keys(&db, name).is_empty(), "it died again");
+    assert!(violating_keys(&db, name).is_empty(), "it died again");
 }
 
 async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDatabase) {
@@ -176,7 +180,7 @@ async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDa
 
     let name = "recovered-but-nowhere";
     assert!(
-        keys(&db, name).is_empty(),
+        violating_keys(&db, name).is_empty(),
         "a row that ran is gone too, and nothing tells who handles what"
     );
 
@@ -216,21 +220,24 @@ async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDa
 
     db.execute(&associate("Shop.Other").replace("'receptor'", "'perspective'"))
         .await;
-    assert!(keys(&db, name).is_empty(), "perspectives are no receptors");
+    assert!(
+        violating_keys(&db, name).is_empty(),
+        "perspectives are no receptors"
+    );
 
     db.execute(&associate("Shop.Other")).await;
-    assert_eq!(keys(&db, name), [message.to_string()]);
+    assert_eq!(violating_keys(&db, name), [message.to_string()]);
 
     db.execute(&associate(crate::support::data::MESSAGE_TYPE))
         .await;
     assert!(
-        keys(&db, name).is_empty(),
+        violating_keys(&db, name).is_empty(),
         "somebody handles it: it may have run"
     );
 
     db.execute(&associate("Shop.Other")).await;
     db.insert(Row::inbox().id(message)).await;
-    assert!(keys(&db, name).is_empty(), "it waits");
+    assert!(violating_keys(&db, name).is_empty(), "it waits");
 }
 
 #[tokio::test]
@@ -239,7 +246,7 @@ async fn a_dead_letter_in_two_places_is_found() {
         let db = TestDatabase::new(era).await;
         let output = check(&db, &["dead-letter-in-two-places"]);
         assert_eq!(
-            line(&output.json(), "dead-letter-in-two-places")["verdict"],
+            invariant_row(&output.json(), "dead-letter-in-two-places")["verdict"],
             "not-applicable"
         );
 
@@ -247,7 +254,7 @@ async fn a_dead_letter_in_two_places_is_found() {
             "CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters INCLUDING ALL)"
         ))
         .await;
-        assert!(keys(&db, "dead-letter-in-two-places").is_empty());
+        assert!(violating_keys(&db, "dead-letter-in-two-places").is_empty());
 
         let twin = db.insert(DeadLetter::outbox()).await;
         db.insert(DeadLetter::outbox()).await;
@@ -256,7 +263,10 @@ async fn a_dead_letter_in_two_places_is_found() {
              WHERE dead_letter_id = '{twin}'"
         ))
         .await;
-        assert_eq!(keys(&db, "dead-letter-in-two-places"), [twin.to_string()]);
+        assert_eq!(
+            violating_keys(&db, "dead-letter-in-two-places"),
+            [twin.to_string()]
+        );
 
         for schema in [SCHEMA, "public"] {
             db.execute(&format!(
@@ -266,7 +276,7 @@ async fn a_dead_letter_in_two_places_is_found() {
         }
 
         assert!(
-            keys(&db, "dead-letter-in-two-places").is_empty(),
+            violating_keys(&db, "dead-letter-in-two-places").is_empty(),
             "it is recovered in both"
         );
     }
@@ -276,10 +286,13 @@ async fn a_dead_letter_in_two_places_is_found() {
 async fn an_inbox_row_without_a_state_row_is_found() {
     let db = TestDatabase::new(Era::D).await;
     db.insert(Row::inbox()).await;
-    assert!(keys(&db, "inbox-without-state").is_empty());
+    assert!(violating_keys(&db, "inbox-without-state").is_empty());
 
     let bare = db.insert(Row::inbox().without_state()).await;
-    assert_eq!(keys(&db, "inbox-without-state"), [bare.to_string()]);
+    assert_eq!(
+        violating_keys(&db, "inbox-without-state"),
+        [bare.to_string()]
+    );
 }
 
 async fn a_lease_of_an_instance_that_is_gone_is_found(db: TestDatabase) {
@@ -296,7 +309,10 @@ async fn a_lease_of_an_instance_that_is_gone_is_found(db: TestDatabase) {
                 .await;
         }
 
-        assert_eq!(keys(&db, "lease-of-gone-instance").len(), expected.len());
+        assert_eq!(
+            violating_keys(&db, "lease-of-gone-instance").len(),
+            expected.len()
+        );
 
         for (instance, until) in [(gone, "4m"), (Uuid::now_v7(), "4m"), (gone, "-11m")] {
             expected.push(
@@ -308,7 +324,7 @@ async fn a_lease_of_an_instance_that_is_gone_is_found(db: TestDatabase) {
     }
 
     expected.sort();
-    assert_eq!(keys(&db, "lease-of-gone-instance"), expected);
+    assert_eq!(violating_keys(&db, "lease-of-gone-instance"), expected);
 }
 
 async fn a_perspective_event_without_its_event_is_found(db: TestDatabase) {
@@ -332,11 +348,11 @@ async fn a_perspective_event_without_its_event_is_found(db: TestDatabase) {
 
     db.insert(Row::perspective_event().at("-1h").processed("-1m"))
         .await;
-    assert!(keys(&db, "perspective-event-without-event").is_empty());
+    assert!(violating_keys(&db, "perspective-event-without-event").is_empty());
 
     let orphan = db.insert(Row::perspective_event().at("-1h")).await;
     assert_eq!(
-        keys(&db, "perspective-event-without-event"),
+        violating_keys(&db, "perspective-event-without-event"),
         [orphan.to_string()]
     );
 }
@@ -350,7 +366,10 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
             "park", &row, &other, "--until", "+1h", "--yes", "--reason", "r",
         ];
         Whizbang::new(&db).args(park).run().expect_status(0);
-        assert!(keys(&db, name).is_empty(), "its time has not come");
+        assert!(
+            violating_keys(&db, name).is_empty(),
+            "its time has not come"
+        );
 
         // An hour passes.
         let move_back = |table: &str, key: &str| {
@@ -365,7 +384,7 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
         } else {
             table.name()
         };
-        db.execute(&move_back(state, table.key())).await;
+        db.execute(&move_back(state, table.key_column())).await;
 
         db.execute(&format!(
             "ALTER TABLE whizbang_operator.items DISABLE TRIGGER USER;
@@ -376,14 +395,21 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
         ))
         .await;
 
-        assert_eq!(keys(&db, name), std::slice::from_ref(&row), "{state}");
+        assert_eq!(
+            violating_keys(&db, name),
+            std::slice::from_ref(&row),
+            "{state}"
+        );
 
         db.execute(&format!(
             "UPDATE {state} SET attempts = attempts + 1 WHERE {} = '{row}'",
-            table.key()
+            table.key_column()
         ))
         .await;
-        assert!(keys(&db, name).is_empty(), "an instance claimed it since");
+        assert!(
+            violating_keys(&db, name).is_empty(),
+            "an instance claimed it since"
+        );
     }
 }
 
@@ -399,10 +425,10 @@ async fn several_unrecovered_incarnations_are_found(db: TestDatabase) {
     db.insert(letter().status(3).column("recovered_at", time("-1h")))
         .await;
     db.insert(DeadLetter::inbox().source(message)).await;
-    assert!(keys(&db, name).is_empty());
+    assert!(violating_keys(&db, name).is_empty());
 
     db.insert(letter().status(2)).await;
-    assert_eq!(keys(&db, name), [message.to_string()]);
+    assert_eq!(violating_keys(&db, name), [message.to_string()]);
 }
 
 async fn a_row_past_the_cap_without_an_error_is_found(db: TestDatabase) {
@@ -414,12 +440,12 @@ async fn a_row_past_the_cap_without_an_error_is_found(db: TestDatabase) {
         if table != WorkTable::Perspective {
             db.insert(table.row().attempts(12).processed("-1m")).await;
         }
-        assert_eq!(keys(&db, name).len(), expected.len());
+        assert_eq!(violating_keys(&db, name).len(), expected.len());
         expected.push(db.insert(table.row().attempts(11)).await.to_string());
     }
 
     expected.sort();
-    assert_eq!(keys(&db, name), expected);
+    assert_eq!(violating_keys(&db, name), expected);
 }
 
 async fn a_stream_that_an_at_most_once_row_blocks_indefinitely_is_found(db: TestDatabase) {
@@ -438,12 +464,12 @@ async fn a_stream_that_an_at_most_once_row_blocks_indefinitely_is_found(db: Test
     .await;
 
     db.insert(Row::outbox().parked()).await;
-    assert!(keys(&db, name).is_empty());
+    assert!(violating_keys(&db, name).is_empty());
 
     let row = db
         .insert(Row::outbox().occurrence_of(schedule, 1).parked())
         .await;
-    assert_eq!(keys(&db, name), [row.to_string()]);
+    assert_eq!(violating_keys(&db, name), [row.to_string()]);
 }
 
 #[tokio::test]
@@ -461,7 +487,7 @@ async fn unread_violations_do_not_count_as_gone() {
 
     let output = check(&db, &["stream-blocked-for-ever"]);
     assert_eq!(
-        line(&output.json(), "stream-blocked-for-ever")["complete"],
+        invariant_row(&output.json(), "stream-blocked-for-ever")["complete"],
         false
     );
 }
@@ -477,10 +503,13 @@ async fn a_short_retention_makes_no_fresh_row_a_violation() {
     .await;
 
     db.insert(Row::inbox().at("-1m")).await;
-    assert!(keys(&db, "inbox-about-to-be-deleted").is_empty());
+    assert!(violating_keys(&db, "inbox-about-to-be-deleted").is_empty());
 
     let old = db.insert(Row::inbox().at("-20h")).await;
-    assert_eq!(keys(&db, "inbox-about-to-be-deleted"), [old.to_string()]);
+    assert_eq!(
+        violating_keys(&db, "inbox-about-to-be-deleted"),
+        [old.to_string()]
+    );
 }
 
 async fn an_inbox_row_that_is_about_to_be_deleted_is_found(db: TestDatabase) {
@@ -489,7 +518,7 @@ async fn an_inbox_row_that_is_about_to_be_deleted_is_found(db: TestDatabase) {
     db.insert(Row::inbox().at("-8days").leased_by(Uuid::now_v7(), "4m"))
         .await;
     db.insert(Row::inbox().at("-8days").processed("-1m")).await;
-    assert!(keys(&db, name).is_empty());
+    assert!(violating_keys(&db, name).is_empty());
 
     let mut late = vec![
         db.insert(Row::inbox().at("-6days 1h").failed("boom").parked())
@@ -498,7 +527,7 @@ async fn an_inbox_row_that_is_about_to_be_deleted_is_found(db: TestDatabase) {
         db.insert(Row::inbox().at("-8days")).await.to_string(),
     ];
     late.sort();
-    assert_eq!(keys(&db, name), late);
+    assert_eq!(violating_keys(&db, name), late);
 }
 
 async fn built_in_invariants_know_their_eras(db: TestDatabase) {
@@ -526,5 +555,8 @@ async fn an_era_without_dead_letters_is_checked_for_the_rest() {
     assert_eq!(output.json()["summary"]["not_applicable"], 4);
 
     let row = db.insert(Row::outbox().attempts(11)).await;
-    assert_eq!(keys(&db, "past-cap-without-error"), [row.to_string()]);
+    assert_eq!(
+        violating_keys(&db, "past-cap-without-error"),
+        [row.to_string()]
+    );
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::line;
+use super::invariant_row;
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::database::{SCHEMA, TestDatabase};
@@ -72,7 +72,10 @@ async fn shipped_without_paid_is_illegal_in_every_state(db: TestDatabase) {
             );
 
             let keys = if illegal { json!(["o-1"]) } else { json!([]) };
-            assert_eq!(line(&output.json(), "shipped-without-paid")["keys"], keys);
+            assert_eq!(
+                invariant_row(&output.json(), "shipped-without-paid")["keys"],
+                keys
+            );
         }
     }
 }
@@ -114,7 +117,7 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
 
     let report = output.json();
     for (name, _) in bad {
-        let line = line(&report, name);
+        let line = invariant_row(&report, name);
         assert_eq!(line["verdict"], "unknown", "{line}");
         assert!(
             line["error"].as_str().is_some_and(|error| error.len() > 10),
@@ -123,7 +126,10 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
         assert_eq!(line["violations"], Value::Null);
     }
 
-    assert_eq!(line(&report, "shipped-without-paid")["verdict"], "holds");
+    assert_eq!(
+        invariant_row(&report, "shipped-without-paid")["verdict"],
+        "holds"
+    );
     assert_eq!(report["summary"]["unknown"], bad.len());
     assert_eq!(
         db.scalar::<i64>(&format!("SELECT count(*) FROM {SCHEMA}.checkout"))
@@ -136,8 +142,11 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
         .run()
         .expect_status(0)
         .json();
-    assert_eq!(line(&list, "sleeps")["verdict"], "unknown");
-    assert_eq!(line(&list, "shipped-without-paid")["verdict"], "holds");
+    assert_eq!(invariant_row(&list, "sleeps")["verdict"], "unknown");
+    assert_eq!(
+        invariant_row(&list, "shipped-without-paid")["verdict"],
+        "holds"
+    );
 
     // A violation outranks an unknown result.
     db.execute(&format!("UPDATE {SCHEMA}.checkout SET captured_at = NULL"))

@@ -6,7 +6,7 @@ mod configured;
 use serde_json::Value;
 
 /// Returns the report's row for the invariant `name`.
-fn line(report: &Value, name: &str) -> Value {
+fn invariant_row(report: &Value, name: &str) -> Value {
     let lines = report["data"].as_array().unwrap();
     lines
         .iter()

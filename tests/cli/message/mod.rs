@@ -31,7 +31,7 @@ fn message_in(output: &Output) -> Value {
     report["data"][0].clone()
 }
 
-fn message(db: &TestDatabase, id: Uuid) -> Value {
+fn fetch_message(db: &TestDatabase, id: Uuid) -> Value {
     message_in(&show_json(db, id))
 }
 

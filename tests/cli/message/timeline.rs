@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use sqlx::{Connection, Executor};
 use uuid::Uuid;
 
-use super::{message, message_in, show, show_json, timeline};
+use super::{fetch_message, message_in, show, show_json, timeline};
 use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, PERSPECTIVE};
@@ -183,7 +183,7 @@ async fn an_operation_id_leads_to_its_messages(db: TestDatabase) {
 
 /// The details of the operations in a message's timeline.
 fn operations(db: &TestDatabase, id: Uuid) -> Vec<String> {
-    message(db, id)["timeline"]
+    fetch_message(db, id)["timeline"]
         .as_array()
         .unwrap()
         .iter()
@@ -393,7 +393,7 @@ async fn an_at_most_once_occurrence_shows_its_schedule(db: TestDatabase) {
         .insert(DeadLetter::outbox().occurrence_of(schedule, 1))
         .await;
     assert_eq!(
-        detail(&message(&db, dead), "schedule fires"),
+        detail(&fetch_message(&db, dead), "schedule fires"),
         detail(&waiting, "schedule fires")
     );
 }

@@ -4,7 +4,9 @@ use uuid::Uuid;
 use whizbang::testing::whizbang_schema::SchemaShape;
 
 use crate::migrate::{migrate, psql};
-use crate::saga::repair::{by_sql, captured, paid};
+use crate::saga::repair::{
+    database_with_checkout, insert_captured_checkout, sql_compensation_config,
+};
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::{SCHEMA, TestDatabase};
@@ -265,7 +267,7 @@ async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
     let db = TestDatabase::new(Era::D).await;
     let (role, url) = create_role_of_0_1_0(&db).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
-    let deploy = template::upgrade(SchemaShape::D, SchemaShape::Complete);
+    let deploy = template::upgrade_sql(SchemaShape::D, SchemaShape::Complete);
     db.execute(&format!("SET search_path = {SCHEMA}; {deploy}"))
         .await;
 
@@ -397,14 +399,15 @@ async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
 
 #[tokio::test]
 async fn an_operator_can_repair_sagas() {
-    let (db, to_undo) = paid("PAID").await;
-    let to_complete = captured(&db, 2, "WAITING").await;
-    let to_sweep = captured(&db, 3, "PAID").await;
+    let (db, to_undo) = database_with_checkout("PAID").await;
+    let to_complete = insert_captured_checkout(&db, 2, "WAITING").await;
+    let to_sweep = insert_captured_checkout(&db, 3, "PAID").await;
     db.insert(Row::outbox().stream(to_undo.parse().unwrap()))
         .await;
 
     let url = db.operator_url();
-    let config = by_sql().replace("messages = ", "repair = \"compensate\"\nmessages = ");
+    let config =
+        sql_compensation_config().replace("messages = ", "repair = \"compensate\"\nmessages = ");
     let act = |url: &str, args: &[&str]| {
         let program = Whizbang::new(&db)
             .env("WHIZBANG_DATABASE_URL", url)
@@ -495,10 +498,18 @@ async fn replay_in_every_way(db: &TestDatabase, url: &str) {
     change_as(db, url, &many).expect_status(0);
 
     let message = Uuid::now_v7();
-    db.insert(DeadLetter::alone().source(message).at("-2h"))
-        .await;
-    db.insert(DeadLetter::alone().source(message).at("-1h"))
-        .await;
+    db.insert(
+        DeadLetter::outbox_without_stream()
+            .source(message)
+            .at("-2h"),
+    )
+    .await;
+    db.insert(
+        DeadLetter::outbox_without_stream()
+            .source(message)
+            .at("-1h"),
+    )
+    .await;
     db.insert(Row::deduplication(message, 3)).await;
 
     let id = message.to_string();

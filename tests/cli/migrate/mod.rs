@@ -76,7 +76,7 @@ pub fn psql(db: &TestDatabase, script: &str) -> Output {
     }
 }
 
-fn up_to_date(db: &TestDatabase) -> bool {
+fn is_up_to_date(db: &TestDatabase) -> bool {
     let status = Whizbang::new(db)
         .by_owner()
         .args(["migrate", "status", "-o", "json"])
@@ -89,7 +89,7 @@ fn up_to_date(db: &TestDatabase) -> bool {
 async fn run_keeps_its_bookkeeping_away_from_the_service(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let before = db.checksum_wh_tables().await;
-    assert!(!up_to_date(&db));
+    assert!(!is_up_to_date(&db));
 
     let report = run(&db, &[]).expect_status(0).json();
     let summary = &report["summary"];
@@ -103,7 +103,7 @@ async fn run_keeps_its_bookkeeping_away_from_the_service(db: TestDatabase) {
         Some(migration_count()),
         "{report}"
     );
-    assert!(up_to_date(&db));
+    assert!(is_up_to_date(&db));
     assert_eq!(before, db.checksum_wh_tables().await);
 
     let schemas: Vec<String> = db
@@ -164,7 +164,7 @@ async fn concurrent_runs_apply_each_migration_once() {
         process.wait().expect_status(0);
     }
 
-    assert!(up_to_date(&db));
+    assert!(is_up_to_date(&db));
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
             .await,
@@ -212,7 +212,7 @@ async fn psql_can_run_the_plan_and_nothing_is_left_to_do() {
     );
 
     psql(&db, &plan.stdout).expect_status(0);
-    assert!(up_to_date(&db));
+    assert!(is_up_to_date(&db));
     assert_eq!(
         run(&db, &[]).expect_status(0).json()["summary"]["matched"].as_u64(),
         Some(0)
@@ -397,8 +397,8 @@ async fn a_dry_run_suggests_yes_only_if_the_real_run_would_change_something() {
 async fn a_run_whose_commit_is_lost_asks_the_server_for_the_outcome() {
     let db = TestDatabase::new(Era::C).await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
-    let proxy = Proxy::to(&db.tcp_url());
-    proxy.lose_the_answer_to_commit();
+    let proxy = Proxy::for_url(&db.tcp_url());
+    proxy.drop_next_commit_response();
 
     let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", proxy.url());
     let output = program
@@ -406,7 +406,7 @@ async fn a_run_whose_commit_is_lost_asks_the_server_for_the_outcome() {
         .run()
         .expect_status(8);
     assert!(output.stderr.contains("was committed"), "{}", output.stderr);
-    assert!(up_to_date(&db));
+    assert!(is_up_to_date(&db));
 
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::{migrate, psql, run, up_to_date};
+use super::{is_up_to_date, migrate, psql, run};
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -14,7 +14,7 @@ async fn psql_can_run_a_stand_alone_plan() {
     let db = TestDatabase::empty().await;
     let plan = migrate(&db, &["plan", "--stand-alone", "--schema", "Odd \"name"]).expect_status(0);
     psql(&db, &plan.stdout).expect_status(0);
-    assert!(up_to_date(&db));
+    assert!(is_up_to_date(&db));
 
     Whizbang::new(&db)
         .args(["dlq", "list"])
@@ -115,7 +115,7 @@ async fn count_lost_rows(db: &TestDatabase, table: &str) -> i64 {
 async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
     let mut screens = Screens::new();
     for by_plan in [false, true] {
-        let db = TestDatabase::released(Release::FIRST).await;
+        let db = TestDatabase::from_release(Release::FIRST).await;
         db.execute(
             "INSERT INTO orders.wh_receptor_processing (id, event_id, receptor_name, stream_id)
              SELECT event_id, event_id, 'kept', stream_id FROM orders.wh_event_store LIMIT 1",

@@ -51,7 +51,7 @@ async fn plan_hold(db: &TestDatabase) -> String {
     operation_id(&Whizbang::new(db).args(plan).run().expect_status(0))
 }
 
-fn listed(db: &TestDatabase, flags: &[&str]) -> Vec<Value> {
+fn list_operations(db: &TestDatabase, flags: &[&str]) -> Vec<Value> {
     let report = Whizbang::new(db)
         .args(["audit", "list", "-o", "json"])
         .args(flags)
@@ -61,7 +61,7 @@ fn listed(db: &TestDatabase, flags: &[&str]) -> Vec<Value> {
     report["data"].as_array().unwrap().clone()
 }
 
-fn ids(rows: &[Value]) -> Value {
+fn operation_ids(rows: &[Value]) -> Value {
     rows.iter().map(|row| row["operation_id"].clone()).collect()
 }
 
@@ -77,12 +77,24 @@ async fn a_plan_is_found_by_when_and_by_whom_it_was_applied() {
 
     run_as(&db, "bob", &["operation", "apply", &plan]).expect_status(0);
 
-    assert_eq!(ids(&listed(&db, &[])), json!([plan, park]));
-    assert_eq!(ids(&listed(&db, &["--since", &between])), json!([plan]));
-    assert_eq!(ids(&listed(&db, &["--until", &between])), json!([park]));
-    assert_eq!(ids(&listed(&db, &["--actor", "bob"])), json!([plan, park]));
+    assert_eq!(
+        operation_ids(&list_operations(&db, &[])),
+        json!([plan, park])
+    );
+    assert_eq!(
+        operation_ids(&list_operations(&db, &["--since", &between])),
+        json!([plan])
+    );
+    assert_eq!(
+        operation_ids(&list_operations(&db, &["--until", &between])),
+        json!([park])
+    );
+    assert_eq!(
+        operation_ids(&list_operations(&db, &["--actor", "bob"])),
+        json!([plan, park])
+    );
 
-    let by_planner = listed(&db, &["--actor", "ann"]).remove(0);
+    let by_planner = list_operations(&db, &["--actor", "ann"]).remove(0);
     assert_eq!(
         json!([by_planner["actor"], by_planner["applied_by"]]),
         json!(["ann", "bob"])
@@ -100,7 +112,7 @@ async fn a_plan_is_found_by_when_and_by_whom_it_was_applied() {
     );
 
     run_as(&db, "bob", &["undo"]).expect_status(0);
-    assert_eq!(listed(&db, &["--action", "hold"])[0]["undone"], 2);
+    assert_eq!(list_operations(&db, &["--action", "hold"])[0]["undone"], 2);
 }
 
 #[tokio::test]
@@ -117,7 +129,7 @@ async fn a_new_rule_of_the_policy_applies_to_a_stored_plan() {
     owner(&["policy", "set", "hold", "--over", "1"]).expect_status(0);
 
     assert_eq!(
-        ids(&listed(&db, &["--state", "awaiting-approval"])),
+        operation_ids(&list_operations(&db, &["--state", "awaiting-approval"])),
         json!([plan])
     );
 

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{nested_row, record};
+use super::{first_json_record, nested_row};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
@@ -28,7 +28,7 @@ async fn the_backlog_explains_delays_by_the_back_off_rule(db: TestDatabase) {
         db.insert(row(1).failed("boom").scheduled_in("-1s")).await;
     }
 
-    let backlog = record(&db, "backlog");
+    let backlog = first_json_record(&db, "backlog");
 
     for name in ["outbox", "inbox", "perspective"] {
         let counts = nested_row(&backlog, "tables", "table", name);
@@ -89,7 +89,7 @@ async fn the_backlog_keeps_parked_rows_apart(db: TestDatabase) {
 
     assert_eq!(empty(), 0);
 
-    let backlog = record(&db, "backlog");
+    let backlog = first_json_record(&db, "backlog");
     assert_eq!(backlog["scheduled"], 0);
     assert_eq!(backlog["latest"], Value::Null);
     assert_eq!(backlog["parked"], 1);

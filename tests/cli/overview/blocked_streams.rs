@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{nested_row, record, run_overview};
+use super::{first_json_record, nested_row, run_overview};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
@@ -47,7 +47,7 @@ async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: T
         db.insert(row(coalescing, "-1h")).await;
     }
 
-    let overview = record(&db, "overview");
+    let overview = first_json_record(&db, "overview");
 
     // A row that waits to be coalesced blocks its stream only in era C (facts §6.16).
     let expected = if db.era() == Era::C { 4 } else { 3 };
@@ -86,7 +86,7 @@ async fn a_lease_does_not_block_an_outbox_stream(db: TestDatabase) {
 
     db.insert(Row::outbox().stream(stream).at("-1h")).await;
 
-    assert_eq!(record(&db, "overview")["blocked_streams"], 0);
+    assert_eq!(first_json_record(&db, "overview")["blocked_streams"], 0);
 }
 
 async fn an_inbox_stream_can_stall_but_is_never_blocked(db: TestDatabase) {
@@ -95,7 +95,7 @@ async fn an_inbox_stream_can_stall_but_is_never_blocked(db: TestDatabase) {
         .await;
     db.insert(Row::inbox().stream(stream).at("-1h")).await;
 
-    let overview = record(&db, "overview");
+    let overview = first_json_record(&db, "overview");
     assert_eq!(overview["blocked_streams"], 0);
     assert_eq!(overview["stalled_streams"], 1);
 
@@ -148,7 +148,7 @@ async fn a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instan
     // This row has no follower, because the stream's second row belongs to another projection.
     db.insert(work_row(two_projections, 1).parked()).await;
 
-    let overview = record(&db, "overview");
+    let overview = first_json_record(&db, "overview");
 
     let mut blocked: Vec<&str> = overview["worst_streams"]
         .as_array()
@@ -198,7 +198,7 @@ async fn the_five_streams_blocked_longest_are_shown(db: TestDatabase) {
         longest.push(json!(stream));
     }
 
-    let overview = record(&db, "overview");
+    let overview = first_json_record(&db, "overview");
 
     let shown: Vec<_> = overview["worst_streams"]
         .as_array()
@@ -246,5 +246,5 @@ async fn a_stream_that_is_stuck_in_several_tables_counts_once(db: TestDatabase) 
     );
 
     // The JSON report counts the stream once for each table.
-    assert_eq!(record(&db, "overview")["stalled_streams"], 3);
+    assert_eq!(first_json_record(&db, "overview")["stalled_streams"], 3);
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{nested_row, record};
+use super::{first_json_record, nested_row};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
@@ -60,7 +60,7 @@ async fn each_table_is_counted_by_the_state_of_its_rows(db: TestDatabase) {
         insert_row_in_each_state(&db, table).await;
     }
 
-    let overview = record(&db, "overview");
+    let overview = first_json_record(&db, "overview");
 
     for name in ["outbox", "inbox", "perspective"] {
         let counts = nested_row(&overview, "tables", "table", name);
@@ -93,7 +93,7 @@ async fn overview_and_poison_list_agree_about_every_state(db: TestDatabase) {
         .args(["poison", "list", "--min-attempts", "0", "-o", "json"])
         .run()
         .json();
-    let overview = record(&db, "overview");
+    let overview = first_json_record(&db, "overview");
     for name in ["outbox", "inbox", "perspective"] {
         let counts = nested_row(&overview, "tables", "table", name);
         for state in [
@@ -126,7 +126,7 @@ async fn dead_letters_and_instances_are_counted(db: TestDatabase) {
     db.insert(Row::gone_instance()).await;
     db.insert(Row::gone_instance()).await;
 
-    let overview = record(&db, "overview");
+    let overview = first_json_record(&db, "overview");
 
     for (status, count) in [
         ("pending", 2),
@@ -175,14 +175,14 @@ async fn a_service_without_dead_letters_has_an_overview() {
     db.insert(Row::outbox().attempts(11).failed("boom").scheduled_in("5m"))
         .await;
 
-    let overview = record(&db, "overview");
+    let overview = first_json_record(&db, "overview");
     assert_eq!(overview["dead_letters"], Value::Null);
     assert_eq!(overview["blocked_streams"], 1);
     assert_eq!(
         nested_row(&overview, "tables", "table", "outbox")["poison"],
         1
     );
-    assert_eq!(record(&db, "backlog")["scheduled"], 1);
+    assert_eq!(first_json_record(&db, "backlog")["scheduled"], 1);
 
     for args in [["poison", "list"], ["poison", "histogram"]] {
         Whizbang::new(&db).args(args).run().expect_status(0);

@@ -18,7 +18,7 @@ fn json_output(db: &TestDatabase, command: &str) -> Output {
         .expect_status(0)
 }
 
-fn record(db: &TestDatabase, command: &str) -> Value {
+fn first_json_record(db: &TestDatabase, command: &str) -> Value {
     json_output(db, command).json()["data"][0].clone()
 }
 

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{json_output, record, run_overview};
+use super::{first_json_record, json_output, run_overview};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -86,7 +86,10 @@ async fn overview_watch_metrics_and_check_agree(db: TestDatabase) {
         found,
         ["blocked-streams", "dead-letters", "oldest", "poison"]
     );
-    assert_eq!(failing_checks(&record(&db, "overview")["needs"]), checked);
+    assert_eq!(
+        failing_checks(&first_json_record(&db, "overview")["needs"]),
+        checked
+    );
 
     let sample = run(&["watch", "--samples", "1", "-o", "json"]).json();
     assert_eq!(failing_checks(&sample["data"][0]["needs"]), checked);

@@ -23,7 +23,7 @@ fn run(demo: &Demo, line: &str) -> Output {
     )
 }
 
-fn rows(demo: &Demo, line: &str) -> Vec<Value> {
+fn fetch_rows(demo: &Demo, line: &str) -> Vec<Value> {
     run(demo, &format!("{line} -o json")).json()["data"]
         .as_array()
         .unwrap()
@@ -31,7 +31,7 @@ fn rows(demo: &Demo, line: &str) -> Vec<Value> {
 }
 
 /// Runs a suggested command as if the user had filled in the reason and confirmed it.
-fn follow(demo: &Demo, output: &Output, start: &str) -> Output {
+fn run_suggestion(demo: &Demo, output: &Output, start: &str) -> Output {
     let text = format!("{}{}", output.stdout, output.stderr);
     let line = text
         .lines()
@@ -46,7 +46,7 @@ fn follow(demo: &Demo, output: &Output, start: &str) -> Output {
 #[test]
 fn each_count_equals_the_rows_of_its_command() {
     let demo = started_demo();
-    let overview = &rows(&demo, "overview")[0];
+    let overview = &fetch_rows(&demo, "overview")[0];
 
     let lines = ["needs", "on_hold"]
         .into_iter()
@@ -76,7 +76,7 @@ fn each_count_equals_the_rows_of_its_command() {
 
     assert_eq!(compared, 7);
     assert_eq!(
-        rows(&demo, "report")[0]["needs"][1]["text"],
+        fetch_rows(&demo, "report")[0]["needs"][1]["text"],
         overview["needs"][1]["text"]
     );
 }
@@ -85,7 +85,7 @@ fn each_count_equals_the_rows_of_its_command() {
 fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     let demo = started_demo();
 
-    follow(&demo, &run(&demo, "poison list"), "promote").expect_status(0);
+    run_suggestion(&demo, &run(&demo, "poison list"), "promote").expect_status(0);
 
     let groups = "dlq groups --status undecided";
     assert!(
@@ -101,11 +101,11 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     .expect_status(3);
     assert!(!run(&demo, groups).stderr.contains("--verdict retry"));
 
-    follow(&demo, &run(&demo, groups), "dlq hold").expect_status(0);
-    follow(&demo, &run(&demo, groups), "dlq give-up").expect_status(0);
+    run_suggestion(&demo, &run(&demo, groups), "dlq hold").expect_status(0);
+    run_suggestion(&demo, &run(&demo, groups), "dlq give-up").expect_status(0);
     run(&demo, "dlq hold --status needs-decision --reason r --yes").expect_status(0);
 
-    let overview = &rows(&demo, "overview")[0];
+    let overview = &fetch_rows(&demo, "overview")[0];
     let checks = |list: &str| {
         overview[list]
             .as_array()
@@ -124,13 +124,13 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
 #[test]
 fn a_manual_repair_closes_the_findings_of_its_saga() {
     let demo = started_demo();
-    follow(&demo, &run(&demo, "saga stuck"), "reconcile");
-    let saga = rows(&demo, "saga list --standing compensation-failed")[0]["saga_id"]
+    run_suggestion(&demo, &run(&demo, "saga stuck"), "reconcile");
+    let saga = fetch_rows(&demo, "saga list --standing compensation-failed")[0]["saga_id"]
         .as_str()
         .unwrap()
         .to_owned();
     let open = || {
-        rows(&demo, "finding list --state open")
+        fetch_rows(&demo, "finding list --state open")
             .iter()
             .filter(|row| row["saga_id"] == *saga)
             .count()
@@ -138,7 +138,7 @@ fn a_manual_repair_closes_the_findings_of_its_saga() {
 
     assert!(open() > 0);
     assert!(
-        rows(&demo, &format!("finding show {saga}"))
+        fetch_rows(&demo, &format!("finding show {saga}"))
             .iter()
             .all(|row| row["next"].is_string())
     );
@@ -164,7 +164,7 @@ fn the_overview_and_a_preview_fit_a_small_terminal() {
         );
 
         let screen = command
-            .spawn_on_terminal_of(24, 80)
+            .spawn_on_terminal_with_size(24, 80)
             .finish()
             .expect_status(0)
             .stdout;

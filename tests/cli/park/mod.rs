@@ -5,7 +5,7 @@ mod unpark;
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::cross_cutting::work_rows::{change, codes, item, state, text};
+use crate::cross_cutting::work_rows::{fetch_column, first_item, item_codes, run_change, text};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
@@ -33,25 +33,29 @@ async fn a_parked_outbox_row_blocks_its_followers_until_it_is_unparked(db: TestD
     let head = db.insert(Row::outbox().stream(stream).at("-2m")).await;
     let follower = db.insert(Row::outbox().stream(stream).at("-1m")).await;
 
-    let output = change(&db, 0, &["park", &text(head)]);
+    let output = run_change(&db, 0, &["park", &text(head)]);
 
     screens.add_field(&output, "/data/0/warnings");
     assert_eq!(
-        state(&db, WorkTable::Outbox, head, "scheduled_for")
+        fetch_column(&db, WorkTable::Outbox, head, "scheduled_for")
             .await
             .as_deref(),
         Some("infinity")
     );
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 
-    let output = change(&db, 0, &["unpark", &text(head)]);
+    let output = run_change(&db, 0, &["unpark", &text(head)]);
     screens.add_field(&output, "/data/0/message");
 
     // Era D claims one row of a stream at a time, while earlier eras claim them all.
-    let ran = worker.round(WorkTable::Outbox, |_| RowOutcome::Done).await;
+    let ran = worker
+        .process_batch(WorkTable::Outbox, |_| RowOutcome::Done)
+        .await;
     assert_eq!(ran[0], head);
 
-    let rest = worker.round(WorkTable::Outbox, |_| RowOutcome::Done).await;
+    let rest = worker
+        .process_batch(WorkTable::Outbox, |_| RowOutcome::Done)
+        .await;
     assert!(ran.contains(&follower) || rest.contains(&follower));
 }
 
@@ -66,7 +70,7 @@ async fn a_parked_projection_row_blocks_its_perspective_alone(db: TestDatabase) 
         .insert(Row::perspective_event().stream(stream).perspective("Other"))
         .await;
 
-    let output = change(&db, 0, &["park", &text(head)]);
+    let output = run_change(&db, 0, &["park", &text(head)]);
 
     screens.add_field(&output, "/data/0/warnings");
     assert_eq!(worker.claim(WorkTable::Perspective).await, [other]);
@@ -79,7 +83,7 @@ async fn a_parked_inbox_row_does_not_block_its_stream(db: TestDatabase) {
     let head = db.insert(Row::inbox().stream(stream).at("-2m")).await;
     let next = db.insert(Row::inbox().stream(stream).at("-1m")).await;
 
-    let output = change(&db, 0, &["park", &text(head), "--until", "+1d"]);
+    let output = run_change(&db, 0, &["park", &text(head), "--until", "+1d"]);
 
     screens.add_field(&output, "/data/0/warnings");
     assert_eq!(worker.claim(WorkTable::Inbox).await, [next]);
@@ -93,10 +97,10 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
         &["park", &text(id)][..],
         &["park", &text(id), "--until", "+5d"],
     ] {
-        let output = change(&db, 6, args);
-        assert_eq!(codes(&output), [json!("deletion")]);
+        let output = run_change(&db, 6, args);
+        assert_eq!(item_codes(&output), [json!("deletion")]);
 
-        let message = item(&output)["message"].as_str().unwrap().to_owned();
+        let message = first_item(&output)["message"].as_str().unwrap().to_owned();
         assert!(
             message.contains(&format!("whizbang promote {id}")),
             "{message}"
@@ -108,8 +112,8 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
 
     // The row is deleted in four days, and an instance gets one day to claim it, which leaves
     // three.
-    change(&db, 0, &["park", &text(id), "--until", "+3d"]);
-    change(&db, 0, &["park", &text(id), "--accept-deletion"]);
+    run_change(&db, 0, &["park", &text(id), "--until", "+3d"]);
+    run_change(&db, 0, &["park", &text(id), "--accept-deletion"]);
 
     let id = db.insert(Row::inbox().at("-2d")).await;
     db.execute(
@@ -117,8 +121,8 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
          WHERE setting_key = 'stuck_inbox_retention_days'",
     )
     .await;
-    change(&db, 0, &["park", &text(id), "--until", "+26d"]);
-    change(&db, 6, &["park", &text(id), "--until", "+28d"]);
+    run_change(&db, 0, &["park", &text(id), "--until", "+26d"]);
+    run_change(&db, 6, &["park", &text(id), "--until", "+28d"]);
 
     // The deletion time is never guessed. Rows that are never deleted do not need it.
     db.execute(
@@ -127,7 +131,7 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
     )
     .await;
 
-    let output = change(&db, 78, &["park", &text(id), "--until", "+2d"]);
+    let output = run_change(&db, 78, &["park", &text(id), "--until", "+2d"]);
     assert!(
         output.stderr.contains("stuck_inbox_retention_days"),
         "{}",
@@ -135,15 +139,15 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
     );
 
     let outbox_row = text(db.insert(Row::outbox()).await);
-    change(&db, 0, &["park", &outbox_row, "--until", "+2d"]);
+    run_change(&db, 0, &["park", &outbox_row, "--until", "+2d"]);
 }
 
 async fn a_timed_park_is_not_permanent(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db.insert(table.row()).await;
 
-        change(&db, 0, &["park", &text(id), "--until", "+2h"]);
-        let soon: bool = state(
+        run_change(&db, 0, &["park", &text(id), "--until", "+2h"]);
+        let soon: bool = fetch_column(
             &db,
             table,
             id,
@@ -162,9 +166,9 @@ async fn a_timed_park_is_not_permanent(db: TestDatabase) {
             .await;
         assert!(recorded, "{table:?}");
 
-        change(&db, 0, &["unpark", &text(id)]);
+        run_change(&db, 0, &["unpark", &text(id)]);
         assert_eq!(
-            state(&db, table, id, "scheduled_for").await,
+            fetch_column(&db, table, id, "scheduled_for").await,
             None,
             "{table:?}"
         );
@@ -178,7 +182,7 @@ async fn a_time_that_has_passed_is_a_usage_error(db: TestDatabase) {
         ["park", &id, "--until", "soon"],
         ["retry", &id, "--at", "now"],
     ] {
-        change(&db, 2, &args);
+        run_change(&db, 2, &args);
     }
 
     assert_eq!(
@@ -192,7 +196,7 @@ async fn a_parked_row_is_not_parked_again(db: TestDatabase) {
     let id = db.insert(Row::outbox().parked()).await;
 
     assert_eq!(
-        codes(&change(&db, 6, &["park", &text(id)])),
+        item_codes(&run_change(&db, 6, &["park", &text(id)])),
         [json!("parked")]
     );
 }
@@ -211,7 +215,7 @@ async fn a_person_is_warned_and_asked_before_a_stream_freezes(db: TestDatabase) 
         terminal.send(answer);
         terminal.finish().expect_status(status);
         assert_eq!(
-            state(&db, WorkTable::Outbox, head, "scheduled_for")
+            fetch_column(&db, WorkTable::Outbox, head, "scheduled_for")
                 .await
                 .as_deref(),
             schedule
@@ -248,7 +252,7 @@ async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
             done.stdout
         );
 
-        let schedule = async |id| state(&db, WorkTable::Outbox, id, "scheduled_for").await;
+        let schedule = async |id| fetch_column(&db, WorkTable::Outbox, id, "scheduled_for").await;
         assert_eq!(schedule(free).await.as_deref(), Some("infinity"), "{kind}");
         assert_eq!(schedule(held).await, None, "{kind}");
     }

@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::cross_cutting::work_rows::{change, codes, item, state, text};
+use crate::cross_cutting::work_rows::{fetch_column, first_item, item_codes, run_change, text};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
@@ -28,16 +28,16 @@ async fn unpark_goes_back_to_the_schedule_from_before(db: TestDatabase) {
         let id = db
             .insert(table.row().failed("boom").scheduled_in("3m"))
             .await;
-        let before = state(&db, table, id, "scheduled_for").await;
-        change(
+        let before = fetch_column(&db, table, id, "scheduled_for").await;
+        run_change(
             &db,
             0,
             &["park", &text(id), "--accept-deletion", "--actor", "ada"],
         );
 
-        let output = change(&db, 0, &["unpark", &text(id)]);
+        let output = run_change(&db, 0, &["unpark", &text(id)]);
         assert_eq!(
-            state(&db, table, id, "scheduled_for").await,
+            fetch_column(&db, table, id, "scheduled_for").await,
             before,
             "{table:?}"
         );
@@ -52,9 +52,11 @@ async fn a_row_that_others_parked_is_claimable_now(db: TestDatabase) {
         let id = db.insert(table.row().parked()).await;
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
 
-        change(&db, 0, &["unpark", &text(id)]);
+        run_change(&db, 0, &["unpark", &text(id)]);
         assert!(
-            state(&db, table, id, "scheduled_for").await.is_some(),
+            fetch_column(&db, table, id, "scheduled_for")
+                .await
+                .is_some(),
             "{table:?}"
         );
         assert_eq!(worker.claim(table).await, [id]);
@@ -65,7 +67,7 @@ async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
     for verb in ["retry", "unpark"] {
         for by_id in [true, false] {
             let id = text(db.insert(Row::outbox().message_type("Parked.Placed")).await);
-            change(&db, 0, &["park", &id, "--actor", "ada"]);
+            run_change(&db, 0, &["park", &id, "--actor", "ada"]);
             let words = if by_id {
                 vec![verb, &id]
             } else {
@@ -73,7 +75,7 @@ async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
             };
 
             for more in [&["--dry-run"][..], &[]] {
-                let output = change(&db, 0, &[&words[..], more].concat());
+                let output = run_change(&db, 0, &[&words[..], more].concat());
                 assert!(
                     output.stdout.contains("ada "),
                     "{words:?} {more:?}: {}",
@@ -89,17 +91,17 @@ async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
 async fn a_row_that_changed_since_our_park_does_not_count_as_parked(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     assert_eq!(
-        codes(&change(&db, 6, &["unpark", &text(id)])),
+        item_codes(&run_change(&db, 6, &["unpark", &text(id)])),
         [json!("not-parked")]
     );
 
-    change(&db, 0, &["park", &text(id), "--until", "+2h"]);
+    run_change(&db, 0, &["park", &text(id), "--until", "+2h"]);
 
     // A worker that had claimed the row reports a failure, which overwrites the schedule.
     db.execute("UPDATE wh_outbox SET scheduled_for = now() + interval '5m'")
         .await;
     assert_eq!(
-        codes(&change(&db, 6, &["unpark", &text(id)])),
+        item_codes(&run_change(&db, 6, &["unpark", &text(id)])),
         [json!("not-parked")]
     );
 }
@@ -117,12 +119,15 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
             .find(|lane| lane["message_id"] == json!(id))
             .cloned();
 
-        let dry_run = change(
+        let dry_run = run_change(
             &db,
             0,
             &["unpark", &text(id), "--reset-attempts", "--dry-run"],
         );
-        let names_actor = item(&dry_run)["message"].as_str().unwrap().contains("ada ");
+        let names_actor = first_item(&dry_run)["message"]
+            .as_str()
+            .unwrap()
+            .contains("ada ");
 
         (
             lane.is_some_and(|lane| lane["operation_id"].is_string()),
@@ -150,24 +155,24 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
 
             let row = table.row().stream(stream).event(event).scheduled_in("1h");
             let id = db.insert(row).await;
-            change(&db, 0, &["park", &text(id), "--actor", "ada"]);
+            run_change(&db, 0, &["park", &text(id), "--actor", "ada"]);
 
             for verb in ending {
                 if *verb == ["worker"] {
                     let name = table.name();
-                    let key = table.key();
+                    let key = table.key_column();
                     db.execute(&format!(
                         "UPDATE {name} SET attempts = attempts + 1 WHERE {key} = '{id}'"
                     ))
                     .await;
                 } else {
-                    change(&db, 0, &[verb, &[text(id).as_str()][..]].concat());
+                    run_change(&db, 0, &[verb, &[text(id).as_str()][..]].concat());
                 }
             }
 
             // Then the row is parked again, outside of whizbang.
             let name = table.name();
-            let key = table.key();
+            let key = table.key_column();
             db.execute(&format!(
                 "UPDATE {name} SET scheduled_for = 'infinity' WHERE {key} = '{id}'"
             ))
@@ -184,14 +189,14 @@ async fn unpark_refuses_a_row_at_the_cap(db: TestDatabase) {
             .insert(table.row().attempts(12).failures(12).parked())
             .await;
         assert_eq!(
-            codes(&change(&db, 6, &["unpark", &text(id)])),
+            item_codes(&run_change(&db, 6, &["unpark", &text(id)])),
             [json!("at-cap")],
             "{table:?}"
         );
 
-        change(&db, 0, &["unpark", &text(id), "--reset-attempts"]);
+        run_change(&db, 0, &["unpark", &text(id), "--reset-attempts"]);
         assert_eq!(
-            state(&db, table, id, "attempts").await.as_deref(),
+            fetch_column(&db, table, id, "attempts").await.as_deref(),
             Some("0"),
             "{table:?}"
         );
@@ -199,9 +204,9 @@ async fn unpark_refuses_a_row_at_the_cap(db: TestDatabase) {
         let id = db
             .insert(table.row().attempts(12).failures(12).parked())
             .await;
-        change(&db, 0, &["unpark", &text(id), "--keep-attempts"]);
+        run_change(&db, 0, &["unpark", &text(id), "--keep-attempts"]);
         assert_eq!(
-            state(&db, table, id, "attempts").await.as_deref(),
+            fetch_column(&db, table, id, "attempts").await.as_deref(),
             Some("12"),
             "{table:?}"
         );

@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{groups, listed, listed_row, poison};
+use super::{fetch_histogram, list_ids, listed_row, poison};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
@@ -27,7 +27,7 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
         for clock in ["2020-01-01T00:00:00Z", "2100-01-01T00:00:00Z"] {
             let run = |args: &[&str]| {
                 Whizbang::new(&db)
-                    .now(clock)
+                    .with_clock(clock)
                     .args(["poison"])
                     .args(args)
                     .args([flag, "1h"])
@@ -69,11 +69,11 @@ async fn failed_only_requires_the_failed_bit_and_a_schedule(db: TestDatabase) {
 
         let name = table.name();
         assert_eq!(
-            listed(&db, &["--table", name, "--failed-only"]),
+            list_ids(&db, &["--table", name, "--failed-only"]),
             [wanted.to_string()],
             "{name}"
         );
-        assert_eq!(listed(&db, &["--table", name]).len(), 3, "{name}");
+        assert_eq!(list_ids(&db, &["--table", name]).len(), 3, "{name}");
     }
 }
 
@@ -119,13 +119,16 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
         ["--older-than", "1h"],
         ["--signature", &signature],
     ] {
-        assert_eq!(listed(&db, &filter), [wanted.to_string()], "{filter:?}");
+        assert_eq!(list_ids(&db, &filter), [wanted.to_string()], "{filter:?}");
     }
 
-    assert_eq!(listed(&db, &["--type", "Totals"]), [projection.to_string()]);
-    assert_eq!(listed(&db, &["--newer-than", "1h"]).len(), 2);
     assert_eq!(
-        listed(
+        list_ids(&db, &["--type", "Totals"]),
+        [projection.to_string()]
+    );
+    assert_eq!(list_ids(&db, &["--newer-than", "1h"]).len(), 2);
+    assert_eq!(
+        list_ids(
             &db,
             &["--table", "outbox", "--table", "wh_perspective_events"]
         )
@@ -152,7 +155,8 @@ async fn the_where_flag_finds_a_tenant_in_metadata_scope_and_body(db: TestDataba
         let by_body = db
             .insert(row().body(json!({"order": {"number": 4711}})))
             .await;
-        let found = |condition: &str| listed(&db, &["--table", table.name(), "--where", condition]);
+        let found =
+            |condition: &str| list_ids(&db, &["--table", table.name(), "--where", condition]);
 
         assert_eq!(found("t=zeta"), [by_scope.to_string()]);
         assert_eq!(found("hops=7"), [by_metadata.to_string()]);
@@ -166,7 +170,7 @@ async fn the_where_flag_finds_a_tenant_in_metadata_scope_and_body(db: TestDataba
     }
 
     assert_eq!(
-        groups(&db, &["--by", "tenant"]),
+        fetch_histogram(&db, &["--by", "tenant"]),
         [(json!("acme"), 4), (json!("zeta"), 2)]
     );
 }
@@ -201,9 +205,9 @@ async fn the_where_flag_finds_a_projection_by_its_event(db: TestDatabase) {
     .await;
 
     for condition in ["order=4711", "t=zeta", "body.order=4711", "scope.t=zeta"] {
-        assert_eq!(listed(&db, &["--where", condition]), [wanted.to_string()]);
+        assert_eq!(list_ids(&db, &["--where", condition]), [wanted.to_string()]);
         assert_eq!(
-            groups(&db, &["--by", "table", "--where", condition]),
+            fetch_histogram(&db, &["--by", "table", "--where", condition]),
             [(json!("perspective"), 1)]
         );
     }

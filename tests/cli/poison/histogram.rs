@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{groups, listed, listed_row, poison};
+use super::{fetch_histogram, list_ids, listed_row, poison};
 use crate::on_every_era;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -23,12 +23,15 @@ async fn the_histogram_counts_failed_rows_only(db: TestDatabase) {
         db.insert(table.row().attempts(40).failures(40)).await;
     }
 
-    assert_eq!(groups(&db, &[]), [(json!("serialization-error"), 3)]);
+    assert_eq!(
+        fetch_histogram(&db, &[]),
+        [(json!("serialization-error"), 3)]
+    );
 
     let by_table = ["inbox", "outbox", "perspective"].map(|table| (json!(table), 1));
-    assert_eq!(groups(&db, &["--by", "table"]), by_table);
+    assert_eq!(fetch_histogram(&db, &["--by", "table"]), by_table);
     assert_eq!(
-        groups(&db, &["--table", "inbox"]),
+        fetch_histogram(&db, &["--table", "inbox"]),
         [(json!("serialization-error"), 1)]
     );
     assert_eq!(
@@ -44,7 +47,7 @@ async fn the_histogram_groups_by_each_dimension(db: TestDatabase) {
     db.insert(row(2, "-30s").destination("billing")).await;
     db.insert(row(2, "-2h").message_type("B").reason(42)).await;
 
-    let grouped_by = |by: &str| groups(&db, &["--by", by]);
+    let grouped_by = |by: &str| fetch_histogram(&db, &["--by", by]);
     let counts = |pairs: &[(&str, i64)]| -> Vec<_> {
         pairs
             .iter()
@@ -137,9 +140,12 @@ async fn errors_that_differ_by_numbers_have_one_signature(db: TestDatabase) {
         .as_str()
         .unwrap()
         .to_owned();
-    assert_eq!(listed(&db, &["--signature", &signature]), [id.to_string()]);
     assert_eq!(
-        groups(&db, &["--by", "table", "--signature", &signature]),
+        list_ids(&db, &["--signature", &signature]),
+        [id.to_string()]
+    );
+    assert_eq!(
+        fetch_histogram(&db, &["--by", "table", "--signature", &signature]),
         [(json!("inbox"), 1)]
     );
 }

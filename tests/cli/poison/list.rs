@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{listed, listed_row, poison};
+use super::{list_ids, listed_row, poison};
 use crate::on_every_era;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -47,7 +47,7 @@ async fn most_attempts_come_first_then_the_oldest(db: TestDatabase) {
         .await;
 
     let order = [most, old, young, least].map(|id| id.to_string());
-    assert_eq!(listed(&db, &[]), order);
+    assert_eq!(list_ids(&db, &[]), order);
 
     let mut paged = Vec::new();
     let mut after: Option<String> = None;
@@ -109,9 +109,9 @@ async fn candidates_can_be_sorted_by_time(db: TestDatabase) {
         .collect();
 
     for order in ["oldest", "newest"] {
-        assert_eq!(listed(&db, &["--sort", order]), expected, "{order}");
+        assert_eq!(list_ids(&db, &["--sort", order]), expected, "{order}");
         assert_eq!(
-            listed(&db, &["--sort", order, "--limit", "3"]),
+            list_ids(&db, &["--sort", order, "--limit", "3"]),
             expected[..3],
             "{order}"
         );
@@ -161,7 +161,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
             (Era::D | Era::E | Era::EPlus, WorkTable::Inbox) => "wh_inbox_state",
             _ => table.name(),
         };
-        let key = table.key();
+        let key = table.key_column();
         db.execute(&format!(
             "ALTER TABLE {state} ALTER status DROP NOT NULL;
              UPDATE {state} SET status = NULL WHERE {key} = '{unreadable}'"
@@ -204,7 +204,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
         .json();
         let cursor = first["page"]["next"].as_str().unwrap();
         assert_eq!(
-            listed(&db, &["--table", table.name(), "--after", cursor]),
+            list_ids(&db, &["--table", table.name(), "--after", cursor]),
             [good.to_string()]
         );
     }
@@ -256,13 +256,13 @@ async fn projections_are_judged_by_failures_where_they_are_counted(db: TestDatab
     } else {
         vec![leased_often.to_string()]
     };
-    assert_eq!(listed(&db, &[]), expected);
+    assert_eq!(list_ids(&db, &[]), expected);
 
     if counted {
         let failing = db
             .insert(Row::perspective_event().attempts(3).failures(12))
             .await;
-        assert_eq!(listed(&db, &[]), [failing.to_string()]);
+        assert_eq!(list_ids(&db, &[]), [failing.to_string()]);
         assert_eq!(listed_row(&db, failing, &[])["failures"], 12);
     }
 }

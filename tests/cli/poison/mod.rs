@@ -14,7 +14,7 @@ fn poison(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(["poison"]).args(args).run()
 }
 
-fn listed(db: &TestDatabase, args: &[&str]) -> Vec<String> {
+fn list_ids(db: &TestDatabase, args: &[&str]) -> Vec<String> {
     let output = poison(db, &[&["list", "-o", "ids"], args].concat()).expect_status(0);
     output.stdout.lines().map(str::to_owned).collect()
 }
@@ -32,7 +32,7 @@ fn listed_row(db: &TestDatabase, id: Uuid, args: &[&str]) -> Value {
 }
 
 /// Returns each group of the histogram with its count, in the order shown.
-fn groups(db: &TestDatabase, args: &[&str]) -> Vec<(Value, i64)> {
+fn fetch_histogram(db: &TestDatabase, args: &[&str]) -> Vec<(Value, i64)> {
     let report = poison(db, &[&["histogram", "-o", "json"], args].concat())
         .expect_status(0)
         .json();

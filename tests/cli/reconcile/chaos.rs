@@ -6,7 +6,7 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 
 use super::*;
-use crate::saga::repair::{begun, killed_while_it_holds};
+use crate::saga::repair::{kill_while_holding_messages, wait_for_script};
 use crate::support::screens::Screens;
 
 /// Asserts that every saga has ended, or has an open finding for its failed compensation.
@@ -33,8 +33,8 @@ async fn assert_all_settled(db: &TestDatabase) {
 
 #[tokio::test]
 async fn a_reconciler_killed_within_a_statement_leaves_it_to_the_next() {
-    let (db, _) = paid("PAID").await;
-    captured(&db, 2, "PAID").await;
+    let (db, _) = database_with_checkout("PAID").await;
+    insert_captured_checkout(&db, 2, "PAID").await;
     let sql = REFUND.replace(
         "WHERE id = $1::uuid",
         "FROM (SELECT pg_sleep(0.7)) AS slowly WHERE id = $1::uuid",
@@ -51,12 +51,12 @@ async fn a_reconciler_killed_within_a_statement_leaves_it_to_the_next() {
     let running = program.spawn();
     let is_running = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND \
                   query LIKE '%slowly%' AND pid <> pg_backend_pid())";
-    db.until(&format!("SELECT {is_running}")).await;
+    db.wait_until(&format!("SELECT {is_running}")).await;
     running.signal(Signal::SIGKILL);
     running.wait();
-    db.until(&format!("SELECT NOT {is_running}")).await;
+    db.wait_until(&format!("SELECT NOT {is_running}")).await;
 
-    reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0);
+    reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(0);
 
     assert_all_settled(&db).await;
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 2);
@@ -64,7 +64,7 @@ async fn a_reconciler_killed_within_a_statement_leaves_it_to_the_next() {
 
 #[tokio::test]
 async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
-    let (db, _) = paid("PAID").await;
+    let (db, _) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
     let config = config(
         "settle = \"1s\"\nrepair = \"compensate\"",
@@ -76,7 +76,7 @@ async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
         .args(APPLY);
 
     let running = program.spawn();
-    begun(dir.path()).await;
+    wait_for_script(dir.path()).await;
     running.signal(Signal::SIGKILL);
     running.wait();
     tokio::time::sleep(Duration::from_millis(1_100)).await;
@@ -85,16 +85,16 @@ async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
     reconcile(&db, &config, APPLY).expect_status(1);
     assert_all_settled(&db).await;
     reconcile(&db, &config, APPLY).expect_status(0);
-    assert_eq!(keys(dir.path()).len(), 1);
+    assert_eq!(logged_keys(dir.path()).len(), 1);
 
     assert_all_settled(&db).await;
 }
 
 #[tokio::test]
 async fn a_saga_that_lost_its_completion_event_is_completed_only_if_the_probes_confirm_it() {
-    let (db, id) = paid("WAITING").await;
+    let (db, id) = database_with_checkout("WAITING").await;
     let unpaid = checkout(2, "WAITING").times("-3h", "-2h").insert(&db).await;
-    let config = format!("{}{COMPLETE}", by_policy("probe-and-complete"));
+    let config = format!("{}{COMPLETE}", config_with_policy("probe-and-complete"));
 
     reconcile(&db, &config, APPLY).expect_status(0);
 
@@ -112,18 +112,18 @@ async fn a_saga_that_lost_its_completion_event_is_completed_only_if_the_probes_c
 #[tokio::test]
 async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
     let mut screens = Screens::new();
-    let (db, id) = paid("COMPENSATING").await;
-    let output = reconcile(&db, &by_policy("compensate"), &[]).expect_status(0);
+    let (db, id) = database_with_checkout("COMPENSATING").await;
+    let output = reconcile(&db, &config_with_policy("compensate"), &[]).expect_status(0);
     assert_eq!(rows(&output)[0]["repair"], "record");
 
-    let output = reconcile(&db, &by_policy("compensate"), APPLY).expect_status(1);
+    let output = reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(1);
     assert_eq!(rows(&output)[0]["repair_state"], "compensation-failed");
 
     assert_all_settled(&db).await;
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 
     let check = Whizbang::new(&db)
-        .config(&by_policy("compensate"))
+        .config(&config_with_policy("compensate"))
         .args(["check", "compensation-failed"]);
     screens.add(&check.run().expect_status(2));
 
@@ -132,7 +132,7 @@ async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
         .await;
     let args = ["saga", "compensate", &id, "--reason", "r", "--yes"];
     Whizbang::new(&db)
-        .config(&by_policy("compensate"))
+        .config(&config_with_policy("compensate"))
         .args(args)
         .run()
         .expect_status(0);
@@ -143,32 +143,32 @@ async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
 #[tokio::test]
 async fn messages_held_by_a_killed_reconciler_are_released_if_the_saga_moves_again() {
     let mut screens = Screens::new();
-    let (db, id) = paid("PAID").await;
-    let message = killed_while_it_holds(&db, &id, &[]).await;
+    let (db, id) = database_with_checkout("PAID").await;
+    let message = kill_while_holding_messages(&db, &id, &[]).await;
 
     // The saga resumes and is within its deadline again.
     db.execute("UPDATE checkouts SET started_at = now(), updated_at = now()")
         .await;
-    let proposed = reconcile(&db, &by_policy("compensate"), &[]).expect_status(0);
+    let proposed = reconcile(&db, &config_with_policy("compensate"), &[]).expect_status(0);
     screens.add_field(&proposed, "/data/0/message");
 
-    reconcile(&db, &by_policy("compensate"), APPLY).expect_status(3);
+    reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(3);
     let released = format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{message}'");
     assert_eq!(db.scalar::<i64>(&released).await, 1);
     assert_eq!(
-        rows(&reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0)).len(),
+        rows(&reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(0)).len(),
         0
     );
 }
 
 #[tokio::test]
 async fn messages_held_by_a_killed_reconciler_stay_held_if_the_saga_has_ended() {
-    let (db, id) = paid("PAID").await;
-    killed_while_it_holds(&db, &id, &[]).await;
+    let (db, id) = database_with_checkout("PAID").await;
+    kill_while_holding_messages(&db, &id, &[]).await;
     db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'FAILED'")
         .await;
 
-    let output = reconcile(&db, &by_policy("compensate"), APPLY).expect_status(3);
+    let output = reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(3);
     assert!(output.stderr.contains("whizbang undo"), "{}", output.stderr);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);

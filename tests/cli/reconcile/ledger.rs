@@ -5,7 +5,7 @@ use crate::support::row::time;
 use crate::support::screens::Screens;
 
 fn compare_with_ledger(db: &TestDatabase, csv: impl AsRef<[u8]>, extra_args: &[&str]) -> Output {
-    let program = Whizbang::new(db).config(&by_policy("compensate"));
+    let program = Whizbang::new(db).config(&config_with_policy("compensate"));
     std::fs::write(program.home().join("captures.csv"), csv).unwrap();
     let args = [
         "reconcile",
@@ -21,10 +21,10 @@ fn compare_with_ledger(db: &TestDatabase, csv: impl AsRef<[u8]>, extra_args: &[&
 
 #[tokio::test]
 async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
-    let (db, matching) = paid("COMPLETED").await;
+    let (db, matching) = database_with_checkout("COMPLETED").await;
     let mut ids = vec![matching];
     for n in 2..=4 {
-        ids.push(captured(&db, n, "COMPLETED").await);
+        ids.push(insert_captured_checkout(&db, n, "COMPLETED").await);
     }
 
     let young = checkout(5, "COMPLETED")
@@ -84,7 +84,7 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
 
 #[tokio::test]
 async fn a_ledger_reads_the_same_in_every_spreadsheet_format() {
-    let (db, id) = paid("COMPLETED").await;
+    let (db, id) = database_with_checkout("COMPLETED").await;
     db.execute("UPDATE checkouts SET amount = 1228.98").await;
     let as_of = ["--as-of", "now"];
     let utf16 =
@@ -130,8 +130,8 @@ async fn a_ledger_reads_the_same_in_every_spreadsheet_format() {
 #[tokio::test]
 async fn an_empty_or_ambiguous_ledger_changes_no_finding() {
     let mut screens = Screens::new();
-    let (db, id) = paid("COMPLETED").await;
-    let other = captured(&db, 2, "COMPLETED").await;
+    let (db, id) = database_with_checkout("COMPLETED").await;
+    let other = insert_captured_checkout(&db, 2, "COMPLETED").await;
     let good = format!("saga_id,amount\n{id},12.50\n{other},13\n");
     compare_with_ledger(&db, &good, &["--as-of", "now"]).expect_status(0);
 

@@ -2,7 +2,10 @@
 
 use serde_json::{Value, json};
 
-use crate::saga::repair::{COMPLETE, LOCKED, REFUND, captured, config, keys, paid, script};
+use crate::saga::repair::{
+    COMPLETE, LOCKED, REFUND, config, database_with_checkout, insert_captured_checkout,
+    logged_keys, script,
+};
 use crate::saga::{checkout, checkout_id, rows};
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
@@ -13,7 +16,7 @@ mod ledger;
 mod scenarios;
 
 /// A configuration with this repair policy, which applies right after the deadline.
-fn by_policy(policy: &str) -> String {
+fn config_with_policy(policy: &str) -> String {
     config(
         &format!("settle = \"1ms\"\nrepair = \"{policy}\""),
         &format!("sql = \"{REFUND}\""),
@@ -33,11 +36,11 @@ const APPLY: &[&str] = &["--apply", "--max-repairs", "10", "--reason", "nightly"
 
 #[tokio::test]
 async fn a_saga_past_its_deadline_is_proposed_and_then_repaired_once() {
-    let (db, id) = paid("PAID").await;
-    captured(&db, 2, "COMPLETED").await;
+    let (db, id) = database_with_checkout("PAID").await;
+    insert_captured_checkout(&db, 2, "COMPLETED").await;
     checkout(3, "PAID").insert(&db).await;
 
-    let config = by_policy("compensate");
+    let config = config_with_policy("compensate");
     let proposed = reconcile(&db, &config, &[]).expect_status(0);
     let row = &rows(&proposed)[0];
     assert_eq!(rows(&proposed).len(), 1);
@@ -63,9 +66,9 @@ async fn a_saga_past_its_deadline_is_proposed_and_then_repaired_once() {
 #[tokio::test]
 async fn a_participant_that_is_down_stops_all_repairs() {
     let mut screens = Screens::new();
-    let (db, _) = paid("PAID").await;
+    let (db, _) = database_with_checkout("PAID").await;
     for n in 2..=8 {
-        captured(&db, n, "PAID").await;
+        insert_captured_checkout(&db, n, "PAID").await;
     }
 
     // One of the eight probes gets no answer.
@@ -73,7 +76,7 @@ async fn a_participant_that_is_down_stops_all_repairs() {
         "CASE WHEN $1 = '{}' THEN NULL ELSE count(*) > 0 END AS durable",
         checkout_id(3)
     );
-    let config = by_policy("compensate").replace("count(*) > 0 AS durable", &silent);
+    let config = config_with_policy("compensate").replace("count(*) > 0 AS durable", &silent);
     let output = reconcile(&db, &config, APPLY).expect_status(1);
     assert_eq!(output.json()["summary"]["applied"], false);
     screens.add_stderr(&output);
@@ -99,29 +102,34 @@ async fn a_participant_that_is_down_stops_all_repairs() {
 
 #[tokio::test]
 async fn max_repairs_limits_the_repairs() {
-    let (db, _) = paid("PAID").await;
-    captured(&db, 2, "PAID").await;
-    captured(&db, 3, "PAID").await;
+    let (db, _) = database_with_checkout("PAID").await;
+    insert_captured_checkout(&db, 2, "PAID").await;
+    insert_captured_checkout(&db, 3, "PAID").await;
 
     let args = ["--apply", "--max-repairs", "2", "--reason", "r"];
-    reconcile(&db, &by_policy("compensate"), &args).expect_status(3);
+    reconcile(&db, &config_with_policy("compensate"), &args).expect_status(3);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 2);
 
     reconcile(
         &db,
-        &by_policy("compensate"),
+        &config_with_policy("compensate"),
         &["--apply", "--expect", "2", "--reason", "r"],
     )
     .expect_status(6);
 
-    reconcile(&db, &by_policy("compensate"), &["--apply", "--dry-run"]).expect_status(0);
-    reconcile(&db, &by_policy("compensate"), &["--apply"]).expect_status(2);
+    reconcile(
+        &db,
+        &config_with_policy("compensate"),
+        &["--apply", "--dry-run"],
+    )
+    .expect_status(0);
+    reconcile(&db, &config_with_policy("compensate"), &["--apply"]).expect_status(2);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 2);
 }
 
 #[tokio::test]
 async fn concurrent_reconcilers_repair_once() {
-    let (db, _) = paid("PAID").await;
+    let (db, _) = database_with_checkout("PAID").await;
     let sql = REFUND.replace(
         "WHERE id = $1::uuid",
         "FROM (SELECT pg_sleep(1.5)) AS slowly WHERE id = $1::uuid",
@@ -136,7 +144,7 @@ async fn concurrent_reconcilers_repair_once() {
         .args(APPLY);
 
     let first = program.spawn();
-    db.until(LOCKED).await;
+    db.wait_until(LOCKED).await;
     reconcile(&db, &config, APPLY).expect_status(6);
     reconcile(&db, &config, &[APPLY, &["--skip-if-running"]].concat()).expect_status(0);
     first.wait().expect_status(0);
@@ -156,12 +164,12 @@ query = """SELECT id AS saga_id, state FROM checkouts AS c \
 
 #[tokio::test]
 async fn an_open_finding_is_repaired_by_the_policy_of_its_invariant_unless_resolved() {
-    let (db, _) = paid("COMPLETED").await;
+    let (db, _) = database_with_checkout("COMPLETED").await;
     let id = checkout(2, "SHIPPED").insert(&db).await;
     let with = |policy: &str| {
         format!(
             "{}{}",
-            by_policy("human"),
+            config_with_policy("human"),
             SHIPPED.replace("POLICY", policy)
         )
     };
@@ -197,11 +205,11 @@ async fn an_open_finding_is_repaired_by_the_policy_of_its_invariant_unless_resol
 
 #[tokio::test]
 async fn an_uncheckable_invariant_prevents_repairs_it_might_govern() {
-    let (db, _) = paid("PAID").await;
+    let (db, _) = database_with_checkout("PAID").await;
     let broken = SHIPPED
         .replace("POLICY", "human")
         .replace("FROM checkouts", "FROM gone");
-    let config = format!("{}{broken}", by_policy("compensate"));
+    let config = format!("{}{broken}", config_with_policy("compensate"));
 
     let output = reconcile(&db, &config, APPLY).expect_status(78);
 
@@ -224,12 +232,13 @@ async fn an_uncheckable_invariant_prevents_repairs_it_might_govern() {
 #[tokio::test]
 async fn a_duplicated_saga_is_skipped_without_blocking_others() {
     let mut screens = Screens::new();
-    let (db, twice) = paid("PAID").await;
-    captured(&db, 2, "PAID").await;
+    let (db, twice) = database_with_checkout("PAID").await;
+    insert_captured_checkout(&db, 2, "PAID").await;
 
     let doubling =
         format!("FROM checkouts JOIN generate_series(1, 2) AS n ON n = 1 OR id = '{twice}'");
-    let config = by_policy("compensate").replace("FROM checkouts -- all of them", &doubling);
+    let config =
+        config_with_policy("compensate").replace("FROM checkouts -- all of them", &doubling);
     let output = reconcile(&db, &config, APPLY).expect_status(3);
     let results: Vec<Value> = rows(&output)
         .iter()
@@ -251,11 +260,11 @@ async fn a_duplicated_saga_is_skipped_without_blocking_others() {
 #[tokio::test]
 async fn a_saga_without_an_id_harms_no_other() {
     let mut screens = Screens::new();
-    let (db, id) = paid("PAID").await;
-    captured(&db, 2, "PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
+    insert_captured_checkout(&db, 2, "PAID").await;
 
     let nameless = format!("SELECT nullif(id, '{}') AS saga_id", checkout_id(2));
-    let config = by_policy("compensate").replace("SELECT id AS saga_id", &nameless);
+    let config = config_with_policy("compensate").replace("SELECT id AS saga_id", &nameless);
     let output = reconcile(&db, &config, APPLY).expect_status(0);
     assert_eq!(rows(&output).len(), 1);
     assert_eq!(rows(&output)[0]["saga_id"], json!(id));
@@ -271,15 +280,11 @@ async fn a_saga_without_an_id_harms_no_other() {
 
 #[tokio::test]
 async fn on_a_terminal_repairs_need_a_yes() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     for (answer, status, refunds) in [("n", 5, 0), ("y", 0, 1)] {
-        let program = Whizbang::new(&db).config(&by_policy("compensate")).args([
-            "reconcile",
-            "checkout",
-            "--apply",
-            "--reason",
-            "r",
-        ]);
+        let program = Whizbang::new(&db)
+            .config(&config_with_policy("compensate"))
+            .args(["reconcile", "checkout", "--apply", "--reason", "r"]);
         let mut terminal = program.spawn_on_terminal();
         terminal.expect(&id);
         terminal.expect("1 of 1?");
@@ -294,8 +299,8 @@ async fn on_a_terminal_repairs_need_a_yes() {
 
 #[tokio::test]
 async fn the_prompt_counts_the_repairs_that_exceed_the_limit() {
-    let (db, _) = paid("PAID").await;
-    captured(&db, 2, "PAID").await;
+    let (db, _) = database_with_checkout("PAID").await;
+    insert_captured_checkout(&db, 2, "PAID").await;
     let args = [
         "reconcile",
         "checkout",
@@ -307,7 +312,7 @@ async fn the_prompt_counts_the_repairs_that_exceed_the_limit() {
     ];
 
     let program = Whizbang::new(&db)
-        .config(&by_policy("compensate"))
+        .config(&config_with_policy("compensate"))
         .args(args);
     let mut terminal = program.spawn_on_terminal();
     terminal.expect("--max-repairs");
@@ -319,8 +324,8 @@ async fn the_prompt_counts_the_repairs_that_exceed_the_limit() {
 
 #[tokio::test]
 async fn the_audit_log_lists_a_repair_under_its_own_action_too() {
-    let (db, _) = paid("PAID").await;
-    reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0);
+    let (db, _) = database_with_checkout("PAID").await;
+    reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(0);
     for (action, count) in [("compensate", 1), ("reconcile", 1), ("complete", 0)] {
         let listed = Whizbang::new(&db)
             .args(["audit", "list", "--action", action, "-o", "json"])

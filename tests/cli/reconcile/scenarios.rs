@@ -4,7 +4,7 @@ use super::*;
 use crate::support::screens::Screens;
 
 /// The verdict on an error text.
-fn verdict(text: &str, extra_args: &[&str]) -> Value {
+fn classify_error(text: &str, extra_args: &[&str]) -> Value {
     let args = ["classify", "--stdin", "-o", "json"];
     let output = Whizbang::without_database()
         .stdin(text)
@@ -17,8 +17,8 @@ fn verdict(text: &str, extra_args: &[&str]) -> Value {
 #[test]
 fn a_transient_step_error_is_retried_within_its_deadline() {
     let unavailable = "System.Net.Http.HttpRequestException: 503 (Service Unavailable)";
-    assert_eq!(verdict(unavailable, &["--attempts", "2"]), "retry");
-    let late = verdict(
+    assert_eq!(classify_error(unavailable, &["--attempts", "2"]), "retry");
+    let late = classify_error(
         unavailable,
         &["--attempts", "2", "--deadline", "2020-01-01T00:00:00Z"],
     );
@@ -28,23 +28,23 @@ fn a_transient_step_error_is_retried_within_its_deadline() {
 #[test]
 fn a_business_reject_is_compensated_at_once() {
     let declined = "System.Net.Http.HttpRequestException: 402 (Payment Required): card declined";
-    assert_eq!(verdict(declined, &["--attempts", "1"]), "compensate");
+    assert_eq!(classify_error(declined, &["--attempts", "1"]), "compensate");
 }
 
 #[test]
 fn a_poison_payload_is_quarantined() {
     let wrong = "System.Net.Http.HttpRequestException: 400 (Bad Request)";
     assert_eq!(
-        verdict(wrong, &["--attempts", "6", "--seen-before", "5"]),
+        classify_error(wrong, &["--attempts", "6", "--seen-before", "5"]),
         "quarantine"
     );
 }
 
 #[tokio::test]
 async fn a_partial_completion_is_compensated_by_policy() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
 
-    reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0);
+    reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(0);
 
     assert_eq!(
         db.scalar::<String>(&format!("SELECT state FROM checkouts WHERE id = '{id}'"))
@@ -56,7 +56,7 @@ async fn a_partial_completion_is_compensated_by_policy() {
 #[tokio::test]
 async fn a_compensation_failure_is_recorded_as_such_and_pages() {
     let mut screens = Screens::new();
-    let (db, _) = paid("PAID").await;
+    let (db, _) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
     let config = config(
         "settle = \"1ms\"\nrepair = \"compensate\"",
@@ -74,19 +74,19 @@ async fn a_compensation_failure_is_recorded_as_such_and_pages() {
 
 #[tokio::test]
 async fn a_duplicate_delivery_causes_no_second_repair() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     let args = ["saga", "compensate", &id, "--reason", "r", "--yes"];
     let program = Whizbang::new(&db)
-        .config(&by_policy("compensate"))
+        .config(&config_with_policy("compensate"))
         .args(args);
 
     program.run().expect_status(0);
     program.run().expect_status(6);
-    reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0);
+    reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(0);
 
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
     assert_ne!(
-        verdict(
+        classify_error(
             "Shop.DuplicateMessageException: seen before",
             &["--attempts", "9"]
         ),
@@ -96,24 +96,24 @@ async fn a_duplicate_delivery_causes_no_second_repair() {
 
 #[tokio::test]
 async fn a_lost_event_is_found_by_time_and_settled_by_probes() {
-    let (db, id) = paid("WAITING").await;
+    let (db, id) = database_with_checkout("WAITING").await;
     let stuck = Whizbang::new(&db)
-        .config(&by_policy("human"))
+        .config(&config_with_policy("human"))
         .args(["saga", "stuck", "-o", "ids"])
         .run();
     assert_eq!(stuck.expect_status(0).stdout.trim(), id);
 
-    let output = reconcile(&db, &by_policy("human"), &[]).expect_status(0);
+    let output = reconcile(&db, &config_with_policy("human"), &[]).expect_status(0);
     assert_eq!(rows(&output)[0]["probes"], json!(["payment durable"]));
 }
 
 #[tokio::test]
 async fn a_lease_skew_is_refused_by_the_version() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     // Another driver writes while the participants are asked.
     let moves = "WITH moved AS (SELECT 1) SELECT count(*) > 0 AS durable FROM captures \
                  WHERE checkout = $1::uuid";
-    let config = by_policy("compensate").replace(
+    let config = config_with_policy("compensate").replace(
         "SELECT count(*) > 0 AS durable, count(*) < 2 AS unique, count(*) AS captures \
          FROM captures WHERE checkout = $1::uuid",
         &format!("{moves} AND pg_sleep(0.6) IS NOT NULL"),
@@ -131,7 +131,7 @@ async fn a_lease_skew_is_refused_by_the_version() {
     ];
     let program = Whizbang::new(&db).config(&config).args(args);
     let running = program.spawn();
-    db.until(
+    db.wait_until(
         "SELECT EXISTS (SELECT FROM whizbang_operator.operations WHERE action = 'compensate')",
     )
     .await;
@@ -145,10 +145,10 @@ async fn a_lease_skew_is_refused_by_the_version() {
 #[tokio::test]
 async fn a_zombie_is_swept() {
     let mut screens = Screens::new();
-    let (db, id) = paid("RUNNING").await;
+    let (db, id) = database_with_checkout("RUNNING").await;
     checkout(2, "RUNNING").insert(&db).await;
 
-    let output = reconcile(&db, &by_policy("human"), &[]).expect_status(0);
+    let output = reconcile(&db, &config_with_policy("human"), &[]).expect_status(0);
     assert_eq!(rows(&output).len(), 1);
     assert_eq!(rows(&output)[0]["saga_id"], json!(id));
     screens.add_field(&output, "/data/0/wrong");
@@ -156,8 +156,8 @@ async fn a_zombie_is_swept() {
 
 #[tokio::test]
 async fn the_timeout_sweeper_leaves_a_saga_its_settle_time() {
-    let (db, _) = paid("PAID").await;
-    let patient = by_policy("compensate").replace("settle = \"1ms\"", "settle = \"1d\"");
+    let (db, _) = database_with_checkout("PAID").await;
+    let patient = config_with_policy("compensate").replace("settle = \"1ms\"", "settle = \"1d\"");
     assert_eq!(
         rows(&reconcile(&db, &patient, APPLY).expect_status(0)).len(),
         0
@@ -166,8 +166,8 @@ async fn the_timeout_sweeper_leaves_a_saga_its_settle_time() {
 
 #[tokio::test]
 async fn the_probe_decides_rather_than_the_age() {
-    let (db, _) = paid("WAITING").await;
-    let config = format!("{}{COMPLETE}", by_policy("probe-and-complete"));
+    let (db, _) = database_with_checkout("WAITING").await;
+    let config = format!("{}{COMPLETE}", config_with_policy("probe-and-complete"));
     let doubtful = config.replace("count(*) < 2 AS unique, ", "");
     let output = reconcile(&db, &doubtful, APPLY).expect_status(0);
     assert_eq!(rows(&output)[0]["repair"], "human", "{}", output.stdout);
@@ -181,7 +181,7 @@ async fn the_probe_decides_rather_than_the_age() {
 
 #[tokio::test]
 async fn an_orphaned_participant_row_is_left_to_a_person() {
-    let (db, _) = paid("COMPLETED").await;
+    let (db, _) = database_with_checkout("COMPLETED").await;
     let orphan = checkout_id(77);
     db.execute(&format!("INSERT INTO captures VALUES ('{orphan}', 5)"))
         .await;
@@ -196,7 +196,7 @@ query = "SELECT checkout AS saga_id FROM captures WHERE checkout NOT IN (SELECT 
 
     let output = reconcile(
         &db,
-        &format!("{}{invariant}", by_policy("compensate")),
+        &format!("{}{invariant}", config_with_policy("compensate")),
         APPLY,
     )
     .expect_status(0);
@@ -208,7 +208,7 @@ query = "SELECT checkout AS saga_id FROM captures WHERE checkout NOT IN (SELECT 
 
 #[tokio::test]
 async fn a_manual_compensation_is_audited() {
-    let (db, id) = paid("ON_HOLD").await;
+    let (db, id) = database_with_checkout("ON_HOLD").await;
     let args = [
         "saga",
         "compensate",
@@ -221,7 +221,7 @@ async fn a_manual_compensation_is_audited() {
     ];
 
     Whizbang::new(&db)
-        .config(&by_policy("human"))
+        .config(&config_with_policy("human"))
         .args(args)
         .run()
         .expect_status(0);

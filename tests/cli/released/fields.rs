@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 
-use crate::docs::generated::field_versions::{broken, now};
+use crate::docs::generated::field_versions::{current_fields, find_incompatibilities};
 use crate::support::release::Release;
 
 #[derive(Deserialize)]
@@ -16,7 +16,7 @@ struct Report {
 #[test]
 fn every_field_still_exists() {
     // The released lists have no paths such as `summary.`. `field_versions` checks those.
-    let mut current = now();
+    let mut current = current_fields();
     for fields in current.values_mut().flat_map(BTreeMap::values_mut) {
         let names: Vec<String> = fields
             .iter()
@@ -35,7 +35,7 @@ fn every_field_still_exists() {
             .map(|(kind, report)| (kind, BTreeMap::from([(report.version, report.fields)])))
             .collect();
         assert_eq!(
-            broken(&released, &current),
+            find_incompatibilities(&released, &current),
             Vec::<String>::new(),
             "{release:?}"
         );

@@ -45,12 +45,12 @@ struct Fixture {
 impl Fixture {
     async fn open(recorded: &'static Recorded) -> Self {
         Self {
-            db: TestDatabase::released(recorded.release).await,
+            db: TestDatabase::from_release(recorded.release).await,
             recorded,
         }
     }
 
-    fn program(&self, args: &[&str]) -> Whizbang {
+    fn json_command(&self, args: &[&str]) -> Whizbang {
         let config = self.recorded.release.read("sagas.toml");
         Whizbang::new(&self.db)
             .config(&config)
@@ -59,15 +59,15 @@ impl Fixture {
     }
 
     fn run(&self, args: &[&str]) -> Output {
-        self.program(args).run()
+        self.json_command(args).run()
     }
 
-    fn change(&self, args: &[&str]) -> Output {
+    fn run_change(&self, args: &[&str]) -> Output {
         self.run(&[args, &["--reason", "a later version", "--yes"]].concat())
     }
 
     fn migrate(&self) -> Value {
-        self.program(&["migrate", "run", "--reason", "upgrade", "--yes"])
+        self.json_command(&["migrate", "run", "--reason", "upgrade", "--yes"])
             .by_owner()
             .run()
             .expect_status(0)
@@ -235,7 +235,7 @@ async fn a_repaired_saga_shows_its_repair_and_is_not_repaired_again(fixture: Fix
     let payments = "SELECT md5(string_agg(p::text, ',' ORDER BY key)) FROM orders.payments AS p";
     let before: String = fixture.db.scalar(payments).await;
     let again = fixture
-        .change(&["saga", "compensate", repaired.id])
+        .run_change(&["saga", "compensate", repaired.id])
         .expect_status(6);
     assert_eq!(column(&again, "code"), ["repaired"]);
 
@@ -251,7 +251,7 @@ async fn a_saved_plan_is_applied(fixture: Fixture) {
     let plan = &fixture.recorded.plan;
     fixture.migrate();
     let applied = fixture
-        .change(&["operation", "apply", plan.id])
+        .run_change(&["operation", "apply", plan.id])
         .expect_status(plan.status);
     assert_eq!(totals(&applied.json()["summary"]), plan.totals);
     assert_eq!(json!(column(&applied, "code")), json!(plan.codes));
@@ -309,7 +309,7 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
             "{operation}"
         );
 
-        let report = fixture.change(&command).expect_status(0);
+        let report = fixture.run_change(&command).expect_status(0);
         assert_eq!(
             totals(&report.json()["summary"]),
             [done, done, 0, 0, 0],

@@ -20,7 +20,7 @@ struct CommandSurface {
 }
 
 /// Loads a release's commands, keyed by their path after `whizbang`. The root is keyed by its name.
-fn offered(release: Release) -> BTreeMap<String, CommandSurface> {
+fn load_commands(release: Release) -> BTreeMap<String, CommandSurface> {
     serde_json::from_str(&release.read("surface.json")).unwrap()
 }
 
@@ -39,9 +39,9 @@ fn takes_flag(argument: &Arg, flag: &str) -> bool {
 }
 
 /// Lists what a release accepted and `program` does not.
-fn broken(release: Release, program: Command) -> Vec<String> {
+fn find_incompatibilities(release: Release, program: Command) -> Vec<String> {
     let mut broken = Vec::new();
-    for (path, offered) in offered(release) {
+    for (path, offered) in load_commands(release) {
         let mut words = path.split(' ').filter(|word| *word != "whizbang");
         let Some(command) = words.try_fold(&program, |parent, word| parent.find_subcommand(word))
         else {
@@ -78,13 +78,13 @@ fn broken(release: Release, program: Command) -> Vec<String> {
 #[test]
 fn every_command_flag_and_value_is_still_accepted() {
     assert_eq!(
-        Release::ALL.map(|release| offered(release).len()),
+        Release::ALL.map(|release| load_commands(release).len()),
         [93, 104, 103]
     );
 
     for release in Release::ALL {
         assert_eq!(
-            broken(release, Cli::full_command()),
+            find_incompatibilities(release, Cli::full_command()),
             Vec::<String>::new(),
             "{release:?}"
         );
@@ -97,7 +97,7 @@ fn a_rename_is_noticed_unless_the_old_name_stays_as_an_alias() {
         let list = move |list: Command| list.mut_arg("limit", flag);
         let program =
             Cli::full_command().mut_subcommand("dlq", |dlq| dlq.mut_subcommand("list", list));
-        broken(Release::FIRST, program.mut_subcommand("backlog", command))
+        find_incompatibilities(Release::FIRST, program.mut_subcommand("backlog", command))
     };
     assert_eq!(
         renamed(|command| command.name("later"), |flag| flag.long("at-most")),

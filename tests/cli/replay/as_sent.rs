@@ -3,7 +3,10 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{OUT_OF_ORDER, dead_letter, done, promote, refused, replay, row};
+use super::{
+    OUT_OF_ORDER, expect_done_item, expect_refused_item, fetch_dead_letter, fetch_row, promote,
+    replay,
+};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -51,20 +54,20 @@ async fn columns_that_the_service_made_up_are_not_restored(db: TestDatabase) {
 
     for (message, table) in [(&sent, "wh_outbox"), (&received, "wh_inbox")] {
         assert_eq!(
-            message.identity_in(&db, table).await.unwrap().tenant,
+            message.fetch_identity(&db, table).await.unwrap().tenant,
             None,
             "the service loses it"
         );
 
-        done(&db, promote(&db, message.id), &[]);
+        expect_done_item(&db, promote(&db, message.id), &[]);
         assert_eq!(
-            message.identity_in(&db, table).await,
+            message.fetch_identity(&db, table).await,
             Some(message.identity())
         );
     }
 
     assert_eq!(
-        row(&db, "wh_inbox", "message_id", received.id).await["handler_name"],
+        fetch_row(&db, "wh_inbox", "message_id", received.id).await["handler_name"],
         "StockReservedHandler"
     );
 }
@@ -82,14 +85,14 @@ async fn made_up_columns_in_a_dead_letter_are_ignored(db: TestDatabase) {
         .await
         .unwrap();
 
-    done(&db, letter, &[]);
+    expect_done_item(&db, letter, &[]);
 
     assert_eq!(
-        message.identity_in(&db, "wh_outbox").await,
+        message.fetch_identity(&db, "wh_outbox").await,
         Some(message.identity())
     );
     assert_ne!(
-        row(&db, "wh_outbox", "message_id", message.id).await["envelope_type"],
+        fetch_row(&db, "wh_outbox", "message_id", message.id).await["envelope_type"],
         "recovered"
     );
 }
@@ -125,7 +128,7 @@ async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: 
 
     let newer = promote(&db, message.id);
 
-    refused(
+    expect_refused_item(
         &db,
         import,
         &["--again", "--supersede-older"],
@@ -156,9 +159,9 @@ async fn an_import_from_a_broker_gets_its_stream_and_its_type(db: TestDatabase) 
     store_sibling(&db, MessageKind::Event).await;
     let [message] = Message::events();
 
-    done(&db, message.import(&db, OLD_RABBITMQ_IMPORT).await, &[]);
+    expect_done_item(&db, message.import(&db, OLD_RABBITMQ_IMPORT).await, &[]);
     assert_eq!(
-        message.identity_in(&db, "wh_inbox").await,
+        message.fetch_identity(&db, "wh_inbox").await,
         Some(message.identity())
     );
 
@@ -170,9 +173,13 @@ async fn an_import_from_a_broker_gets_its_stream_and_its_type(db: TestDatabase) 
          WHERE dead_letter_id = '{letter}'"
     ))
     .await;
-    done(&db, letter, &[]);
+    expect_done_item(&db, letter, &[]);
     assert_eq!(
-        alone.identity_in(&db, "wh_inbox").await.unwrap().stream_id,
+        alone
+            .fetch_identity(&db, "wh_inbox")
+            .await
+            .unwrap()
+            .stream_id,
         Some(alone.id)
     );
 }
@@ -181,7 +188,7 @@ async fn the_service_is_told_the_stream_of_an_import(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = Message::events();
     let letter = message.import(&db, OLD_RABBITMQ_IMPORT).await;
-    let as_imported = dead_letter(&db, letter).await;
+    let as_imported = fetch_dead_letter(&db, letter).await;
 
     assert_eq!(
         replay(&db, letter, &[]).expect_status(0).json()["data"][0]["code"],
@@ -192,12 +199,12 @@ async fn the_service_is_told_the_stream_of_an_import(db: TestDatabase) {
         .args(["undo", "--reason", "test", "--yes"])
         .run()
         .expect_status(0);
-    assert_eq!(dead_letter(&db, letter).await, as_imported);
+    assert_eq!(fetch_dead_letter(&db, letter).await, as_imported);
 
     replay(&db, letter, &[]).expect_status(0);
     worker.recover_due(10).await;
     assert_eq!(
-        message.identity_in(&db, "wh_inbox").await,
+        message.fetch_identity(&db, "wh_inbox").await,
         Some(message.identity())
     );
 }
@@ -260,16 +267,16 @@ async fn an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag(db: TestDa
         .await;
     }
 
-    refused(&db, letters[0], &[], "flags-lost");
-    done(&db, letters[0], &["--allow-lossy", OUT_OF_ORDER]);
+    expect_refused_item(&db, letters[0], &[], "flags-lost");
+    expect_done_item(&db, letters[0], &["--allow-lossy", OUT_OF_ORDER]);
 
     // The row that was just replayed without its flags must not count as evidence for its type.
-    refused(&db, letters[1], &[], "flags-lost");
+    expect_refused_item(&db, letters[1], &[], "flags-lost");
 
     store_sibling(&db, MessageKind::EphemeralEvent).await;
-    done(&db, letters[1], &[]);
+    expect_done_item(&db, letters[1], &[]);
     assert_eq!(
-        messages[1].identity_in(&db, "wh_inbox").await,
+        messages[1].fetch_identity(&db, "wh_inbox").await,
         Some(messages[1].identity())
     );
 }

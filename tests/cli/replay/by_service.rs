@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{
-    OUT_OF_ORDER, dead_letter, differing, done, expect_refused, inbox_row, item, promote, refused,
-    replay, row,
+    OUT_OF_ORDER, differing_columns, expect_done_item, expect_refused, expect_refused_item,
+    fetch_dead_letter, fetch_inbox_row, fetch_row, first_item, promote, replay,
 };
 use crate::on_era_e;
 use crate::support::command::{Output, Whizbang};
@@ -43,14 +43,14 @@ on_era_e!(
     the_partition_is_that_of_the_service,
 );
 
-fn change(db: &TestDatabase, args: &[&str]) -> Output {
+fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
         .args(args)
         .args(["--reason", "r", "--yes", "-o", "json"])
         .run()
 }
 
-async fn order(db: &TestDatabase) -> Vec<Uuid> {
+async fn fetch_outbox_order(db: &TestDatabase) -> Vec<Uuid> {
     let columns = if db.era() == Era::EPlus {
         "emission_position"
     } else {
@@ -74,13 +74,13 @@ async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
         .failed("boom")
         .attempts(10);
     let id = db.insert(failed).await;
-    let before = row(&db, "wh_outbox", "message_id", id).await;
+    let before = fetch_row(&db, "wh_outbox", "message_id", id).await;
 
     let letter = promote(&db, id);
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
 
-    let after = row(&db, "wh_outbox", "message_id", id).await;
-    let mut changed = differing(&before, &after);
+    let after = fetch_row(&db, "wh_outbox", "message_id", id).await;
+    let mut changed = differing_columns(&before, &after);
 
     // The position and partition are assigned anew, so they may or may not change.
     changed.retain(|column| column != "emission_position" && column != "partition_number");
@@ -102,13 +102,13 @@ async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
         (&after["scope"], &after["flags"], &after["priority"]),
         (&kept, &json!(32), &json!(20))
     );
-    assert_eq!(dead_letter(&db, letter).await["recovery_status"], 1);
+    assert_eq!(fetch_dead_letter(&db, letter).await["recovery_status"], 1);
 
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, [id]);
 
     worker.complete(WorkTable::Outbox, id).await;
-    assert_eq!(dead_letter(&db, letter).await["recovery_status"], 3);
+    assert_eq!(fetch_dead_letter(&db, letter).await["recovery_status"], 3);
 }
 
 async fn a_message_goes_back_to_its_place_in_the_stream(db: TestDatabase) {
@@ -120,11 +120,11 @@ async fn a_message_goes_back_to_its_place_in_the_stream(db: TestDatabase) {
 
     let third = promote(&db, all[2]);
     let second = promote(&db, all[1]);
-    done(&db, third, &[OUT_OF_ORDER]);
+    expect_done_item(&db, third, &[OUT_OF_ORDER]);
 
-    let item = done(&db, second, &[OUT_OF_ORDER]);
+    let item = expect_done_item(&db, second, &[OUT_OF_ORDER]);
     assert_eq!(item["after"]["placed"], "between");
-    assert_eq!(order(&db).await, all);
+    assert_eq!(fetch_outbox_order(&db).await, all);
 
     let mut worker = Worker::start(&db).await;
     worker.run_length = 10;
@@ -140,9 +140,9 @@ async fn messages_of_one_call_keep_their_order(db: TestDatabase) {
     }
 
     let letter = promote(&db, all[1]);
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
 
-    assert_eq!(order(&db).await, all);
+    assert_eq!(fetch_outbox_order(&db).await, all);
 }
 
 async fn a_projection_item_comes_back_and_runs(db: TestDatabase) {
@@ -160,14 +160,14 @@ async fn a_projection_item_comes_back_and_runs(db: TestDatabase) {
         )
         .await;
     let letter = promote(&db, id);
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
 
-    let back = row(&db, "wh_perspective_events", "event_id", event).await;
+    let back = fetch_row(&db, "wh_perspective_events", "event_id", event).await;
     assert_eq!(
         (&back["recovered_from_dead_letter_id"], &back["failures"]),
         (&json!(letter), &json!(0))
     );
-    assert_eq!(dead_letter(&db, letter).await["recovery_status"], 1);
+    assert_eq!(fetch_dead_letter(&db, letter).await["recovery_status"], 1);
 }
 
 async fn a_replay_that_needs_the_service_is_refused_without_a_live_instance(db: TestDatabase) {
@@ -196,10 +196,10 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
     for letter in [DeadLetter::inbox(), DeadLetter::broker()] {
         // The service's policy allows one recovery for this dead letter, and it is used up.
         let letter = db.insert(letter.column("recovery_attempts", 1)).await;
-        let before = dead_letter(&db, letter).await;
+        let before = fetch_dead_letter(&db, letter).await;
         let mut hand_over = || {
             let output = replay(&db, letter, &[]).expect_status(0);
-            let item = item(&output);
+            let item = first_item(&output);
             let summary = &output.json()["summary"];
             assert_eq!(
                 (&item["result"], &item["code"]),
@@ -215,13 +215,13 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
 
             summary["operation_id"].as_str().unwrap().to_owned()
         };
-        change(&db, &["undo", &hand_over()]).expect_status(0);
-        assert_eq!(dead_letter(&db, letter).await, before);
+        run_change(&db, &["undo", &hand_over()]).expect_status(0);
+        assert_eq!(fetch_dead_letter(&db, letter).await, before);
 
         let operation = hand_over();
         assert!(worker.recover_due(10).await.contains(&(letter, true)));
 
-        let late = change(&db, &["undo", &operation]).expect_status(6);
+        let late = run_change(&db, &["undo", &operation]).expect_status(6);
         assert_eq!(late.json()["data"][0]["code"], "moved-on");
 
         for message in worker.claim(WorkTable::Inbox).await {
@@ -258,19 +258,19 @@ async fn without_an_instance_an_inbox_message_is_restored_in_full(db: TestDataba
                 .column("is_event", true),
         )
         .await;
-    let before = inbox_row(&db, message).await;
+    let before = fetch_inbox_row(&db, message).await;
     let letter = promote(&db, message);
-    let dead = dead_letter(&db, letter).await;
+    let dead = fetch_dead_letter(&db, letter).await;
     let put_back =
         || replay(&db, letter, &[]).expect_status(0).json()["summary"]["operation_id"].clone();
-    change(&db, &["undo", put_back().as_str().unwrap()]).expect_status(0);
+    run_change(&db, &["undo", put_back().as_str().unwrap()]).expect_status(0);
     assert_eq!(
-        differing(&dead, &dead_letter(&db, letter).await),
+        differing_columns(&dead, &fetch_dead_letter(&db, letter).await),
         Vec::<String>::new()
     );
 
     put_back();
-    let after = inbox_row(&db, message).await;
+    let after = fetch_inbox_row(&db, message).await;
     for column in [
         "scope",
         "is_event",
@@ -287,19 +287,19 @@ async fn without_an_instance_an_inbox_message_is_restored_in_full(db: TestDataba
     assert_eq!(worker.claim(WorkTable::Inbox).await, [message]);
 
     worker.complete(WorkTable::Inbox, message).await;
-    assert_eq!(dead_letter(&db, letter).await["recovery_status"], 3);
+    assert_eq!(fetch_dead_letter(&db, letter).await["recovery_status"], 3);
 }
 
 async fn a_message_that_waits_in_its_queue_is_left_alone(db: TestDatabase) {
     let message = db.insert(Row::outbox()).await;
     let letter = promote(&db, message);
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
 
     let before = db.checksum_wh_tables().await;
-    refused(&db, letter, &[], "already-back");
+    expect_refused_item(&db, letter, &[], "already-back");
     let id = letter.to_string();
     for verb in ["hold", "give-up", "retry-by-service"] {
-        let output = change(&db, &["dlq", verb, &id]).expect_status(6);
+        let output = run_change(&db, &["dlq", verb, &id]).expect_status(6);
         assert_eq!(output.json()["data"][0]["code"], "in-queue", "{verb}");
     }
 
@@ -317,26 +317,27 @@ async fn a_message_that_waits_in_its_queue_is_left_alone(db: TestDatabase) {
 async fn promote_undo_and_replay_run_a_message_once(db: TestDatabase) {
     let message = db.insert(Row::outbox()).await;
     let older = promote(&db, message);
-    done(&db, older, &[OUT_OF_ORDER]);
+    expect_done_item(&db, older, &[OUT_OF_ORDER]);
 
-    let before = dead_letter(&db, older).await;
+    let before = fetch_dead_letter(&db, older).await;
     let args = ["promote", &message.to_string(), "--generation", "2.0.0"];
-    let operation = change(&db, &args).expect_status(0).json()["summary"]["operation_id"].clone();
+    let operation =
+        run_change(&db, &args).expect_status(0).json()["summary"]["operation_id"].clone();
     assert_eq!(
-        dead_letter(&db, older).await["recovery_status"],
+        fetch_dead_letter(&db, older).await["recovery_status"],
         2,
         "the insert settles the older one"
     );
 
-    change(&db, &["operation", "undo", operation.as_str().unwrap()]).expect_status(0);
-    assert_eq!(dead_letter(&db, older).await, before);
+    run_change(&db, &["operation", "undo", operation.as_str().unwrap()]).expect_status(0);
+    assert_eq!(fetch_dead_letter(&db, older).await, before);
 
-    refused(&db, older, &[], "already-back");
+    expect_refused_item(&db, older, &[], "already-back");
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, [message]);
 
     worker.complete(WorkTable::Outbox, message).await;
-    assert_eq!(dead_letter(&db, older).await["recovery_status"], 3);
+    assert_eq!(fetch_dead_letter(&db, older).await["recovery_status"], 3);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 
@@ -349,23 +350,24 @@ async fn an_undone_replay_leaves_the_dead_letter_as_it_was(db: TestDatabase) {
         )
         .await;
     let letter = promote(&db, message);
-    let before = dead_letter(&db, letter).await;
+    let before = fetch_dead_letter(&db, letter).await;
     let args = ["replay", &letter.to_string(), OUT_OF_ORDER];
-    let operation = change(&db, &args).expect_status(0).json()["summary"]["operation_id"].clone();
-    change(&db, &["operation", "undo", operation.as_str().unwrap()]).expect_status(0);
+    let operation =
+        run_change(&db, &args).expect_status(0).json()["summary"]["operation_id"].clone();
+    run_change(&db, &["operation", "undo", operation.as_str().unwrap()]).expect_status(0);
     assert_eq!(
-        row(&db, "wh_outbox", "message_id", message).await,
+        fetch_row(&db, "wh_outbox", "message_id", message).await,
         Value::Null
     );
 
-    let after = dead_letter(&db, letter).await;
-    assert_eq!(differing(&before, &after), Vec::<String>::new());
+    let after = fetch_dead_letter(&db, letter).await;
+    assert_eq!(differing_columns(&before, &after), Vec::<String>::new());
 }
 
 async fn a_message_whose_dead_letter_a_sweep_reset_has_probably_run(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
     db.scalar::<i32>("SELECT reset_dead_letters_for_generation('9.9')::int")
         .await;
 
@@ -374,13 +376,13 @@ async fn a_message_whose_dead_letter_a_sweep_reset_has_probably_run(db: TestData
 
     worker.complete(WorkTable::Outbox, message).await;
     assert_eq!(
-        dead_letter(&db, letter).await["recovery_status"],
+        fetch_dead_letter(&db, letter).await["recovery_status"],
         0,
         "the service forgot that it ran"
     );
 
-    refused(&db, letter, &[OUT_OF_ORDER], "ran-since");
-    done(&db, letter, &[OUT_OF_ORDER, "--again"]);
+    expect_refused_item(&db, letter, &[OUT_OF_ORDER], "ran-since");
+    expect_done_item(&db, letter, &[OUT_OF_ORDER, "--again"]);
 }
 
 async fn a_restore_request_is_left_to_the_service(db: TestDatabase) {
@@ -388,16 +390,16 @@ async fn a_restore_request_is_left_to_the_service(db: TestDatabase) {
     db.execute("DROP TABLE IF EXISTS wh_archive_restore_requests")
         .await;
     let letter = db.insert(DeadLetter::outbox().reason(27)).await;
-    refused(&db, letter, &["--allow-lossy"], "awaits-restore");
+    expect_refused_item(&db, letter, &["--allow-lossy"], "awaits-restore");
 }
 
 async fn an_old_dead_letter_gets_back_what_its_envelope_says(db: TestDatabase) {
     // This dead letter dates from before era E, when the service saved only a row's body.
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
 
-    let back = row(&db, "wh_outbox", "message_id", message).await;
+    let back = fetch_row(&db, "wh_outbox", "message_id", message).await;
     assert_eq!(back["scope"]["t"], "acme");
 
     let envelope = back["envelope_type"].as_str().unwrap();
@@ -410,7 +412,7 @@ async fn an_old_dead_letter_gets_back_what_its_envelope_says(db: TestDatabase) {
 async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
     db.scalar::<i32>("SELECT reset_dead_letters_for_generation('9.9')::int")
         .await;
 
@@ -425,7 +427,7 @@ async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
         "mark_dead_letter_permanently_failed",
     ] {
         db.execute(&format!("SELECT {settle}('{letter}')")).await;
-        refused(
+        expect_refused_item(
             &db,
             letter,
             &[OUT_OF_ORDER, "--override-disposition"],
@@ -438,11 +440,11 @@ async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
             "--override-disposition",
             &letter.to_string(),
         ];
-        let output = change(&db, &args).expect_status(6);
+        let output = run_change(&db, &args).expect_status(6);
         assert_eq!(output.json()["data"][0]["code"], "ran-since", "{settle}");
     }
 
-    change(
+    run_change(
         &db,
         &[
             "dlq",
@@ -458,12 +460,12 @@ async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
 async fn a_message_in_its_queue_is_left_alone_also_after_a_sweep(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
     db.scalar::<i32>("SELECT reset_dead_letters_for_generation('9.9')::int")
         .await;
 
     for verb in ["hold", "give-up", "retry-by-service"] {
-        let output = change(&db, &["dlq", verb, &letter.to_string()]).expect_status(6);
+        let output = run_change(&db, &["dlq", verb, &letter.to_string()]).expect_status(6);
         assert_eq!(output.json()["data"][0]["code"], "in-queue", "{verb}");
     }
 }
@@ -497,14 +499,14 @@ async fn messages_that_the_service_moved_keep_their_order_one_by_one(db: TestDat
                 OUT_OF_ORDER,
             ];
 
-            change(&db, &args).expect_status(0);
+            run_change(&db, &args).expect_status(0);
         } else {
             for letter in letters {
-                done(&db, letter, &[OUT_OF_ORDER]);
+                expect_done_item(&db, letter, &[OUT_OF_ORDER]);
             }
         }
 
-        assert_eq!(order(&db).await, all, "bulk: {bulk}");
+        assert_eq!(fetch_outbox_order(&db).await, all, "bulk: {bulk}");
 
         db.execute("DELETE FROM wh_outbox").await;
         db.execute("DELETE FROM wh_dead_letters").await;
@@ -522,8 +524,8 @@ async fn the_order_in_which_messages_were_stored_wins_over_their_ids(db: TestDat
     }
 
     let letter = promote(&db, ids[1]);
-    done(&db, letter, &[OUT_OF_ORDER]);
-    assert_eq!(order(&db).await, stored);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
+    assert_eq!(fetch_outbox_order(&db).await, stored);
 }
 
 async fn a_stored_event_is_not_edited(db: TestDatabase) {
@@ -559,16 +561,16 @@ async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
     let tried = db
         .insert(DeadLetter::inbox().reason(5).column("recovery_attempts", 1))
         .await;
-    let operation = change(&db, &["dlq", "retry-by-service", &tried.to_string()])
+    let operation = run_change(&db, &["dlq", "retry-by-service", &tried.to_string()])
         .expect_status(0)
         .json();
     assert_eq!(
-        dead_letter(&db, tried).await["recovery_attempts"],
+        fetch_dead_letter(&db, tried).await["recovery_attempts"],
         0,
         "else it would be held again at once"
     );
 
-    change(
+    run_change(
         &db,
         &[
             "operation",
@@ -578,7 +580,7 @@ async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
     )
     .expect_status(0);
 
-    assert_eq!(dead_letter(&db, tried).await["recovery_attempts"], 1);
+    assert_eq!(fetch_dead_letter(&db, tried).await["recovery_attempts"], 1);
 
     let never = db
         .insert(
@@ -587,10 +589,10 @@ async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
                 .message_type("Shop.Unheard, Shop"),
         )
         .await;
-    let output = change(&db, &["dlq", "retry-by-service", &never.to_string()]).expect_status(6);
+    let output = run_change(&db, &["dlq", "retry-by-service", &never.to_string()]).expect_status(6);
     assert_eq!(output.json()["data"][0]["code"], "never-recovered");
 
-    let item = refused(&db, never, &["--allow-lossy"], "service-only");
+    let item = expect_refused_item(&db, never, &["--allow-lossy"], "service-only");
     assert!(
         !item["message"]
             .as_str()
@@ -610,7 +612,7 @@ async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabas
         "--let-service-recover",
         &message.to_string(),
     ];
-    let output = change(&db, &args).expect_status(0);
+    let output = run_change(&db, &args).expect_status(0);
     screens.add_field(&output, "/data/0/message");
     screens.add_field(&output, "/data/0/warnings");
 
@@ -618,7 +620,7 @@ async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabas
         .as_str()
         .unwrap()
         .to_owned();
-    let output = change(&db, &["dlq", "retry-by-service", &letter]).expect_status(0);
+    let output = run_change(&db, &["dlq", "retry-by-service", &letter]).expect_status(0);
     screens.add_field(&output, "/data/0/message");
     screens.add_field(&output, "/data/0/warnings");
 
@@ -648,7 +650,7 @@ async fn a_promote_is_not_undone_after_later_events_ran(db: TestDatabase) {
         .scalar("SELECT min(message_id::text)::uuid FROM wh_outbox")
         .await;
     let args = ["promote", "--generation", "1", &first.to_string()];
-    let promoted = change(&db, &args).expect_status(0).json();
+    let promoted = run_change(&db, &args).expect_status(0).json();
 
     for message in worker.claim(WorkTable::Outbox).await {
         worker.complete(WorkTable::Outbox, message).await;
@@ -660,7 +662,7 @@ async fn a_promote_is_not_undone_after_later_events_ran(db: TestDatabase) {
         promoted["summary"]["operation_id"].as_str().unwrap(),
     ];
     assert_eq!(
-        change(&db, &args).expect_status(6).json()["data"][0]["code"],
+        run_change(&db, &args).expect_status(6).json()["data"][0]["code"],
         "out-of-order"
     );
 }
@@ -685,13 +687,13 @@ async fn the_partition_is_that_of_the_service(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox().source(message).stream(stream))
         .await;
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
 
     let expected: i32 = db
         .scalar(&format!("SELECT compute_partition('{stream}', 100)"))
         .await;
     assert_eq!(
-        row(&db, "wh_outbox", "message_id", message).await["partition_number"],
+        fetch_row(&db, "wh_outbox", "message_id", message).await["partition_number"],
         expected
     );
 }

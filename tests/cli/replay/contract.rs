@@ -3,7 +3,10 @@
 
 use uuid::Uuid;
 
-use super::{OUT_OF_ORDER, dead_letter, differing, done, expect_done, inbox_row, row};
+use super::{
+    OUT_OF_ORDER, differing_columns, expect_done, expect_done_item, fetch_dead_letter,
+    fetch_inbox_row, fetch_row,
+};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -30,12 +33,12 @@ on_eras!(
 
 /// Inserts the same dead letter into `db` and a second database, so that a replay in the first can
 /// be compared with the service's recovery in the second.
-async fn twins(db: &TestDatabase, letter: Row) -> (TestDatabase, Uuid) {
+async fn insert_in_two_databases(db: &TestDatabase, letter: Row) -> (TestDatabase, Uuid) {
     let other = TestDatabase::new(db.era()).await;
     let letter = letter.at("-1h");
     let id = db.insert(letter.clone()).await;
     other.insert(letter).await;
-    db.insert(Row::earlier_event_of_the_type()).await;
+    db.insert(Row::unrelated_stored_event()).await;
     (other, id)
 }
 
@@ -47,16 +50,16 @@ async fn recover(db: &TestDatabase, id: Uuid) {
 }
 
 async fn assert_same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uuid) {
-    let ours = dead_letter(db, id).await;
-    let theirs = dead_letter(other, id).await;
+    let ours = fetch_dead_letter(db, id).await;
+    let theirs = fetch_dead_letter(other, id).await;
     if db.era() >= Era::E {
         // We filled in our dead letter so that the service's function could use it.
-        let mut differing = differing(&ours, &theirs);
+        let mut differing = differing_columns(&ours, &theirs);
         differing.retain(|name| name != "envelope");
         assert_eq!(differing, ["last_recovery_at"]);
     } else {
         assert_eq!(
-            differing(&ours, &theirs),
+            differing_columns(&ours, &theirs),
             ["last_recovery_at", "recovered_at"]
         );
         assert_eq!(ours["last_recovery_at"], ours["recovered_at"]);
@@ -65,7 +68,7 @@ async fn assert_same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uu
 
 /// The columns expected to differ, besides the time: those that the service's recovery loses before
 /// era E.
-fn differences<'a>(db: &TestDatabase, lost: &[&'a str]) -> Vec<&'a str> {
+fn expected_differences<'a>(db: &TestDatabase, lost: &[&'a str]) -> Vec<&'a str> {
     let lost = if db.era() >= Era::E { &[][..] } else { lost };
     [&["created_at"], lost].concat()
 }
@@ -74,16 +77,17 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     // Avoid the first partition, which a recovered row gets anyway.
     let message = Uuid::now_v7();
     let stream = Uuid::from_u128(0x5e71ce);
-    let (other, id) = twins(&db, DeadLetter::outbox().source(message).stream(stream)).await;
+    let (other, id) =
+        insert_in_two_databases(&db, DeadLetter::outbox().source(message).stream(stream)).await;
 
-    done(&db, id, &[OUT_OF_ORDER]);
+    expect_done_item(&db, id, &[OUT_OF_ORDER]);
     recover(&other, id).await;
 
-    let ours = row(&db, "wh_outbox", "message_id", message).await;
-    let theirs = row(&other, "wh_outbox", "message_id", message).await;
+    let ours = fetch_row(&db, "wh_outbox", "message_id", message).await;
+    let theirs = fetch_row(&other, "wh_outbox", "message_id", message).await;
     assert_eq!(
-        differing(&ours, &theirs),
-        differences(&db, &["envelope_type", "partition_number", "scope"])
+        differing_columns(&ours, &theirs),
+        expected_differences(&db, &["envelope_type", "partition_number", "scope"])
     );
     assert_eq!(ours["envelope_type"], ENVELOPE_TYPE);
     assert_eq!(ours["scope"]["t"], "acme");
@@ -92,23 +96,23 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
 
     // A message without a stream has no partition. The nil UUID means no stream.
     let message = Uuid::now_v7();
-    let (other, id) = twins(
+    let (other, id) = insert_in_two_databases(
         &db,
         DeadLetter::outbox().source(message).stream(Uuid::nil()),
     )
     .await;
-    done(&db, id, &[]);
+    expect_done_item(&db, id, &[]);
     recover(&other, id).await;
 
-    let ours = row(&db, "wh_outbox", "message_id", message).await;
-    let theirs = row(&other, "wh_outbox", "message_id", message).await;
-    let mut differing = differing(&ours, &theirs);
+    let ours = fetch_row(&db, "wh_outbox", "message_id", message).await;
+    let theirs = fetch_row(&other, "wh_outbox", "message_id", message).await;
+    let mut differing = differing_columns(&ours, &theirs);
 
     // The position may differ, because this is the database's second outbox row.
     differing.retain(|name| name != "emission_position");
     assert_eq!(
         differing,
-        differences(&db, &["envelope_type", "partition_number", "scope"])
+        expected_differences(&db, &["envelope_type", "partition_number", "scope"])
     );
     assert!(
         ours["partition_number"].is_null() && ours["stream_id"].is_null(),
@@ -118,13 +122,13 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
 
 async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     let message = Uuid::now_v7();
-    let (other, id) = twins(&db, DeadLetter::inbox().source(message)).await;
+    let (other, id) = insert_in_two_databases(&db, DeadLetter::inbox().source(message)).await;
 
-    done(&db, id, &[]);
+    expect_done_item(&db, id, &[]);
     recover(&other, id).await;
 
-    let mut ours = inbox_row(&db, message).await;
-    let theirs = inbox_row(&other, message).await;
+    let mut ours = fetch_inbox_row(&db, message).await;
+    let theirs = fetch_inbox_row(&other, message).await;
 
     // The two databases have different service ids, which a trigger fills in.
     ours["source_service_id"] = theirs["source_service_id"].clone();
@@ -135,7 +139,7 @@ async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
         "received_at",
         "scope",
     ];
-    assert_eq!(differing(&ours, &theirs), expected);
+    assert_eq!(differing_columns(&ours, &theirs), expected);
     assert_eq!(
         (&ours["handler_name"], &ours["is_event"]),
         (&"OrderPlacedHandler".into(), &true.into())
@@ -152,21 +156,21 @@ async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
         .source(item)
         .stream(stream)
         .event(event);
-    let (other, id) = twins(&db, letter).await;
+    let (other, id) = insert_in_two_databases(&db, letter).await;
 
     for db in [&db, &other] {
         db.insert(Row::stored_event(stream, 1).id(event)).await;
     }
 
-    done(&db, id, &[OUT_OF_ORDER]);
+    expect_done_item(&db, id, &[OUT_OF_ORDER]);
     recover(&other, id).await;
 
     let table = WorkTable::Perspective;
-    let ours = row(&db, table.name(), table.key(), item).await;
-    let theirs = row(&other, table.name(), table.key(), item).await;
+    let ours = fetch_row(&db, table.name(), table.key_column(), item).await;
+    let theirs = fetch_row(&other, table.name(), table.key_column(), item).await;
     assert_eq!(
-        differing(&ours, &theirs),
-        differences(&db, &["partition_number"])
+        differing_columns(&ours, &theirs),
+        expected_differences(&db, &["partition_number"])
     );
 
     assert_same_dead_letter(&db, &other, id).await;
@@ -177,27 +181,27 @@ async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
 async fn a_broker_message_gets_its_handler_in_era_b() {
     let db = TestDatabase::new(Era::B).await;
     let message = Uuid::now_v7();
-    let (_, id) = twins(&db, DeadLetter::broker().source(message)).await;
+    let (_, id) = insert_in_two_databases(&db, DeadLetter::broker().source(message)).await;
 
-    done(&db, id, &[]);
+    expect_done_item(&db, id, &[]);
     assert_eq!(
-        inbox_row(&db, message).await["handler_name"],
+        fetch_inbox_row(&db, message).await["handler_name"],
         "OrderPlacedHandler"
     );
 }
 
 async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
     let message = Uuid::now_v7();
-    let (other, id) = twins(&db, DeadLetter::broker().source(message)).await;
+    let (other, id) = insert_in_two_databases(&db, DeadLetter::broker().source(message)).await;
 
-    done(&db, id, &[]);
+    expect_done_item(&db, id, &[]);
 
-    let ours = inbox_row(&db, message).await;
+    let ours = fetch_inbox_row(&db, message).await;
     assert_eq!(ours["handler_name"], "OrderPlacedHandler");
 
     recover(&other, id).await;
-    let theirs = inbox_row(&other, message).await;
-    let mut differences = differing(&ours, &theirs);
+    let theirs = fetch_inbox_row(&other, message).await;
+    let mut differences = differing_columns(&ours, &theirs);
     differences.retain(|name| name != "source_service_id");
     assert_eq!(
         differences,
@@ -216,7 +220,7 @@ async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
 async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
-    let (other, id) = twins(&db, DeadLetter::inbox().source(message)).await;
+    let (other, id) = insert_in_two_databases(&db, DeadLetter::inbox().source(message)).await;
     for db in [&db, &other] {
         db.insert(Row::deduplication(message, 3)).await;
     }
@@ -224,19 +228,19 @@ async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
     screens.add_field(&expect_done(&db, id, &[]), "/data/0/warnings");
 
     recover(&other, id).await;
-    let ours = row(&db, "wh_message_deduplication", "message_id", message).await;
-    let theirs = row(&other, "wh_message_deduplication", "message_id", message).await;
+    let ours = fetch_row(&db, "wh_message_deduplication", "message_id", message).await;
+    let theirs = fetch_row(&other, "wh_message_deduplication", "message_id", message).await;
     assert_eq!(ours["observation_count"], theirs["observation_count"]);
 
     let again = db.insert(DeadLetter::inbox().source(Uuid::now_v7())).await;
     let message: Uuid =
-        serde_json::from_value(dead_letter(&db, again).await["source_id"].clone()).unwrap();
+        serde_json::from_value(fetch_dead_letter(&db, again).await["source_id"].clone()).unwrap();
     db.insert(Row::deduplication(message, 9)).await;
 
     let output = expect_done(&db, again, &["--reset-observations"]);
     screens.add_field(&output, "/data/0/warnings");
     assert_eq!(
-        row(&db, "wh_message_deduplication", "message_id", message).await["observation_count"],
+        fetch_row(&db, "wh_message_deduplication", "message_id", message).await["observation_count"],
         0
     );
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{OUT_OF_ORDER, command, done, refused};
+use super::{OUT_OF_ORDER, expect_done_item, expect_refused_item, replay_command};
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -27,7 +27,7 @@ on_every_era!(
 
 /// Inserts dead letters for three consecutive events of a stream. The first has a different error
 /// than the other two.
-async fn dead_stream(db: &TestDatabase) -> [Uuid; 3] {
+async fn insert_dead_lettered_stream(db: &TestDatabase) -> [Uuid; 3] {
     let mut letters = Vec::new();
     for message in Message::events::<3>() {
         message.send(db).await;
@@ -48,18 +48,20 @@ async fn dead_stream(db: &TestDatabase) -> [Uuid; 3] {
     letters.try_into().unwrap()
 }
 
-async fn outbox_rows(db: &TestDatabase) -> i64 {
+async fn count_outbox_rows(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM wh_outbox").await
 }
 
-fn change(db: &TestDatabase, args: &[&str]) -> Whizbang {
+fn change_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
     Whizbang::new(db)
         .args(args)
         .args(["--reason", "test", "--yes"])
 }
 
 async fn a_locked_dead_letter_holds_back_those_that_were_named_before_it(db: TestDatabase) {
-    let [first, second, third] = dead_stream(&db).await.map(|letter| letter.to_string());
+    let [first, second, third] = insert_dead_lettered_stream(&db)
+        .await
+        .map(|letter| letter.to_string());
     let mut service = db.connect().await;
     let lock =
         format!("BEGIN; SELECT FROM wh_dead_letters WHERE dead_letter_id = '{first}' FOR UPDATE");
@@ -68,14 +70,14 @@ async fn a_locked_dead_letter_holds_back_those_that_were_named_before_it(db: Tes
         .await
         .unwrap();
 
-    change(
+    change_command(
         &db,
         &["replay", &third, &second, &first, "--lock-timeout", "100ms"],
     )
     .run()
     .expect_status(6);
 
-    assert_eq!(outbox_rows(&db).await, 0);
+    assert_eq!(count_outbox_rows(&db).await, 0);
 }
 
 async fn a_head_is_not_promoted_without_a_follower_that_is_running(db: TestDatabase) {
@@ -100,7 +102,7 @@ async fn a_head_is_not_promoted_without_a_follower_that_is_running(db: TestDatab
         "--generation",
         "g1",
     ];
-    change(&db, &promote).run().expect_status(3);
+    change_command(&db, &promote).run().expect_status(3);
 
     let left: Vec<Uuid> = db
         .scalar("SELECT ARRAY(SELECT message_id FROM wh_outbox ORDER BY created_at)")
@@ -123,16 +125,16 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
             "json",
         ];
 
-        change(&db, &args).run().expect_status(0).json()["summary"]["operation_id"].clone()
+        change_command(&db, &args).run().expect_status(0).json()["summary"]["operation_id"].clone()
     };
     let promotion = promote(second.id);
     promote(first.id);
-    done(&db, first.id, &[]);
+    expect_done_item(&db, first.id, &[]);
 
-    change(&db, &["undo", promotion.as_str().unwrap()])
+    change_command(&db, &["undo", promotion.as_str().unwrap()])
         .run()
         .expect_status(6);
-    done(&db, second.id, &[]);
+    expect_done_item(&db, second.id, &[]);
 
     let order: Vec<Uuid> = db
         .scalar("SELECT ARRAY(SELECT message_id FROM wh_outbox ORDER BY emission_position)")
@@ -141,9 +143,11 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
 }
 
 async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
-    let [first, second, third] = dead_stream(&db).await.map(|letter| letter.to_string());
+    let [first, second, third] = insert_dead_lettered_stream(&db)
+        .await
+        .map(|letter| letter.to_string());
     let operation = |args: &[&str]| {
-        let report = change(&db, args)
+        let report = change_command(&db, args)
             .args(["-o", "json"])
             .run()
             .expect_status(0)
@@ -156,7 +160,7 @@ async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
     };
 
     let undo = |operation: &str| {
-        change(&db, &["undo", operation])
+        change_command(&db, &["undo", operation])
             .run()
             .expect_status(0)
             .stderr
@@ -172,9 +176,9 @@ async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
 }
 
 async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
-    let [first, ..] = dead_stream(&db).await;
+    let [first, ..] = insert_dead_lettered_stream(&db).await;
 
-    let output = change(&db, &["replay", "--verdict", "retry"])
+    let output = change_command(&db, &["replay", "--verdict", "retry"])
         .run()
         .expect_status(6);
     assert_eq!(
@@ -183,19 +187,19 @@ async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
         "both name the first: {}",
         output.stdout
     );
-    assert_eq!(outbox_rows(&db).await, 0);
+    assert_eq!(count_outbox_rows(&db).await, 0);
 
     Screens::new().add(&output);
 
-    change(&db, &["replay", "--verdict", "retry", OUT_OF_ORDER])
+    change_command(&db, &["replay", "--verdict", "retry", OUT_OF_ORDER])
         .run()
         .expect_status(0);
-    assert_eq!(outbox_rows(&db).await, 2);
+    assert_eq!(count_outbox_rows(&db).await, 2);
 }
 
 async fn a_whole_stream_is_replayed_in_any_order_and_in_chunks(db: TestDatabase) {
-    let [first, second, third] = dead_stream(&db).await;
-    let report = command(&db, &[third, first], &[])
+    let [first, second, third] = insert_dead_lettered_stream(&db).await;
+    let report = replay_command(&db, &[third, first], &[])
         .run()
         .expect_status(3)
         .json();
@@ -207,40 +211,42 @@ async fn a_whole_stream_is_replayed_in_any_order_and_in_chunks(db: TestDatabase)
             .contains(&second.to_string())
     );
 
-    command(&db, &[third, second], &[]).run().expect_status(0);
-
-    dead_stream(&db).await;
-    command(&db, &[], &["--all", "--chunk", "1"])
+    replay_command(&db, &[third, second], &[])
         .run()
         .expect_status(0);
-    assert_eq!(outbox_rows(&db).await, 6);
+
+    insert_dead_lettered_stream(&db).await;
+    replay_command(&db, &[], &["--all", "--chunk", "1"])
+        .run()
+        .expect_status(0);
+    assert_eq!(count_outbox_rows(&db).await, 6);
 }
 
 async fn a_dead_letter_that_was_given_up_holds_nothing_back(db: TestDatabase) {
-    let [first, second, _] = dead_stream(&db).await;
-    refused(&db, second, &[], "out-of-order");
+    let [first, second, _] = insert_dead_lettered_stream(&db).await;
+    expect_refused_item(&db, second, &[], "out-of-order");
 
-    change(&db, &["dlq", "give-up", &first.to_string()])
+    change_command(&db, &["dlq", "give-up", &first.to_string()])
         .run()
         .expect_status(0);
-    done(&db, second, &[]);
+    expect_done_item(&db, second, &[]);
 }
 
 async fn the_service_is_not_handed_a_later_message_alone(db: TestDatabase) {
-    let [_, second, _] = dead_stream(&db).await;
-    change(&db, &["dlq", "hold", "--all"])
+    let [_, second, _] = insert_dead_lettered_stream(&db).await;
+    change_command(&db, &["dlq", "hold", "--all"])
         .run()
         .expect_status(0);
 
     for verb in ["unhold", "retry-by-service"] {
-        let report = change(&db, &["dlq", verb, &second.to_string(), "-o", "json"])
+        let report = change_command(&db, &["dlq", verb, &second.to_string(), "-o", "json"])
             .run()
             .expect_status(6)
             .json();
         assert_eq!(report["data"][0]["code"], "out-of-order", "{verb}");
     }
 
-    change(&db, &["dlq", "unhold", "--all"])
+    change_command(&db, &["dlq", "unhold", "--all"])
         .run()
         .expect_status(0);
 }
@@ -261,8 +267,8 @@ async fn projections_and_received_events_wait_too(db: TestDatabase) {
 
         db.insert(Row::cursor(events[0].stream, None)).await;
 
-        refused(&db, letters[1], &[], "out-of-order");
-        command(&db, &letters, &[]).run().expect_status(0);
+        expect_refused_item(&db, letters[1], &[], "out-of-order");
+        replay_command(&db, &letters, &[]).run().expect_status(0);
     }
 }
 
@@ -294,7 +300,7 @@ async fn a_preview_follows_a_stream_from_one_batch_to_the_next() {
         .await;
     db.insert(Row::cursor(stream, None)).await;
 
-    let summary = command(&db, &[], &["--all", "--dry-run"])
+    let summary = replay_command(&db, &[], &["--all", "--dry-run"])
         .run()
         .expect_status(0)
         .json()["summary"]
@@ -306,11 +312,11 @@ async fn a_preview_follows_a_stream_from_one_batch_to_the_next() {
 #[tokio::test]
 async fn an_item_that_the_server_refuses_keeps_its_followers_back() {
     let db = TestDatabase::new(Era::C).await;
-    let [first, second, third] = dead_stream(&db).await;
+    let [first, second, third] = insert_dead_lettered_stream(&db).await;
     db.execute("ALTER TABLE wh_outbox ADD CHECK (event_data #>> '{p,n}' <> '2')")
         .await;
 
-    let report = command(&db, &[third, second, first], &[])
+    let report = replay_command(&db, &[third, second, first], &[])
         .run()
         .expect_status(3)
         .json();

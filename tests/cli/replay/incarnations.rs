@@ -3,7 +3,10 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{OUT_OF_ORDER, command, dead_letter, done, expect_refused, promote, refused};
+use super::{
+    OUT_OF_ORDER, expect_done_item, expect_refused, expect_refused_item, fetch_dead_letter,
+    promote, replay_command,
+};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, GENERATION, WorkTable};
@@ -30,7 +33,7 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
     let message = Uuid::now_v7();
     let older = db
         .insert(
-            DeadLetter::alone()
+            DeadLetter::outbox_without_stream()
                 .source(message)
                 .at("-2h")
                 .generation("1.0"),
@@ -38,10 +41,14 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
         .await;
 
     let newer = db
-        .insert(DeadLetter::alone().source(message).at("-1h"))
+        .insert(
+            DeadLetter::outbox_without_stream()
+                .source(message)
+                .at("-1h"),
+        )
         .await;
 
-    let item = refused(&db, message, &[], "older-incarnations");
+    let item = expect_refused_item(&db, message, &[], "older-incarnations");
     assert!(
         item["message"]
             .as_str()
@@ -50,7 +57,7 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
         "{item}"
     );
 
-    let item = done(
+    let item = expect_done_item(
         &db,
         message,
         &["--supersede-older", "--actor", "ada", "--ticket", "INC-7"],
@@ -61,7 +68,7 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
         json!(older)
     );
 
-    let older = dead_letter(&db, older).await;
+    let older = fetch_dead_letter(&db, older).await;
     assert_eq!(
         (
             older["recovery_status"].clone(),
@@ -90,7 +97,7 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
         (0, 0, true),
     ] {
         let message = Uuid::now_v7();
-        let older = DeadLetter::alone()
+        let older = DeadLetter::outbox_without_stream()
             .source(message)
             .at("-2h")
             .generation("1.0")
@@ -98,11 +105,15 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
         let older = db
             .insert(older.column("operator_disposition", disposition))
             .await;
-        db.insert(DeadLetter::alone().source(message).at("-1h"))
-            .await;
+        db.insert(
+            DeadLetter::outbox_without_stream()
+                .source(message)
+                .at("-1h"),
+        )
+        .await;
 
         let item = if comes_back {
-            let item = refused(&db, message, &[], "older-incarnations");
+            let item = expect_refused_item(&db, message, &[], "older-incarnations");
             assert!(
                 item["message"]
                     .as_str()
@@ -111,9 +122,9 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
                 "{item}"
             );
 
-            done(&db, message, &["--supersede-older"])
+            expect_done_item(&db, message, &["--supersede-older"])
         } else {
-            let item = done(&db, message, &[]);
+            let item = expect_done_item(&db, message, &[]);
             assert!(
                 item["warnings"].to_string().contains(&older.to_string()),
                 "{item}"
@@ -123,7 +134,7 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
         let superseded = item["after"]["superseded"][0]["dead_letter_id"] == json!(older);
         assert_eq!(superseded, comes_back, "{item}");
 
-        let after = dead_letter(&db, older).await["recovery_status"].clone();
+        let after = fetch_dead_letter(&db, older).await["recovery_status"].clone();
         assert_eq!(after, if comes_back { 4 } else { status }, "{item}");
     }
 }
@@ -131,13 +142,21 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
 async fn an_older_incarnation_is_not_replayed_past_a_newer_one(db: TestDatabase) {
     let message = Uuid::now_v7();
     let older = db
-        .insert(DeadLetter::alone().source(message).at("-2h"))
+        .insert(
+            DeadLetter::outbox_without_stream()
+                .source(message)
+                .at("-2h"),
+        )
         .await;
     let newer = db
-        .insert(DeadLetter::alone().source(message).at("-1h"))
+        .insert(
+            DeadLetter::outbox_without_stream()
+                .source(message)
+                .at("-1h"),
+        )
         .await;
 
-    let item = refused(&db, older, &["--supersede-older"], "newer-incarnation");
+    let item = expect_refused_item(&db, older, &["--supersede-older"], "newer-incarnation");
     assert!(
         item["message"]
             .as_str()
@@ -149,7 +168,9 @@ async fn an_older_incarnation_is_not_replayed_past_a_newer_one(db: TestDatabase)
 
 async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
-    for table in WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective) {
+    for table in
+        WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
+    {
         let letter = || table.dead_letter().stream(Uuid::nil());
         let message = Uuid::now_v7();
         let older = db
@@ -160,11 +181,11 @@ async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
         // The newer dead letter is recovered and its message runs, which leaves only the older one.
         db.execute(&format!("SELECT recover_dead_letter('{newer}')"))
             .await;
-        refused(&db, message, &[], "already-back");
+        expect_refused_item(&db, message, &[], "already-back");
         assert_eq!(worker.claim(table).await, [message]);
         assert!(worker.complete(table, message).await);
 
-        let item = refused(&db, message, &[], "ran-since");
+        let item = expect_refused_item(&db, message, &[], "ran-since");
         assert!(
             item["message"]
                 .as_str()
@@ -173,8 +194,8 @@ async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
             "{item}"
         );
 
-        refused(&db, older, &[], "ran-since");
-        done(&db, older, &["--again"]);
+        expect_refused_item(&db, older, &[], "ran-since");
+        expect_done_item(&db, older, &["--again"]);
         db.execute(&format!("DELETE FROM {}", table.name())).await;
     }
 }
@@ -192,16 +213,16 @@ async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDataba
     let message = db.insert(Row::outbox()).await;
     let letters = [(); 2].map(|()| {
         let letter = promote(&db, message);
-        done(&db, letter, &flags);
+        expect_done_item(&db, letter, &flags);
         letter
     });
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, [message]);
     assert!(worker.complete(WorkTable::Outbox, message).await);
 
-    refused(&db, message, &flags, "recovered");
+    expect_refused_item(&db, message, &flags, "recovered");
     for letter in letters {
-        refused(&db, letter, &flags, "recovered");
+        expect_refused_item(&db, letter, &flags, "recovered");
     }
 
     let by_filter = |flags: &[&str]| {
@@ -222,7 +243,7 @@ async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDataba
         ])
         .run();
 
-    refused(&db, message, &flags, "recovered");
+    expect_refused_item(&db, message, &flags, "recovered");
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 
@@ -230,7 +251,11 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
     let text = "System.InvalidOperationException: no stock\n   at Shop.Orders.Reserve()";
-    let dead = || DeadLetter::alone().source(message).error(text);
+    let dead = || {
+        DeadLetter::outbox_without_stream()
+            .source(message)
+            .error(text)
+    };
     let recovered = dead()
         .at("-2h")
         .status(3)
@@ -250,11 +275,11 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
             "UPDATE wh_dead_letters SET {change} WHERE dead_letter_id = '{first}'"
         ))
         .await;
-        command(&db, &[letter], &["--dry-run"])
+        replay_command(&db, &[letter], &["--dry-run"])
             .run()
             .expect_status(0);
 
-        let output = command(&db, &[letter], &["--dry-run"]).run();
+        let output = replay_command(&db, &[letter], &["--dry-run"]).run();
         assert_eq!(output.json()["data"][0]["result"], "pending", "{change}");
 
         db.execute(&format!(
@@ -265,15 +290,15 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
         .await;
     }
 
-    let output = command(&db, &[letter], &["--dry-run", "--max-incarnations", "3"]).run();
+    let output = replay_command(&db, &[letter], &["--dry-run", "--max-incarnations", "3"]).run();
     assert_eq!(output.json()["data"][0]["result"], "pending");
 
-    done(&db, letter, &["--again"]);
+    expect_done_item(&db, letter, &["--again"]);
 
     // The service deletes recovered dead letters after some days, but the audit log still has the
     // replay.
     db.execute("DELETE FROM wh_dead_letters; DELETE FROM wh_outbox")
         .await;
     let letter = db.insert(dead()).await;
-    refused(&db, letter, &[], "died-again");
+    expect_refused_item(&db, letter, &[], "died-again");
 }

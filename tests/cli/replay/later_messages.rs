@@ -2,8 +2,8 @@
 
 use uuid::Uuid;
 
-use super::placement::ids;
-use super::{OUT_OF_ORDER, command, done, expect_refused, refused};
+use super::placement::ascending_ids;
+use super::{OUT_OF_ORDER, expect_done_item, expect_refused, expect_refused_item, replay_command};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -25,7 +25,7 @@ on_every_era_and_e!(
 on_every_era_and_e!(always: a_lone_inbox_or_streamless_row_needs_no_order_flag);
 
 /// Inserts a dead-lettered outbox event with version 1 of `stream`. Returns the dead letter's id.
-async fn dead_event(db: &TestDatabase, id: Uuid, stream: Uuid) -> Uuid {
+async fn insert_dead_lettered_event(db: &TestDatabase, id: Uuid, stream: Uuid) -> Uuid {
     db.insert(Row::stored_event(stream, 1).id(id)).await;
     db.insert(DeadLetter::outbox().source(id).stream(stream))
         .await
@@ -33,24 +33,24 @@ async fn dead_event(db: &TestDatabase, id: Uuid, stream: Uuid) -> Uuid {
 
 async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
     let mut screens = Screens::new();
-    let [first, second] = ids();
+    let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
-    let letter = dead_event(&db, first, stream).await;
+    let letter = insert_dead_lettered_event(&db, first, stream).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
 
     let output = expect_refused(&db, letter, &[], "out-of-order");
     screens.add_field(&output, "/data/0/message");
 
     assert_eq!(
-        done(&db, letter, &[OUT_OF_ORDER])["after"]["later_ran"],
+        expect_done_item(&db, letter, &[OUT_OF_ORDER])["after"]["later_ran"],
         "yes"
     );
 }
 
 async fn later_versions_that_wait_or_are_dead_did_not_run(db: TestDatabase) {
-    let [first, second, third] = ids();
+    let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
-    let letter = dead_event(&db, first, stream).await;
+    let letter = insert_dead_lettered_event(&db, first, stream).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     db.insert(Row::outbox().id(second).stream(stream)).await;
     db.insert(Row::stored_event(stream, 3).id(third)).await;
@@ -58,15 +58,15 @@ async fn later_versions_that_wait_or_are_dead_did_not_run(db: TestDatabase) {
         .await;
 
     assert_eq!(
-        done(&db, letter, &["--allow-lossy"])["after"]["later_ran"],
+        expect_done_item(&db, letter, &["--allow-lossy"])["after"]["later_ran"],
         "no"
     );
 }
 
 async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
-    let [first, second] = ids();
+    let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
-    let letter = dead_event(&db, first, stream).await;
+    let letter = insert_dead_lettered_event(&db, first, stream).await;
     let instance = db.insert(Row::live_instance()).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
 
@@ -78,14 +78,14 @@ async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
     )
     .await;
 
-    refused(&db, letter, &["--allow-lossy"], "out-of-order");
+    expect_refused_item(&db, letter, &["--allow-lossy"], "out-of-order");
 }
 
 async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
     let mut screens = Screens::new();
-    let [first, second] = ids();
+    let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
-    let letter = dead_event(&db, first, stream).await;
+    let letter = insert_dead_lettered_event(&db, first, stream).await;
     let instance = db.insert(Row::gone_instance()).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
 
@@ -101,7 +101,7 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
     screens.add_field(&output, "/data/0/message");
 
     // A projection's cursor still shows whether later events have run.
-    let [first, second, before] = ids();
+    let [first, second, before] = ascending_ids();
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(first)).await;
     db.insert(Row::cursor(stream, None)).await;
@@ -114,14 +114,17 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::perspective().stream(stream).event(first))
         .await;
-    assert_eq!(done(&db, letter, &[])["after"]["later_ran"], "no");
+    assert_eq!(
+        expect_done_item(&db, letter, &[])["after"]["later_ran"],
+        "no"
+    );
 }
 
 async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDatabase) {
     let mut screens = Screens::new();
-    let [first, second] = ids();
+    let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
-    let letter = dead_event(&db, first, stream).await;
+    let letter = insert_dead_lettered_event(&db, first, stream).await;
 
     // A recovered row is not flagged as an event, but the event store has it.
     db.insert(Row::stored_event(stream, 2).id(second)).await;
@@ -133,7 +136,7 @@ async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDataba
     )
     .await;
 
-    let dry_run = command(&db, &[letter], &["--allow-lossy", "--dry-run"])
+    let dry_run = replay_command(&db, &[letter], &["--allow-lossy", "--dry-run"])
         .run()
         .expect_status(0);
     assert!(!dry_run.stderr.contains(OUT_OF_ORDER), "{}", dry_run.stderr);
@@ -147,7 +150,7 @@ async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDataba
 
 async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox()).await;
-    let item = refused(&db, letter, &[], "order-unknown");
+    let item = expect_refused_item(&db, letter, &[], "order-unknown");
     assert!(
         item["message"]
             .as_str()
@@ -157,7 +160,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
     );
 
     // A dry run lists the flag and exits 0.
-    let dry_run = command(&db, &[letter], &["--dry-run"])
+    let dry_run = replay_command(&db, &[letter], &["--dry-run"])
         .run()
         .expect_status(0);
     assert!(
@@ -201,7 +204,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
 
 async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
     let mut screens = Screens::new();
-    let [first, second] = ids();
+    let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(first)).await;
     db.insert(Row::cursor(stream, Some(second))).await;
@@ -213,11 +216,11 @@ async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
     let output = expect_refused(&db, letter, &[], "out-of-order");
     screens.add_field(&output, "/data/0/warnings");
 
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
 }
 
 async fn a_cursor_before_the_event_needs_no_flag(db: TestDatabase) {
-    let [first, second] = ids();
+    let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     db.insert(Row::cursor(stream, Some(first))).await;
@@ -226,12 +229,12 @@ async fn a_cursor_before_the_event_needs_no_flag(db: TestDatabase) {
         .insert(DeadLetter::perspective().stream(stream).event(second))
         .await;
 
-    done(&db, letter, &[]);
+    expect_done_item(&db, letter, &[]);
 }
 
 async fn a_lone_inbox_or_streamless_row_needs_no_order_flag(db: TestDatabase) {
-    db.insert(Row::earlier_event_of_the_type()).await;
-    let mut letters = vec![(DeadLetter::alone(), "no-order")];
+    db.insert(Row::unrelated_stored_event()).await;
+    let mut letters = vec![(DeadLetter::outbox_without_stream(), "no-order")];
     if db.era() < Era::E {
         // An import has yet to be stored, so later events could have overtaken it.
         letters.extend([
@@ -242,6 +245,9 @@ async fn a_lone_inbox_or_streamless_row_needs_no_order_flag(db: TestDatabase) {
 
     for (letter, later_ran) in letters {
         let letter = db.insert(letter).await;
-        assert_eq!(done(&db, letter, &[])["after"]["later_ran"], later_ran);
+        assert_eq!(
+            expect_done_item(&db, letter, &[])["after"]["later_ran"],
+            later_ran
+        );
     }
 }

@@ -22,7 +22,7 @@ use crate::support::database::TestDatabase;
 /// Overrides the objection that arises only from the test setup.
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 
-fn command(db: &TestDatabase, ids: &[Uuid], flags: &[&str]) -> Whizbang {
+fn replay_command(db: &TestDatabase, ids: &[Uuid], flags: &[&str]) -> Whizbang {
     Whizbang::new(db)
         .args(["replay", "--schema", "orders_svc"])
         .args(["--reason", "the cause is mended", "--yes", "-o", "json"])
@@ -31,11 +31,11 @@ fn command(db: &TestDatabase, ids: &[Uuid], flags: &[&str]) -> Whizbang {
 }
 
 fn replay(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Output {
-    command(db, &[id], flags).run()
+    replay_command(db, &[id], flags).run()
 }
 
 /// The first item of a report.
-fn item(output: &Output) -> Value {
+fn first_item(output: &Output) -> Value {
     output.json()["data"][0].clone()
 }
 
@@ -43,7 +43,7 @@ fn item(output: &Output) -> Value {
 #[track_caller]
 fn expect_done(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Output {
     let output = replay(db, id, flags).expect_status(0);
-    let item = item(&output);
+    let item = first_item(&output);
     assert_eq!(item["result"], "done", "{item}");
     output
 }
@@ -52,7 +52,7 @@ fn expect_done(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Output {
 #[track_caller]
 fn expect_refused(db: &TestDatabase, id: Uuid, flags: &[&str], code: &str) -> Output {
     let output = replay(db, id, flags).expect_status(6);
-    let item = item(&output);
+    let item = first_item(&output);
     assert_eq!(
         (item["result"].as_str(), item["code"].as_str()),
         (Some("skipped"), Some(code)),
@@ -63,14 +63,14 @@ fn expect_refused(db: &TestDatabase, id: Uuid, flags: &[&str], code: &str) -> Ou
 
 /// Like [`expect_done`], but returns the item.
 #[track_caller]
-fn done(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Value {
-    item(&expect_done(db, id, flags))
+fn expect_done_item(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Value {
+    first_item(&expect_done(db, id, flags))
 }
 
 /// Like [`expect_refused`], but returns the item.
 #[track_caller]
-fn refused(db: &TestDatabase, id: Uuid, flags: &[&str], code: &str) -> Value {
-    item(&expect_refused(db, id, flags, code))
+fn expect_refused_item(db: &TestDatabase, id: Uuid, flags: &[&str], code: &str) -> Value {
+    first_item(&expect_refused(db, id, flags, code))
 }
 
 /// Promotes a work row with whizbang, so that it has a before-image. Returns the dead letter's id.
@@ -96,26 +96,26 @@ fn promote(db: &TestDatabase, id: Uuid) -> Uuid {
 }
 
 /// Fetches a row as JSON, or null if it doesn't exist.
-async fn row(db: &TestDatabase, table: &str, key: &str, id: Uuid) -> Value {
+async fn fetch_row(db: &TestDatabase, table: &str, key: &str, id: Uuid) -> Value {
     let sql = format!(
         "SELECT coalesce((SELECT to_jsonb(r) FROM {table} AS r WHERE r.{key} = '{id}'), 'null')"
     );
     db.scalar(&sql).await
 }
 
-async fn dead_letter(db: &TestDatabase, id: Uuid) -> Value {
-    row(db, "wh_dead_letters", "dead_letter_id", id).await
+async fn fetch_dead_letter(db: &TestDatabase, id: Uuid) -> Value {
+    fetch_row(db, "wh_dead_letters", "dead_letter_id", id).await
 }
 
 /// Fetches an inbox row as JSON, merged with its state row.
-async fn inbox_row(db: &TestDatabase, id: Uuid) -> Value {
-    let mut inbox = row(db, "wh_inbox", "message_id", id).await;
+async fn fetch_inbox_row(db: &TestDatabase, id: Uuid) -> Value {
+    let mut inbox = fetch_row(db, "wh_inbox", "message_id", id).await;
     let split: bool = db
         .scalar("SELECT to_regclass('wh_inbox_state') IS NOT NULL")
         .await;
 
     if split && let Value::Object(inbox) = &mut inbox {
-        let Value::Object(state) = row(db, "wh_inbox_state", "message_id", id).await else {
+        let Value::Object(state) = fetch_row(db, "wh_inbox_state", "message_id", id).await else {
             panic!("the state row is missing")
         };
         inbox.extend(state);
@@ -124,7 +124,7 @@ async fn inbox_row(db: &TestDatabase, id: Uuid) -> Value {
 }
 
 /// Returns the names of the columns that differ.
-fn differing(left: &Value, right: &Value) -> Vec<String> {
+fn differing_columns(left: &Value, right: &Value) -> Vec<String> {
     let (Value::Object(left), Value::Object(right)) = (left, right) else {
         panic!("{left}\n{right}")
     };

@@ -5,7 +5,8 @@ use uuid::Uuid;
 
 use super::contract::ENVELOPE_TYPE;
 use super::{
-    OUT_OF_ORDER, command, dead_letter, done, expect_done, expect_refused, refused, replay, row,
+    OUT_OF_ORDER, expect_done, expect_done_item, expect_refused, expect_refused_item,
+    fetch_dead_letter, fetch_row, replay, replay_command,
 };
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
@@ -46,8 +47,12 @@ async fn a_message_that_is_back_already_is_refused(db: TestDatabase) {
         let output = replay(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]).expect_status(6);
         let item = &output.json()["data"][0];
         assert_eq!(item["code"], "already-back", "{item}");
-        assert_eq!(dead_letter(&db, letter).await["recovery_status"], 0);
-        assert!(!row(&db, table.name(), table.key(), id).await.is_null());
+        assert_eq!(fetch_dead_letter(&db, letter).await["recovery_status"], 0);
+        assert!(
+            !fetch_row(&db, table.name(), table.key_column(), id)
+                .await
+                .is_null()
+        );
     }
 }
 
@@ -63,7 +68,7 @@ async fn a_projection_item_that_is_there_under_another_id_is_refused(db: TestDat
         .insert(DeadLetter::perspective().stream(stream).event(event))
         .await;
 
-    let item = refused(&db, letter, &[OUT_OF_ORDER], "unique-conflict");
+    let item = expect_refused_item(&db, letter, &[OUT_OF_ORDER], "unique-conflict");
     assert!(
         item["message"]
             .as_str()
@@ -81,7 +86,7 @@ async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) 
     let letter = db
         .insert(DeadLetter::perspective().stream(Uuid::nil()).event(event))
         .await;
-    refused(&db, letter, &[], "no-stream");
+    expect_refused_item(&db, letter, &[], "no-stream");
 
     let letter = db
         .insert(
@@ -90,7 +95,7 @@ async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) 
                 .event(Uuid::now_v7()),
         )
         .await;
-    refused(&db, letter, &[OUT_OF_ORDER], "event-missing");
+    expect_refused_item(&db, letter, &[OUT_OF_ORDER], "event-missing");
 
     let envelope = json!({"event_id": "no id", "perspective_name": PERSPECTIVE});
     let letter = db
@@ -101,31 +106,31 @@ async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) 
         )
         .await;
 
-    refused(&db, letter, &[OUT_OF_ORDER], "event-missing");
+    expect_refused_item(&db, letter, &[OUT_OF_ORDER], "event-missing");
 }
 
 async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     for letter in [
-        DeadLetter::alone().status(4),
-        DeadLetter::alone().column("operator_disposition", 3),
+        DeadLetter::outbox_without_stream().status(4),
+        DeadLetter::outbox_without_stream().column("operator_disposition", 3),
     ] {
         let letter = db.insert(letter).await;
-        refused(&db, letter, &[], "given-up");
-        done(&db, letter, &["--override-disposition"]);
+        expect_refused_item(&db, letter, &[], "given-up");
+        expect_done_item(&db, letter, &["--override-disposition"]);
     }
 }
 
 async fn a_held_dead_letter_needs_no_flag(db: TestDatabase) {
     for letter in [
-        DeadLetter::alone().status(2),
-        DeadLetter::alone()
+        DeadLetter::outbox_without_stream().status(2),
+        DeadLetter::outbox_without_stream()
             .status(2)
             .column("operator_disposition", 2),
     ] {
         let letter = db.insert(letter).await;
-        done(&db, letter, &[]);
+        expect_done_item(&db, letter, &[]);
         assert_eq!(
-            dead_letter(&db, letter).await["recovery_status"],
+            fetch_dead_letter(&db, letter).await["recovery_status"],
             db.era().status_once_back()
         );
     }
@@ -133,7 +138,10 @@ async fn a_held_dead_letter_needs_no_flag(db: TestDatabase) {
 
 async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
     let mut screens = Screens::new();
-    let id = db.insert(DeadLetter::alone()).await.to_string();
+    let id = db
+        .insert(DeadLetter::outbox_without_stream())
+        .await
+        .to_string();
     let hold = [
         "dlq",
         "hold",
@@ -174,11 +182,11 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
 
 async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::E]);
-    let letter = db.insert(DeadLetter::alone()).await;
-    done(&db, letter, &[]);
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
+    expect_done_item(&db, letter, &[]);
 
     if db.era() >= Era::E {
-        refused(&db, letter, &[], "already-back");
+        expect_refused_item(&db, letter, &[], "already-back");
         db.execute("SELECT complete_outbox_published(array_agg(message_id)) FROM wh_outbox")
             .await;
     } else {
@@ -192,29 +200,33 @@ async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestData
 }
 
 async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
-    let letter = db.insert(DeadLetter::alone().status(1)).await;
+    let letter = db
+        .insert(DeadLetter::outbox_without_stream().status(1))
+        .await;
     if db.era() >= Era::E {
         // In these eras, "recovering" means that the message was requeued. Its row is gone, so it
         // has run.
-        refused(&db, letter, &[], "ran-since");
+        expect_refused_item(&db, letter, &[], "ran-since");
     } else {
-        let item = refused(&db, letter, &[], "recovering");
+        let item = expect_refused_item(&db, letter, &[], "recovering");
         assert!(
             item["message"].as_str().unwrap().contains("dlq hold"),
             "{item}"
         );
     }
 
-    let letter = db.insert(DeadLetter::alone().status(9)).await;
-    refused(&db, letter, &[], "unknown-status");
+    let letter = db
+        .insert(DeadLetter::outbox_without_stream().status(9))
+        .await;
+    expect_refused_item(&db, letter, &[], "unknown-status");
 }
 
 async fn an_unknown_source_table_is_refused_by_name(db: TestDatabase) {
     let letter = db
-        .insert(DeadLetter::alone().column("source_table", "wh_archive"))
+        .insert(DeadLetter::outbox_without_stream().column("source_table", "wh_archive"))
         .await;
 
-    let item = refused(&db, letter, &[OUT_OF_ORDER], "unknown-table");
+    let item = expect_refused_item(&db, letter, &[OUT_OF_ORDER], "unknown-table");
     assert!(
         item["message"].as_str().unwrap().contains("wh_archive"),
         "{item}"
@@ -224,9 +236,9 @@ async fn an_unknown_source_table_is_refused_by_name(db: TestDatabase) {
 async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
     for envelope in [json!({"metadata": {}}), json!("text"), json!([1])] {
         let letter = db
-            .insert(DeadLetter::alone().column("envelope", envelope))
+            .insert(DeadLetter::outbox_without_stream().column("envelope", envelope))
             .await;
-        let item = refused(&db, letter, &[], "body-missing");
+        let item = expect_refused_item(&db, letter, &[], "body-missing");
         assert!(
             item["message"].as_str().unwrap().contains("event_data"),
             "{item}"
@@ -242,7 +254,7 @@ async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
         .column("envelope", json!({"metadata": {}}));
     let letter = db.insert(letter).await;
 
-    refused(
+    expect_refused_item(
         &db,
         letter,
         &["--allow-lossy", OUT_OF_ORDER],
@@ -280,7 +292,7 @@ async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) 
         let with_new_ids = |row: Row| row.id(Uuid::now_v7()).source(Uuid::now_v7());
         let letter = db.insert(with_new_ids(fill(limit + 1))).await;
         let before = db.checksum_wh_tables().await;
-        let item = refused(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"], "too-long");
+        let item = expect_refused_item(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"], "too-long");
         let named_column = if limit < 500 && column == "message_type" {
             "envelope_type"
         } else {
@@ -293,7 +305,7 @@ async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) 
         assert_eq!(db.checksum_wh_tables().await, before);
 
         let letter = db.insert(with_new_ids(fill(limit))).await;
-        done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
+        expect_done_item(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     }
 }
 
@@ -310,7 +322,7 @@ async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
         "--supersede-older",
     ];
 
-    let item = refused(&db, letter, &others, "at-most-once");
+    let item = expect_refused_item(&db, letter, &others, "at-most-once");
     assert!(
         item["message"]
             .as_str()
@@ -319,14 +331,16 @@ async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
         "{item}"
     );
 
-    done(&db, letter, &[OUT_OF_ORDER, "--break-at-most-once"]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER, "--break-at-most-once"]);
 }
 
 async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
-    let letter = db.insert(DeadLetter::alone().status(4)).await;
+    let letter = db
+        .insert(DeadLetter::outbox_without_stream().status(4))
+        .await;
     let before = db.checksum_wh_tables().await;
 
-    refused(&db, letter, &[], "given-up");
+    expect_refused_item(&db, letter, &[], "given-up");
     assert_eq!(db.checksum_wh_tables().await, before);
 
     let records: i64 = db
@@ -335,7 +349,7 @@ async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
     assert_eq!(records, 1);
 
     // A dry run changes nothing either, and leaves no record.
-    command(&db, &[letter], &["--dry-run", "--override-disposition"])
+    replay_command(&db, &[letter], &["--dry-run", "--override-disposition"])
         .run()
         .expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before);

@@ -3,7 +3,10 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{OUT_OF_ORDER, command, dead_letter, done, expect_done, refused};
+use super::{
+    OUT_OF_ORDER, expect_done, expect_done_item, expect_refused_item, fetch_dead_letter,
+    replay_command,
+};
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::{SCHEMA, TestDatabase};
@@ -30,7 +33,7 @@ on_eras!(
 );
 
 /// Adds a second service with its own tables and functions.
-async fn two_services(db: &TestDatabase) {
+async fn add_service_with_functions(db: &TestDatabase) {
     add_billing_service(db).await;
     db.execute(&format!(
         "SET check_function_bodies = off;
@@ -61,7 +64,7 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
             db.execute(&format!(
                 "WITH moved AS (DELETE FROM {SCHEMA}.{name} WHERE {key} = '{message}' RETURNING *)
                  INSERT INTO {BILLING}.{name} SELECT * FROM moved",
-                key = table.key()
+                key = table.key_column()
             ))
             .await;
         }
@@ -94,7 +97,7 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
 
 /// Copies a dead letter to the other service, as happened when services stopped sharing the table
 /// of era B.
-async fn copy(db: &TestDatabase, letter: Uuid, from: &str, to: &str) {
+async fn copy_dead_letter(db: &TestDatabase, letter: Uuid, from: &str, to: &str) {
     if db.era() != Era::B {
         db.execute(&format!(
             "INSERT INTO {to}.wh_dead_letters SELECT * FROM {from}.wh_dead_letters \
@@ -105,17 +108,20 @@ async fn copy(db: &TestDatabase, letter: Uuid, from: &str, to: &str) {
 }
 
 async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
-    two_services(&db).await;
-    for table in WorkTable::replayed(db.era()) {
+    add_service_with_functions(&db).await;
+    for table in WorkTable::replayed_by_whizbang(db.era()) {
         let (message, letter) = promote_in(&db, BILLING, table).await;
         if db.era() != Era::B {
             // After era B each service has its own dead-letter table, so the id is not found in
             // this one.
-            let output = command(&db, &[letter], &[]).run().expect_status(6).json();
+            let output = replay_command(&db, &[letter], &[])
+                .run()
+                .expect_status(6)
+                .json();
             assert_eq!(output["data"][0]["code"], "not-found");
         }
 
-        copy(&db, letter, BILLING, SCHEMA).await;
+        copy_dead_letter(&db, letter, BILLING, SCHEMA).await;
         let before = db.checksum_wh_tables().await;
         for id in [letter, message] {
             let everything = [
@@ -125,7 +131,7 @@ async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
                 "--again",
                 "--override-disposition",
             ];
-            let item = refused(&db, id, &everything, "foreign");
+            let item = expect_refused_item(&db, id, &everything, "foreign");
             let expected =
                 format!("it belongs to another service: promoted in service '{BILLING}'");
             assert_eq!(item["message"], json!(expected), "{table:?}");
@@ -136,18 +142,20 @@ async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
 }
 
 async fn what_we_promoted_is_ours_whoever_else_has_a_copy(db: TestDatabase) {
-    two_services(&db).await;
-    for table in WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective) {
+    add_service_with_functions(&db).await;
+    for table in
+        WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
+    {
         let (_, letter) = promote_in(&db, SCHEMA, table).await;
-        copy(&db, letter, SCHEMA, BILLING).await;
-        let item = done(&db, letter, &[OUT_OF_ORDER]);
+        copy_dead_letter(&db, letter, SCHEMA, BILLING).await;
+        let item = expect_done_item(&db, letter, &[OUT_OF_ORDER]);
         assert_eq!(item["after"]["owner"], "own", "{item}");
 
         if db.era() != Era::B {
             assert!(item["warnings"].to_string().contains(BILLING), "{item}");
         }
         assert_eq!(
-            dead_letter(&db, letter).await["recovery_status"],
+            fetch_dead_letter(&db, letter).await["recovery_status"],
             db.era().status_once_back()
         );
     }
@@ -176,10 +184,10 @@ async fn another_services_dead_letter_is_refused(db: TestDatabase) {
     .await;
 
     let letter = db
-        .insert(DeadLetter::alone().column("dead_lettered_by", json!(mover)))
+        .insert(DeadLetter::outbox_without_stream().column("dead_lettered_by", json!(mover)))
         .await;
 
-    let item = refused(&db, letter, &["--assume-own"], "foreign");
+    let item = expect_refused_item(&db, letter, &["--assume-own"], "foreign");
     assert!(
         item["message"].as_str().unwrap().contains("billing"),
         "{item}"
@@ -197,40 +205,40 @@ async fn a_message_that_only_another_service_received_is_refused(db: TestDatabas
     .await;
     let letter = db.insert(DeadLetter::inbox().source(message)).await;
 
-    refused(&db, letter, &["--assume-own"], "foreign");
+    expect_refused_item(&db, letter, &["--assume-own"], "foreign");
 }
 
 async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDatabase) {
-    let letter = db.insert(DeadLetter::alone()).await;
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     add_second_service(&db).await;
 
-    refused(&db, letter, &[], "owner-unknown");
+    expect_refused_item(&db, letter, &[], "owner-unknown");
     assert_eq!(
-        done(&db, letter, &["--assume-own"])["after"]["owner"],
+        expect_done_item(&db, letter, &["--assume-own"])["after"]["owner"],
         "unknown"
     );
 
     // A dead letter belongs to this service if one of its instances created it.
     let instance = db.insert(Row::gone_instance()).await;
     let letter = db
-        .insert(DeadLetter::alone().column("dead_lettered_by", json!(instance)))
+        .insert(DeadLetter::outbox_without_stream().column("dead_lettered_by", json!(instance)))
         .await;
-    assert_eq!(done(&db, letter, &[])["after"]["owner"], "own");
+    assert_eq!(expect_done_item(&db, letter, &[])["after"]["owner"], "own");
 }
 
 async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
-    db.insert(Row::earlier_event_of_the_type()).await;
+    db.insert(Row::unrelated_stored_event()).await;
     add_second_service(&db).await;
     let message = Uuid::now_v7();
     db.insert(Row::deduplication(message, 1)).await;
     let letter = db.insert(DeadLetter::inbox().source(message)).await;
 
-    assert_eq!(done(&db, letter, &[])["after"]["owner"], "own");
+    assert_eq!(expect_done_item(&db, letter, &[])["after"]["owner"], "own");
 }
 
 async fn a_copy_elsewhere_is_named(db: TestDatabase) {
     let mut screens = Screens::new();
-    let letter = db.insert(DeadLetter::alone()).await;
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     db.execute("CREATE TABLE public.wh_dead_letters AS SELECT * FROM orders_svc.wh_dead_letters")
         .await;
 
@@ -254,17 +262,17 @@ async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
     .await;
 
     let instance = db.insert(Row::live_instance()).await;
-    let theirs = DeadLetter::alone()
+    let theirs = DeadLetter::outbox_without_stream()
         .source(message)
         .at("-2h")
         .column("dead_lettered_by", json!(mover));
     let theirs = db.insert(theirs).await;
-    let ours = DeadLetter::alone()
+    let ours = DeadLetter::outbox_without_stream()
         .source(message)
         .at("-1h")
         .column("dead_lettered_by", json!(instance));
     db.insert(ours).await;
 
-    done(&db, message, &["--supersede-older"]);
-    assert_eq!(dead_letter(&db, theirs).await["recovery_status"], 0);
+    expect_done_item(&db, message, &["--supersede-older"]);
+    assert_eq!(fetch_dead_letter(&db, theirs).await["recovery_status"], 0);
 }

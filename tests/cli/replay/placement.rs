@@ -3,7 +3,9 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{OUT_OF_ORDER, command, done, expect_done, item, promote, row};
+use super::{
+    OUT_OF_ORDER, expect_done, expect_done_item, fetch_row, first_item, promote, replay_command,
+};
 use crate::support::command::Output;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -36,7 +38,7 @@ on_eras!(
 );
 
 /// Generates ascending ids that are at least a millisecond apart.
-pub fn ids<const N: usize>() -> [Uuid; N] {
+pub fn ascending_ids<const N: usize>() -> [Uuid; N] {
     std::array::from_fn(|index| Uuid::from_u128(Uuid::now_v7().as_u128() + ((index as u128) << 84)))
 }
 
@@ -51,7 +53,7 @@ async fn micros_between(db: &TestDatabase, from: Uuid, to: Uuid) -> i64 {
 }
 
 /// Inserts rows at `-10m` and `-5m`, leaving a gap where the second row was.
-async fn around_a_gap(db: &TestDatabase, [first, second, third]: [Uuid; 3], stream: Uuid) {
+async fn insert_around_gap(db: &TestDatabase, [first, second, third]: [Uuid; 3], stream: Uuid) {
     db.insert(Row::outbox().id(first).stream(stream).at("-10m"))
         .await;
     let gone = db.insert(Row::outbox().id(second).stream(stream)).await;
@@ -65,7 +67,7 @@ async fn around_a_gap(db: &TestDatabase, [first, second, third]: [Uuid; 3], stre
 }
 
 /// Inserts the dead letter of an event stored at `at`, with no before-image of its row.
-pub async fn dead_event(
+pub async fn insert_dead_lettered_event(
     db: &TestDatabase,
     event: Uuid,
     stream: Uuid,
@@ -79,14 +81,14 @@ pub async fn dead_event(
 }
 
 async fn a_message_is_placed_between_its_waiting_neighbours(db: TestDatabase) {
-    let [first, second, third] = ids();
+    let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
 
     // Stored after the second one was, though its id is smaller.
-    around_a_gap(&db, [first, second, third], stream).await;
-    let letter = dead_event(&db, second, stream, 1, "-20m").await;
+    insert_around_gap(&db, [first, second, third], stream).await;
+    let letter = insert_dead_lettered_event(&db, second, stream, 1, "-20m").await;
 
-    let item = done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
+    let item = expect_done_item(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     assert_eq!(item["after"]["placed"], "between");
 
     // The original time is before the first row's, so the message is placed directly behind that
@@ -96,7 +98,7 @@ async fn a_message_is_placed_between_its_waiting_neighbours(db: TestDatabase) {
 }
 
 async fn a_recorded_place_is_free_again(db: TestDatabase) {
-    let [first, second] = ids();
+    let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
 
     // Rows may be stored in another order than their ids were made in.
@@ -107,19 +109,19 @@ async fn a_recorded_place_is_free_again(db: TestDatabase) {
 
     let before = micros_between(&db, first, second).await;
     let letter = promote(&db, second);
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
     assert_eq!(micros_between(&db, first, second).await, before);
 }
 
 async fn a_worker_takes_it_between_its_neighbours(db: TestDatabase) {
-    let [first, second, third] = ids();
+    let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
     for (id, age) in [(first, "-30m"), (second, "-20m"), (third, "-10m")] {
         db.insert(Row::outbox().id(id).stream(stream).at(age)).await;
     }
 
     let letter = promote(&db, second);
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
     let mut worker = Worker::start(&db).await;
 
     // Blocked, the message holds back what is behind it, and nothing before it.
@@ -144,7 +146,7 @@ async fn a_worker_takes_it_between_its_neighbours(db: TestDatabase) {
 
 async fn it_never_jumps_over_a_predecessor_in_back_off(db: TestDatabase) {
     // Facts §6.23: ids 10 ms apart, rows 50 ms later.
-    let [first, second] = ids();
+    let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
     db.insert(
         Row::outbox()
@@ -160,7 +162,7 @@ async fn it_never_jumps_over_a_predecessor_in_back_off(db: TestDatabase) {
         .insert(DeadLetter::outbox().source(second).stream(stream))
         .await;
 
-    done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     assert!(micros_between(&db, first, second).await > 0);
 
     let mut worker = Worker::start(&db).await;
@@ -170,7 +172,7 @@ async fn it_never_jumps_over_a_predecessor_in_back_off(db: TestDatabase) {
 /// Replays the second of three messages whose neighbours are a microsecond apart. Returns the
 /// output, the replayed message and its successor.
 async fn replay_without_a_gap(db: &TestDatabase) -> (Output, Uuid, Uuid) {
-    let [first, second, third] = ids();
+    let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
     let time = "2026-01-05T10:00:00.000001Z";
     db.insert(
@@ -194,7 +196,7 @@ async fn replay_without_a_gap(db: &TestDatabase) -> (Output, Uuid, Uuid) {
 async fn without_a_gap_its_id_places_it_among_rows_of_the_same_time(db: TestDatabase) {
     let (output, second, third) = replay_without_a_gap(&db).await;
 
-    assert_eq!(item(&output)["after"]["placed"], "between");
+    assert_eq!(first_item(&output)["after"]["placed"], "between");
     assert_eq!(micros_between(&db, second, third).await, 0);
 }
 
@@ -203,7 +205,7 @@ async fn without_a_gap_it_goes_to_the_tail_and_says_so(db: TestDatabase) {
 
     let (output, second, third) = replay_without_a_gap(&db).await;
 
-    assert_eq!(item(&output)["after"]["placed"], "tail");
+    assert_eq!(first_item(&output)["after"]["placed"], "tail");
     screens.add_field(&output, "/data/0/warnings");
     assert!(micros_between(&db, third, second).await > 0);
 }
@@ -220,13 +222,13 @@ async fn a_message_with_a_random_id_goes_to_the_tail_and_says_so(db: TestDatabas
 
     let output = expect_done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
 
-    assert_eq!(item(&output)["after"]["placed"], "tail");
+    assert_eq!(first_item(&output)["after"]["placed"], "tail");
     screens.add_field(&output, "/data/0/warnings");
     assert!(micros_between(&db, waiting, random).await > 0);
 }
 
 async fn at_tail_puts_a_message_at_the_end_of_its_stream(db: TestDatabase) {
-    let [first, second, third] = ids();
+    let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
     for id in [first, second, third] {
         db.insert(Row::outbox().id(id).stream(stream).at("-5m"))
@@ -234,13 +236,13 @@ async fn at_tail_puts_a_message_at_the_end_of_its_stream(db: TestDatabase) {
     }
 
     let letter = promote(&db, second);
-    let item = done(&db, letter, &[OUT_OF_ORDER, "--at-tail"]);
+    let item = expect_done_item(&db, letter, &[OUT_OF_ORDER, "--at-tail"]);
     assert_eq!(item["after"]["placed"], "tail");
     assert!(micros_between(&db, third, second).await > 0);
 }
 
 async fn several_of_one_stream_keep_their_order(db: TestDatabase) {
-    let all: [Uuid; 6] = ids();
+    let all: [Uuid; 6] = ascending_ids();
     let stream = Uuid::now_v7();
     for (id, age) in all
         .into_iter()
@@ -250,7 +252,9 @@ async fn several_of_one_stream_keep_their_order(db: TestDatabase) {
     }
 
     let dead: Vec<Uuid> = [4, 1, 2].map(|index| promote(&db, all[index])).to_vec();
-    let output = command(&db, &dead, &[OUT_OF_ORDER]).run().expect_status(0);
+    let output = replay_command(&db, &dead, &[OUT_OF_ORDER])
+        .run()
+        .expect_status(0);
     assert_eq!(output.json()["summary"]["done"], 3);
 
     let order: Vec<Uuid> = db
@@ -266,7 +270,7 @@ async fn several_of_one_stream_keep_their_order(db: TestDatabase) {
 }
 
 async fn finished_rows_are_no_neighbours(db: TestDatabase) {
-    let [first, second] = ids();
+    let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
     db.insert(
         Row::outbox()
@@ -282,28 +286,28 @@ async fn finished_rows_are_no_neighbours(db: TestDatabase) {
         .await;
 
     assert_eq!(
-        done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"])["after"]["placed"],
+        expect_done_item(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"])["after"]["placed"],
         "alone"
     );
 }
 
 async fn rows_that_wait_for_coalescing_are_neighbours(db: TestDatabase) {
-    let [first, second, third] = ids();
+    let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
-    around_a_gap(&db, [first, second, third], stream).await;
+    insert_around_gap(&db, [first, second, third], stream).await;
     db.execute(
         "UPDATE wh_outbox SET coalesce_group = 'g', scheduled_for = now() + interval '1 minute'",
     )
     .await;
 
-    let letter = dead_event(&db, second, stream, 1, "-20m").await;
-    let item = done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
+    let letter = insert_dead_lettered_event(&db, second, stream, 1, "-20m").await;
+    let item = expect_done_item(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     assert_eq!(item["after"]["placed"], "between");
     assert_eq!(micros_between(&db, first, second).await, 1);
 }
 
 async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase) {
-    let events: [Uuid; 3] = ids();
+    let events: [Uuid; 3] = ascending_ids();
     let stream = Uuid::now_v7();
     let mut items = Vec::new();
     for (event, version) in events.into_iter().zip(1..) {
@@ -316,7 +320,7 @@ async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase
     }
 
     let letter = promote(&db, items[1]);
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
 
     db.execute(&format!(
         "UPDATE wh_perspective_events SET scheduled_for = now() + interval '1 hour' \
@@ -331,7 +335,7 @@ async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase
 
 async fn an_all_zero_stream_counts_as_no_stream(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox().stream(Uuid::nil())).await;
-    let item = done(&db, letter, &[]);
+    let item = expect_done_item(&db, letter, &[]);
     assert_eq!(
         (
             item["stream_id"].clone(),
@@ -341,11 +345,11 @@ async fn an_all_zero_stream_counts_as_no_stream(db: TestDatabase) {
     );
 
     let message: Uuid = serde_json::from_value(item["message_id"].clone()).unwrap();
-    assert!(row(&db, "wh_outbox", "message_id", message).await["stream_id"].is_null());
+    assert!(fetch_row(&db, "wh_outbox", "message_id", message).await["stream_id"].is_null());
 }
 
 async fn extreme_timestamps_do_not_prevent_a_replay(db: TestDatabase) {
-    let [first, second, third] = ids();
+    let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().id(first).stream(stream).at("-infinity"))
         .await;
@@ -362,7 +366,7 @@ async fn extreme_timestamps_do_not_prevent_a_replay(db: TestDatabase) {
     db.insert(Row::outbox().id(third).stream(stream).at("infinity"))
         .await;
     assert_eq!(
-        done(&db, letter, &[OUT_OF_ORDER])["after"]["placed"],
+        expect_done_item(&db, letter, &[OUT_OF_ORDER])["after"]["placed"],
         "between"
     );
 

@@ -6,8 +6,10 @@ use sqlx::Executor;
 use sqlx::postgres::PgListener;
 use uuid::Uuid;
 
-use super::placement::{dead_event, ids};
-use super::{OUT_OF_ORDER, command, dead_letter, done, refused};
+use super::placement::{ascending_ids, insert_dead_lettered_event};
+use super::{
+    OUT_OF_ORDER, expect_done_item, expect_refused_item, fetch_dead_letter, replay_command,
+};
 use crate::on_every_era_and_e;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -31,9 +33,13 @@ on_every_era_and_e!(
 
 async fn two_operators_at_once_replay_a_message_once(db: TestDatabase) {
     let message = Uuid::now_v7();
-    let letter = db.insert(DeadLetter::alone().source(message)).await;
+    let letter = db
+        .insert(DeadLetter::outbox_without_stream().source(message))
+        .await;
 
-    let commands: Vec<_> = (0..4).map(|_| command(&db, &[letter], &[])).collect();
+    let commands: Vec<_> = (0..4)
+        .map(|_| replay_command(&db, &[letter], &[]))
+        .collect();
     let running: Vec<_> = commands.iter().map(|command| command.spawn()).collect();
     let mut statuses: Vec<i32> = running
         .into_iter()
@@ -42,12 +48,12 @@ async fn two_operators_at_once_replay_a_message_once(db: TestDatabase) {
     statuses.sort_unstable();
 
     assert_eq!(statuses, [0, 6, 6, 6]);
-    assert_eq!(dead_letter(&db, letter).await["recovery_attempts"], 1);
+    assert_eq!(fetch_dead_letter(&db, letter).await["recovery_attempts"], 1);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
 async fn operators_at_once_place_messages_of_one_stream_apart(db: TestDatabase) {
-    let all: [Uuid; 5] = ids();
+    let all: [Uuid; 5] = ascending_ids();
     let stream = Uuid::now_v7();
 
     // The three middle messages were stored before the first, so each belongs directly behind it.
@@ -57,13 +63,13 @@ async fn operators_at_once_place_messages_of_one_stream_apart(db: TestDatabase) 
 
     let mut letters = Vec::new();
     for (version, id) in (1..).zip(&all[1..4]) {
-        letters.push(dead_event(&db, *id, stream, version, "-20m").await);
+        letters.push(insert_dead_lettered_event(&db, *id, stream, version, "-20m").await);
     }
 
     let commands: Vec<_> = letters
         .iter()
         .map(|&letter| {
-            command(
+            replay_command(
                 &db,
                 &[letter],
                 &[OUT_OF_ORDER, "--allow-lossy", "--lock-timeout", "20s"],
@@ -101,7 +107,7 @@ async fn operators_at_once_place_messages_of_one_stream_apart(db: TestDatabase) 
 }
 
 async fn the_services_own_recovery_and_an_operator_replay_a_message_once(db: TestDatabase) {
-    let letter = db.insert(DeadLetter::alone()).await;
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     let mut service = db.connect().await;
     service.execute("BEGIN").await.unwrap();
     service
@@ -111,7 +117,7 @@ async fn the_services_own_recovery_and_an_operator_replay_a_message_once(db: Tes
         .await
         .unwrap();
 
-    let command = command(&db, &[letter], &["--lock-timeout", "20s"]);
+    let command = replay_command(&db, &[letter], &["--lock-timeout", "20s"]);
     let running = command.spawn();
     wait_for_lock(&db).await;
     service.execute("COMMIT").await.unwrap();
@@ -123,12 +129,12 @@ async fn the_services_own_recovery_and_an_operator_replay_a_message_once(db: Tes
         "recovered"
     };
     assert_eq!(output.json()["data"][0]["code"], code);
-    assert_eq!(dead_letter(&db, letter).await["recovery_attempts"], 1);
+    assert_eq!(fetch_dead_letter(&db, letter).await["recovery_attempts"], 1);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
 async fn wait_for_lock(db: &TestDatabase) {
-    db.until(
+    db.wait_until(
         "SELECT count(*) > 0 FROM pg_stat_activity \
          WHERE wait_event_type = 'Lock' AND datname = current_database()",
     )
@@ -137,10 +143,12 @@ async fn wait_for_lock(db: &TestDatabase) {
 
 async fn the_service_does_not_recover_what_an_operator_replays(db: TestDatabase) {
     let message = Uuid::now_v7();
-    let letter = db.insert(DeadLetter::alone().source(message)).await;
+    let letter = db
+        .insert(DeadLetter::outbox_without_stream().source(message))
+        .await;
     let mut worker = Worker::start(&db).await;
 
-    done(&db, letter, &[]);
+    expect_done_item(&db, letter, &[]);
 
     assert!(
         worker
@@ -174,7 +182,7 @@ async fn an_item_that_appears_meanwhile_is_not_marked_recovered(db: TestDatabase
         .insert(&mut service)
         .await;
 
-    let command = command(&db, &[letter], &[OUT_OF_ORDER, "--lock-timeout", "20s"]);
+    let command = replay_command(&db, &[letter], &[OUT_OF_ORDER, "--lock-timeout", "20s"]);
     let running = command.spawn();
     wait_for_lock(&db).await;
     service.execute("COMMIT").await.unwrap();
@@ -186,18 +194,18 @@ async fn an_item_that_appears_meanwhile_is_not_marked_recovered(db: TestDatabase
         "moved"
     };
     assert_eq!(output.json()["data"][0]["code"], code);
-    assert_eq!(dead_letter(&db, letter).await["recovery_status"], 0);
+    assert_eq!(fetch_dead_letter(&db, letter).await["recovery_status"], 0);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM wh_perspective_events")
             .await,
         1
     );
 
-    refused(&db, letter, &[OUT_OF_ORDER], "unique-conflict");
+    expect_refused_item(&db, letter, &[OUT_OF_ORDER], "unique-conflict");
 }
 
 async fn a_locked_dead_letter_ends_in_a_conflict(db: TestDatabase) {
-    let letter = db.insert(DeadLetter::alone()).await;
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     let mut service = db.connect().await;
     service.execute("BEGIN").await.unwrap();
     service
@@ -205,10 +213,10 @@ async fn a_locked_dead_letter_ends_in_a_conflict(db: TestDatabase) {
         .await
         .unwrap();
 
-    let output = command(&db, &[letter], &["--lock-timeout", "100ms"]).run();
+    let output = replay_command(&db, &[letter], &["--lock-timeout", "100ms"]).run();
     output.expect_status(6);
     service.execute("ROLLBACK").await.unwrap();
-    done(&db, letter, &[]);
+    expect_done_item(&db, letter, &[]);
 }
 
 async fn a_row_that_the_server_refuses_stops_no_other(db: TestDatabase) {
@@ -221,15 +229,18 @@ async fn a_row_that_the_server_refuses_stops_no_other(db: TestDatabase) {
     ))
     .await;
 
-    let report = command(&db, &[bad_letter, good_letter], &[OUT_OF_ORDER])
+    let report = replay_command(&db, &[bad_letter, good_letter], &[OUT_OF_ORDER])
         .run()
         .expect_status(3)
         .json();
     assert_eq!(report["data"][0]["code"], "server-refused", "{report}");
     assert_eq!(report["data"][1]["result"], "done", "{report}");
-    assert_eq!(dead_letter(&db, bad_letter).await["recovery_status"], 0);
     assert_eq!(
-        dead_letter(&db, good_letter).await["recovery_status"],
+        fetch_dead_letter(&db, bad_letter).await["recovery_status"],
+        0
+    );
+    assert_eq!(
+        fetch_dead_letter(&db, good_letter).await["recovery_status"],
         db.era().status_once_back()
     );
 }
@@ -246,7 +257,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
         .await
         .unwrap();
 
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
 
     let outbox_notification = async {
         // Inserting the dead letter sends a notification as well.

@@ -5,7 +5,8 @@ use uuid::Uuid;
 
 use super::contract::ENVELOPE_TYPE;
 use super::{
-    OUT_OF_ORDER, differing, done, expect_done, inbox_row, item, promote, refused, replay, row,
+    OUT_OF_ORDER, differing_columns, expect_done, expect_done_item, expect_refused_item,
+    fetch_inbox_row, fetch_row, first_item, promote, replay,
 };
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, MESSAGE_TYPE, WorkTable};
@@ -51,7 +52,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
         original
     };
     let id = db.insert(original).await;
-    let before = row(&db, "wh_outbox", "message_id", id).await;
+    let before = fetch_row(&db, "wh_outbox", "message_id", id).await;
 
     // From era E on, the message keeps its priority.
     let lowered = if db.era() >= Era::E { 40 } else { 250 };
@@ -60,10 +61,10 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
         (&[OUT_OF_ORDER, "--restore-priority"], 40),
     ] {
         let letter = promote(&db, id);
-        let item = done(&db, letter, flags);
+        let item = expect_done_item(&db, letter, flags);
         assert_eq!(item["lost"], json!([]), "{item}");
 
-        let after = row(&db, "wh_outbox", "message_id", id).await;
+        let after = fetch_row(&db, "wh_outbox", "message_id", id).await;
         let mut expected = vec!["attempts", "error", "failure_reason", "status"];
         if db.era() >= Era::D {
             assert_eq!(after["priority"], priority);
@@ -83,7 +84,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
         }
 
         // The second iteration starts from the row that the first replay left.
-        assert_eq!(differing(&before, &after), expected);
+        assert_eq!(differing_columns(&before, &after), expected);
         assert_eq!(after["status"], if db.era() >= Era::E { 1 } else { 3 });
         assert_eq!(
             (after["attempts"].clone(), after["error"].clone()),
@@ -114,17 +115,17 @@ async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
     let id = db
         .insert(original.column("source_commit_sequence", 77))
         .await;
-    let before = inbox_row(&db, id).await;
+    let before = fetch_inbox_row(&db, id).await;
 
     let letter = promote(&db, id);
-    done(&db, letter, &[]);
+    expect_done_item(&db, letter, &[]);
 
-    let after = inbox_row(&db, id).await;
+    let after = fetch_inbox_row(&db, id).await;
     let mut expected = vec!["attempts", "error", "failure_reason", "status"];
     if db.era() >= Era::D {
         expected.insert(3, "priority");
     }
-    assert_eq!(differing(&before, &after), expected);
+    assert_eq!(differing_columns(&before, &after), expected);
     assert_eq!(after["status"], 3);
 }
 
@@ -144,12 +145,12 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
         .insert(original.failures(10).column("partition_number", 17))
         .await;
     let table = WorkTable::Perspective;
-    let before = row(&db, table.name(), table.key(), id).await;
+    let before = fetch_row(&db, table.name(), table.key_column(), id).await;
 
     let letter = promote(&db, id);
-    done(&db, letter, &[OUT_OF_ORDER]);
+    expect_done_item(&db, letter, &[OUT_OF_ORDER]);
 
-    let after = row(&db, table.name(), table.key(), id).await;
+    let after = fetch_row(&db, table.name(), table.key_column(), id).await;
     let mut expected = vec!["attempts", "error", "failure_reason", "status"];
     if db.era() >= Era::D {
         expected.push("failures");
@@ -175,7 +176,7 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     }
 
     expected.sort_unstable();
-    assert_eq!(differing(&before, &after), expected);
+    assert_eq!(differing_columns(&before, &after), expected);
     assert_eq!(after["status"], 1);
 }
 
@@ -189,9 +190,9 @@ async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
     let id = db.insert(original).await;
 
     promote(&db, id);
-    done(&db, id, &[OUT_OF_ORDER]);
+    expect_done_item(&db, id, &[OUT_OF_ORDER]);
 
-    let after = row(&db, "wh_outbox", "message_id", id).await;
+    let after = fetch_row(&db, "wh_outbox", "message_id", id).await;
     assert!(after["scheduled_for"].is_null(), "{after}");
     assert!(after["coalesce_group"].is_null(), "{after}");
 }
@@ -199,7 +200,7 @@ async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
 async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::E]);
     let mut kept = Vec::new();
-    for table in WorkTable::replayed(db.era()) {
+    for table in WorkTable::replayed_by_whizbang(db.era()) {
         let stream = Uuid::now_v7();
         let event = Uuid::now_v7();
         db.insert(Row::stored_event(stream, 1).id(event)).await;
@@ -241,7 +242,9 @@ async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: Te
 }
 
 async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
-    for table in WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective) {
+    for table in
+        WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
+    {
         for (metadata, scope) in [
             ("null", Some("null")),
             ("null", None),
@@ -267,7 +270,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
                 continue;
             }
 
-            let item = done(&db, id, &[OUT_OF_ORDER]);
+            let item = expect_done_item(&db, id, &[OUT_OF_ORDER]);
             assert_eq!(item["lost"], json!([]));
 
             let scope = if db.era() < Era::E { scope } else { None };
@@ -295,7 +298,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     .await;
     db.insert(DeadLetter::outbox().source(message).stream(stream))
         .await;
-    done(&db, message, &[]);
+    expect_done_item(&db, message, &[]);
 
     let scope: Option<String> = db
         .scalar(&format!(
@@ -323,10 +326,10 @@ async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabas
 
     let output = expect_done(&db, letter, &[]);
 
-    assert_eq!(item(&output)["after"]["restored_from"], "event-store");
+    assert_eq!(first_item(&output)["after"]["restored_from"], "event-store");
     screens.add_field(&output, "/data/0/warnings");
 
-    let after = row(&db, "wh_outbox", "message_id", message).await;
+    let after = fetch_row(&db, "wh_outbox", "message_id", message).await;
     assert_eq!(after["scope"], json!({"t": "acme", "u": "u-7001"}));
     assert_eq!(
         (after["flags"].clone(), after["is_event"].clone()),
@@ -364,9 +367,9 @@ async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_tab
     .await;
 
     for (message, letter) in letters {
-        done(&db, letter, &[]);
+        expect_done_item(&db, letter, &[]);
         assert_eq!(
-            row(&db, "wh_outbox", "message_id", message).await["event_data"],
+            fetch_row(&db, "wh_outbox", "message_id", message).await["event_data"],
             whole
         );
     }
@@ -383,10 +386,10 @@ async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
 
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
-    let item = done(&db, letter, &[OUT_OF_ORDER]);
+    let item = expect_done_item(&db, letter, &[OUT_OF_ORDER]);
     assert_eq!(item["lost"], json!(["flags", "status", "created_at"]));
 
-    let after = row(&db, "wh_outbox", "message_id", message).await;
+    let after = fetch_row(&db, "wh_outbox", "message_id", message).await;
     assert_eq!(
         (&after["envelope_type"], &after["scope"]["t"]),
         (&json!(ENVELOPE_TYPE), &json!("acme"))
@@ -394,7 +397,7 @@ async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
 }
 
 async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase) {
-    db.insert(Row::earlier_event_of_the_type()).await;
+    db.insert(Row::unrelated_stored_event()).await;
     let mut screens = Screens::new();
     let letter = |name: &str| {
         DeadLetter::inbox()
@@ -406,26 +409,28 @@ async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase)
 
     let replayed = expect_done(&db, event, &[]);
     assert_eq!(
-        item(&replayed)["after"]["inferred"],
+        first_item(&replayed)["after"]["inferred"],
         json!(["flags", "is_event"])
     );
     screens.add_field(&replayed, "/data/0/warnings");
 
-    refused(&db, unknown, &[], "kind-lost");
-    let lost = done(&db, unknown, &["--allow-lossy"])["lost"].to_string();
+    expect_refused_item(&db, unknown, &[], "kind-lost");
+    let lost = expect_done_item(&db, unknown, &["--allow-lossy"])["lost"].to_string();
     assert!(lost.contains("is_event"), "{lost}");
 }
 
 async fn a_lost_tenant_scope_needs_allow_lossy(db: TestDatabase) {
-    for table in WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective) {
+    for table in
+        WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
+    {
         // No hop names the tenant.
         let letter = table
             .dead_letter()
             .column("envelope", json!({"event_data": {"p": {}}, "metadata": {}}));
         let letter = db.insert(letter).await;
 
-        refused(&db, letter, &[OUT_OF_ORDER], "scope-lost");
-        done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
+        expect_refused_item(&db, letter, &[OUT_OF_ORDER], "scope-lost");
+        expect_done_item(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     }
 }
 
@@ -440,7 +445,7 @@ async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: Tes
             ))
             .await;
 
-        done(&db, id, &[]);
+        expect_done_item(&db, id, &[]);
         let kept_now: bool = db
             .scalar(&format!(
                 "SELECT received_at = '{before}' FROM wh_inbox WHERE message_id = '{id}'"
@@ -507,7 +512,7 @@ async fn the_text_of_a_body_never_changes(db: TestDatabase) {
             .await
             .unwrap();
 
-            done(&db, id, &[OUT_OF_ORDER, "--allow-lossy"]);
+            expect_done_item(&db, id, &[OUT_OF_ORDER, "--allow-lossy"]);
             let (same, size): (bool, i32) = sqlx::query_as(sqlx::AssertSqlSafe(format!(
                 "SELECT event_data::text = $2::text::jsonb::text
                    AND metadata::text = event_data::text, length(event_data::text)

@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{OUT_OF_ORDER, command, dead_letter, done, replay};
+use super::{OUT_OF_ORDER, expect_done_item, fetch_dead_letter, replay, replay_command};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -21,7 +21,9 @@ on_every_era_and_e!(
 
 async fn a_message_dead_in_several_tables_needs_table(db: TestDatabase) {
     let message = Uuid::now_v7();
-    let outbox = db.insert(DeadLetter::alone().source(message)).await;
+    let outbox = db
+        .insert(DeadLetter::outbox_without_stream().source(message))
+        .await;
     let inbox = db.insert(DeadLetter::inbox().source(message)).await;
 
     let output = replay(&db, message, &[OUT_OF_ORDER]).expect_status(6);
@@ -37,18 +39,18 @@ async fn a_message_dead_in_several_tables_needs_table(db: TestDatabase) {
         "{text}"
     );
 
-    done(&db, message, &["--table", "outbox"]);
+    expect_done_item(&db, message, &["--table", "outbox"]);
     assert_eq!(
-        dead_letter(&db, outbox).await["recovery_status"],
+        fetch_dead_letter(&db, outbox).await["recovery_status"],
         db.era().status_once_back()
     );
-    assert_eq!(dead_letter(&db, inbox).await["recovery_status"], 0);
+    assert_eq!(fetch_dead_letter(&db, inbox).await["recovery_status"], 0);
 }
 
 async fn an_unknown_id_among_good_ones_is_partial(db: TestDatabase) {
-    let letter = db.insert(DeadLetter::alone()).await;
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
 
-    let output = command(&db, &[letter, Uuid::now_v7()], &[])
+    let output = replay_command(&db, &[letter, Uuid::now_v7()], &[])
         .run()
         .expect_status(3);
     let report = output.json();
@@ -64,9 +66,11 @@ async fn an_unknown_id_among_good_ones_is_partial(db: TestDatabase) {
 
 async fn a_message_named_twice_is_replayed_once(db: TestDatabase) {
     let message = Uuid::now_v7();
-    let letter = db.insert(DeadLetter::alone().source(message)).await;
+    let letter = db
+        .insert(DeadLetter::outbox_without_stream().source(message))
+        .await;
 
-    let report = command(&db, &[letter, message], &[])
+    let report = replay_command(&db, &[letter, message], &[])
         .run()
         .expect_status(3)
         .json();
@@ -77,7 +81,7 @@ async fn a_message_named_twice_is_replayed_once(db: TestDatabase) {
         ),
         (Some("done"), Some("twice"))
     );
-    assert_eq!(dead_letter(&db, letter).await["recovery_attempts"], 1);
+    assert_eq!(fetch_dead_letter(&db, letter).await["recovery_attempts"], 1);
 }
 
 async fn refusing_a_message_that_is_not_dead_says_where_it_is(db: TestDatabase) {
@@ -91,8 +95,8 @@ async fn refusing_a_message_that_is_not_dead_says_where_it_is(db: TestDatabase) 
 
 async fn dlq_replay_is_the_same_command(db: TestDatabase) {
     let letters = [
-        db.insert(DeadLetter::alone()).await,
-        db.insert(DeadLetter::alone()).await,
+        db.insert(DeadLetter::outbox_without_stream()).await,
+        db.insert(DeadLetter::outbox_without_stream()).await,
     ];
 
     let args = [

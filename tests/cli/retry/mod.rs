@@ -5,7 +5,7 @@ mod release_lease;
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::cross_cutting::work_rows::{change, codes, item, state, text};
+use crate::cross_cutting::work_rows::{fetch_column, first_item, item_codes, run_change, text};
 use crate::on_every_era_and_e;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -32,7 +32,7 @@ async fn a_retried_row_is_claimable_at_once(db: TestDatabase) {
             .await;
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
 
-        let output = change(&db, 0, &["retry", &text(id)]);
+        let output = run_change(&db, 0, &["retry", &text(id)]);
 
         screens.add_field(&output, "/data/0/message");
         assert!(
@@ -41,7 +41,7 @@ async fn a_retried_row_is_claimable_at_once(db: TestDatabase) {
             output.stderr
         );
         assert_eq!(
-            state(&db, table, id, "attempts").await.as_deref(),
+            fetch_column(&db, table, id, "attempts").await.as_deref(),
             Some("3"),
             "{table:?}"
         );
@@ -59,7 +59,7 @@ async fn a_row_that_another_one_blocks_is_not_said_to_run(db: TestDatabase) {
             .insert(row().stream(stream).at("-1m").scheduled_in("5m"))
             .await;
 
-        let output = change(&db, 0, &["retry", &text(id)]);
+        let output = run_change(&db, 0, &["retry", &text(id)]);
         screens.add_field(&output, "/data/0/warnings");
     }
 
@@ -79,11 +79,11 @@ async fn a_retry_at_a_later_time_keeps_the_stream_waiting(db: TestDatabase) {
         .await;
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
 
-    let output = change(&db, 0, &["retry", &text(head), "--at", "+2h"]);
+    let output = run_change(&db, 0, &["retry", &text(head), "--at", "+2h"]);
 
     screens.add_field(&output, "/data/0/warnings");
     assert!(
-        state(&db, WorkTable::Outbox, head, "scheduled_for")
+        fetch_column(&db, WorkTable::Outbox, head, "scheduled_for")
             .await
             .is_some()
     );
@@ -107,18 +107,18 @@ async fn a_row_at_the_cap_is_refused_and_would_die(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db.insert(row_at_cap(table)).await;
 
-        let output = change(&db, 6, &["retry", &text(id)]);
-        assert_eq!(codes(&output), [json!("at-cap")], "{table:?}");
+        let output = run_change(&db, 6, &["retry", &text(id)]);
+        assert_eq!(item_codes(&output), [json!("at-cap")], "{table:?}");
 
-        let message = item(&output)["message"].as_str().unwrap().to_owned();
+        let message = first_item(&output)["message"].as_str().unwrap().to_owned();
         assert!(
             message.contains("--keep-attempts") && message.contains("--reset-attempts"),
             "{message}"
         );
 
-        change(&db, 0, &["retry", &text(id), "--keep-attempts"]);
+        run_change(&db, 0, &["retry", &text(id), "--keep-attempts"]);
         assert_eq!(
-            worker.round(table, |_| RowOutcome::Done).await,
+            worker.process_batch(table, |_| RowOutcome::Done).await,
             Vec::<Uuid>::new(),
             "{table:?}"
         );
@@ -136,15 +136,15 @@ async fn reset_attempts_gives_a_row_at_the_cap_another_try(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
         let id = db.insert(row_at_cap(table)).await;
-        change(&db, 0, &["retry", &text(id), "--reset-attempts"]);
+        run_change(&db, 0, &["retry", &text(id), "--reset-attempts"]);
         assert_eq!(
-            worker.round(table, |_| RowOutcome::Done).await,
+            worker.process_batch(table, |_| RowOutcome::Done).await,
             [id],
             "{table:?}"
         );
     }
 
-    change(
+    run_change(
         &db,
         2,
         &[
@@ -167,10 +167,10 @@ async fn retry_gives_an_inbox_row_its_missing_state_row() {
         &["unpark"],
         &["release"],
     ] {
-        let output = change(&db, 6, &[args, &[&text(id)]].concat());
+        let output = run_change(&db, 6, &[args, &[&text(id)]].concat());
         assert!(
-            codes(&output).contains(&json!("state-missing"))
-                || codes(&output).contains(&json!("not-parked"))
+            item_codes(&output).contains(&json!("state-missing"))
+                || item_codes(&output).contains(&json!("not-parked"))
         );
         assert!(
             output.stdout.contains(&format!("whizbang retry {id}")),
@@ -181,7 +181,7 @@ async fn retry_gives_an_inbox_row_its_missing_state_row() {
 
     assert_eq!(worker.claim(WorkTable::Inbox).await, Vec::<Uuid>::new());
 
-    let output = change(&db, 0, &["retry", &text(id)]);
+    let output = run_change(&db, 0, &["retry", &text(id)]);
     screens.add_field(&output, "/data/0/message");
 
     let copied: bool = db
@@ -202,7 +202,7 @@ async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
         .insert(Row::inbox().column("stream_id", json!(null)))
         .await;
 
-    let output = change(&db, 0, &["retry", &text(inbox)]);
+    let output = run_change(&db, 0, &["retry", &text(inbox)]);
     screens.add_field(&output, "/data/0/warnings");
 
     let nullable: bool = db
@@ -216,7 +216,7 @@ async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
         let id = db
             .insert(Row::perspective_event().column("partition_number", json!(null)))
             .await;
-        let output = change(&db, 0, &["retry", &text(id)]);
+        let output = run_change(&db, 0, &["retry", &text(id)]);
         screens.add_field(&output, "/data/0/warnings");
     }
 }

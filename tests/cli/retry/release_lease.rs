@@ -3,7 +3,9 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::cross_cutting::work_rows::{change, codes, item, live_instance, state, text};
+use crate::cross_cutting::work_rows::{
+    fetch_column, first_item, item_codes, live_instance, run_change, text,
+};
 use crate::on_every_era_and_e;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -21,10 +23,16 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
     let mut ids = Vec::new();
     for table in WorkTable::ALL {
         ids.push(db.insert(table.row()).await);
-        assert_eq!(vanishing.round(table, |_| RowOutcome::Kept).await.len(), 1);
+        assert_eq!(
+            vanishing
+                .process_batch(table, |_| RowOutcome::Kept)
+                .await
+                .len(),
+            1
+        );
     }
 
-    let gone = vanishing.vanish().await;
+    let gone = vanishing.crash().await;
     db.execute(&format!(
         "DELETE FROM wh_active_streams WHERE assigned_instance_id = '{gone}'"
     ))
@@ -34,12 +42,12 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
     for (table, id) in WorkTable::ALL.into_iter().zip(ids) {
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new(), "{table:?}");
 
-        let output = change(&db, 0, &["release", &text(id)]);
-        let message = item(&output)["message"].as_str().unwrap().to_owned();
+        let output = run_change(&db, 0, &["release", &text(id)]);
+        let message = first_item(&output)["message"].as_str().unwrap().to_owned();
         assert!(message.contains(&text(gone)), "{message}");
         screens.add_field(&output, "/data/0/message");
         assert_eq!(
-            state(&db, table, id, "num_nulls(instance_id, lease_expiry)")
+            fetch_column(&db, table, id, "num_nulls(instance_id, lease_expiry)")
                 .await
                 .as_deref(),
             Some("2")
@@ -58,20 +66,20 @@ async fn release_refuses_a_live_lease_and_a_row_without_one(db: TestDatabase) {
         let expired = db.insert(table.row().leased_by(live, "-1m")).await;
         let free = db.insert(table.row()).await;
 
-        let output = change(
+        let output = run_change(
             &db,
             3,
             &["release", &text(held), &text(expired), &text(free)],
         );
 
         assert_eq!(
-            codes(&output),
+            item_codes(&output),
             [json!("leased"), json!(null), json!("no-lease")],
             "{table:?}"
         );
         screens.add_field(&output, "/data/1/message");
         assert_eq!(
-            state(&db, table, held, "instance_id").await,
+            fetch_column(&db, table, held, "instance_id").await,
             Some(live.to_string())
         );
     }

@@ -2,7 +2,7 @@
 
 use whizbang::testing::whizbang_schema::SchemaShape;
 
-use super::{Role, Team, sql};
+use super::{Role, Team, query_as_role};
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
@@ -16,10 +16,10 @@ const INSUFFICIENT_PRIVILEGE: &str = "42501";
 /// Submits a request as if from psql. Returns the SQLSTATE if it is refused.
 async fn submit(role: &Role, service: &str) -> Result<(), String> {
     let submit = format!("SELECT whizbang_operator.submit_request('{service}', '{{}}')::text");
-    sql(role, &submit).await.map(drop)
+    query_as_role(role, &submit).await.map(drop)
 }
 
-fn refused() -> Result<(), String> {
+fn permission_denied() -> Result<(), String> {
     Err(INSUFFICIENT_PRIVILEGE.to_owned())
 }
 
@@ -33,7 +33,7 @@ async fn a_requester_cannot_reach_another_service() {
     for service in [BILLING, "nowhere", ""] {
         assert_eq!(
             submit(&team.requester, service).await,
-            refused(),
+            permission_denied(),
             "{service}"
         );
     }
@@ -50,7 +50,7 @@ async fn a_requester_cannot_reach_another_service() {
     ] {
         assert_eq!(
             submit(&team.requester, BILLING).await,
-            refused(),
+            permission_denied(),
             "without {table}"
         );
 
@@ -65,7 +65,7 @@ async fn a_requester_cannot_reach_another_service() {
 #[tokio::test]
 async fn row_security_cannot_be_bypassed_through_a_runner() {
     let team = Team::new().await;
-    team.dead_letters(2).await;
+    team.insert_dead_letters(2).await;
     team.db
         .execute(&format!(
             "ALTER TABLE wh_dead_letters ENABLE ROW LEVEL SECURITY; ALTER ROLE {} BYPASSRLS",
@@ -75,24 +75,24 @@ async fn row_security_cannot_be_bypassed_through_a_runner() {
 
     let _runner = team.start_runner().await;
 
-    assert_eq!(submit(&team.requester, SCHEMA).await, refused());
+    assert_eq!(submit(&team.requester, SCHEMA).await, permission_denied());
 
     team.request(&["dlq", "hold", "--all"]).expect_status(9);
     team.request(&["dlq", "hold", "--all", "--partial-view"])
         .expect_status(9);
-    assert_eq!(team.held().await, 0);
+    assert_eq!(team.count_held().await, 0);
 
     team.db
         .execute(&format!("ALTER ROLE {} BYPASSRLS", team.requester.name))
         .await;
     team.request(&["dlq", "hold", "--all"]).expect_status(0);
-    assert_eq!(team.held().await, 2);
+    assert_eq!(team.count_held().await, 2);
 }
 
 #[tokio::test]
 async fn grants_from_before_the_library_added_a_table_still_suffice() {
     let team = Team::new().await;
-    let upgrade = template::upgrade(SchemaShape::C, SchemaShape::Complete);
+    let upgrade = template::upgrade_sql(SchemaShape::C, SchemaShape::Complete);
     team.db
         .execute(&format!("SET search_path = {SCHEMA}; {upgrade}"))
         .await;
@@ -117,7 +117,7 @@ async fn a_requester_and_a_runner_of_c641d06_keep_working() {
         requester,
         runner,
     };
-    team.db.insert(DeadLetter::alone()).await;
+    team.db.insert(DeadLetter::outbox_without_stream()).await;
 
     let _runner = team.start_runner().await;
 
@@ -125,7 +125,7 @@ async fn a_requester_and_a_runner_of_c641d06_keep_working() {
     team.request(&["replay", "--status", "held"])
         .expect_status(0);
     team.request(&["undo"]).expect_status(0);
-    assert_eq!(team.held().await, 1);
+    assert_eq!(team.count_held().await, 1);
 }
 
 #[tokio::test]

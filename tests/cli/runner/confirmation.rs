@@ -7,15 +7,17 @@ use crate::support::row::Row;
 async fn only_what_the_preview_showed_as_ready_is_changed() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
-    let ids = team.dead_letters(3).await;
+    let ids = team.insert_dead_letters(3).await;
     team.request(&["dlq", "hold", &ids[0]]).expect_status(0);
 
-    let mut terminal = team.change(&["replay", "--all"]).spawn_on_terminal();
+    let mut terminal = team
+        .change_command(&["replay", "--all"])
+        .spawn_on_terminal();
     terminal.expect("[y/N]");
 
     // Both would be replayed if the runner selected again.
     team.request(&["dlq", "unhold", &ids[0]]).expect_status(0);
-    team.dead_letters(1).await;
+    team.insert_dead_letters(1).await;
     terminal.send_line("y");
 
     let output = terminal.finish().expect_status(3);
@@ -29,11 +31,11 @@ async fn only_what_the_preview_showed_as_ready_is_changed() {
 async fn a_refused_item_stays_out_of_a_plan_that_runs_in_chunks() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
-    let ids = team.dead_letters(4).await;
+    let ids = team.insert_dead_letters(4).await;
     team.request(&["dlq", "hold", &ids[0]]).expect_status(0);
 
     let mut terminal = team
-        .change(&["replay", "--all", "--chunk", "1"])
+        .change_command(&["replay", "--all", "--chunk", "1"])
         .spawn_on_terminal();
     terminal.expect("[y/N]");
     team.request(&["dlq", "unhold", &ids[0]]).expect_status(0);
@@ -48,13 +50,17 @@ async fn a_refused_item_stays_out_of_a_plan_that_runs_in_chunks() {
 async fn declining_the_prompt_submits_nothing() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
-    let id = team.dead_letters(1).await.remove(0);
+    let id = team.insert_dead_letters(1).await.remove(0);
 
-    let mut terminal = team.change(&["dlq", "hold", &id]).spawn_on_terminal();
+    let mut terminal = team
+        .change_command(&["dlq", "hold", &id])
+        .spawn_on_terminal();
     terminal.expect("[y/N]");
     terminal.send_line("n");
     terminal.finish().expect_status(5);
-    team.change(&["dlq", "hold", &id]).run().expect_status(5);
+    team.change_command(&["dlq", "hold", &id])
+        .run()
+        .expect_status(5);
 
     assert_eq!(team.count_rows("whizbang_operator.requests").await, 0);
 }
@@ -66,7 +72,7 @@ async fn a_row_that_arrives_in_another_table_during_the_prompt_stays_unchanged()
     let id = team.db.insert(Row::outbox().failed("timeout")).await;
 
     let mut terminal = team
-        .change(&["park", "--error-contains", "timeout"])
+        .change_command(&["park", "--error-contains", "timeout"])
         .spawn_on_terminal();
     terminal.expect("[y/N]");
     team.db.insert(Row::inbox().id(id).failed("timeout")).await;

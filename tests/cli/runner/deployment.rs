@@ -77,7 +77,7 @@ async fn the_example_manifest_starts_a_production_runner() {
         .env("RUNNER_URL", &team.runner.url);
     let _runner = team.start(runner.args(args.split(", "))).await;
 
-    let id = team.dead_letters(1).await.remove(0);
+    let id = team.insert_dead_letters(1).await.remove(0);
     team.request(&["dlq", "hold", &id]).expect_status(0);
     assert_eq!(
         team.db

@@ -12,18 +12,20 @@ const OPEN: &str =
     "SELECT count(*) FROM whizbang_operator.requests WHERE state IN ('waiting', 'running')";
 
 /// Requests a slow replay of twelve new dead letters, and waits until it has started.
-async fn slow_replay(team: &Team) -> Running {
-    team.dead_letters(12).await;
+async fn start_slow_replay(team: &Team) -> Running {
+    team.insert_dead_letters(12).await;
     let args = [
         "replay", "--all", "--expect", "12", "--chunk", "1", "--rate", "5/s", "--yes", "-o", "json",
     ];
-    let requester = team.change(&args).spawn();
-    team.db.until("SELECT count(*) > 1 FROM wh_outbox").await;
+    let requester = team.change_command(&args).spawn();
+    team.db
+        .wait_until("SELECT count(*) > 1 FROM wh_outbox")
+        .await;
     requester
 }
 
 async fn assert_each_was_replayed_once(team: &Team) {
-    team.db.until(&format!("SELECT ({OPEN}) = 0")).await;
+    team.db.wait_until(&format!("SELECT ({OPEN}) = 0")).await;
     assert_eq!(team.count_rows("wh_outbox").await, 12);
 
     let recorded = "SELECT array_agg(state || ' ' || done) FROM whizbang_operator.operations";
@@ -38,7 +40,7 @@ async fn assert_each_was_replayed_once(team: &Team) {
 #[tokio::test]
 async fn without_a_runner_nothing_is_left_to_run_later() {
     let team = Team::new().await;
-    let id = team.dead_letters(1).await.remove(0);
+    let id = team.insert_dead_letters(1).await.remove(0);
 
     let output = team.request(&["dlq", "hold", &id]).expect_status(8);
 
@@ -48,7 +50,7 @@ async fn without_a_runner_nothing_is_left_to_run_later() {
         output.stderr
     );
 
-    team.change(&["dlq", "hold", &id, "--dry-run"])
+    team.change_command(&["dlq", "hold", &id, "--dry-run"])
         .run()
         .expect_status(0);
     assert_eq!(team.count_rows("whizbang_operator.requests").await, 0);
@@ -58,10 +60,10 @@ async fn without_a_runner_nothing_is_left_to_run_later() {
 async fn a_request_is_withdrawn_when_the_runner_turns_out_to_be_dead() {
     let team = Team::new().await;
     drop(team.start_runner().await);
-    let id = team.dead_letters(1).await.remove(0);
+    let id = team.insert_dead_letters(1).await.remove(0);
 
-    let requester = team.change(&["dlq", "hold", &id, "--yes"]).spawn();
-    team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+    let requester = team.change_command(&["dlq", "hold", &id, "--yes"]).spawn();
+    team.db.wait_until(&format!("SELECT ({OPEN}) = 1")).await;
     team.db
         .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
         .await;
@@ -77,7 +79,7 @@ async fn a_request_is_withdrawn_when_the_runner_turns_out_to_be_dead() {
     team.command(&team.runner, &["runner", "--once"])
         .run()
         .expect_status(0);
-    assert_eq!(team.held().await, 0);
+    assert_eq!(team.count_held().await, 0);
 }
 
 #[tokio::test]
@@ -90,9 +92,11 @@ async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
     };
     assert_eq!(once().stderr, "");
 
-    let ids = team.dead_letters(2).await;
-    let late = team.change(&["dlq", "hold", &ids[0], "--yes"]).spawn();
-    team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+    let ids = team.insert_dead_letters(2).await;
+    let late = team
+        .change_command(&["dlq", "hold", &ids[0], "--yes"])
+        .spawn();
+    team.db.wait_until(&format!("SELECT ({OPEN}) = 1")).await;
 
     let command: String = team
         .db
@@ -110,18 +114,20 @@ async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
         ))
         .await;
 
-    let in_time = team.change(&["dlq", "hold", &ids[1], "--yes"]).spawn();
-    team.db.until(&format!("SELECT ({OPEN}) = 2")).await;
+    let in_time = team
+        .change_command(&["dlq", "hold", &ids[1], "--yes"])
+        .spawn();
+    team.db.wait_until(&format!("SELECT ({OPEN}) = 2")).await;
     once();
     in_time.wait().expect_status(0);
-    assert_eq!(team.held().await, 1);
+    assert_eq!(team.count_held().await, 1);
 }
 
 #[tokio::test]
 async fn the_operation_continues_without_its_requester() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
-    let requester = slow_replay(&team).await;
+    let requester = start_slow_replay(&team).await;
 
     requester.signal(Signal::SIGINT);
 
@@ -139,13 +145,13 @@ async fn the_operation_continues_without_its_requester() {
 async fn a_requester_can_stop_a_running_operation() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
-    team.dead_letters(30).await;
+    team.insert_dead_letters(30).await;
 
     let args = [
         "dlq", "hold", "--all", "--expect", "30", "--chunk", "1", "--rate", "1/s", "--yes",
     ];
-    let requester = team.change(&args).spawn();
-    team.db.until(&format!("SELECT ({HELD}) > 0")).await;
+    let requester = team.change_command(&args).spawn();
+    team.db.wait_until(&format!("SELECT ({HELD}) > 0")).await;
 
     let id: String = team
         .db
@@ -153,14 +159,14 @@ async fn a_requester_can_stop_a_running_operation() {
         .await;
     team.request(&["operation", "cancel", &id]).expect_status(0);
     assert_ne!(requester.wait().status, 0);
-    assert!(team.held().await < 30);
+    assert!(team.count_held().await < 30);
 }
 
 #[tokio::test]
 async fn a_second_runner_finishes_what_a_killed_one_started() {
     let team = Team::new().await;
     let first = team.start_runner().await;
-    let requester = slow_replay(&team).await;
+    let requester = start_slow_replay(&team).await;
 
     first.running.signal(Signal::SIGKILL);
     first.running.wait();
@@ -183,7 +189,7 @@ async fn a_second_runner_finishes_what_a_killed_one_started() {
 async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
     let team = Team::new().await;
     let first = team.start_runner().await;
-    let requester = slow_replay(&team).await;
+    let requester = start_slow_replay(&team).await;
 
     first.running.signal(Signal::SIGSTOP);
 
@@ -217,7 +223,7 @@ async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
 async fn a_runner_hands_over_at_once_when_it_is_terminated() {
     let team = Team::new().await;
     let first = team.start_runner().await;
-    let requester = slow_replay(&team).await;
+    let requester = start_slow_replay(&team).await;
 
     first.running.signal(Signal::SIGTERM);
     first.running.wait().expect_status(0);
@@ -234,11 +240,11 @@ async fn a_runner_hands_over_at_once_when_it_is_terminated() {
 async fn two_runners_execute_each_request_once() {
     let team = Team::new().await;
     let _runners = (team.start_runner().await, team.start_runner().await);
-    let ids = team.dead_letters(10).await;
+    let ids = team.insert_dead_letters(10).await;
 
     let requesters: Vec<Running> = ids
         .iter()
-        .map(|id| team.change(&["replay", id, "--yes"]).spawn())
+        .map(|id| team.change_command(&["replay", id, "--yes"]).spawn())
         .collect();
     for requester in requesters {
         requester.wait().expect_status(0);
@@ -259,7 +265,7 @@ async fn two_runners_execute_each_request_once() {
 async fn a_runner_reconnects_and_continues() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
-    let requester = slow_replay(&team).await;
+    let requester = start_slow_replay(&team).await;
 
     let cut = format!(
         "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{}'",
@@ -292,9 +298,9 @@ async fn a_runner_works_through_a_transaction_pooler() {
         .start(runner.env("WHIZBANG_DATABASE_URL", pooler.url()))
         .await;
 
-    let id = team.dead_letters(1).await.remove(0);
+    let id = team.insert_dead_letters(1).await.remove(0);
     team.request(&["dlq", "hold", &id]).expect_status(0);
-    assert_eq!(team.held().await, 1);
+    assert_eq!(team.count_held().await, 1);
 }
 
 #[tokio::test]
@@ -312,7 +318,7 @@ async fn a_runner_without_its_grants_says_which_it_needs() {
 #[tokio::test]
 async fn a_takeover_does_not_get_past_a_canary_that_failed() {
     let team = Team::new().await;
-    team.dead_letters(6).await;
+    team.insert_dead_letters(6).await;
     let first = team.start_runner().await;
     fail_the_canary_between_runners(&team, first, &["replay", "--all", "--expect", "6"]).await;
 }
@@ -320,10 +326,10 @@ async fn a_takeover_does_not_get_past_a_canary_that_failed() {
 #[tokio::test]
 async fn a_takeover_of_a_plan_does_not_start_another_canary() {
     let team = Team::new().await;
-    team.dead_letters(6).await;
+    team.insert_dead_letters(6).await;
     let first = team.start_runner().await;
     let plan = team
-        .change(&["replay", "--all", "--plan-only", "-o", "ids"])
+        .change_command(&["replay", "--all", "--plan-only", "-o", "ids"])
         .run()
         .expect_status(0)
         .stdout;
@@ -334,10 +340,12 @@ async fn a_takeover_of_a_plan_does_not_start_another_canary() {
 async fn fail_the_canary_between_runners(team: &Team, first: Process, change: &[&str]) {
     team.db.insert(Row::live_instance()).await;
     let requester = team
-        .change(change)
+        .change_command(change)
         .args(["--canary", "2", "--canary-wait", "30s", "--yes"])
         .spawn();
-    team.db.until("SELECT count(*) = 2 FROM wh_outbox").await;
+    team.db
+        .wait_until("SELECT count(*) = 2 FROM wh_outbox")
+        .await;
     first.running.signal(Signal::SIGTERM);
     first.running.wait();
 
@@ -369,7 +377,7 @@ async fn fail_the_canary_between_runners(team: &Team, first: Process, change: &[
 async fn cancelling_without_a_runner_prevents_the_takeover() {
     let team = Team::new().await;
     let runner = team.start_runner().await;
-    let requester = slow_replay(&team).await;
+    let requester = start_slow_replay(&team).await;
 
     runner.running.signal(Signal::SIGTERM);
     runner.running.wait();
@@ -402,7 +410,7 @@ async fn cancelling_without_a_runner_prevents_the_takeover() {
 async fn cancelling_right_after_a_runner_was_killed_prevents_the_takeover() {
     let team = Team::new().await;
     let runner = team.start_runner().await;
-    let requester = slow_replay(&team).await;
+    let requester = start_slow_replay(&team).await;
 
     runner.running.signal(Signal::SIGKILL);
     runner.running.wait();
@@ -411,9 +419,9 @@ async fn cancelling_right_after_a_runner_was_killed_prevents_the_takeover() {
         .db
         .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
         .await;
-    let cancel = team.change(&["operation", "cancel", &id]).spawn();
+    let cancel = team.change_command(&["operation", "cancel", &id]).spawn();
     team.db
-        .until("SELECT bool_or(is_abandoned) FROM whizbang_operator.requests")
+        .wait_until("SELECT bool_or(is_abandoned) FROM whizbang_operator.requests")
         .await;
     team.db
         .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
@@ -440,10 +448,10 @@ async fn cancelling_right_after_a_runner_was_killed_prevents_the_takeover() {
 async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
     let team = Team::new().await;
     let runner = team.start_runner().await;
-    team.dead_letters(2).await;
+    team.insert_dead_letters(2).await;
 
     let plan = team
-        .change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
+        .change_command(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
         .run()
         .expect_status(0)
         .stdout;
@@ -458,9 +466,9 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
     once();
 
     let apply = team
-        .change(&["operation", "apply", &plan.trim().to_uppercase(), "--yes"])
+        .change_command(&["operation", "apply", &plan.trim().to_uppercase(), "--yes"])
         .spawn();
-    team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+    team.db.wait_until(&format!("SELECT ({OPEN}) = 1")).await;
     team.request(&["operation", "cancel", plan.trim(), "--expect", "1"])
         .expect_status(6);
     assert_eq!(
@@ -469,7 +477,9 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
         "a refused cancellation withdraws nothing"
     );
 
-    let cancel = team.change(&["operation", "cancel", plan.trim()]).spawn();
+    let cancel = team
+        .change_command(&["operation", "cancel", plan.trim()])
+        .spawn();
     assert!(
         apply
             .wait()
@@ -478,16 +488,16 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
             .contains("was cancelled")
     );
 
-    team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+    team.db.wait_until(&format!("SELECT ({OPEN}) = 1")).await;
     once();
     cancel.wait().expect_status(0);
-    assert_eq!(team.held().await, 0);
+    assert_eq!(team.count_held().await, 0);
 }
 
 #[tokio::test]
 async fn an_interrupted_repair_is_left_to_a_person() {
     for needs_approval in [false, true] {
-        let (db, id) = repair::paid("PAID").await;
+        let (db, id) = repair::database_with_checkout("PAID").await;
         let dir = tempfile::tempdir().unwrap();
 
         // The script runs until the test ends.
@@ -499,13 +509,13 @@ async fn an_interrupted_repair_is_left_to_a_person() {
             Team::for_database(db, &repair::config("", &repair::script(dir.path(), &wait))).await;
         let first = team.start_runner().await;
         let command = if needs_approval {
-            team.change(&["operation", "apply", &team.approved_compensation(&id).await])
+            team.change_command(&["operation", "apply", &team.approved_compensation(&id).await])
         } else {
-            team.change(&["saga", "compensate", &id, "--again"])
+            team.change_command(&["saga", "compensate", &id, "--again"])
         };
         let command = command.args(["--yes"]);
         let requester = command.spawn();
-        repair::begun(dir.path()).await;
+        repair::wait_for_script(dir.path()).await;
         first.running.signal(Signal::SIGKILL);
         team.db
             .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
@@ -524,28 +534,28 @@ async fn an_interrupted_repair_is_left_to_a_person() {
             stderr.contains(&next) && !stderr.contains("--again"),
             "{stderr}"
         );
-        assert_eq!(repair::keys(dir.path()).len(), 1);
+        assert_eq!(repair::logged_keys(dir.path()).len(), 1);
     }
 }
 
 #[tokio::test]
 async fn a_role_whose_requests_fill_its_slots_can_still_cancel_and_blocks_nobody() {
     let team = Team::new().await;
-    let other = super::role(&team.db, "", &["--requester"]).await;
+    let other = super::create_role(&team.db, "", &["--requester"]).await;
     let _runner = team.start_runner().await;
 
     for _ in 0..2 {
         team.db.insert(Row::outbox()).await;
     }
 
-    let ids = team.dead_letters(17).await;
+    let ids = team.insert_dead_letters(17).await;
     let paused = |ids: &[String]| {
-        team.change(&["replay", &ids[0], &ids[1], "--max-waiting", "1", "--yes"])
+        team.change_command(&["replay", &ids[0], &ids[1], "--max-waiting", "1", "--yes"])
             .spawn()
     };
     let _requesters: Vec<Running> = ids[1..].chunks(2).map(paused).collect();
     team.db
-        .until(&format!(
+        .wait_until(&format!(
             "SELECT ({OPEN}) = 8 AND count(*) = 4 FROM whizbang_operator.operations"
         ))
         .await;
@@ -565,10 +575,10 @@ async fn a_role_whose_requests_fill_its_slots_can_still_cancel_and_blocks_nobody
 async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
-    team.dead_letters(2).await;
+    team.insert_dead_letters(2).await;
 
     let plan = team
-        .change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
+        .change_command(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
         .run()
         .expect_status(0)
         .stdout;
@@ -584,7 +594,7 @@ async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
             "UPDATE whizbang_operator.requests SET {unanswered} WHERE {last}"
         ))
         .await;
-    team.db.until(&format!("SELECT ({OPEN}) = 0")).await;
+    team.db.wait_until(&format!("SELECT ({OPEN}) = 0")).await;
 
     let reply =
         format!("SELECT outcome ->> 'exit_code' FROM whizbang_operator.requests WHERE {last}");
@@ -605,9 +615,9 @@ async fn a_request_that_waits_for_cron_can_be_looked_up_and_cancelled() {
         .await;
     once("5m").expect_status(0);
 
-    let id = team.dead_letters(1).await.remove(0);
-    let _requester = team.change(&["dlq", "hold", &id, "--yes"]).spawn();
-    team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+    let id = team.insert_dead_letters(1).await.remove(0);
+    let _requester = team.change_command(&["dlq", "hold", &id, "--yes"]).spawn();
+    team.db.wait_until(&format!("SELECT ({OPEN}) = 1")).await;
 
     let in_time = "SELECT request_id::text FROM whizbang_operator.requests \
                    WHERE expires_at < now() + interval '6 minutes'";

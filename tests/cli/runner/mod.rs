@@ -38,8 +38,8 @@ impl Team {
     }
 
     async fn for_database(db: TestDatabase, config: &str) -> Self {
-        let requester = role(&db, config, &["--requester"]).await;
-        let runner = role(&db, config, &["--runner"]).await;
+        let requester = create_role(&db, config, &["--requester"]).await;
+        let runner = create_role(&db, config, &["--runner"]).await;
         Self {
             db,
             config: config.to_owned(),
@@ -54,13 +54,13 @@ impl Team {
     }
 
     /// A change by the requester.
-    fn change(&self, args: &[&str]) -> Whizbang {
+    fn change_command(&self, args: &[&str]) -> Whizbang {
         self.command(&self.requester, args)
             .env("WHIZBANG_REASON", "INC-1")
     }
 
     fn request(&self, args: &[&str]) -> Output {
-        self.change(args).args(["--yes"]).run()
+        self.change_command(args).args(["--yes"]).run()
     }
 
     /// Starts a runner and waits for its first heartbeat.
@@ -73,7 +73,7 @@ impl Team {
         let before: i64 = self.db.scalar(runners).await;
         let running = command.spawn();
         self.db
-            .until(&format!("SELECT ({runners}) > {before}"))
+            .wait_until(&format!("SELECT ({runners}) > {before}"))
             .await;
 
         Process {
@@ -82,11 +82,13 @@ impl Team {
         }
     }
 
-    async fn dead_letters(&self, count: usize) -> Vec<String> {
+    async fn insert_dead_letters(&self, count: usize) -> Vec<String> {
         let mut ids = Vec::new();
         for _ in 0..count {
             let message = Uuid::now_v7();
-            self.db.insert(DeadLetter::alone().source(message)).await;
+            self.db
+                .insert(DeadLetter::outbox_without_stream().source(message))
+                .await;
             ids.push(message.to_string());
         }
         ids
@@ -101,7 +103,7 @@ impl Team {
             )
             .await;
 
-        let approver = role(&self.db, &self.config, &["--approver"]).await;
+        let approver = create_role(&self.db, &self.config, &["--approver"]).await;
         self.request(&["saga", "compensate", saga_id])
             .expect_status(5);
 
@@ -125,7 +127,7 @@ impl Team {
         operation.to_owned()
     }
 
-    async fn held(&self) -> i64 {
+    async fn count_held(&self) -> i64 {
         self.db.scalar(HELD).await
     }
 
@@ -152,7 +154,7 @@ struct Process {
     _home: Whizbang,
 }
 
-async fn role(db: &TestDatabase, config: &str, kinds: &[&str]) -> Role {
+async fn create_role(db: &TestDatabase, config: &str, kinds: &[&str]) -> Role {
     let (name, url) = db.create_role().await;
     for kind in kinds {
         let grants = Whizbang::new(db)
@@ -166,7 +168,7 @@ async fn role(db: &TestDatabase, config: &str, kinds: &[&str]) -> Role {
 }
 
 /// Runs a query as `role`, as if from psql. Returns its first value, or the SQLSTATE.
-async fn sql(role: &Role, query: &str) -> Result<Option<String>, String> {
+async fn query_as_role(role: &Role, query: &str) -> Result<Option<String>, String> {
     let mut connection = sqlx::PgConnection::connect(&role.url).await.unwrap();
     let row = sqlx::query_scalar(sqlx::AssertSqlSafe(query))
         .fetch_optional(&mut connection)

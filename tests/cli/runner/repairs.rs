@@ -1,12 +1,12 @@
 //! Saga repairs that a requester asks for.
 
-use super::{Team, role};
+use super::{Team, create_role};
 use crate::saga;
 use crate::support::row::Row;
 
 #[tokio::test]
 async fn a_requester_is_told_once_that_findings_are_not_recorded() {
-    let (db, _) = saga::repair::paid("PAID").await;
+    let (db, _) = saga::repair::database_with_checkout("PAID").await;
     let invariant = |name: &str| {
         format!(
             "[[invariant]]\nname = \"{name}\"\nsaga = \"checkout\"\n\
@@ -18,7 +18,7 @@ async fn a_requester_is_told_once_that_findings_are_not_recorded() {
         db,
         &format!(
             "{}{}{}",
-            saga::repair::by_sql(),
+            saga::repair::sql_compensation_config(),
             invariant("one"),
             invariant("two")
         ),
@@ -37,8 +37,8 @@ async fn a_requester_is_told_once_that_findings_are_not_recorded() {
 
 #[tokio::test]
 async fn a_repair_runs_with_the_runners_configuration() {
-    let (db, id) = saga::repair::paid("PAID").await;
-    let mut team = Team::for_database(db, &saga::repair::by_sql()).await;
+    let (db, id) = saga::repair::database_with_checkout("PAID").await;
+    let mut team = Team::for_database(db, &saga::repair::sql_compensation_config()).await;
     team.db
         .insert(Row::outbox().stream(id.parse().unwrap()))
         .await;
@@ -63,8 +63,8 @@ async fn a_repair_runs_with_the_runners_configuration() {
 
 #[tokio::test]
 async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_applies_it() {
-    let (db, id) = saga::repair::paid("PAID").await;
-    let mut team = Team::for_database(db, &saga::repair::by_sql()).await;
+    let (db, id) = saga::repair::database_with_checkout("PAID").await;
+    let mut team = Team::for_database(db, &saga::repair::sql_compensation_config()).await;
     team.db
         .insert(Row::outbox().stream(id.parse().unwrap()))
         .await;
@@ -74,7 +74,7 @@ async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_app
     assert_eq!(team.checkout_state().await, "PAID");
 
     drop(first);
-    team.runner = role(&team.db, &team.config, &["--runner"]).await;
+    team.runner = create_role(&team.db, &team.config, &["--runner"]).await;
     let _second = team.start_runner().await;
     team.request(&["operation", "apply", &operation])
         .expect_status(0);
@@ -92,10 +92,10 @@ async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_app
 
 #[tokio::test]
 async fn a_saga_that_changes_during_the_prompt_is_not_repaired() {
-    let (db, id) = saga::repair::paid("PAID").await;
-    let team = Team::for_database(db, &saga::repair::by_sql()).await;
+    let (db, id) = saga::repair::database_with_checkout("PAID").await;
+    let team = Team::for_database(db, &saga::repair::sql_compensation_config()).await;
     let _runner = team.start_runner().await;
-    let command = team.change(&["saga", "compensate", &id]);
+    let command = team.change_command(&["saga", "compensate", &id]);
     let compensate = || {
         let mut terminal = command.spawn_on_terminal();
         terminal.expect("[y/N]");
@@ -123,22 +123,22 @@ async fn a_saga_that_changes_during_the_prompt_is_not_repaired() {
 
 #[tokio::test]
 async fn a_repair_that_the_preview_refuses_is_not_submitted() {
-    let (db, id) = saga::repair::paid("PAID").await;
-    let mut team = Team::for_database(db, &saga::repair::by_sql()).await;
+    let (db, id) = saga::repair::database_with_checkout("PAID").await;
+    let mut team = Team::for_database(db, &saga::repair::sql_compensation_config()).await;
     let _runner = team.start_runner().await;
 
     // Only the runner knows how to compensate.
     team.config = saga::CONFIG.to_owned();
-    team.change(&["saga", "compensate", &id])
+    team.change_command(&["saga", "compensate", &id])
         .spawn_on_terminal()
         .finish()
         .expect_status(6);
-    team.change(&["saga", "compensate", &id])
+    team.change_command(&["saga", "compensate", &id])
         .run()
         .expect_status(6);
     assert_eq!(team.checkout_state().await, "PAID");
 
-    team.change(&["saga", "compensate", "-", "--yes"])
+    team.change_command(&["saga", "compensate", "-", "--yes"])
         .stdin(id)
         .run()
         .expect_status(0);

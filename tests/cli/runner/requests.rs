@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::{Role, Team, role};
+use super::{Role, Team, create_role};
 use crate::on_newer_eras;
 use crate::saga;
 use crate::support::command::Whizbang;
@@ -17,7 +17,7 @@ on_newer_eras!(a_requested_replay_has_the_result_of_a_direct_one);
 async fn a_requester_has_no_write_privilege_on_any_table() {
     let team = Team::for_database(
         saga::database().await,
-        &saga::repair::by_sql().replace("refunds", "captures"),
+        &saga::repair::sql_compensation_config().replace("refunds", "captures"),
     )
     .await;
 
@@ -40,7 +40,7 @@ async fn a_requested_replay_has_the_result_of_a_direct_one(db: TestDatabase) {
     let unknown = Uuid::now_v7().to_string();
     let mut outputs = Vec::new();
     for is_direct in [true, false] {
-        let id = team.dead_letters(1).await.remove(0);
+        let id = team.insert_dead_letters(1).await.remove(0);
         let args = ["replay", &id, &unknown, "--reason", "INC-1", "--yes"];
         let program = if is_direct {
             Whizbang::new(&team.db).args(args)
@@ -66,7 +66,7 @@ async fn a_requested_replay_has_the_result_of_a_direct_one(db: TestDatabase) {
 async fn the_audit_log_names_the_requesters_role_and_the_runner() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
-    let id = team.dead_letters(1).await.remove(0);
+    let id = team.insert_dead_letters(1).await.remove(0);
 
     let held = team
         .request(&["dlq", "hold", &id, "--actor", "the-cto", "-o", "json"])
@@ -106,7 +106,7 @@ async fn every_kind_of_change_can_be_requested_and_undone() {
         .insert(Row::outbox().stream(stream).failed("timeout"))
         .await
         .to_string();
-    let letter = team.dead_letters(1).await.remove(0);
+    let letter = team.insert_dead_letters(1).await.remove(0);
     let stream = stream.to_string();
     let changes: [&[&str]; 9] = [
         &["park", &row],
@@ -122,7 +122,7 @@ async fn every_kind_of_change_can_be_requested_and_undone() {
 
     for change in changes {
         let before = team.db.checksum_wh_tables().await;
-        team.change(change)
+        team.change_command(change)
             .args(["--dry-run"])
             .run()
             .expect_status(0);
@@ -145,17 +145,17 @@ async fn every_kind_of_change_can_be_requested_and_undone() {
 async fn id_lists_are_read_on_the_requesters_side() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
-    let ids = team.dead_letters(3).await;
+    let ids = team.insert_dead_letters(3).await;
     let piped = team
-        .change(&["dlq", "hold", "-", "--yes"])
+        .change_command(&["dlq", "hold", "-", "--yes"])
         .stdin(format!("{}\n{}\n", ids[0], ids[1]));
     piped.run().expect_status(0);
-    assert_eq!(team.held().await, 2);
+    assert_eq!(team.count_held().await, 2);
 
-    let from_file = team.change(&["dlq", "hold", "@ids.txt", "--yes"]);
+    let from_file = team.change_command(&["dlq", "hold", "@ids.txt", "--yes"]);
     std::fs::write(from_file.home().join("ids.txt"), &ids[2]).unwrap();
     from_file.run().expect_status(0);
-    assert_eq!(team.held().await, 3);
+    assert_eq!(team.count_held().await, 3);
 }
 
 #[tokio::test]
@@ -163,7 +163,7 @@ async fn a_local_time_is_in_the_requesters_time_zone() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     team.db
-        .insert(DeadLetter::alone().at("2026-01-01T10:00:00Z"))
+        .insert(DeadLetter::outbox_without_stream().at("2026-01-01T10:00:00Z"))
         .await;
 
     let hold = |zone: &str| {
@@ -177,25 +177,25 @@ async fn a_local_time_is_in_the_requesters_time_zone() {
             "--yes",
         ];
 
-        team.change(&args).env("TZ", zone).run()
+        team.change_command(&args).env("TZ", zone).run()
     };
 
     hold("<+09>-9");
-    assert_eq!(team.held().await, 0);
+    assert_eq!(team.count_held().await, 0);
 
     hold("<-05>5").expect_status(0);
-    assert_eq!(team.held().await, 1);
+    assert_eq!(team.count_held().await, 1);
 }
 
 #[tokio::test]
 async fn a_dry_run_checks_each_match_without_a_runner() {
     let team = Team::new().await;
-    team.dead_letters(3).await;
+    team.insert_dead_letters(3).await;
     team.db
-        .insert(DeadLetter::alone().column("operator_disposition", 3))
+        .insert(DeadLetter::outbox_without_stream().column("operator_disposition", 3))
         .await;
 
-    let output = team.change(&["replay", "--all", "--dry-run"]).run();
+    let output = team.change_command(&["replay", "--all", "--dry-run"]).run();
 
     Screens::new().add(&output.expect_status(0));
 }
@@ -206,16 +206,16 @@ async fn the_triage_screen_works_for_a_requester() {
     let _runner = team.start_runner().await;
     team.db.insert(Row::live_instance()).await;
     team.db
-        .insert(DeadLetter::alone().column("recovery_status", 2))
+        .insert(DeadLetter::outbox_without_stream().column("recovery_status", 2))
         .await;
 
     let mut terminal = team
-        .change(&["watch", "--every", "1s"])
-        .spawn_on_terminal_of(24, 80);
+        .change_command(&["watch", "--every", "1s"])
+        .spawn_on_terminal_with_size(24, 80);
     terminal.expect_screen("p hold");
     crate::watch::decide(&mut terminal, "p", "y");
     terminal.expect_screen("dlq hold: 1 held");
-    assert_eq!(team.held().await, 1);
+    assert_eq!(team.count_held().await, 1);
 
     crate::watch::decide(&mut terminal, "u", "y");
     terminal.expect_screen("undo: 1 undone");
@@ -228,10 +228,10 @@ async fn a_request_that_needs_approval_waits_for_another_person() {
         .execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)")
         .await;
 
-    let ada = role(&team.db, "", &["--requester", "--approver"]).await;
-    let omar = role(&team.db, "", &["--requester", "--approver"]).await;
+    let ada = create_role(&team.db, "", &["--requester", "--approver"]).await;
+    let omar = create_role(&team.db, "", &["--requester", "--approver"]).await;
     let _runner = team.start_runner().await;
-    let id = team.dead_letters(1).await.remove(0);
+    let id = team.insert_dead_letters(1).await.remove(0);
     let run = |who: &Role, args: &[&str]| {
         team.command(who, args)
             .args(["--reason", "INC-1", "--yes", "-o", "json"])
@@ -245,12 +245,12 @@ async fn a_request_that_needs_approval_waits_for_another_person() {
 
     run(&ada, &["operation", "apply", operation]).expect_status(5);
     run(&omar, &["operation", "approve", operation]).expect_status(0);
-    assert_eq!(team.held().await, 0);
+    assert_eq!(team.count_held().await, 0);
 
     // An approver can't make the change alone either.
     run(&omar, &["operation", "apply", operation]).expect_status(9);
     run(&ada, &["operation", "apply", operation]).expect_status(0);
-    assert_eq!(team.held().await, 1);
+    assert_eq!(team.count_held().await, 1);
 
     team.assert_audit_log_is_intact();
 }
@@ -259,7 +259,7 @@ async fn a_request_that_needs_approval_waits_for_another_person() {
 async fn a_plan_is_applied_only_when_its_requester_asks() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
-    team.dead_letters(2).await;
+    team.insert_dead_letters(2).await;
 
     let plan = |program: Whizbang| {
         let planned = program
@@ -273,26 +273,26 @@ async fn a_plan_is_applied_only_when_its_requester_asks() {
             .to_owned()
     };
     let direct = plan(Whizbang::new(&team.db).env("WHIZBANG_REASON", "INC-1"));
-    let cancelled = plan(team.change(&[]));
-    let applied = plan(team.change(&[]));
+    let cancelled = plan(team.change_command(&[]));
+    let applied = plan(team.change_command(&[]));
     team.request(&["operation", "apply", &direct])
         .expect_status(9);
     team.request(&["operation", "cancel", &direct])
         .expect_status(9);
     team.request(&["operation", "cancel", &cancelled])
         .expect_status(0);
-    assert_eq!(team.held().await, 0);
+    assert_eq!(team.count_held().await, 0);
 
     team.request(&["operation", "apply", &applied])
         .expect_status(0);
-    assert_eq!(team.held().await, 2);
+    assert_eq!(team.count_held().await, 2);
 }
 
 #[tokio::test]
 async fn commands_that_need_direct_access_say_so() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
-    let id = team.dead_letters(1).await.remove(0);
+    let id = team.insert_dead_letters(1).await.remove(0);
     let refused: [&[&str]; 6] = [
         &["dlq", "hold", &id, "--break-glass"],
         &["replay", "--all", "--reserve"],

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Role, Team, role, sql};
+use super::{Role, Team, create_role, query_as_role};
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 
@@ -10,16 +10,16 @@ async fn submit(role: &Role, command: &Value) -> String {
     let submit = format!(
         "SELECT whizbang_operator.submit_request('orders_svc', $json${command}$json$)::text"
     );
-    sql(role, &submit).await.unwrap().unwrap()
+    query_as_role(role, &submit).await.unwrap().unwrap()
 }
 
 /// Submits a hand-written request, and returns the runner's reply.
-async fn reply(team: &Team, command: &Value) -> Value {
+async fn submit_and_get_reply(team: &Team, command: &Value) -> Value {
     let id = submit(&team.requester, command).await;
     let outcome =
         format!("(SELECT outcome FROM whizbang_operator.requests WHERE request_id = '{id}')");
     team.db
-        .until(&format!("SELECT {outcome} IS NOT NULL"))
+        .wait_until(&format!("SELECT {outcome} IS NOT NULL"))
         .await;
     team.db.scalar(&format!("SELECT {outcome}")).await
 }
@@ -28,7 +28,7 @@ async fn reply(team: &Team, command: &Value) -> Value {
 async fn the_runner_refuses_what_the_command_line_would_not_send() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
-    let id = team.dead_letters(1).await.remove(0);
+    let id = team.insert_dead_letters(1).await.remove(0);
     let dir = tempfile::tempdir().unwrap();
     let list = dir.path().join("ids");
     let written = dir.path().join("written");
@@ -63,7 +63,7 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
 
     let before = team.db.checksum_wh_tables().await;
     for command in refused {
-        let reply = reply(&team, &command).await;
+        let reply = submit_and_get_reply(&team, &command).await;
         assert!(
             [2, 9].contains(&reply["exit_code"].as_i64().unwrap()),
             "{command}: {reply}"
@@ -75,18 +75,21 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
     assert_eq!(team.count_rows("whizbang_operator.operations").await, 0);
 
     // The same request without the extra word is fine.
-    assert_eq!(reply(&team, &hold("--ticket=INC-1")).await["exit_code"], 0);
-    assert_eq!(team.held().await, 1);
+    assert_eq!(
+        submit_and_get_reply(&team, &hold("--ticket=INC-1")).await["exit_code"],
+        0
+    );
+    assert_eq!(team.count_held().await, 1);
 }
 
 #[tokio::test]
 async fn a_request_cannot_hide_which_operation_it_applies() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
-    team.dead_letters(2).await;
+    team.insert_dead_letters(2).await;
 
     let plan = team
-        .change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
+        .change_command(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
         .run()
         .expect_status(0)
         .stdout;
@@ -98,13 +101,13 @@ async fn a_request_cannot_hide_which_operation_it_applies() {
         json!(["operation", "apply", id, "--"]),
     ] {
         assert_eq!(
-            reply(&team, &json!({"words": words})).await["exit_code"],
+            submit_and_get_reply(&team, &json!({"words": words})).await["exit_code"],
             9,
             "{words}"
         );
     }
 
-    assert_eq!(team.held().await, 0);
+    assert_eq!(team.count_held().await, 0);
 }
 
 #[tokio::test]
@@ -114,7 +117,7 @@ async fn guards_apply_whatever_a_request_says_was_confirmed() {
     let message = uuid::Uuid::now_v7();
     team.db
         .insert(
-            DeadLetter::alone()
+            DeadLetter::outbox_without_stream()
                 .source(message)
                 .column("operator_disposition", 3),
         )
@@ -124,7 +127,7 @@ async fn guards_apply_whatever_a_request_says_was_confirmed() {
     let confirmed = json!({"shown": [[null, message]], "refused": []});
     let request = json!({"words": words, "confirmed": confirmed, "overrides": ["all"]});
 
-    assert_ne!(reply(&team, &request).await["exit_code"], 0);
+    assert_ne!(submit_and_get_reply(&team, &request).await["exit_code"], 0);
     assert_eq!(team.count_rows("wh_outbox").await, 0);
 }
 
@@ -143,7 +146,7 @@ async fn the_runner_decides_which_environment_this_is() {
     let _runner = team
         .start(runner.without_env("WHIZBANG_DATABASE_URL").config(&profile))
         .await;
-    let id = team.dead_letters(1).await.remove(0);
+    let id = team.insert_dead_letters(1).await.remove(0);
 
     // The requester has no profile, and so no environment.
     let output = team.request(&["dlq", "hold", &id]).expect_status(5);
@@ -154,8 +157,8 @@ async fn the_runner_decides_which_environment_this_is() {
 
     let request =
         json!({"words": ["dlq", "hold", "--reason=r", "--", id], "environment": "staging"});
-    assert_eq!(reply(&team, &request).await["exit_code"], 5);
-    assert_eq!(team.held().await, 0);
+    assert_eq!(submit_and_get_reply(&team, &request).await["exit_code"], 5);
+    assert_eq!(team.count_held().await, 0);
 
     let recorded = "SELECT array_agg(DISTINCT environment) FROM whizbang_operator.operations";
     assert_eq!(
@@ -167,8 +170,8 @@ async fn the_runner_decides_which_environment_this_is() {
 #[tokio::test]
 async fn a_requester_controls_only_their_own_requests() {
     let team = Team::new().await;
-    let other = role(&team.db, "", &["--requester"]).await;
-    let reader = role(&team.db, "", &["--read-only"]).await;
+    let other = create_role(&team.db, "", &["--requester"]).await;
+    let reader = create_role(&team.db, "", &["--read-only"]).await;
     let once = || {
         team.command(&team.runner, &["runner", "--once"])
             .run()
@@ -176,7 +179,7 @@ async fn a_requester_controls_only_their_own_requests() {
     };
     once();
 
-    let id = team.dead_letters(1).await.remove(0);
+    let id = team.insert_dead_letters(1).await.remove(0);
     let request = submit(
         &team.requester,
         &json!({"words": ["dlq", "hold", "--reason=r", "--", id]}),
@@ -185,9 +188,12 @@ async fn a_requester_controls_only_their_own_requests() {
 
     let denied = Err("42501".to_owned());
     let cancel = format!("SELECT whizbang_operator.cancel_request('{request}')::text");
-    assert_eq!(sql(&other, &cancel).await, Ok(Some("false".to_owned())));
     assert_eq!(
-        sql(
+        query_as_role(&other, &cancel).await,
+        Ok(Some("false".to_owned()))
+    );
+    assert_eq!(
+        query_as_role(
             &reader,
             "SELECT whizbang_operator.submit_request('orders_svc', '{}')::text"
         )
@@ -200,16 +206,20 @@ async fn a_requester_controls_only_their_own_requests() {
         "UPDATE whizbang_operator.runners SET environment = 'staging'",
         "DELETE FROM orders_svc.wh_dead_letters",
     ] {
-        assert_eq!(sql(&team.requester, statement).await, denied, "{statement}");
+        assert_eq!(
+            query_as_role(&team.requester, statement).await,
+            denied,
+            "{statement}"
+        );
     }
 
     assert_eq!(
-        sql(&team.requester, &cancel).await,
+        query_as_role(&team.requester, &cancel).await,
         Ok(Some("true".to_owned()))
     );
 
     once();
-    assert_eq!(team.held().await, 0);
+    assert_eq!(team.count_held().await, 0);
 }
 
 #[tokio::test]
@@ -226,11 +236,11 @@ async fn one_role_cannot_flood_the_runner() {
         )
     };
     assert_eq!(
-        sql(&team.requester, &submit(20)).await,
+        query_as_role(&team.requester, &submit(20)).await,
         Ok(Some("20".to_owned()))
     );
     assert_eq!(
-        sql(&team.requester, &submit(1)).await,
+        query_as_role(&team.requester, &submit(1)).await,
         Err("54000".to_owned())
     );
 }
@@ -238,14 +248,14 @@ async fn one_role_cannot_flood_the_runner() {
 #[tokio::test]
 async fn a_claimed_name_does_not_redirect_somebody_elses_undo() {
     let team = Team::new().await;
-    let bob = role(&team.db, "", &["--requester"]).await;
+    let bob = create_role(&team.db, "", &["--requester"]).await;
     let _runner = team.start_runner().await;
-    let id = team.dead_letters(1).await.remove(0);
+    let id = team.insert_dead_letters(1).await.remove(0);
     team.request(&["dlq", "hold", &id, "--actor", "bob"])
         .expect_status(0);
 
     let undo = ["undo", "--actor", "bob", "--reason", "r", "--yes"];
     team.command(&bob, &undo).run().expect_status(6);
     Whizbang::new(&team.db).args(undo).run().expect_status(6);
-    assert_eq!(team.held().await, 1);
+    assert_eq!(team.count_held().await, 1);
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use sqlx::{Connection, Executor};
 
-use super::repair::{by_sql, paid};
+use super::repair::{database_with_checkout, sql_compensation_config};
 use crate::migrate::{migrate, psql};
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
@@ -12,7 +12,7 @@ use crate::support::screens::Screens;
 fn run(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
     let program = Whizbang::new(db)
         .env("WHIZBANG_DATABASE_URL", url)
-        .config(&by_sql());
+        .config(&sql_compensation_config());
     program
         .args(args)
         .args(["--reason", "paid and shipped", "-o", "json"])
@@ -56,13 +56,13 @@ async fn plan_and_approve(db: &TestDatabase, id: &str) -> String {
     operation
 }
 
-async fn state(db: &TestDatabase) -> String {
+async fn fetch_checkout_state(db: &TestDatabase) -> String {
     db.scalar("SELECT state FROM checkouts").await
 }
 
 #[tokio::test]
 async fn completing_a_saga_needs_approval() {
-    let (db, id) = paid("WAITING").await;
+    let (db, id) = database_with_checkout("WAITING").await;
     let operation = plan_completion(&db, &id).await;
     let apply = ["operation", "apply", &operation, "--yes"];
     run(&db, &db.operator_url(), &apply).expect_status(5);
@@ -74,7 +74,7 @@ async fn completing_a_saga_needs_approval() {
     )
     .expect_status(9);
 
-    assert_eq!(state(&db).await, "WAITING");
+    assert_eq!(fetch_checkout_state(&db).await, "WAITING");
 
     let approver = create_approver(&db).await;
     run(
@@ -85,7 +85,7 @@ async fn completing_a_saga_needs_approval() {
     .expect_status(0);
     let done = run(&db, &db.operator_url(), &apply).expect_status(0).json();
     assert_eq!(done["data"][0]["result"], "done");
-    assert_eq!(state(&db).await.as_str(), "COMPLETED");
+    assert_eq!(fetch_checkout_state(&db).await.as_str(), "COMPLETED");
 
     run(&db, &db.operator_url(), &apply).expect_status(6);
     assert_eq!(
@@ -111,7 +111,7 @@ async fn completing_a_saga_needs_approval() {
 #[tokio::test]
 async fn an_approval_covers_only_the_saga_version_that_was_planned() {
     let mut screens = Screens::new();
-    let (db, id) = paid("WAITING").await;
+    let (db, id) = database_with_checkout("WAITING").await;
     let operation = plan_and_approve(&db, &id).await;
     db.execute("UPDATE checkouts SET version = 9").await;
 
@@ -122,12 +122,12 @@ async fn an_approval_covers_only_the_saga_version_that_was_planned() {
     // Nothing was started, so the approval is still valid.
     db.execute("UPDATE checkouts SET version = 3").await;
     run(&db, &db.operator_url(), &apply).expect_status(0);
-    assert_eq!(state(&db).await, "COMPLETED");
+    assert_eq!(fetch_checkout_state(&db).await, "COMPLETED");
 }
 
 #[tokio::test]
 async fn an_approval_does_not_cover_a_saga_that_changed_without_a_new_version() {
-    let (db, id) = paid("WAITING").await;
+    let (db, id) = database_with_checkout("WAITING").await;
     let operation = plan_and_approve(&db, &id).await;
     let apply = ["operation", "apply", &operation, "--yes"];
     db.execute("UPDATE checkouts SET state = 'PAID'").await;
@@ -145,7 +145,7 @@ async fn an_approval_does_not_cover_a_saga_that_changed_without_a_new_version() 
 #[tokio::test]
 async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
     for is_too_late in [false, true] {
-        let (db, id) = paid("PAID").await;
+        let (db, id) = database_with_checkout("PAID").await;
         db.execute(
             "INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('compensate', 0)",
         )
@@ -160,7 +160,7 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
             if is_too_late { "made" } else { "started" }
         );
 
-        let config = by_sql().replace(
+        let config = sql_compensation_config().replace(
             "AS captures FROM captures WHERE checkout = $1::uuid",
             &format!("AS captures {pause}"),
         );
@@ -186,7 +186,7 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
         blocker.execute("SELECT pg_advisory_lock(7)").await.unwrap();
         let apply = command(&["operation", "apply", &operation, "--lock-timeout", "1m"]);
         let applying = apply.spawn();
-        db.until(
+        db.wait_until(
             "SELECT count(*) > 0 FROM pg_stat_activity \
              WHERE datname = current_database() AND wait_event = 'advisory'",
         )
@@ -203,7 +203,7 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
             (
                 cancelled.status,
                 applying.wait().status,
-                state(&db).await.as_str()
+                fetch_checkout_state(&db).await.as_str()
             ),
             expected,
             "{cancelled:#?}"
@@ -214,7 +214,7 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
 #[tokio::test]
 async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
     let mut screens = Screens::new();
-    let (db, id) = paid("WAITING").await;
+    let (db, id) = database_with_checkout("WAITING").await;
     for change in [
         "INSERT INTO captures SELECT * FROM captures",
         "DELETE FROM captures",
@@ -235,7 +235,7 @@ async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
 
 #[tokio::test]
 async fn break_glass_completes_a_saga_without_approval_and_is_recorded() {
-    let (db, id) = paid("WAITING").await;
+    let (db, id) = database_with_checkout("WAITING").await;
     run(
         &db,
         &db.operator_url(),
@@ -243,7 +243,7 @@ async fn break_glass_completes_a_saga_without_approval_and_is_recorded() {
     )
     .expect_status(0);
 
-    assert_eq!(state(&db).await, "COMPLETED");
+    assert_eq!(fetch_checkout_state(&db).await, "COMPLETED");
 
     let record: Value = db
         .scalar("SELECT to_jsonb(o) FROM whizbang_operator.operations AS o")
@@ -254,7 +254,7 @@ async fn break_glass_completes_a_saga_without_approval_and_is_recorded() {
 
 #[tokio::test]
 async fn a_compensation_needs_approval_if_the_policy_requires_it() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     let set = [
         "policy",
         "set",
@@ -279,8 +279,8 @@ async fn a_compensation_needs_approval_if_the_policy_requires_it() {
     )
     .expect_status(5);
 
-    assert_eq!(state(&db).await.as_str(), "PAID");
-    assert_eq!(refunds(&db).await, 0);
+    assert_eq!(fetch_checkout_state(&db).await.as_str(), "PAID");
+    assert_eq!(count_refunds(&db).await, 0);
 
     let operation: String = db
         .scalar(
@@ -303,8 +303,8 @@ async fn a_compensation_needs_approval_if_the_policy_requires_it() {
     )
     .expect_status(0);
 
-    assert_eq!(state(&db).await.as_str(), "COMPENSATED");
-    assert_eq!(refunds(&db).await, 1);
+    assert_eq!(fetch_checkout_state(&db).await.as_str(), "COMPENSATED");
+    assert_eq!(count_refunds(&db).await, 1);
 
     Whizbang::new(&db)
         .args(["audit", "verify"])
@@ -312,18 +312,19 @@ async fn a_compensation_needs_approval_if_the_policy_requires_it() {
         .expect_status(0);
 }
 
-async fn refunds(db: &TestDatabase) -> i64 {
+async fn count_refunds(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM refunds").await
 }
 
 #[tokio::test]
 async fn a_job_that_needs_approval_repairs_nothing() {
     let mut screens = Screens::new();
-    let (db, _) = paid("PAID").await;
+    let (db, _) = database_with_checkout("PAID").await;
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('reconcile', 0)")
         .await;
 
-    let config = by_sql().replace("messages = ", "repair = \"compensate\"\nmessages = ");
+    let config =
+        sql_compensation_config().replace("messages = ", "repair = \"compensate\"\nmessages = ");
 
     let output = Whizbang::new(&db)
         .config(&config)
@@ -333,6 +334,6 @@ async fn a_job_that_needs_approval_repairs_nothing() {
         .expect_status(3);
 
     screens.add_field(&output, "/data/0/message");
-    assert_eq!(state(&db).await.as_str(), "PAID");
-    assert_eq!(refunds(&db).await, 0);
+    assert_eq!(fetch_checkout_state(&db).await.as_str(), "PAID");
+    assert_eq!(count_refunds(&db).await, 0);
 }

@@ -28,7 +28,7 @@ async fn create_tables(db: &TestDatabase) {
     .await;
 }
 
-async fn document(db: &TestDatabase, table: &str, data: Value, age: &str) -> Uuid {
+async fn insert_document(db: &TestDatabase, table: &str, data: Value, age: &str) -> Uuid {
     let id = Uuid::now_v7();
     let data = data.to_string().replace('\'', "''");
     db.execute(&format!(
@@ -39,8 +39,8 @@ async fn document(db: &TestDatabase, table: &str, data: Value, age: &str) -> Uui
     id
 }
 
-async fn saga(db: &TestDatabase, status: Value, age: &str) -> Uuid {
-    document(
+async fn insert_saga(db: &TestDatabase, status: Value, age: &str) -> Uuid {
+    insert_document(
         db,
         "wh_per_import",
         json!({"SagaName": "BulkImport", "Status": status, "TotalItems": 4, "CompletedItems": 0}),
@@ -49,7 +49,7 @@ async fn saga(db: &TestDatabase, status: Value, age: &str) -> Uuid {
     .await
 }
 
-async fn item(db: &TestDatabase, saga: Uuid, state: Value, age: &str) -> Uuid {
+async fn insert_item(db: &TestDatabase, saga: Uuid, state: Value, age: &str) -> Uuid {
     let error = (state == 3).then_some("no price; password=hunter2");
     let data = json!({
         "SagaId": saga,
@@ -58,10 +58,10 @@ async fn item(db: &TestDatabase, saga: Uuid, state: Value, age: &str) -> Uuid {
         "State": state,
         "ErrorMessage": error,
     });
-    document(db, "wh_per_saga_item", data, age).await
+    insert_document(db, "wh_per_saga_item", data, age).await
 }
 
-async fn tick(db: &TestDatabase, saga: Uuid) -> Uuid {
+async fn insert_tick(db: &TestDatabase, saga: Uuid) -> Uuid {
     db.insert(
         Row::outbox()
             .stream(saga)
@@ -106,15 +106,15 @@ fn assert_monitoring_of_four_stuck_sagas(db: &TestDatabase) {
 async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabase) {
     create_tables(&db).await;
     db.insert(Row::live_instance()).await;
-    let slow = saga(&db, json!(1), "4h").await;
-    let motionless = saga(&db, json!("Running"), "2h").await;
-    let unwatched = saga(&db, json!(1), "6m").await;
-    let claimed = saga(&db, json!(1), "1m").await;
-    let marked = saga(&db, json!(6), "2m").await;
-    item(&db, slow, json!(2), "1m").await;
+    let slow = insert_saga(&db, json!(1), "4h").await;
+    let motionless = insert_saga(&db, json!("Running"), "2h").await;
+    let unwatched = insert_saga(&db, json!(1), "6m").await;
+    let claimed = insert_saga(&db, json!(1), "1m").await;
+    let marked = insert_saga(&db, json!(6), "2m").await;
+    insert_item(&db, slow, json!(2), "1m").await;
 
-    let waiting = tick(&db, slow).await.to_string();
-    tick(&db, motionless).await;
+    let waiting = insert_tick(&db, slow).await.to_string();
+    insert_tick(&db, motionless).await;
     abandon(&db, claimed).await;
 
     for (status, age) in [
@@ -123,7 +123,7 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
         (json!(4), "9h"),
         (json!(99), "1m"),
     ] {
-        saga(&db, status, age).await;
+        insert_saga(&db, status, age).await;
     }
 
     let stuck = rows(run(&db, "", &["saga", "stuck"]).expect_status(0));
@@ -185,14 +185,14 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
 async fn show_counts_the_items_and_names_what_blocks_them() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
-    let id = saga(&db, json!(1), "4h").await;
-    item(&db, id, json!("Completed"), "4h").await;
+    let id = insert_saga(&db, json!(1), "4h").await;
+    insert_item(&db, id, json!("Completed"), "4h").await;
 
-    let failed = item(&db, id, json!(3), "4h").await;
-    let running = item(&db, id, json!(1), "3h").await;
+    let failed = insert_item(&db, id, json!(3), "4h").await;
+    let running = insert_item(&db, id, json!(1), "3h").await;
     let letter = db.insert(DeadLetter::outbox().stream(running)).await;
     let parked = db.insert(Row::outbox().stream(failed).parked()).await;
-    tick(&db, id).await;
+    insert_tick(&db, id).await;
     db.insert(DeadLetter::outbox()).await;
 
     let shown = rows(run(&db, "", &["saga", "show", &id.to_string()]).expect_status(0)).remove(0);
@@ -240,10 +240,10 @@ async fn show_counts_the_items_and_names_what_blocks_them() {
 async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_configured() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
-    let ended = saga(&db, json!(3), "1h").await;
-    let running = saga(&db, json!(1), "1m").await;
-    let of_ended = item(&db, ended, json!(3), "1h").await;
-    let of_running = item(&db, running, json!(1), "1m").await;
+    let ended = insert_saga(&db, json!(3), "1h").await;
+    let running = insert_saga(&db, json!(1), "1m").await;
+    let of_ended = insert_item(&db, ended, json!(3), "1h").await;
+    let of_running = insert_item(&db, running, json!(1), "1m").await;
     let late = db
         .insert(DeadLetter::outbox().stream(of_ended))
         .await
@@ -315,7 +315,7 @@ async fn the_registry_names_further_tables_and_a_configured_query_wins() {
     .await;
 
     for name in ["Bob's import", "BulkImport"] {
-        document(
+        insert_document(
             &db,
             r#""It's a saga""#,
             json!({"SagaName": name, "Status": 1, "TotalItems": 0}),
@@ -370,8 +370,8 @@ async fn unreadable_or_locked_read_models_break_nothing() {
     grant();
     create_tables(&db).await;
 
-    let ended = saga(&db, json!(2), "1h").await;
-    saga(&db, json!(6), "1h").await;
+    let ended = insert_saga(&db, json!(2), "1h").await;
+    insert_saga(&db, json!(6), "1h").await;
     let letter = db
         .insert(DeadLetter::outbox().stream(ended))
         .await

@@ -7,7 +7,7 @@ use crate::support::command::Whizbang;
 use crate::support::row::time;
 use crate::support::screens::Screens;
 
-fn ids(rows: &[Value]) -> Vec<String> {
+fn saga_ids(rows: &[Value]) -> Vec<String> {
     rows.iter()
         .map(|row| row["saga_id"].as_str().unwrap().to_owned())
         .collect()
@@ -37,12 +37,12 @@ async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
         checkout_id(3),
     ];
     assert_eq!(
-        ids(&rows(&saga(&db, &["list", "-o", "json"]).expect_status(0))),
+        saga_ids(&rows(&saga(&db, &["list", "-o", "json"]).expect_status(0))),
         expected
     );
 
     let since = |flag| {
-        ids(&rows(
+        saga_ids(&rows(
             &saga(&db, &["list", flag, "150m", "-o", "json"]).expect_status(0),
         ))
     };
@@ -128,7 +128,7 @@ async fn states_and_standings_narrow_the_list() {
 
     let listed = |args: &[&str]| {
         let args = [&["list", "-o", "json"], args].concat();
-        ids(&rows(&saga(&db, &args).expect_status(0)))
+        saga_ids(&rows(&saga(&db, &args).expect_status(0)))
     };
     assert_eq!(
         listed(&["--state", "PAID", "--state", "COMPLETED"]),
@@ -175,7 +175,7 @@ async fn a_failing_query_does_not_hide_the_other_sagas() {
 
     let config = format!("{CONFIG}\n[saga.broken]\nquery = 'SELECT id AS saga_id FROM gone'\n");
     let output = saga_with(&db, &config, &["list", "-o", "json"]).expect_status(3);
-    assert_eq!(ids(&rows(&output)), [checkout_id(1)]);
+    assert_eq!(saga_ids(&rows(&output)), [checkout_id(1)]);
     assert!(output.stderr.contains("broken"), "{}", output.stderr);
 
     let alone = saga_with(&db, &config, &["list", "--saga", "broken"]);
@@ -210,7 +210,7 @@ async fn a_configured_query_may_read_tables_named_like_our_own_subqueries() {
 
     let config = "[saga.a]\nquery = 'SELECT e.saga_id FROM events AS e'";
     assert_eq!(
-        ids(&rows(
+        saga_ids(&rows(
             &saga_with(&db, config, &["list", "-o", "json"]).expect_status(0)
         )),
         ["mine"]

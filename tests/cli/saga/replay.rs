@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::repair::{config, paid, script};
+use super::repair::{config, database_with_checkout, script};
 use super::{CONFIG, checkout, checkout_id, create_tables, database};
 use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
@@ -39,12 +39,12 @@ fn plan(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
 }
 
 /// Returns the code of a skipped item, or null if the item is done.
-fn code(output: &Output) -> Value {
+fn item_code(output: &Output) -> Value {
     output.json()["data"][0]["code"].clone()
 }
 
 /// Inserts a dead letter into the stream of checkout `n`.
-async fn letter(db: &TestDatabase, n: u32) -> String {
+async fn insert_dead_letter(db: &TestDatabase, n: u32) -> String {
     let stream: Uuid = checkout_id(n).parse().unwrap();
     db.insert(DeadLetter::outbox().stream(stream))
         .await
@@ -64,24 +64,24 @@ async fn messages_of_closed_sagas_stay_dead(db: TestDatabase) {
     let mut letters = Vec::new();
     for (n, state) in (1..).zip(states) {
         checkout(n, state).insert(&db).await;
-        letters.push(letter(&db, n).await);
+        letters.push(insert_dead_letter(&db, n).await);
     }
 
     for dead in &letters[..4] {
         let before = db.checksum_wh_tables().await;
         let output = replay(&db, CONFIG, &[dead]).expect_status(6);
-        assert_eq!(code(&output), "saga-closed", "{}", output.stdout);
+        assert_eq!(item_code(&output), "saga-closed", "{}", output.stdout);
         assert!(output.stdout.contains(INCLUDE), "{}", output.stdout);
         assert_eq!(db.checksum_wh_tables().await, before);
     }
 
     // A running saga, and a stream that belongs to no saga.
     replay(&db, CONFIG, &[&letters[4]]).expect_status(0);
-    replay(&db, CONFIG, &[&letter(&db, 99).await]).expect_status(0);
+    replay(&db, CONFIG, &[&insert_dead_letter(&db, 99).await]).expect_status(0);
     replay(&db, CONFIG, &[&letters[2], INCLUDE]).expect_status(0);
 
     // With a filter, messages of closed sagas are skipped and counted, and the others are replayed.
-    let open = letter(&db, 5).await;
+    let open = insert_dead_letter(&db, 5).await;
     let output =
         replay(&db, CONFIG, &["--table", "outbox", "--status", "pending"]).expect_status(3);
     let summary = &output.json()["summary"];
@@ -120,7 +120,7 @@ fn unreadable_configurations() -> [(String, i32, &'static str); 4] {
 async fn unreadable_sagas_stop_the_replay() {
     let db = database().await;
     checkout(1, "COMPENSATING").insert(&db).await;
-    let dead = letter(&db, 1).await;
+    let dead = insert_dead_letter(&db, 1).await;
 
     // The filter's first match, which belongs to no saga.
     db.insert(
@@ -213,7 +213,10 @@ async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
     };
 
     let before = db.checksum_wh_tables().await;
-    assert_eq!(code(&retry_by_service(&[]).expect_status(6)), "saga-closed");
+    assert_eq!(
+        item_code(&retry_by_service(&[]).expect_status(6)),
+        "saga-closed"
+    );
     assert_eq!(db.checksum_wh_tables().await, before);
 
     retry_by_service(&[INCLUDE]).expect_status(0);
@@ -233,7 +236,7 @@ async fn a_metadata_path_also_identifies_the_saga() {
     let closed = db.insert(letter_of_return("R-1")).await.to_string();
     let open = db.insert(letter_of_return("R-2")).await.to_string();
     assert_eq!(
-        code(&replay(&db, &config, &[&closed]).expect_status(6)),
+        item_code(&replay(&db, &config, &[&closed]).expect_status(6)),
         "saga-closed"
     );
 
@@ -242,7 +245,7 @@ async fn a_metadata_path_also_identifies_the_saga() {
 
 #[tokio::test]
 async fn a_message_that_a_compensation_holds_stays_dead_while_the_service_knows_nothing_of_it() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     db.insert(Row::outbox().stream(id.parse().unwrap())).await;
     let dir = tempfile::tempdir().unwrap();
     let config = config("settle = \"1h\"", &script(dir.path(), ""));
@@ -257,7 +260,7 @@ async fn a_message_that_a_compensation_holds_stays_dead_while_the_service_knows_
         .scalar("SELECT dead_letter_id::text FROM wh_dead_letters")
         .await;
     assert_eq!(
-        code(&replay(&db, &config, &[&held]).expect_status(6)),
+        item_code(&replay(&db, &config, &[&held]).expect_status(6)),
         "saga-closed"
     );
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{lane, remedy, run};
+use super::{fetch_lane, find_remedy, run};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
@@ -134,7 +134,7 @@ async fn commands_name_the_schema_that_was_given(db: TestDatabase) {
         ],
     );
     assert_eq!(
-        remedy(&report["data"][0], "promote")["command"],
+        find_remedy(&report["data"][0], "promote")["command"],
         format!("whizbang promote {head} --schema orders_svc --reason '..'")
     );
 
@@ -233,9 +233,9 @@ async fn streams_are_explained_without_dead_letters() {
     db.insert(Row::perspective_event().stream(stream).at("-9m").parked())
         .await;
 
-    let lane = lane(&db, stream, WorkTable::Outbox);
+    let lane = fetch_lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["message_id"], json!(head));
-    assert_eq!(remedy(&lane, "promote")["command"], Value::Null);
+    assert_eq!(find_remedy(&lane, "promote")["command"], Value::Null);
     assert_eq!(
         run(&db, &["stream", "blocked"])["data"]
             .as_array()

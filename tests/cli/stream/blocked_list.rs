@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{follow, items, lane, remedy, run};
+use super::{fetch_lane, find_remedy, insert_projection_rows, run, run_remedy};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
@@ -32,7 +32,7 @@ async fn blocked_streams_come_longest_waiting_first(db: TestDatabase) {
 
     let projection = Uuid::now_v7();
     let row = Row::perspective_event;
-    items(
+    insert_projection_rows(
         &db,
         projection,
         vec![row().at("-20m").parked(), row().at("-19m")],
@@ -119,20 +119,20 @@ async fn a_command_names_the_table_where_the_id_is_in_two(db: TestDatabase) {
     db.insert(Row::inbox().id(id).at("-9m")).await;
 
     let command = |lane: &Value| {
-        remedy(lane, "retry")["command"]
+        find_remedy(lane, "retry")["command"]
             .as_str()
             .unwrap()
             .to_owned()
     };
 
-    let blocked = lane(&db, stream, WorkTable::Outbox);
+    let blocked = fetch_lane(&db, stream, WorkTable::Outbox);
     assert!(
         command(&blocked).contains(&format!("{id} --table outbox")),
         "{blocked}"
     );
 
-    follow(&db, &blocked, "retry");
-    let next = lane(&db, other, WorkTable::Outbox);
+    run_remedy(&db, &blocked, "retry");
+    let next = fetch_lane(&db, other, WorkTable::Outbox);
     assert!(!command(&next).contains("--table"), "{next}");
 }
 
@@ -157,7 +157,7 @@ async fn a_filtered_list_says_nothing_about_other_streams(db: TestDatabase) {
 async fn streams_with_a_live_lease_are_listed_on_request(db: TestDatabase) {
     let worker = Worker::start(&db).await;
     let row = Row::perspective_event;
-    items(
+    insert_projection_rows(
         &db,
         Uuid::now_v7(),
         vec![row().leased_by(worker.instance(), "4m"), row()],

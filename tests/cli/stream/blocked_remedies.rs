@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::remedy;
+use super::find_remedy;
 use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
@@ -66,12 +66,12 @@ async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
     let output = blocked(&db, stream, &["-o", "json"]).expect_status(0);
 
     let lane = &output.json()["data"][0];
-    let wait = remedy(lane, "wait");
+    let wait = find_remedy(lane, "wait");
     assert_eq!(wait["claimable"], 1, "{wait}");
     screens.add_part(&output, "effect of wait", wait["effect"].as_str().unwrap());
 
     // The suggested command is accepted.
-    let command = remedy(lane, "retry")["command"]
+    let command = find_remedy(lane, "retry")["command"]
         .as_str()
         .unwrap()
         .replace("'..'", "test");

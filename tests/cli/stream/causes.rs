@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{claim_all, items, lane, lane_in, run_explain, set};
+use super::{claim_all, fetch_lane, id_set, insert_projection_rows, lane_in, run_explain};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
@@ -37,7 +37,7 @@ async fn an_expired_lease_is_explained_by_its_instance(db: TestDatabase) {
         )
         .await;
 
-        let lane = lane(&db, stream, WorkTable::Outbox);
+        let lane = fetch_lane(&db, stream, WorkTable::Outbox);
         assert_eq!(lane["cause"], json!(cause));
         assert_eq!(lane["state"], "waiting");
     }
@@ -48,13 +48,13 @@ async fn without_an_instance_nothing_is_claimed(db: TestDatabase) {
     db.insert(Row::gone_instance()).await;
     for table in WorkTable::ALL {
         if table == WorkTable::Perspective {
-            items(&db, stream, vec![Row::perspective_event().at("-9m")]).await;
+            insert_projection_rows(&db, stream, vec![Row::perspective_event().at("-9m")]).await;
         } else {
             db.insert(table.row().stream(stream).at("-9m")).await;
         }
 
         assert_eq!(
-            lane(&db, stream, table)["cause"],
+            fetch_lane(&db, stream, table)["cause"],
             "unclaimed-no-instance",
             "{table:?}"
         );
@@ -75,10 +75,10 @@ async fn a_row_that_no_rule_explains_shows_its_columns(db: TestDatabase) {
     )
     .await;
 
-    let lane = lane(&db, stream, WorkTable::Outbox);
+    let lane = fetch_lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["cause"], "unknown");
     assert_eq!(lane["columns"]["partition_number"], -5);
-    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
+    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, id_set([]));
 }
 
 async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
@@ -116,7 +116,7 @@ async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
             .run()
             .expect_status(0);
 
-        let lane = lane(&db, stream, WorkTable::Outbox);
+        let lane = fetch_lane(&db, stream, WorkTable::Outbox);
         assert_eq!(
             lane["why"].as_str().unwrap().contains("bea "),
             is_named,

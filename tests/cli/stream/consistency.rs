@@ -120,7 +120,12 @@ struct Instances {
 
 /// Inserts a lane. Returns the ids to look it up by: its stream's, or its rows' if it has no
 /// stream.
-async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: usize) -> Vec<Uuid> {
+async fn insert_lane(
+    db: &TestDatabase,
+    lane: &Lane,
+    instances: &Instances,
+    number: usize,
+) -> Vec<Uuid> {
     let table = *lane.table.get(&WorkTable::ALL);
     let stream = Uuid::now_v7();
 
@@ -181,7 +186,7 @@ async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: u
         } else {
             row
         };
-        let row = troubled(db.era(), table, row, *trouble, instances);
+        let row = apply_trouble(db.era(), table, row, *trouble, instances);
 
         rows.push(db.insert(row).await);
     }
@@ -189,7 +194,13 @@ async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: u
     if alone { rows } else { vec![stream] }
 }
 
-fn troubled(era: Era, table: WorkTable, row: Row, trouble: Trouble, instances: &Instances) -> Row {
+fn apply_trouble(
+    era: Era,
+    table: WorkTable,
+    row: Row,
+    trouble: Trouble,
+    instances: &Instances,
+) -> Row {
     let projection = table == WorkTable::Perspective;
     match trouble {
         Trouble::Retrying => row.failed("boom").scheduled_in("40m"),
@@ -266,7 +277,7 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
         .current();
     let mut subjects = Vec::new();
     for (number, lane) in lanes.iter().enumerate() {
-        let ids = insert(&db, lane, &instances, number).await;
+        let ids = insert_lane(&db, lane, &instances, number).await;
         subjects.extend(ids.into_iter().map(|id| (id, lane)));
     }
 

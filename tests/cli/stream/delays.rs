@@ -3,7 +3,7 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{json_output, lane};
+use super::{fetch_lane, json_output};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -107,7 +107,7 @@ async fn messages_that_wait_for_their_commit_sequence_are_named() {
     db.insert(Row::outbox().stream(stream).at("-8m")).await;
     assert_eq!(mentioned_by(&db, event, "commit stamper"), [true; 4]);
 
-    let explained = lane(&db, stream, WorkTable::Outbox);
+    let explained = fetch_lane(&db, stream, WorkTable::Outbox);
     assert_eq!(explained["cause"], "awaits-commit-sequence");
     assert_eq!(explained["state"], "blocked");
     assert_eq!(explained["followers"], 1);
@@ -137,7 +137,7 @@ async fn partitions_without_a_live_owner_are_named() {
     let message = db.insert(Row::outbox().stream(stream).at("-9m")).await;
     assert_eq!(mentioned_by(&db, message, "partition 0"), [true; 4]);
 
-    let explained = lane(&db, stream, WorkTable::Outbox);
+    let explained = fetch_lane(&db, stream, WorkTable::Outbox);
     assert_eq!(explained["cause"], "partition-without-owner");
     assert_eq!(explained["stalled"], true);
 
@@ -156,7 +156,7 @@ async fn partitions_without_a_live_owner_are_named() {
     for (deadline, is_overdue) in [("1h", false), ("-1h", true)] {
         db.execute(&hand_over(deadline)).await;
         assert_eq!(
-            lane(&db, stream, WorkTable::Outbox)["cause"] == "partition-handover-overdue",
+            fetch_lane(&db, stream, WorkTable::Outbox)["cause"] == "partition-handover-overdue",
             is_overdue
         );
         assert_eq!(

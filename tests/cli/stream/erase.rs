@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use sqlx::Executor;
 use uuid::Uuid;
 
-use crate::cross_cutting::rerun::{change, done, operation, promote, purge_stream};
+use crate::cross_cutting::rerun::{expect_done, operation_id, promote, purge_stream, run_change};
 use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -21,7 +21,7 @@ on_eras!(
 );
 
 /// Leaves copies of `secret` in a dead letter, and in operations of one transaction and of several.
-async fn stream_with(db: &TestDatabase, secret: &str) -> Uuid {
+async fn insert_stream_with_secret(db: &TestDatabase, secret: &str) -> Uuid {
     let stream = Uuid::now_v7();
     let body = json!({"p": {"name": secret}});
     promote(
@@ -79,7 +79,7 @@ fn plan(db: &TestDatabase, stream: Uuid) -> String {
         "json",
     ];
 
-    operation(Whizbang::new(db).args(args).run())
+    operation_id(Whizbang::new(db).args(args).run())
 }
 
 fn assert_audit_log_is_intact(db: &TestDatabase) {
@@ -90,9 +90,9 @@ fn assert_audit_log_is_intact(db: &TestDatabase) {
 }
 
 async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatabase) {
-    let purged = stream_with(&db, "Lovelace").await;
-    let _ = stream_with(&db, "Babbage").await;
-    change(
+    let purged = insert_stream_with_secret(&db, "Lovelace").await;
+    let _ = insert_stream_with_secret(&db, "Babbage").await;
+    run_change(
         &db,
         &["dlq", "purge", "--older-than", "90d", "--chunk", "3"],
     )
@@ -102,10 +102,10 @@ async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatab
     purge_stream(&db, purged).await;
     assert_eq!(purged_streams_status(&db), "warning");
 
-    change(&db, &["stream", "erase", "--all", "--dry-run"]).expect_status(0);
+    run_change(&db, &["stream", "erase", "--all", "--dry-run"]).expect_status(0);
     assert_eq!(count_copies(&db, "Lovelace").await, 4);
 
-    let erased = done(&db, &["stream", "erase", "--all"]);
+    let erased = expect_done(&db, &["stream", "erase", "--all"]);
     assert_eq!(erased["after"], json!({"dead_letters": 1, "saved_rows": 3}));
     assert_eq!(count_copies(&db, "Lovelace").await, 0);
     assert_eq!(count_copies(&db, "Babbage").await, 4);
@@ -113,14 +113,14 @@ async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatab
 
     assert_audit_log_is_intact(&db);
 
-    let again = change(&db, &["stream", "erase", &purged.to_string()]).expect_status(6);
+    let again = run_change(&db, &["stream", "erase", &purged.to_string()]).expect_status(6);
     assert_eq!(again.json()["data"][0]["code"], "erased");
 }
 
 async fn a_stream_that_was_not_purged_is_not_erased(db: TestDatabase) {
-    let stream = stream_with(&db, "Lovelace").await;
+    let stream = insert_stream_with_secret(&db, "Lovelace").await;
 
-    let refused = change(&db, &["stream", "erase", &stream.to_string()]).expect_status(6);
+    let refused = run_change(&db, &["stream", "erase", &stream.to_string()]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "not-purged");
 
     // The function checks for itself, because an operator can call it directly.
@@ -137,15 +137,15 @@ async fn a_stream_that_was_not_purged_is_not_erased(db: TestDatabase) {
 }
 
 async fn an_erasure_can_be_planned(db: TestDatabase) {
-    let stream = stream_with(&db, "Lovelace").await;
+    let stream = insert_stream_with_secret(&db, "Lovelace").await;
     purge_stream(&db, stream).await;
     let planned = plan(&db, stream);
 
-    change(&db, &["operation", "apply", &planned]).expect_status(0);
+    run_change(&db, &["operation", "apply", &planned]).expect_status(0);
 
     assert_eq!(count_copies(&db, "Lovelace").await, 0);
     assert_audit_log_is_intact(&db);
-    change(&db, &["undo", &planned]).expect_status(6);
+    run_change(&db, &["undo", &planned]).expect_status(6);
 }
 
 #[tokio::test]
@@ -161,10 +161,10 @@ async fn an_import_is_erased_with_the_stream_that_its_envelope_names() {
             },
         )
         .await;
-    done(&db, &["dlq", "hold", &letter.to_string()]);
+    expect_done(&db, &["dlq", "hold", &letter.to_string()]);
     purge_stream(&db, message.stream).await;
 
-    let refused = change(&db, &["replay", &letter.to_string()]).expect_status(6);
+    let refused = run_change(&db, &["replay", &letter.to_string()]).expect_status(6);
     assert!(
         refused
             .stdout
@@ -173,7 +173,7 @@ async fn an_import_is_erased_with_the_stream_that_its_envelope_names() {
         refused.stdout
     );
 
-    done(&db, &["stream", "erase", "--all"]);
+    expect_done(&db, &["stream", "erase", "--all"]);
 
     assert_eq!(count_copies(&db, "AggregateId").await, 0);
 }

@@ -3,7 +3,9 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{claim_all, explain, follow, lane, lane_in, remedy, run_explain, set};
+use super::{
+    claim_all, explain, fetch_lane, find_remedy, id_set, lane_in, run_explain, run_remedy,
+};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -86,13 +88,16 @@ async fn an_inbox_runs_past_a_parked_row(db: TestDatabase) {
     assert_eq!(lane["blockers"], Value::Null);
     assert_eq!(lane["followers"], Value::Null);
     screens.add_field(&output, "/data/0/verdict");
-    assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([later]));
-    assert_eq!(remedy(&lane, "retry")["claimable"], 1);
-
-    follow(&db, &lane, "retry");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Inbox).await,
-        set([parked])
+        id_set([later])
+    );
+    assert_eq!(find_remedy(&lane, "retry")["claimable"], 1);
+
+    run_remedy(&db, &lane, "retry");
+    assert_eq!(
+        claim_all(&mut worker, WorkTable::Inbox).await,
+        id_set([parked])
     );
 }
 
@@ -105,17 +110,17 @@ async fn an_inbox_row_without_state_is_never_claimed_until_retried() {
         .insert(Row::inbox().stream(stream).at("-9m").without_state())
         .await;
 
-    let lane = lane(&db, stream, WorkTable::Inbox);
+    let lane = fetch_lane(&db, stream, WorkTable::Inbox);
     assert_eq!(lane["cause"], "never-state-missing");
     assert_eq!(lane["message_id"], json!(id));
     assert!(
-        remedy(&lane, "promote")["command"].is_null(),
+        find_remedy(&lane, "promote")["command"].is_null(),
         "the function would destroy it"
     );
-    assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([]));
+    assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, id_set([]));
 
-    follow(&db, &lane, "retry");
-    assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([id]));
+    run_remedy(&db, &lane, "retry");
+    assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, id_set([id]));
 }
 
 #[tokio::test]
@@ -135,7 +140,7 @@ async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any() {
     let lanes = explain(&db, id);
     assert_eq!(lanes[0]["cause"], "never-no-stream");
     assert_eq!(lanes[0]["stalled"], true);
-    assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([]));
+    assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, id_set([]));
 }
 
 /// Each cause for an inbox row is reported with the row's state and the reason for it.

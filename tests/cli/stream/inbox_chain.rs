@@ -8,7 +8,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
-use crate::support::inbox_chain::Link;
+use crate::support::inbox_chain::ChainOutcome;
 use crate::support::message::{Message, MessageKind};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
@@ -30,7 +30,7 @@ async fn receive_events(db: &TestDatabase) -> [Message; 3] {
     events
 }
 
-fn change(db: &TestDatabase, args: &[&str]) -> Output {
+fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
         .args(args)
         .args(["--reason", "test", "--yes"])
@@ -38,7 +38,7 @@ fn change(db: &TestDatabase, args: &[&str]) -> Output {
 }
 
 fn promote(db: &TestDatabase, event: &Message, flags: &[&str]) -> Output {
-    change(
+    run_change(
         db,
         &[
             &["promote", &event.id.to_string(), "--generation", "g1"],
@@ -74,13 +74,13 @@ async fn a_parked_event_blocks_its_stream_and_every_report_says_so(db: TestDatab
     db.insert(Message::new(MessageKind::Command, first.stream, 4).inbox_row())
         .await;
 
-    let parked = change(&db, &["park", &first.id.to_string(), "--accept-deletion"]);
+    let parked = run_change(&db, &["park", &first.id.to_string(), "--accept-deletion"]);
     screens.add(&parked.expect_status(0));
 
     let (runs, links) = Worker::start(&db).await.claim_received(db.era()).await;
     assert_eq!(runs.len(), 1, "only the command runs");
-    assert_eq!(links[0].1, Link::Waits, "only the command runs");
-    assert_eq!(links[1].1, Link::Waits, "only the command runs");
+    assert_eq!(links[0].1, ChainOutcome::Waits, "only the command runs");
+    assert_eq!(links[1].1, ChainOutcome::Waits, "only the command runs");
 
     let explained = report_output(&db, &["stream", "blocked", &second.id.to_string()]);
     let lane = lane_in(&explained, WorkTable::Inbox);
@@ -124,7 +124,7 @@ async fn an_event_that_was_overtaken_returns_only_with_a_flag(db: TestDatabase) 
     promote(&db, &events[0], &[]);
 
     // The replay would put it behind the two that are waiting.
-    let waiting = change(&db, &["replay", &first, "-o", "json"])
+    let waiting = run_change(&db, &["replay", &first, "-o", "json"])
         .expect_status(6)
         .json();
     assert_eq!(waiting["data"][0]["code"], "out-of-order");
@@ -136,13 +136,13 @@ async fn an_event_that_was_overtaken_returns_only_with_a_flag(db: TestDatabase) 
         &["replay", &first],
         &["dlq", "unhold", &first],
     ] {
-        let refused = change(&db, &[words, &["-o", "json"]].concat())
+        let refused = run_change(&db, &[words, &["-o", "json"]].concat())
             .expect_status(6)
             .json();
         assert_eq!(refused["data"][0]["code"], "out-of-order", "{words:?}");
     }
 
-    change(&db, &["undo", "--allow-out-of-order"]).expect_status(0);
+    run_change(&db, &["undo", "--allow-out-of-order"]).expect_status(0);
     worker.claim_received(db.era()).await;
     assert_eq!(stored_order(&db, &events).await, [2, 3, 1]);
 }
@@ -154,7 +154,7 @@ async fn a_stream_that_is_promoted_whole_returns_in_order(db: TestDatabase) {
     for requeue in [&["undo"][..], &["replay", "--all"]] {
         promote(&db, &events[0], &["--with-followers"]);
         assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_inbox").await, 0);
-        change(&db, requeue).expect_status(0);
+        run_change(&db, requeue).expect_status(0);
     }
 
     worker.claim_received(db.era()).await;
@@ -163,7 +163,7 @@ async fn a_stream_that_is_promoted_whole_returns_in_order(db: TestDatabase) {
 
 async fn followers_that_wait_with_a_lease_are_promoted_with_their_head(db: TestDatabase) {
     let [first, ..] = receive_events(&db).await;
-    change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0);
+    run_change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0);
     let mut worker = Worker::start(&db).await;
     worker.claim_received(db.era()).await;
 
@@ -178,26 +178,26 @@ async fn stored_events_that_died_together_are_requeued_directly(db: TestDatabase
         db.insert(event.stored_event()).await;
     }
 
-    change(&db, &["promote", "--all", "--generation", "g1"]).expect_status(0);
+    run_change(&db, &["promote", "--all", "--generation", "g1"]).expect_status(0);
 
     // The service would recover them in no particular order.
-    let unheld = change(&db, &["dlq", "unhold", "--all"]).expect_status(3);
+    let unheld = run_change(&db, &["dlq", "unhold", "--all"]).expect_status(3);
     assert!(
         unheld.stdout.contains("replay --stream"),
         "{}",
         unheld.stdout
     );
 
-    change(&db, &["undo"]).expect_status(0);
+    run_change(&db, &["undo"]).expect_status(0);
 
-    change(&db, &["replay", "--all"]).expect_status(0);
+    run_change(&db, &["replay", "--all"]).expect_status(0);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_inbox").await, 3);
 }
 
 async fn a_stored_event_blocks_nothing(db: TestDatabase) {
     let [first, ..] = receive_events(&db).await;
     db.insert(first.stored_event()).await;
-    change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0);
+    run_change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0);
 
     let stream = first.stream.to_string();
     assert_eq!(
@@ -219,7 +219,7 @@ async fn an_event_that_its_stream_refused_never_ran() {
     let ephemeral = Message::new(MessageKind::EphemeralEvent, permanent.stream, 2);
     db.insert(ephemeral.inbox_row()).await;
     let (_, links) = Worker::start(&db).await.claim_received(db.era()).await;
-    assert_eq!(links, [(ephemeral.id, Link::Refused)]);
+    assert_eq!(links, [(ephemeral.id, ChainOutcome::Refused)]);
 
     let id = ephemeral.id.to_string();
     screens.add(
@@ -230,7 +230,7 @@ async fn an_event_that_its_stream_refused_never_ran() {
     );
 
     for words in [&["replay"][..], &["dlq", "retry-by-service"]] {
-        let report = change(&db, &[words, &[&id, "-o", "json"]].concat())
+        let report = run_change(&db, &[words, &[&id, "-o", "json"]].concat())
             .expect_status(6)
             .json();
         let message = report["data"][0]["message"].as_str().unwrap();
@@ -241,7 +241,7 @@ async fn an_event_that_its_stream_refused_never_ran() {
     }
 
     assert_eq!(
-        change(&db, &["replay", &id, "-o", "json"]).json()["data"][0]["code"],
+        run_change(&db, &["replay", &id, "-o", "json"]).json()["data"][0]["code"],
         "refused-row-remains"
     );
 }

@@ -51,7 +51,7 @@ fn explain(db: &TestDatabase, id: Uuid) -> Vec<Value> {
 }
 
 /// The lane of one table.
-fn lane(db: &TestDatabase, id: Uuid, table: WorkTable) -> Value {
+fn fetch_lane(db: &TestDatabase, id: Uuid, table: WorkTable) -> Value {
     lane_in(&run_explain(db, id), table)
 }
 
@@ -71,7 +71,7 @@ fn lane_in(output: &Output, table: WorkTable) -> Value {
         .clone()
 }
 
-fn remedy<'v>(lane: &'v Value, name: &str) -> &'v Value {
+fn find_remedy<'v>(lane: &'v Value, name: &str) -> &'v Value {
     lane["remedies"]
         .as_array()
         .unwrap()
@@ -81,8 +81,8 @@ fn remedy<'v>(lane: &'v Value, name: &str) -> &'v Value {
 }
 
 /// Runs the command of a remedy as it is printed.
-fn follow(db: &TestDatabase, lane: &Value, name: &str) {
-    let command = remedy(lane, name)["command"].as_str().unwrap();
+fn run_remedy(db: &TestDatabase, lane: &Value, name: &str) {
+    let command = find_remedy(lane, name)["command"].as_str().unwrap();
     let words = command
         .strip_prefix("whizbang ")
         .unwrap()
@@ -118,12 +118,12 @@ async fn claim_all(worker: &mut Worker, table: WorkTable) -> BTreeSet<Uuid> {
     }
 }
 
-fn set<const N: usize>(ids: [Uuid; N]) -> BTreeSet<Uuid> {
+fn id_set<const N: usize>(ids: [Uuid; N]) -> BTreeSet<Uuid> {
     ids.into()
 }
 
 /// Inserts projection rows together with their events, and returns their ids in event order.
-async fn items(db: &TestDatabase, stream: Uuid, rows: Vec<Row>) -> Vec<Uuid> {
+async fn insert_projection_rows(db: &TestDatabase, stream: Uuid, rows: Vec<Row>) -> Vec<Uuid> {
     let mut ids = Vec::new();
     for (version, row) in (1..).zip(rows) {
         let event = db.insert(Row::stored_event(stream, version)).await;

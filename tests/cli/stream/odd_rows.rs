@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{json_output, lane, run};
+use super::{fetch_lane, json_output, run};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
@@ -250,7 +250,7 @@ async fn an_at_most_once_occurrence_is_recognized_in_any_key_spelling(db: TestDa
         "at-most-once"
     );
 
-    let lane = lane(&db, stream, WorkTable::Outbox);
+    let lane = fetch_lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["at_most_once"], json!(schedule));
     assert_eq!(lane["later_occurrences"], 1);
 

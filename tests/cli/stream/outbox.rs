@@ -4,7 +4,9 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{claim_all, explain, follow, lane, lane_in, remedy, run, run_explain, set};
+use super::{
+    claim_all, explain, fetch_lane, find_remedy, id_set, lane_in, run, run_explain, run_remedy,
+};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -36,7 +38,7 @@ async fn a_parked_outbox_row_blocks_its_followers(db: TestDatabase) {
     let third = db.insert(row("-7m")).await;
     let fourth = db.insert(row("-6m")).await;
 
-    let lane = lane(&db, stream, WorkTable::Outbox);
+    let lane = fetch_lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["state"], "blocked");
     assert_eq!(lane["cause"], "parked");
     assert_eq!(lane["stalled"], true);
@@ -50,20 +52,20 @@ async fn a_parked_outbox_row_blocks_its_followers(db: TestDatabase) {
     assert_eq!(lane["waiting"], 4);
     assert_eq!(lane["blockers"], 1);
     assert_eq!(lane["error"], "boom");
-    assert_eq!(remedy(&lane, "wait")["claimable"], 0);
-    assert_eq!(remedy(&lane, "retry")["claimable"], 3);
-    assert_eq!(remedy(&lane, "promote")["claimable"], 2);
-    assert_eq!(remedy(&lane, "promote")["still_blocked_by"], 0);
+    assert_eq!(find_remedy(&lane, "wait")["claimable"], 0);
+    assert_eq!(find_remedy(&lane, "retry")["claimable"], 3);
+    assert_eq!(find_remedy(&lane, "promote")["claimable"], 2);
+    assert_eq!(find_remedy(&lane, "promote")["still_blocked_by"], 0);
 
     assert_eq!(
         claim_all(&mut worker, WorkTable::Outbox).await,
-        set([first])
+        id_set([first])
     );
 
-    follow(&db, &lane, "promote");
+    run_remedy(&db, &lane, "promote");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Outbox).await,
-        set([third, fourth])
+        id_set([third, fourth])
     );
 }
 
@@ -76,7 +78,7 @@ async fn a_retrying_outbox_row_blocks_until_its_time(db: TestDatabase) {
         .await;
     let follower = db.insert(row("-7m")).await;
 
-    let lane = lane(&db, stream, WorkTable::Outbox);
+    let lane = fetch_lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["cause"], "retry-scheduled");
     assert_eq!(lane["stalled"], false);
     assert_eq!(lane["next_at"], lane["scheduled_for"]);
@@ -86,17 +88,17 @@ async fn a_retrying_outbox_row_blocks_until_its_time(db: TestDatabase) {
         lane["why"]
     );
     assert_eq!(
-        remedy(&lane, "wait")["claimable"],
+        find_remedy(&lane, "wait")["claimable"],
         1,
         "its own next claim dead-letters it"
     );
-    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
+    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, id_set([]));
 
     // The row is out of attempts, so the suggested `retry` must include the flag that it needs.
-    follow(&db, &lane, "retry");
+    run_remedy(&db, &lane, "retry");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Outbox).await,
-        set([head, follower])
+        id_set([head, follower])
     );
 }
 
@@ -118,7 +120,7 @@ async fn further_blockers_keep_blocking(db: TestDatabase) {
     assert_eq!(lane["followers"], 3);
     assert_eq!(lane["further_blockers"][0]["message_id"], json!(second));
 
-    let promote = remedy(&lane, "promote");
+    let promote = find_remedy(&lane, "promote");
     assert_eq!(promote["claimable"], 1);
     assert_eq!(promote["still_blocked_by"], 1);
     screens.add_part(
@@ -127,10 +129,10 @@ async fn further_blockers_keep_blocking(db: TestDatabase) {
         promote["effect"].as_str().unwrap(),
     );
 
-    follow(&db, &lane, "promote");
+    run_remedy(&db, &lane, "promote");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Outbox).await,
-        set([between])
+        id_set([between])
     );
 }
 
@@ -156,7 +158,7 @@ async fn a_mere_lease_does_not_block_an_outbox(db: TestDatabase) {
         )
         .await;
 
-    let lane = lane(&db, stream, WorkTable::Outbox);
+    let lane = fetch_lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["state"], "waiting");
     assert_eq!(lane["followers"], Value::Null);
 
@@ -165,7 +167,7 @@ async fn a_mere_lease_does_not_block_an_outbox(db: TestDatabase) {
     assert_eq!(show["data"][0]["message_id"], json!(leased));
     assert_eq!(
         claim_all(&mut worker, WorkTable::Outbox).await,
-        set([follower])
+        id_set([follower])
     );
 }
 
@@ -178,9 +180,12 @@ async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
 
     let twin = db.insert(Row::outbox().stream(stream).at(&at)).await;
 
-    let lane = lane(&db, stream, WorkTable::Outbox);
+    let lane = fetch_lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["followers"], 0);
-    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([twin]));
+    assert_eq!(
+        claim_all(&mut worker, WorkTable::Outbox).await,
+        id_set([twin])
+    );
 }
 
 async fn an_at_most_once_occurrence_names_its_schedule(db: TestDatabase) {
@@ -198,7 +203,7 @@ async fn an_at_most_once_occurrence_names_its_schedule(db: TestDatabase) {
 
     let later = db.insert(occurrence("-8m")).await;
 
-    let lane = lane(&db, stream, WorkTable::Outbox);
+    let lane = fetch_lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["cause"], "at-most-once");
     assert_eq!(lane["stalled"], true);
     assert_eq!(lane["at_most_once"], json!(schedule));
@@ -206,14 +211,14 @@ async fn an_at_most_once_occurrence_names_its_schedule(db: TestDatabase) {
     assert!(lane["next_fire_at"].is_string() && lane["fired_at"].is_string());
     assert_eq!(lane["later_occurrences"], 1);
 
-    let retry = remedy(&lane, "retry")["command"].as_str().unwrap();
+    let retry = find_remedy(&lane, "retry")["command"].as_str().unwrap();
     assert!(retry.contains("--break-at-most-once"), "{retry}");
-    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
+    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, id_set([]));
 
-    follow(&db, &lane, "promote");
+    run_remedy(&db, &lane, "promote");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Outbox).await,
-        set([later])
+        id_set([later])
     );
 }
 
@@ -261,7 +266,7 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
 
     let later = db.insert(Row::outbox().stream(stream).at("-8m")).await;
     assert_eq!(
-        lane(&db, stream, WorkTable::Outbox)["state"] == "blocked",
+        fetch_lane(&db, stream, WorkTable::Outbox)["state"] == "blocked",
         blocks
     );
 
@@ -289,7 +294,7 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
     screens.add_field(&plan, "/data/0/message");
 
     if blocks {
-        assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
+        assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, id_set([]));
         Whizbang::new(&db)
             .args(promote)
             .args(["--yes"])
@@ -299,7 +304,7 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
 
     assert_eq!(
         claim_all(&mut worker, WorkTable::Outbox).await,
-        set([later])
+        id_set([later])
     );
 }
 
@@ -336,7 +341,7 @@ async fn the_head_is_shown_even_when_counting_runs_into_its_limit() {
     assert_eq!(lane["followers_exact"], false);
     assert_eq!(lane["further_blockers"][0]["message_id"], json!(second));
     screens.add_field(&output, "/data/0/verdict");
-    assert_eq!(remedy(lane, "promote")["claimable"], Value::Null);
+    assert_eq!(find_remedy(lane, "promote")["claimable"], Value::Null);
     assert!(
         !report["summary"]["not_searched"]
             .as_array()

@@ -4,7 +4,9 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{claim_all, explain, follow, items, lane, remedy, set};
+use super::{
+    claim_all, explain, fetch_lane, find_remedy, id_set, insert_projection_rows, run_remedy,
+};
 use crate::on_every_era;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -27,19 +29,20 @@ async fn a_projection_leased_by_a_vanished_instance_blocks(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let gone = db.insert(Row::gone_instance()).await;
     let row = Row::perspective_event;
-    let ids = items(&db, stream, vec![row().leased_by(gone, "4h"), row(), row()]).await;
+    let ids =
+        insert_projection_rows(&db, stream, vec![row().leased_by(gone, "4h"), row(), row()]).await;
 
-    let lane = lane(&db, stream, WorkTable::Perspective);
+    let lane = fetch_lane(&db, stream, WorkTable::Perspective);
     assert_eq!(lane["cause"], "dead-lease-instance-gone");
     assert_eq!(lane["message_id"], json!(ids[0]));
     assert_eq!(lane["followers"], 2);
     assert_eq!(
         claim_all(&mut worker, WorkTable::Perspective).await,
-        set([])
+        id_set([])
     );
-    assert_eq!(remedy(&lane, "release")["claimable"], 3);
+    assert_eq!(find_remedy(&lane, "release")["claimable"], 3);
 
-    follow(&db, &lane, "release");
+    run_remedy(&db, &lane, "release");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Perspective).await,
         ids.into_iter().collect()
@@ -51,23 +54,23 @@ async fn a_live_lease_blocks_a_projection(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let row = Row::perspective_event;
     let holder = worker.instance();
-    let ids = items(&db, stream, vec![row().leased_by(holder, "4m"), row()]).await;
+    let ids = insert_projection_rows(&db, stream, vec![row().leased_by(holder, "4m"), row()]).await;
 
-    let lane = lane(&db, stream, WorkTable::Perspective);
+    let lane = fetch_lane(&db, stream, WorkTable::Perspective);
     assert_eq!(lane["state"], "blocked");
     assert_eq!(lane["cause"], "live-lease");
     assert_eq!(lane["instance_id"], json!(holder));
     assert_eq!(lane["message_id"], json!(ids[0]));
-    assert!(remedy(&lane, "release")["command"].is_null());
+    assert!(find_remedy(&lane, "release")["command"].is_null());
     assert!(
-        remedy(&lane, "promote")["command"]
+        find_remedy(&lane, "promote")["command"]
             .as_str()
             .unwrap()
             .contains("--steal")
     );
     assert_eq!(
         claim_all(&mut worker, WorkTable::Perspective).await,
-        set([])
+        id_set([])
     );
 }
 
@@ -76,7 +79,7 @@ async fn a_blocked_perspective_leaves_the_others_alone(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let row = Row::perspective_event;
     let rows = vec![row().scheduled_in("4m"), row(), row().perspective("Totals")];
-    let ids = items(&db, stream, rows).await;
+    let ids = insert_projection_rows(&db, stream, rows).await;
 
     let lanes = explain(&db, stream);
     let states: Vec<_> = lanes
@@ -93,13 +96,13 @@ async fn a_blocked_perspective_leaves_the_others_alone(db: TestDatabase) {
     );
     assert_eq!(
         claim_all(&mut worker, WorkTable::Perspective).await,
-        set([ids[2]])
+        id_set([ids[2]])
     );
 
-    follow(&db, &lanes[0], "promote");
+    run_remedy(&db, &lanes[0], "promote");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Perspective).await,
-        set([ids[1]])
+        id_set([ids[1]])
     );
 }
 
@@ -107,9 +110,10 @@ async fn a_finished_projection_row_with_a_later_schedule_blocks(db: TestDatabase
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let row = Row::perspective_event;
-    let ids = items(&db, stream, vec![row().processed("-1m").parked(), row()]).await;
+    let ids =
+        insert_projection_rows(&db, stream, vec![row().processed("-1m").parked(), row()]).await;
 
-    let lane = lane(&db, stream, WorkTable::Perspective);
+    let lane = fetch_lane(&db, stream, WorkTable::Perspective);
     assert_eq!(lane["cause"], "finished-but-scheduled");
     assert_eq!(lane["message_id"], json!(ids[0]));
     assert_eq!(lane["waiting"], 1);
@@ -121,7 +125,7 @@ async fn a_finished_projection_row_with_a_later_schedule_blocks(db: TestDatabase
     );
     assert_eq!(
         claim_all(&mut worker, WorkTable::Perspective).await,
-        set([])
+        id_set([])
     );
 }
 
@@ -130,15 +134,15 @@ async fn a_dead_owner_keeps_its_projections(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let gone = db.insert(Row::gone_instance()).await;
     db.insert(Row::active_stream(stream, Some(gone))).await;
-    items(&db, stream, vec![Row::perspective_event().at("-9m")]).await;
+    insert_projection_rows(&db, stream, vec![Row::perspective_event().at("-9m")]).await;
 
-    let lane = lane(&db, stream, WorkTable::Perspective);
+    let lane = fetch_lane(&db, stream, WorkTable::Perspective);
     assert_eq!(lane["cause"], "unclaimed-owned-by-another");
     assert_eq!(lane["stalled"], true);
     assert_eq!(lane["owner_instance_id"], json!(gone));
     assert_eq!(
         claim_all(&mut worker, WorkTable::Perspective).await,
-        set([])
+        id_set([])
     );
 }
 
@@ -154,7 +158,7 @@ async fn an_event_that_is_missing_or_unstamped_is_leased_again_and_again(db: Tes
         )
         .await;
 
-    let lane = |db: &TestDatabase| lane(db, stream, WorkTable::Perspective);
+    let lane = |db: &TestDatabase| fetch_lane(db, stream, WorkTable::Perspective);
     assert_eq!(lane(&db)["cause"], "never-event-missing");
 
     let event = lane(&db)["event_id"].as_str().unwrap().to_owned();
@@ -167,7 +171,7 @@ async fn an_event_that_is_missing_or_unstamped_is_leased_again_and_again(db: Tes
 
     assert_eq!(lane(&db)["cause"], "never-event-unstamped");
     assert_eq!(lane(&db)["stalled"], true);
-    assert_eq!(remedy(&lane(&db), "retry")["command"], Value::Null);
+    assert_eq!(find_remedy(&lane(&db), "retry")["command"], Value::Null);
 
     // The claim itself does not look at the event.
     assert_eq!(worker.claim(WorkTable::Perspective).await, [id]);
@@ -185,11 +189,11 @@ async fn an_event_that_is_missing_or_unstamped_is_leased_again_and_again(db: Tes
 async fn a_locked_or_rewinding_cursor_holds_a_projection(db: TestDatabase) {
     Worker::start(&db).await;
     let stream = Uuid::now_v7();
-    items(&db, stream, vec![Row::perspective_event().at("-9m")]).await;
+    insert_projection_rows(&db, stream, vec![Row::perspective_event().at("-9m")]).await;
     db.insert(Row::cursor(stream, None).column("status", 34))
         .await;
     assert_eq!(
-        lane(&db, stream, WorkTable::Perspective)["cause"],
+        fetch_lane(&db, stream, WorkTable::Perspective)["cause"],
         "cursor-rewinding"
     );
 
@@ -199,7 +203,7 @@ async fn a_locked_or_rewinding_cursor_holds_a_projection(db: TestDatabase) {
     )
     .await;
 
-    let lane = lane(&db, stream, WorkTable::Perspective);
+    let lane = fetch_lane(&db, stream, WorkTable::Perspective);
     assert_eq!(lane["cause"], "cursor-locked");
     assert!(
         lane["why"].as_str().unwrap().contains("rewind"),
@@ -217,14 +221,14 @@ async fn a_projection_without_partition_is_never_claimed(db: TestDatabase) {
     let row = Row::perspective_event()
         .at("-9m")
         .column("partition_number", Value::Null);
-    items(&db, stream, vec![row]).await;
+    insert_projection_rows(&db, stream, vec![row]).await;
 
     assert_eq!(
-        lane(&db, stream, WorkTable::Perspective)["cause"],
+        fetch_lane(&db, stream, WorkTable::Perspective)["cause"],
         "never-no-partition"
     );
     assert_eq!(
         claim_all(&mut worker, WorkTable::Perspective).await,
-        set([])
+        id_set([])
     );
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{claim_all, items, run};
+use super::{claim_all, insert_projection_rows, run};
 use crate::on_every_era;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -37,7 +37,7 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
         .insert(DeadLetter::outbox().stream(stream).source(dead).status(2))
         .await;
     let inbox = db.insert(Row::inbox().stream(stream).at("-20m")).await;
-    let item = items(&db, stream, vec![Row::perspective_event()]).await[0];
+    let item = insert_projection_rows(&db, stream, vec![Row::perspective_event()]).await[0];
 
     let expected = json!([
         [first, "outbox", 1, true, null],
@@ -125,7 +125,7 @@ async fn the_states_shown_are_what_a_claim_takes(db: TestDatabase) {
     }
 
     let item = || Row::perspective_event().at("-20m");
-    items(
+    insert_projection_rows(
         &db,
         stream,
         vec![

@@ -5,7 +5,7 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
-use super::{OVERRIDES, change, program, totals};
+use super::{OVERRIDES, change_command, run_change, totals};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -33,7 +33,7 @@ async fn replay_many(db: &TestDatabase, count: usize) -> String {
 
     let count = count.to_string();
     let args = ["replay", "--type", "Bulk.*", "--expect", &count];
-    change(db, &[&args, &OVERRIDES[..]].concat())
+    run_change(db, &[&args, &OVERRIDES[..]].concat())
 }
 
 async fn an_undo_is_planned_and_applied_later(db: TestDatabase) {
@@ -56,7 +56,7 @@ async fn an_undo_is_planned_and_applied_later(db: TestDatabase) {
         .as_str()
         .unwrap()
         .to_owned();
-    let applied = program(
+    let applied = change_command(
         &db,
         &[
             "operation",
@@ -99,7 +99,7 @@ async fn a_killed_undo_resumes_where_it_stopped(db: TestDatabase) {
     let planned = Whizbang::new(&db).args(plan).run().expect_status(0);
     let undo: Value = planned.json()["summary"]["operation_id"].clone();
     let undo = undo.as_str().unwrap();
-    let resume = || program(&db, &["operation", "resume", undo, "--chunk", "10"]);
+    let resume = || change_command(&db, &["operation", "resume", undo, "--chunk", "10"]);
     let mut killed = 0;
 
     for wait in [150, 250, 350] {

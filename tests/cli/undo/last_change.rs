@@ -1,6 +1,6 @@
 //! `undo` without an id takes the actor's last change.
 
-use super::{change, program};
+use super::{change_command, run_change};
 use crate::on_every_era_and_e;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -17,27 +17,27 @@ async fn a_bare_undo_takes_the_last_change_of_the_same_actor(db: TestDatabase) {
     let first = db.insert(Row::outbox()).await.to_string();
     let other = db.insert(Row::outbox()).await.to_string();
     let untouched = db.checksum_wh_tables().await;
-    change(&db, &["park", &first, "--actor", "ada"]);
+    run_change(&db, &["park", &first, "--actor", "ada"]);
 
     let before = db.checksum_wh_tables().await;
-    let operation = change(&db, &["park", &other, "--actor", "ada"]);
+    let operation = run_change(&db, &["park", &other, "--actor", "ada"]);
     let after = db.checksum_wh_tables().await;
 
     // None of these commands changes anything that could be undone.
-    program(&db, &["park", &other, "--actor", "ada"])
+    change_command(&db, &["park", &other, "--actor", "ada"])
         .run()
         .expect_status(6);
-    program(&db, &["retry", &other, "--actor", "ada", "--dry-run"])
+    change_command(&db, &["retry", &other, "--actor", "ada", "--dry-run"])
         .run()
         .expect_status(0);
 
-    let nothing = program(&db, &["undo", "--actor", "bea"])
+    let nothing = change_command(&db, &["undo", "--actor", "bea"])
         .run()
         .expect_status(6);
     screens.add_stderr(&nothing);
     assert_eq!(db.checksum_wh_tables().await, after);
 
-    let undone = program(&db, &["undo", "--actor", "ada"])
+    let undone = change_command(&db, &["undo", "--actor", "ada"])
         .run()
         .expect_status(0);
     let first_line = undone.stderr.lines().next().unwrap();
@@ -46,7 +46,7 @@ async fn a_bare_undo_takes_the_last_change_of_the_same_actor(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 
     // Repeating the command does not approve undoing an older change.
-    let second = program(&db, &["undo", "--actor", "ada"])
+    let second = change_command(&db, &["undo", "--actor", "ada"])
         .run()
         .expect_status(5);
     let older = second
@@ -58,12 +58,12 @@ async fn a_bare_undo_takes_the_last_change_of_the_same_actor(db: TestDatabase) {
         .unwrap();
     assert_eq!(db.checksum_wh_tables().await, before);
 
-    program(&db, &["undo", older, "--actor", "ada"])
+    change_command(&db, &["undo", older, "--actor", "ada"])
         .run()
         .expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, untouched);
 
-    program(&db, &["undo", "--actor", "ada"])
+    change_command(&db, &["undo", "--actor", "ada"])
         .run()
         .expect_status(6);
 }
@@ -72,9 +72,9 @@ async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
     let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
-    change(&db, &["park", &row]);
+    run_change(&db, &["park", &row]);
 
-    let purge = program(&db, &["dlq", "purge", "--older-than", "90d"])
+    let purge = change_command(&db, &["dlq", "purge", "--older-than", "90d"])
         .run()
         .expect_status(0);
     let operation = purge.json()["summary"]["operation_id"]
@@ -84,7 +84,7 @@ async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
     assert_eq!(purge.undo_command(), ["dlq", "restore", &operation]);
 
     let before = db.checksum_wh_tables().await;
-    let refused = program(&db, &["undo"]).run().expect_status(6);
+    let refused = change_command(&db, &["undo"]).run().expect_status(6);
     screens.add_stderr(&refused);
     assert!(
         refused.stderr.contains(&format!("dlq restore {operation}")),

@@ -19,26 +19,26 @@ const OVERRIDES: [&str; 4] = [
     "--again",
 ];
 
-fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
+fn change_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
     let fixed = ["--reason", "it was the wrong one", "--yes", "-o", "json"];
     Whizbang::new(db).args(args).args(fixed)
 }
 
 /// Returns the message tables whose dead letters whizbang replays itself.
 fn message_tables(db: &TestDatabase) -> impl Iterator<Item = WorkTable> {
-    WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective)
+    WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
 }
 
 /// Makes the change and returns its operation id.
 #[track_caller]
-fn change(db: &TestDatabase, args: &[&str]) -> String {
-    change_with(db, args, "")
+fn run_change(db: &TestDatabase, args: &[&str]) -> String {
+    run_change_with_stdin(db, args, "")
 }
 
-/// Like [`change`], but passes `input` on standard input.
+/// Like [`run_change`], but passes `input` on standard input.
 #[track_caller]
-fn change_with(db: &TestDatabase, args: &[&str], input: &str) -> String {
-    let output = program(db, args).stdin(input).run().expect_status(0);
+fn run_change_with_stdin(db: &TestDatabase, args: &[&str], input: &str) -> String {
+    let output = change_command(db, args).stdin(input).run().expect_status(0);
     output.json()["summary"]["operation_id"]
         .as_str()
         .unwrap()
@@ -46,7 +46,7 @@ fn change_with(db: &TestDatabase, args: &[&str], input: &str) -> String {
 }
 
 fn undo(db: &TestDatabase, operation: &str, flags: &[&str]) -> Output {
-    program(db, &[&["operation", "undo", operation], flags].concat()).run()
+    change_command(db, &[&["operation", "undo", operation], flags].concat()).run()
 }
 
 fn totals(output: &Output) -> [u64; 5] {
@@ -55,7 +55,7 @@ fn totals(output: &Output) -> [u64; 5] {
 }
 
 /// The code and the message of the first item.
-fn skipped(output: &Output) -> (String, String) {
+fn skip_reason(output: &Output) -> (String, String) {
     let row = output.json()["data"][0].clone();
     let text = |name: &str| row[name].as_str().unwrap_or_default().to_owned();
     (text("code"), text("message"))

@@ -4,7 +4,8 @@
 use uuid::Uuid;
 
 use super::{
-    BODY, OVERRIDES, change, change_with, export_and_delete, message_tables, skipped, totals, undo,
+    BODY, OVERRIDES, export_and_delete, message_tables, run_change, run_change_with_stdin,
+    skip_reason, totals, undo,
 };
 use crate::on_every_era;
 use crate::support::command::Whizbang;
@@ -29,16 +30,16 @@ async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
     for (later_change, column) in [("claim", "instance_id"), ("note", "operator_notes")] {
         let letter = db.insert(DeadLetter::outbox().at("-1h")).await.to_string();
         let args = [&["dlq", "edit", &letter, "--body", "-"], &OVERRIDES[..]].concat();
-        let operation = change_with(&db, &args, BODY);
+        let operation = run_change_with_stdin(&db, &args, BODY);
 
         if later_change == "claim" {
             assert_eq!(worker.claim(WorkTable::Outbox).await.len(), 1);
         } else {
-            change(&db, &["dlq", "note", &letter, "seen"]);
+            run_change(&db, &["dlq", "note", &letter, "seen"]);
         }
 
         let before = db.checksum_wh_tables().await;
-        let (code, message) = skipped(&undo(&db, &operation, &[]).expect_status(6));
+        let (code, message) = skip_reason(&undo(&db, &operation, &[]).expect_status(6));
         assert_eq!(code, "moved-on", "{later_change}: {message}");
         assert!(message.contains(column), "{later_change}: {message}");
         assert_eq!(db.checksum_wh_tables().await, before, "{later_change}");
@@ -50,8 +51,8 @@ async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
         db.insert(DeadLetter::outbox()).await,
     ];
     let lines = export_and_delete(&db).await;
-    let operation = change_with(&db, &["dlq", "import", "-"], &lines);
-    change(&db, &["dlq", "note", &letters[0].to_string(), "seen"]);
+    let operation = run_change_with_stdin(&db, &["dlq", "import", "-"], &lines);
+    run_change(&db, &["dlq", "note", &letters[0].to_string(), "seen"]);
     assert_eq!(
         totals(&undo(&db, &operation, &[]).expect_status(3)),
         [2, 1, 1, 0, 0]
@@ -102,13 +103,13 @@ async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
     ];
 
     for (words, interference) in rows {
-        let operation = change(&db, words);
+        let operation = run_change(&db, words);
         db.execute(&interference).await;
         let before = db.checksum_wh_tables().await;
 
         let output = undo(&db, &operation, &[]).expect_status(6);
 
-        let (code, message) = skipped(&output);
+        let (code, message) = skip_reason(&output);
         assert_eq!(code, "moved-on", "{words:?}: {message}");
         screens.add_part(
             &output,
@@ -124,19 +125,19 @@ async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in message_tables(&db) {
         let letter = db.insert(table.dead_letter().at("-1h")).await.to_string();
-        let operation = change(&db, &[&["replay"], &OVERRIDES[..], &[&letter]].concat());
+        let operation = run_change(&db, &[&["replay"], &OVERRIDES[..], &[&letter]].concat());
         let claimed = worker.claim(table).await;
         assert_eq!(claimed.len(), 1, "{table:?}");
 
         let before = db.checksum_wh_tables().await;
-        let (code, message) = skipped(&undo(&db, &operation, &[]).expect_status(6));
+        let (code, message) = skip_reason(&undo(&db, &operation, &[]).expect_status(6));
         assert_eq!(code, "moved-on", "{table:?}: {message}");
         assert!(message.contains("instance_id"), "{message}");
         assert_eq!(db.checksum_wh_tables().await, before, "{table:?}");
 
         worker.complete(table, claimed[0]).await;
         let output = undo(&db, &operation, &[]).expect_status(6);
-        let (code, message) = skipped(&output);
+        let (code, message) = skip_reason(&output);
         assert_eq!(code, "moved-on", "{table:?}: {message}");
         screens.add_field(&output, "/data/0/message");
     }
@@ -149,16 +150,16 @@ async fn an_undo_that_would_run_a_message_twice_is_refused(db: TestDatabase) {
         .insert(DeadLetter::outbox().source(message))
         .await
         .to_string();
-    let operation = change(&db, &["dlq", "hold", &letter]);
+    let operation = run_change(&db, &["dlq", "hold", &letter]);
     db.insert(Row::outbox().id(message)).await;
     assert_eq!(
-        skipped(&undo(&db, &operation, &[]).expect_status(6)).0,
+        skip_reason(&undo(&db, &operation, &[]).expect_status(6)).0,
         "already-back"
     );
 
     // The message was later requeued from another dead letter, and has run.
     let message = db.insert(Row::outbox()).await;
-    let operation = change(&db, &["promote", "--generation", "1", &message.to_string()]);
+    let operation = run_change(&db, &["promote", "--generation", "1", &message.to_string()]);
     let other = db
         .insert(DeadLetter::outbox().source(message).at("-1h").status(3))
         .await;
@@ -167,7 +168,7 @@ async fn an_undo_that_would_run_a_message_twice_is_refused(db: TestDatabase) {
     ))
     .await;
     assert_eq!(
-        skipped(&undo(&db, &operation, &[]).expect_status(6)).0,
+        skip_reason(&undo(&db, &operation, &[]).expect_status(6)).0,
         "ran-since"
     );
 }
@@ -177,7 +178,7 @@ async fn an_operation_is_undone_once(db: TestDatabase) {
         db.insert(Row::outbox()).await.to_string(),
         db.insert(Row::outbox()).await.to_string(),
     ];
-    let operation = change(&db, &["park", &ids[0], &ids[1]]);
+    let operation = run_change(&db, &["park", &ids[0], &ids[1]]);
     db.execute(&format!(
         "UPDATE wh_outbox SET attempts = 3 WHERE message_id = '{}'",
         ids[0]
@@ -189,7 +190,7 @@ async fn an_operation_is_undone_once(db: TestDatabase) {
     );
 
     // The row is parked again by another operation, which this undo must not revert.
-    change(&db, &["park", &ids[1]]);
+    run_change(&db, &["park", &ids[1]]);
     let again = undo(&db, &operation, &[]).expect_status(6);
     assert_eq!(totals(&again), [2, 0, 2, 0, 0]);
 
@@ -203,7 +204,7 @@ async fn an_operation_is_undone_once(db: TestDatabase) {
 async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await.to_string();
-    let operation = change(&db, &["park", &id]);
+    let operation = run_change(&db, &["park", &id]);
     let undone = undo(&db, &operation, &[]).expect_status(0);
     let undone = undone.json()["summary"]["operation_id"]
         .as_str()
@@ -219,7 +220,7 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
     undo(&db, &Uuid::now_v7().to_string(), &[]).expect_status(6);
 
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
-    let purge = change(&db, &["dlq", "purge", "--older-than", "90d"]);
+    let purge = run_change(&db, &["dlq", "purge", "--older-than", "90d"]);
     let refused = undo(&db, &purge, &[]).expect_status(6);
     assert!(
         refused.stderr.contains(&format!("dlq restore {purge}")),
@@ -227,7 +228,7 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
         refused.stderr
     );
 
-    let restore = change(&db, &["dlq", "restore", &purge]);
+    let restore = run_change(&db, &["dlq", "restore", &purge]);
     let refused = undo(&db, &restore, &[]).expect_status(6);
     screens.add_stderr(&refused);
 

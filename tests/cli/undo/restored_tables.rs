@@ -3,7 +3,10 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{BODY, OVERRIDES, change, export_and_delete, message_tables, program, skipped, undo};
+use super::{
+    BODY, OVERRIDES, change_command, export_and_delete, message_tables, run_change, skip_reason,
+    undo,
+};
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -32,14 +35,16 @@ async fn assert_undo_restores(db: &TestDatabase, args: &[&str]) {
 
 async fn assert_undo_restores_with(db: &TestDatabase, args: &[&str], input: &str) {
     let before = db.checksum_wh_tables().await;
-    let changed = program(db, args).stdin(input).run().expect_status(0);
+    let changed = change_command(db, args).stdin(input).run().expect_status(0);
     assert_ne!(
         db.checksum_wh_tables().await,
         before,
         "{args:?} changed nothing"
     );
 
-    program(db, &changed.undo_command()).run().expect_status(0);
+    change_command(db, &changed.undo_command())
+        .run()
+        .expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before, "{args:?}");
 
     // A second undo skips everything, even with the flags that the first one needed.
@@ -53,7 +58,7 @@ async fn assert_undo_restores_with(db: &TestDatabase, args: &[&str], input: &str
         "--break-at-most-once",
     ];
     let again = undo(db, &operation, &flags).expect_status(6);
-    assert_eq!(skipped(&again).0, "already-undone", "{args:?}");
+    assert_eq!(skip_reason(&again).0, "already-undone", "{args:?}");
     assert_eq!(db.checksum_wh_tables().await, before, "{args:?}");
 
     Whizbang::new(db)
@@ -160,7 +165,7 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
 }
 
 async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
-    for table in WorkTable::replayed(db.era()) {
+    for table in WorkTable::replayed_by_whizbang(db.era()) {
         let row = table
             .dead_letter()
             .at("-1h")
@@ -396,7 +401,7 @@ async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
         }
 
         let before = db.checksum_wh_tables().await;
-        let operation = change(&db, &[&["replay"], &OVERRIDES[..], &[&letter]].concat());
+        let operation = run_change(&db, &[&["replay"], &OVERRIDES[..], &[&letter]].concat());
         db.execute(&format!(
             "DELETE FROM wh_dead_letters WHERE dead_letter_id = '{letter}'"
         ))
@@ -449,8 +454,8 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
             vec!["dlq", "unhold", "--override-disposition", &letter],
         ),
     ] {
-        change(&db, &keep);
-        let freed = change(&db, &free);
+        run_change(&db, &keep);
+        let freed = run_change(&db, &free);
         assert_eq!(schedules().await, 2, "{keep:?}");
 
         undo(&db, &freed, &[]).expect_status(0);
@@ -468,7 +473,7 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
             );
         }
 
-        change(&db, &free);
+        run_change(&db, &free);
         assert_eq!(schedules().await, 2, "{keep:?}");
     }
 }

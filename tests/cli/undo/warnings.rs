@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::{BODY, OVERRIDES, change, change_with, undo};
+use super::{BODY, OVERRIDES, run_change, run_change_with_stdin, undo};
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -34,7 +34,7 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
     for (row, verb) in steps {
         let id = db.insert(row).await.to_string();
         let before = db.checksum_wh_tables().await;
-        let operation = change(&db, &[verb, &[&id]].concat());
+        let operation = run_change(&db, &[verb, &[&id]].concat());
         let plan = [
             "operation",
             "undo",
@@ -53,7 +53,7 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
     }
 
     let id = db.insert(row_at_cap()).await.to_string();
-    let operation = change(&db, &["park", &id]);
+    let operation = run_change(&db, &["park", &id]);
     undo(&db, &operation, &["--reset-attempts"]).expect_status(0);
     let attempts = format!("SELECT attempts FROM wh_outbox WHERE message_id = '{id}'");
     assert_eq!(db.scalar::<i32>(&attempts).await, 0);
@@ -67,7 +67,7 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
     };
     let stream = Uuid::now_v7();
     let event = || {
-        DeadLetter::outbox_of_e()
+        DeadLetter::outbox_in_era_e()
             .stream(stream)
             .at("-1h")
             .reason(23)
@@ -82,7 +82,7 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
         .insert(event().source(stored).reason(5))
         .await
         .to_string();
-    let operation = change(&db, &[&["replay", &kept], &OVERRIDES[..]].concat());
+    let operation = run_change(&db, &[&["replay", &kept], &OVERRIDES[..]].concat());
     screens.add_stderr(&plan(&operation));
 
     undo(&db, &operation, &[]).expect_status(0);
@@ -91,7 +91,7 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
         (&["replay", &replayed][..], 2),
         (&["dlq", "edit", &edited, "--body", "-"], 3),
     ] {
-        let operation = change_with(&db, &[words, &OVERRIDES[..]].concat(), BODY);
+        let operation = run_change_with_stdin(&db, &[words, &OVERRIDES[..]].concat(), BODY);
         let preview = plan(&operation);
         screens.add_part(
             &preview,
@@ -120,7 +120,7 @@ async fn a_requested_rewind_stays_and_that_is_reported(db: TestDatabase) {
             .insert(DeadLetter::perspective().stream(stream).event(event))
             .await
             .to_string();
-        let operation = change(&db, &[&["replay", &letter], &OVERRIDES[..]].concat());
+        let operation = run_change(&db, &[&["replay", &letter], &OVERRIDES[..]].concat());
 
         let undone = undo(&db, &operation, &[]).expect_status(0);
 

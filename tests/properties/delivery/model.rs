@@ -7,12 +7,12 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::scenario::{MESSAGES, Overrides, Scenario, Selection, Step};
-use crate::conservation::places;
+use crate::conservation::count_runnable_copies;
 use crate::support::command::Whizbang;
 use crate::support::data::{PERSPECTIVE, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
-use crate::support::inbox_chain::Link;
+use crate::support::inbox_chain::ChainOutcome;
 use crate::support::message::{BrokerImport, Message, MessageKind};
 use crate::support::row::Row;
 use crate::support::worker::Worker;
@@ -123,7 +123,7 @@ impl<'a> Model<'a> {
             self.apply_step(&work).await;
         }
 
-        self.worker.take().unwrap().vanish().await;
+        self.worker.take().unwrap().crash().await;
         let tables = "wh_outbox wh_inbox wh_perspective_events wh_perspective_cursors \
                       wh_dead_letters wh_event_store wh_active_streams wh_service_instances";
         for table in tables.split_whitespace() {
@@ -290,7 +290,7 @@ impl<'a> Model<'a> {
 
     async fn has_original_identity(&self, index: usize) -> bool {
         let message = &self.messages[index].message;
-        message.identity_in(self.db, self.table.name()).await == Some(message.identity())
+        message.fetch_identity(self.db, self.table.name()).await == Some(message.identity())
     }
 
     /// Asserts that a requeued message has the type, stream, tenant and flags that it was sent
@@ -306,7 +306,7 @@ impl<'a> Model<'a> {
             return;
         }
 
-        let arrived = message.identity_in(self.db, self.table.name()).await;
+        let arrived = message.fetch_identity(self.db, self.table.name()).await;
         let sent = message.identity();
         self.assert_with_log(
             arrived.as_ref() == Some(&sent),
@@ -376,12 +376,12 @@ impl<'a> Model<'a> {
             let (claimed, links) = worker.claim_received(self.db.era()).await;
             for (id, link) in links {
                 match link {
-                    Link::Stored => self.record_position(id),
-                    Link::Refused => {
+                    ChainOutcome::Stored => self.record_position(id),
+                    ChainOutcome::Refused => {
                         let index = self.index_of(id);
                         self.messages[index].must_go_first = false;
                     }
-                    Link::Waits => {}
+                    ChainOutcome::Waits => {}
                 }
             }
             claimed
@@ -426,7 +426,7 @@ impl<'a> Model<'a> {
         }
 
         self.assert_with_log(
-            places(self.db, id).await == 0,
+            count_runnable_copies(self.db, id).await == 0,
             "a message that succeeded can run again",
         );
     }
@@ -472,7 +472,7 @@ impl<'a> Model<'a> {
     async fn toggle_service(&mut self) {
         match self.worker.take() {
             Some(worker) => {
-                worker.vanish().await;
+                worker.crash().await;
                 self.db
                     .execute("DELETE FROM wh_active_streams; DELETE FROM wh_service_instances")
                     .await;
@@ -492,7 +492,7 @@ impl<'a> Model<'a> {
             WorkTable::Inbox => ("wh_inbox", "message_id"),
             WorkTable::Perspective => ("wh_perspective_events", "event_id"),
         };
-        let key = self.table.key();
+        let key = self.table.key_column();
 
         self.db
             .scalar(&format!(

@@ -31,10 +31,10 @@ on_eras!([era_e_plus EPlus] a_row_without_position_comes_last);
 async fn a_scheduled_row_blocks_its_stream(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
-        .add(scene.next(WorkTable::Outbox).scheduled_in("1h"))
+        .add(scene.next_row(WorkTable::Outbox).scheduled_in("1h"))
         .await;
-    scene.add(scene.next(WorkTable::Outbox)).await;
-    scene.add(scene.next(WorkTable::Outbox)).await;
+    scene.add(scene.next_row(WorkTable::Outbox)).await;
+    scene.add(scene.next_row(WorkTable::Outbox)).await;
 
     assert_eq!(scene.claim(WorkTable::Outbox).await, NOTHING);
 
@@ -46,19 +46,19 @@ async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let at = time("-5m");
     scene
-        .add(scene.next(WorkTable::Outbox).at(&at).parked())
+        .add(scene.next_row(WorkTable::Outbox).at(&at).parked())
         .await;
-    scene.add(scene.next(WorkTable::Outbox).at(&at)).await;
-    scene.add(scene.next(WorkTable::Outbox).at(&at)).await;
+    scene.add(scene.next_row(WorkTable::Outbox).at(&at)).await;
+    scene.add(scene.next_row(WorkTable::Outbox).at(&at)).await;
 
     assert_eq!(scene.claim(WorkTable::Outbox).await, [2, 3]);
 }
 
 async fn nothing_blocks_an_inbox_row(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
-    scene.add(scene.next(WorkTable::Inbox).parked()).await;
-    scene.add(scene.next(WorkTable::Inbox)).await;
-    scene.add(scene.next(WorkTable::Inbox)).await;
+    scene.add(scene.next_row(WorkTable::Inbox).parked()).await;
+    scene.add(scene.next_row(WorkTable::Inbox)).await;
+    scene.add(scene.next_row(WorkTable::Inbox)).await;
 
     assert_eq!(scene.claim(WorkTable::Inbox).await, [2, 3]);
 }
@@ -66,7 +66,7 @@ async fn nothing_blocks_an_inbox_row(db: TestDatabase) {
 async fn a_scheduled_item_blocks_only_its_projection(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let second = Uuid::now_v7();
-    let item = |scene: &Scene, name: &str| scene.next(WorkTable::Perspective).perspective(name);
+    let item = |scene: &Scene, name: &str| scene.next_row(WorkTable::Perspective).perspective(name);
     scene
         .add(
             item(&scene, "P")
@@ -86,19 +86,19 @@ async fn a_finished_item_that_is_scheduled_blocks_the_next(db: TestDatabase) {
     scene
         .add(
             scene
-                .next(WorkTable::Perspective)
+                .next_row(WorkTable::Perspective)
                 .processed("-1m")
                 .scheduled_in("1h"),
         )
         .await;
 
-    scene.add(scene.next(WorkTable::Perspective)).await;
+    scene.add(scene.next_row(WorkTable::Perspective)).await;
 
     assert_eq!(scene.claim(WorkTable::Perspective).await, NOTHING);
 }
 
 async fn the_first_failure_waits_a_minute(db: TestDatabase) {
-    let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
+    let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     assert_eq!(scene.claim(WorkTable::Outbox).await, [1]);
 
     let report = json!([{"MessageId": scene.rows[0], "CompletedStatus": 1, "Error": "boom"}]);
@@ -124,12 +124,12 @@ async fn an_inbox_row_without_stream_waits_for_the_streams_of_others_from_d_on(d
     scene
         .add(
             scene
-                .next(WorkTable::Inbox)
+                .next_row(WorkTable::Inbox)
                 .column("stream_id", Value::Null),
         )
         .await;
 
-    scene.add(scene.next(WorkTable::Inbox)).await;
+    scene.add(scene.next_row(WorkTable::Inbox)).await;
     let other = scene.db.insert(Row::live_instance()).await;
     let owned = Row::active_stream(Uuid::now_v7(), Some(other)).column("lease_expiry", time("5m"));
     scene.db.insert(owned).await;
@@ -145,7 +145,7 @@ async fn an_urgent_inbox_row_without_stream_stops_the_inbox_from_d_on(db: TestDa
     let mut scene = Scene::new(db).await;
     let stops = scene.era() >= Era::D;
     let urgent = scene
-        .next(WorkTable::Inbox)
+        .next_row(WorkTable::Inbox)
         .column("stream_id", Value::Null);
     scene
         .add(if stops {
@@ -157,7 +157,7 @@ async fn an_urgent_inbox_row_without_stream_stops_the_inbox_from_d_on(db: TestDa
 
     for _ in 0..2 {
         scene
-            .add(scene.next(WorkTable::Inbox).stream(Uuid::now_v7()))
+            .add(scene.next_row(WorkTable::Inbox).stream(Uuid::now_v7()))
             .await;
     }
 
@@ -170,7 +170,7 @@ async fn an_urgent_inbox_row_without_stream_stops_the_inbox_from_d_on(db: TestDa
 async fn an_inbox_row_without_state_is_lost_when_it_is_moved(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let id = scene
-        .add(scene.next(WorkTable::Inbox).without_state())
+        .add(scene.next_row(WorkTable::Inbox).without_state())
         .await;
 
     assert_eq!(scene.claim(WorkTable::Inbox).await, NOTHING);
@@ -178,17 +178,17 @@ async fn an_inbox_row_without_state_is_lost_when_it_is_moved(db: TestDatabase) {
         scene.worker.dead_letter(WorkTable::Inbox, id, None).await,
         None
     );
-    assert_eq!(scene.count(WorkTable::Inbox).await, 0);
-    assert_eq!(scene.due().await, 0);
+    assert_eq!(scene.count_rows(WorkTable::Inbox).await, 0);
+    assert_eq!(scene.count_due().await, 0);
 }
 
 async fn maintenance_deletes_what_is_parked_in_the_inbox(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
-        .add(scene.next(WorkTable::Inbox).parked().at("-8d"))
+        .add(scene.next_row(WorkTable::Inbox).parked().at("-8d"))
         .await;
     scene
-        .add(scene.next(WorkTable::Inbox).parked().at("-6d"))
+        .add(scene.next_row(WorkTable::Inbox).parked().at("-6d"))
         .await;
 
     scene.db.execute("SELECT perform_maintenance()").await;
@@ -202,13 +202,13 @@ async fn a_row_without_position_comes_last(db: TestDatabase) {
     scene
         .add(
             scene
-                .next(WorkTable::Outbox)
+                .next_row(WorkTable::Outbox)
                 .column("emission_position", Value::Null),
         )
         .await;
 
-    scene.add(scene.next(WorkTable::Outbox)).await;
-    assert_eq!(scene.order().await, [2, 1]);
+    scene.add(scene.next_row(WorkTable::Outbox)).await;
+    assert_eq!(scene.outbox_order().await, [2, 1]);
 
     let claimed = scene.worker.claim(WorkTable::Outbox).await;
     assert_eq!(scene.numbers(&claimed), [2, 1]);

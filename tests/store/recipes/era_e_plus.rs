@@ -33,13 +33,13 @@ impl Scene {
         self.db.insert(row.stream(self.stream)).await
     }
 
-    async fn event(&self, version: i32) -> Uuid {
+    async fn insert_event(&self, version: i32) -> Uuid {
         self.db
             .insert(Row::stored_event(self.stream, version))
             .await
     }
 
-    async fn item(&self, perspective: &str, event: Uuid) -> Uuid {
+    async fn insert_item(&self, perspective: &str, event: Uuid) -> Uuid {
         self.add(
             Row::perspective_event()
                 .perspective(perspective)
@@ -49,7 +49,7 @@ impl Scene {
     }
 
     /// The rows of a query, as an array of arrays.
-    async fn rows(&self, query: &str) -> Value {
+    async fn fetch_rows(&self, query: &str) -> Value {
         let sql = format!(
             "SELECT COALESCE(jsonb_agg((SELECT jsonb_agg(value) \
              FROM json_each(to_json(q)))), '[]') FROM ({query}) q"
@@ -109,8 +109,8 @@ impl Scene {
     }
 
     /// The reason, state and disposition of each dead letter of a message, oldest first.
-    async fn letters(&self, message: Uuid) -> Value {
-        self.rows(&format!(
+    async fn fetch_dead_letters(&self, message: Uuid) -> Value {
+        self.fetch_rows(&format!(
             "SELECT failure_reason, recovery_status, operator_disposition FROM wh_dead_letters
              WHERE source_id = '{message}' ORDER BY dead_lettered_at"
         ))
@@ -123,12 +123,12 @@ impl Scene {
             "SELECT status, processed_at IS NOT NULL, split_part(error, ':', 1) FROM wh_inbox_state
              WHERE message_id = '{message}'"
         );
-        self.rows(&sql).await[0].take()
+        self.fetch_rows(&sql).await[0].take()
     }
 
     /// The key of each progress row, whether it is abandoned, and whether it has a through_id.
-    async fn progress(&self) -> Value {
-        self.rows(
+    async fn fetch_progress(&self) -> Value {
+        self.fetch_rows(
             r#"SELECT entry_key, abandoned, through_id IS NOT NULL FROM wh_collective_apply_progress
                 ORDER BY entry_key COLLATE "C""#,
         )
@@ -140,17 +140,20 @@ impl Scene {
 #[tokio::test]
 async fn triggers_fill_collective_versions_and_clear_unflagged_cursors() {
     let scene = Scene::new().await;
-    let event = scene.event(2).await;
+    let event = scene.insert_event(2).await;
     for (perspective, event) in [
         (COLLECTIVE, event),
         ("P", event),
         (COLLECTIVE, Uuid::now_v7()),
     ] {
-        scene.item(perspective, event).await;
+        scene.insert_item(perspective, event).await;
     }
 
     let versions = "SELECT stream_version FROM wh_perspective_events ORDER BY event_work_id";
-    assert_eq!(scene.rows(versions).await, json!([[2], [null], [null]]));
+    assert_eq!(
+        scene.fetch_rows(versions).await,
+        json!([[2], [null], [null]])
+    );
 
     for status in [2, 34] {
         let cursor = Row::cursor(Uuid::now_v7(), None).status(status);
@@ -161,14 +164,14 @@ async fn triggers_fill_collective_versions_and_clear_unflagged_cursors() {
     }
 
     let triggers = "SELECT rewind_trigger_event_id FROM wh_perspective_cursors ORDER BY status";
-    assert_eq!(scene.rows(triggers).await, json!([[null], [event]]));
+    assert_eq!(scene.fetch_rows(triggers).await, json!([[null], [event]]));
 }
 
-fn abandoned() -> Value {
+fn abandoned_progress() -> Value {
     json!([["*", true, false], ["G", false, true], ["H", true, true]])
 }
 
-fn resumable() -> Value {
+fn resumable_progress() -> Value {
     json!([["G", false, true], ["H", false, true]])
 }
 
@@ -176,8 +179,8 @@ fn resumable() -> Value {
 /// not. Returns the item and its dead letter.
 async fn abandon() -> (Scene, Uuid, Uuid) {
     let mut scene = Scene::new().await;
-    let event = scene.event(1).await;
-    let item = scene.item(COLLECTIVE, event).await;
+    let event = scene.insert_event(1).await;
+    let item = scene.insert_item(COLLECTIVE, event).await;
     let progress = format!(
         "INSERT INTO wh_collective_apply_progress (event_id, entry_key, through_id, completed,
            applied_at)
@@ -187,7 +190,7 @@ async fn abandon() -> (Scene, Uuid, Uuid) {
     scene.db.execute(&progress).await;
 
     let letter = scene.dead_letter(WorkTable::Perspective, item).await;
-    assert_eq!(scene.progress().await, abandoned());
+    assert_eq!(scene.fetch_progress().await, abandoned_progress());
     (scene, item, letter)
 }
 
@@ -196,7 +199,7 @@ async fn abandon() -> (Scene, Uuid, Uuid) {
 async fn deleting_a_collective_dead_letter_loses_its_progress() {
     let (scene, ..) = abandon().await;
     scene.db.execute("DELETE FROM wh_dead_letters").await;
-    assert_eq!(scene.progress().await, json!([["G", false, true]]));
+    assert_eq!(scene.fetch_progress().await, json!([["G", false, true]]));
 }
 
 /// Recipes 34 and 35.
@@ -204,22 +207,22 @@ async fn deleting_a_collective_dead_letter_loses_its_progress() {
 async fn completion_clears_the_marks_and_any_insert_sets_them() {
     let (scene, item, letter) = abandon().await;
     assert!(scene.recover(letter).await);
-    assert_eq!(scene.progress().await, abandoned());
+    assert_eq!(scene.fetch_progress().await, abandoned_progress());
 
     scene.complete_item(item).await;
-    assert_eq!(scene.progress().await, resumable());
+    assert_eq!(scene.fetch_progress().await, resumable_progress());
 
     scene
         .db
         .execute("CREATE TABLE saved AS TABLE wh_dead_letters; DELETE FROM wh_dead_letters")
         .await;
-    assert_eq!(scene.progress().await, resumable());
+    assert_eq!(scene.fetch_progress().await, resumable_progress());
 
     scene
         .db
         .execute("INSERT INTO wh_dead_letters TABLE saved")
         .await;
-    assert_eq!(scene.progress().await, abandoned());
+    assert_eq!(scene.fetch_progress().await, abandoned_progress());
 }
 
 /// Recipe 36.
@@ -234,7 +237,7 @@ async fn discarding_clears_the_marks_but_giving_up_does_not() {
             .db
             .execute(&format!("SELECT {function}('{letter}')"))
             .await;
-        assert_eq!(scene.progress().await, abandoned());
+        assert_eq!(scene.fetch_progress().await, abandoned_progress());
     }
 
     scene
@@ -244,7 +247,7 @@ async fn discarding_clears_the_marks_but_giving_up_does_not() {
         ))
         .await;
 
-    assert_eq!(scene.progress().await, resumable());
+    assert_eq!(scene.fetch_progress().await, resumable_progress());
 }
 
 /// Recipes 38 and 39.
@@ -252,9 +255,9 @@ async fn discarding_clears_the_marks_but_giving_up_does_not() {
 async fn an_item_is_late_by_version() {
     let scene = Scene::new().await;
     // Order the ids opposite to the versions.
-    let third = scene.event(3).await;
-    let second = scene.event(2).await;
-    let first = scene.event(1).await;
+    let third = scene.insert_event(3).await;
+    let second = scene.insert_event(2).await;
+    let first = scene.insert_event(1).await;
     for (perspective, applied) in [("P", third), ("Q", first)] {
         scene
             .db
@@ -268,7 +271,10 @@ async fn an_item_is_late_by_version() {
 
     let cursors = "SELECT status, rewind_trigger_event_id \
                    FROM wh_perspective_cursors ORDER BY perspective_name";
-    assert_eq!(scene.rows(cursors).await, json!([[34, first], [2, null]]));
+    assert_eq!(
+        scene.fetch_rows(cursors).await,
+        json!([[34, first], [2, null]])
+    );
 }
 
 /// Recipes 40 to 42.
@@ -279,13 +285,15 @@ async fn a_sealed_stream_refuses_only_events() {
     let terminal = scene.store("outbox", json!({"Flags": 64})).await;
     let refused = scene.store("outbox", json!({})).await;
     assert_eq!(
-        scene.rows("SELECT state FROM wh_stream_lifecycle").await,
+        scene
+            .fetch_rows("SELECT state FROM wh_stream_lifecycle")
+            .await,
         json!([["Sealed"]])
     );
 
     let events = "SELECT event_id FROM wh_event_store ORDER BY version";
-    assert_eq!(scene.rows(events).await, json!([[first], [terminal]]));
-    assert_eq!(scene.letters(refused).await, json!([[25, 0, 0]]));
+    assert_eq!(scene.fetch_rows(events).await, json!([[first], [terminal]]));
+    assert_eq!(scene.fetch_dead_letters(refused).await, json!([[25, 0, 0]]));
 
     let generation: String = scene
         .db
@@ -296,17 +304,20 @@ async fn a_sealed_stream_refuses_only_events() {
     let letter = scene.dead_letter(WorkTable::Outbox, first).await;
     assert!(scene.recover(letter).await);
     assert_eq!(
-        scene.rows("SELECT message_id FROM wh_outbox").await,
+        scene.fetch_rows("SELECT message_id FROM wh_outbox").await,
         json!([[terminal]])
     );
-    assert_eq!(scene.letters(first).await, json!([[5, 2, 2], [25, 0, 0]]));
+    assert_eq!(
+        scene.fetch_dead_letters(first).await,
+        json!([[5, 2, 2], [25, 0, 0]])
+    );
 
     let command = scene.store("outbox", json!({"IsEvent": false})).await;
-    let item = scene.item("P", first).await;
+    let item = scene.insert_item("P", first).await;
     for (table, id) in [(WorkTable::Outbox, command), (WorkTable::Perspective, item)] {
         let letter = scene.dead_letter(table, id).await;
         assert!(scene.recover(letter).await);
-        assert_eq!(scene.letters(id).await, json!([[5, 1, 0]]));
+        assert_eq!(scene.fetch_dead_letters(id).await, json!([[5, 1, 0]]));
     }
 }
 
@@ -322,16 +333,16 @@ async fn an_archived_stream_refuses_events_or_requests_a_restore() {
 
     let requests = "SELECT state FROM wh_archive_restore_requests";
     let refused = scene.store("outbox", json!({})).await;
-    assert_eq!(scene.letters(refused).await, json!([[26, 0, 0]]));
-    assert_eq!(scene.rows(requests).await, json!([]));
+    assert_eq!(scene.fetch_dead_letters(refused).await, json!([[26, 0, 0]]));
+    assert_eq!(scene.fetch_rows(requests).await, json!([]));
 
     let policy = "INSERT INTO wh_stream_type_policies SELECT stream_type, 'AutoRestore' \
                   FROM wh_stream_lifecycle";
     scene.db.execute(policy).await;
 
     let waiting = scene.store("outbox", json!({})).await;
-    assert_eq!(scene.letters(waiting).await, json!([[27, 2, 2]]));
-    assert_eq!(scene.rows(requests).await, json!([["Pending"]]));
+    assert_eq!(scene.fetch_dead_letters(waiting).await, json!([[27, 2, 2]]));
+    assert_eq!(scene.fetch_rows(requests).await, json!([["Pending"]]));
 }
 
 /// Recipes 44 and 45.
@@ -344,17 +355,17 @@ async fn a_purge_marker_stops_only_repair_copies() {
     );
     scene.db.execute(&marker).await;
 
-    let item = scene.item("P", Uuid::now_v7()).await;
+    let item = scene.insert_item("P", Uuid::now_v7()).await;
     let letter = scene.dead_letter(WorkTable::Perspective, item).await;
     assert!(!scene.recover(letter).await);
-    assert_eq!(scene.letters(item).await, json!([[5, 2, 0]]));
+    assert_eq!(scene.fetch_dead_letters(item).await, json!([[5, 2, 0]]));
 
     let sent = scene.add(Row::outbox()).await;
     let letter = scene.dead_letter(WorkTable::Outbox, sent).await;
     assert!(scene.recover(letter).await);
     assert_eq!(
         scene
-            .rows("SELECT event_id, version FROM wh_event_store")
+            .fetch_rows("SELECT event_id, version FROM wh_event_store")
             .await,
         json!([[sent, 1]])
     );
@@ -390,7 +401,7 @@ async fn a_superseded_event_is_settled_unless_it_is_recovered() {
     scene.store("outbox", keyed(5)).await;
 
     let keys = "SELECT supersede_key, supersede_group FROM wh_event_store";
-    assert_eq!(scene.rows(keys).await, json!([["k", "g"]]));
+    assert_eq!(scene.fetch_rows(keys).await, json!([["k", "g"]]));
 
     scene
         .db
@@ -445,7 +456,7 @@ async fn handled_events_are_recorded_but_can_be_recovered() {
         "SELECT covers_from <= now(), handled_ids FROM wh_receptor_handled_lookup('{{{}}}')",
         ids.join(",")
     );
-    assert_eq!(scene.rows(&lookup).await, json!([[true, [ids[0]]]]));
+    assert_eq!(scene.fetch_rows(&lookup).await, json!([[true, [ids[0]]]]));
 
     let handled = scene.add(Row::inbox().id(ids[0].parse().unwrap())).await;
     let letter = scene.dead_letter(WorkTable::Inbox, handled).await;
@@ -463,11 +474,13 @@ async fn applied_items_are_recorded_for_an_hour() {
             .execute("UPDATE wh_perspective_applied SET applied_at = now() - interval '61 minutes'")
             .await;
 
-        let event = scene.event(version).await;
-        scene.complete_item(scene.item("P", event).await).await;
+        let event = scene.insert_event(version).await;
+        scene
+            .complete_item(scene.insert_item("P", event).await)
+            .await;
         assert_eq!(
             scene
-                .rows("SELECT event_id FROM wh_perspective_applied")
+                .fetch_rows("SELECT event_id FROM wh_perspective_applied")
                 .await,
             json!([[event]])
         );
@@ -484,7 +497,7 @@ async fn recovery_accepts_messages_that_can_never_run() {
         .await;
     scene.db.execute("DELETE FROM wh_event_body").await;
 
-    let item = scene.item("P", ephemeral).await;
+    let item = scene.insert_item("P", ephemeral).await;
     let v4 = scene
         .add(Row::outbox().id(scene.db.scalar("SELECT gen_random_uuid()").await))
         .await;
@@ -492,7 +505,7 @@ async fn recovery_accepts_messages_that_can_never_run() {
     for (table, id) in [(WorkTable::Perspective, item), (WorkTable::Outbox, v4)] {
         let letter = scene.dead_letter(table, id).await;
         assert!(scene.recover(letter).await);
-        assert_eq!(scene.letters(id).await, json!([[5, 1, 0]]));
+        assert_eq!(scene.fetch_dead_letters(id).await, json!([[5, 1, 0]]));
     }
 }
 
@@ -504,14 +517,20 @@ async fn maintenance_dead_letters_exhausted_inbox_rows_and_recovery_unparks_them
     scene.add(Row::inbox().parked().attempts(10)).await;
 
     let stuck = "SELECT message_id FROM find_stuck_inbox_rows(10, 500)";
-    assert_eq!(scene.rows(stuck).await, json!([[exhausted]]));
+    assert_eq!(scene.fetch_rows(stuck).await, json!([[exhausted]]));
 
     scene.db.execute("SELECT perform_maintenance()").await;
-    assert_eq!(scene.letters(exhausted).await, json!([[5, 0, 0]]));
+    assert_eq!(
+        scene.fetch_dead_letters(exhausted).await,
+        json!([[5, 0, 0]])
+    );
 
     scene.worker.recover_due(10).await;
     let rows = "SELECT attempts, scheduled_for FROM wh_inbox_state ORDER BY message_id";
-    assert_eq!(scene.rows(rows).await, json!([[0, null], [10, "infinity"]]));
+    assert_eq!(
+        scene.fetch_rows(rows).await,
+        json!([[0, null], [10, "infinity"]])
+    );
 }
 
 /// Recipe 54.
@@ -534,7 +553,7 @@ async fn stage_and_phase_decide_whether_an_instance_works() {
                        FROM wh_service_instances i JOIN wh_instance_startup_stages()
                          USING (instance_id)";
         assert_eq!(
-            scene.rows(answers).await,
+            scene.fetch_rows(answers).await,
             json!([[eligible, may_claim]]),
             "{state}"
         );
@@ -638,5 +657,5 @@ async fn an_active_schedule_is_overdue_after_a_minute() {
 
     let rule = "SELECT schedule_id FROM wh_schedules \
                 WHERE status = 0 AND next_fire_at < now() - interval '60s'";
-    assert_eq!(scene.rows(rule).await, json!([[overdue]]));
+    assert_eq!(scene.fetch_rows(rule).await, json!([[overdue]]));
 }

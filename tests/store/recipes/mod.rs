@@ -38,7 +38,7 @@ impl Scene {
     }
 
     /// Builds the next row, which is a minute newer than the previous one.
-    fn next(&self, table: WorkTable) -> Row {
+    fn next_row(&self, table: WorkTable) -> Row {
         table
             .row()
             .stream(self.stream)
@@ -52,10 +52,10 @@ impl Scene {
     }
 
     /// Creates a scene with `count` rows that differ only in their time.
-    async fn with(db: TestDatabase, table: WorkTable, count: usize) -> Self {
+    async fn with_rows(db: TestDatabase, table: WorkTable, count: usize) -> Self {
         let mut scene = Self::new(db).await;
         for _ in 0..count {
-            scene.add(scene.next(table)).await;
+            scene.add(scene.next_row(table)).await;
         }
         scene
     }
@@ -75,7 +75,7 @@ impl Scene {
     }
 
     /// The numbers of the outbox rows in the order of the stream.
-    async fn order(&self) -> Vec<usize> {
+    async fn outbox_order(&self) -> Vec<usize> {
         let place = if self.era() == Era::EPlus {
             "emission_position"
         } else {
@@ -120,7 +120,7 @@ impl Scene {
     }
 
     /// Fetches a dead letter's recovery_status and operator_disposition.
-    async fn state(&self, letter: Uuid) -> (i32, i32) {
+    async fn fetch_status_and_disposition(&self, letter: Uuid) -> (i32, i32) {
         sqlx::query_as(
             "SELECT recovery_status, operator_disposition FROM wh_dead_letters \
              WHERE dead_letter_id = $1",
@@ -131,14 +131,14 @@ impl Scene {
         .unwrap()
     }
 
-    async fn due(&self) -> i64 {
+    async fn count_due(&self) -> i64 {
         self.db
             .scalar("SELECT count(*) FROM fetch_dead_letters_due(now(), 10)")
             .await
     }
 
     /// Fetches the only row of a table, without the columns that vary between rows.
-    async fn row(&self, table: WorkTable) -> Value {
+    async fn fetch_only_row(&self, table: WorkTable) -> Value {
         let own = "{created_at,partition_number,emission_position,recovered_from_dead_letter_id}";
         self.db
             .scalar(&format!(
@@ -148,7 +148,7 @@ impl Scene {
             .await
     }
 
-    async fn count(&self, table: WorkTable) -> i64 {
+    async fn count_rows(&self, table: WorkTable) -> i64 {
         self.db
             .scalar(&format!("SELECT count(*) FROM {}", table.name()))
             .await

@@ -28,20 +28,20 @@ on_eras!([era_e_plus EPlus] a_recovered_message_can_be_given_its_place);
 async fn a_dead_letter_is_due_at_once_and_comes_back(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
-        .add(scene.next(WorkTable::Outbox).column("flags", 64))
+        .add(scene.next_row(WorkTable::Outbox).column("flags", 64))
         .await;
 
-    let before = scene.row(WorkTable::Outbox).await;
+    let before = scene.fetch_only_row(WorkTable::Outbox).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
-    assert_eq!(scene.due().await, 1);
+    assert_eq!(scene.count_due().await, 1);
     assert_eq!(scene.recover(letter).await, Ok(true));
 
-    let after = scene.row(WorkTable::Outbox).await;
+    let after = scene.fetch_only_row(WorkTable::Outbox).await;
     let partition = "SELECT partition_number = compute_partition(stream_id) FROM wh_outbox";
     if scene.era() >= Era::E {
         assert_eq!(after, before);
         assert!(scene.db.scalar::<bool>(partition).await);
-        assert_eq!(scene.state(letter).await, (1, 0));
+        assert_eq!(scene.fetch_status_and_disposition(letter).await, (1, 0));
     } else {
         assert_eq!(after["envelope_type"], "recovered");
         assert_eq!(after["scope"], Value::Null);
@@ -52,39 +52,39 @@ async fn a_dead_letter_is_due_at_once_and_comes_back(db: TestDatabase) {
                 .await,
             0
         );
-        assert_eq!(scene.state(letter).await, (3, 0));
+        assert_eq!(scene.fetch_status_and_disposition(letter).await, (3, 0));
     }
 }
 
 async fn a_message_that_is_already_queued_is_not_inserted_again(db: TestDatabase) {
-    let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
+    let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
     scene
         .db
-        .insert(scene.next(WorkTable::Outbox).id(scene.rows[0]))
+        .insert(scene.next_row(WorkTable::Outbox).id(scene.rows[0]))
         .await;
 
     let is_era_e_or_later = scene.era() >= Era::E;
     assert_eq!(scene.recover(letter).await, Ok(!is_era_e_or_later));
     assert_eq!(
-        scene.state(letter).await,
+        scene.fetch_status_and_disposition(letter).await,
         (if is_era_e_or_later { 0 } else { 3 }, 0)
     );
-    assert_eq!(scene.count(WorkTable::Outbox).await, 1);
+    assert_eq!(scene.count_rows(WorkTable::Outbox).await, 1);
 }
 
 async fn an_inbox_message_comes_back_through_its_function_until_d(db: TestDatabase) {
-    let mut scene = Scene::with(db, WorkTable::Inbox, 1).await;
+    let mut scene = Scene::with_rows(db, WorkTable::Inbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Inbox, 1).await;
 
     if scene.era() >= Era::E {
         assert_eq!(scene.recover(letter).await, Ok(false));
-        assert_eq!(scene.count(WorkTable::Inbox).await, 0);
-        assert_eq!(scene.state(letter).await, (0, 0));
+        assert_eq!(scene.count_rows(WorkTable::Inbox).await, 0);
+        assert_eq!(scene.fetch_status_and_disposition(letter).await, (0, 0));
     } else {
         assert_eq!(scene.recover(letter).await, Ok(true));
         assert_eq!(
-            scene.row(WorkTable::Inbox).await["handler_name"],
+            scene.fetch_only_row(WorkTable::Inbox).await["handler_name"],
             "recovered"
         );
     }
@@ -94,13 +94,13 @@ async fn an_item_that_was_made_again_does_not_come_back(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let event = Uuid::now_v7();
     scene
-        .add(scene.next(WorkTable::Perspective).event(event))
+        .add(scene.next_row(WorkTable::Perspective).event(event))
         .await;
 
     let letter = scene.dead_letter(WorkTable::Perspective, 1).await;
     scene
         .db
-        .insert(scene.next(WorkTable::Perspective).event(event))
+        .insert(scene.next_row(WorkTable::Perspective).event(event))
         .await;
 
     let answer = if scene.era() >= Era::E {
@@ -121,22 +121,22 @@ async fn an_item_that_was_made_again_does_not_come_back(db: TestDatabase) {
             .insert(Row::stored_event(scene.stream, 1).id(event))
             .await;
         assert_eq!(scene.recover(letter).await, Ok(false));
-        assert_eq!(scene.state(letter).await, (0, 0));
+        assert_eq!(scene.fetch_status_and_disposition(letter).await, (0, 0));
     }
 
-    assert_eq!(scene.count(WorkTable::Perspective).await, 1);
+    assert_eq!(scene.count_rows(WorkTable::Perspective).await, 1);
 }
 
 async fn a_recovered_message_goes_to_the_end_of_its_stream(db: TestDatabase) {
-    let mut scene = Scene::with(db, WorkTable::Outbox, 3).await;
+    let mut scene = Scene::with_rows(db, WorkTable::Outbox, 3).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
 
     assert_eq!(scene.recover(letter).await, Ok(true));
-    assert_eq!(scene.order().await, [2, 3, 1]);
+    assert_eq!(scene.outbox_order().await, [2, 3, 1]);
 }
 
 async fn a_held_dead_letter_has_to_be_scheduled_first(db: TestDatabase) {
-    let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
+    let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
     scene
         .db
@@ -155,7 +155,7 @@ async fn a_held_dead_letter_has_to_be_scheduled_first(db: TestDatabase) {
 }
 
 async fn the_next_build_releases_held_dead_letters_until_c(db: TestDatabase) {
-    let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
+    let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
     scene
         .db
@@ -167,38 +167,38 @@ async fn the_next_build_releases_held_dead_letters_until_c(db: TestDatabase) {
         .await;
 
     assert_eq!(
-        scene.state(letter).await,
+        scene.fetch_status_and_disposition(letter).await,
         (if scene.era() >= Era::D { 2 } else { 0 }, 0)
     );
 }
 
 async fn a_disposition_stops_the_fetch_but_not_a_direct_recovery(db: TestDatabase) {
-    let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
+    let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
     scene
         .db
         .execute("UPDATE wh_dead_letters SET operator_disposition = 2")
         .await;
 
-    assert_eq!(scene.due().await, 0);
+    assert_eq!(scene.count_due().await, 0);
     assert_eq!(scene.recover(letter).await, Ok(true));
 }
 
 async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestDatabase) {
-    let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
+    let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let old = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(scene.recover(old).await, Ok(true));
 
     let new = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(
-        scene.state(old).await,
+        scene.fetch_status_and_disposition(old).await,
         if scene.era() >= Era::E {
             (2, 2)
         } else {
             (3, 0)
         }
     );
-    assert_eq!(scene.state(new).await, (0, 0));
+    assert_eq!(scene.fetch_status_and_disposition(new).await, (0, 0));
 
     // Eras C and D count the failed recovery. B starts over, and so does E, because it was never
     // settled.
@@ -217,13 +217,13 @@ async fn a_message_that_must_run_only_once_comes_back_parked_from_e_on(db: TestD
     scene
         .add(
             scene
-                .next(WorkTable::Outbox)
+                .next_row(WorkTable::Outbox)
                 .occurrence_of(Uuid::now_v7(), 1)
                 .parked(),
         )
         .await;
 
-    scene.add(scene.next(WorkTable::Outbox)).await;
+    scene.add(scene.next_row(WorkTable::Outbox)).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(scene.recover(letter).await, Ok(true));
 
@@ -245,7 +245,7 @@ async fn a_message_that_must_run_only_once_comes_back_parked_from_e_on(db: TestD
 }
 
 async fn a_recovered_message_can_be_given_its_place(db: TestDatabase) {
-    let mut scene = Scene::with(db, WorkTable::Outbox, 4).await;
+    let mut scene = Scene::with_rows(db, WorkTable::Outbox, 4).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 2).await;
     assert!(
         scene
@@ -253,7 +253,7 @@ async fn a_recovered_message_can_be_given_its_place(db: TestDatabase) {
             .scalar::<bool>(&format!("SELECT wh_recover_dead_letter('{letter}', 10000)"))
             .await
     );
-    assert_eq!(scene.order().await, [1, 3, 4, 2]);
+    assert_eq!(scene.outbox_order().await, [1, 3, 4, 2]);
 
     let moved = scene.rows[1];
     let next = scene.rows[2];
@@ -266,7 +266,7 @@ async fn a_recovered_message_can_be_given_its_place(db: TestDatabase) {
         ))
         .await;
 
-    assert_eq!(scene.order().await, [1, 2, 3, 4]);
+    assert_eq!(scene.outbox_order().await, [1, 2, 3, 4]);
 
     let claimed = scene.worker.claim(WorkTable::Outbox).await;
     assert_eq!(scene.numbers(&claimed), [1, 2, 3, 4]);

@@ -25,8 +25,8 @@ on_era_e!(
 
 /// Recovers an outbox dead letter, so that its message is requeued. Returns the scene and the dead
 /// letter.
-async fn recovered(db: TestDatabase) -> (Scene, Uuid) {
-    let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
+async fn scene_with_recovered_message(db: TestDatabase) -> (Scene, Uuid) {
+    let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(scene.recover(letter).await, Ok(true));
     (scene, letter)
@@ -41,15 +41,15 @@ async fn publish(scene: &mut Scene) {
             .complete(WorkTable::Outbox, scene.rows[0])
             .await
     );
-    assert_eq!(scene.count(WorkTable::Outbox).await, 0);
+    assert_eq!(scene.count_rows(WorkTable::Outbox).await, 0);
 }
 
 async fn a_dead_letter_recovers_until_its_message_is_done(db: TestDatabase) {
-    let (mut scene, letter) = recovered(db).await;
-    assert_eq!(scene.state(letter).await, (1, 0));
+    let (mut scene, letter) = scene_with_recovered_message(db).await;
+    assert_eq!(scene.fetch_status_and_disposition(letter).await, (1, 0));
 
     publish(&mut scene).await;
-    assert_eq!(scene.state(letter).await, (3, 0));
+    assert_eq!(scene.fetch_status_and_disposition(letter).await, (3, 0));
 
     let settled = format!(
         "SELECT recovered_at IS NOT NULL AND retried_on_generations = '{{{GENERATION}}}' \
@@ -59,13 +59,13 @@ async fn a_dead_letter_recovers_until_its_message_is_done(db: TestDatabase) {
 }
 
 async fn changing_a_recovering_dead_letter_breaks_the_link(db: TestDatabase) {
-    let (mut scene, letter) = recovered(db).await;
+    let (mut scene, letter) = scene_with_recovered_message(db).await;
     scene
         .db
         .execute(&format!("SELECT mark_dead_letter_holding('{letter}')"))
         .await;
     publish(&mut scene).await;
-    assert_eq!(scene.state(letter).await, (2, 0));
+    assert_eq!(scene.fetch_status_and_disposition(letter).await, (2, 0));
 
     scene
         .db
@@ -80,14 +80,14 @@ async fn changing_a_recovering_dead_letter_breaks_the_link(db: TestDatabase) {
 }
 
 async fn the_sweep_breaks_the_link_and_the_message_runs_twice(db: TestDatabase) {
-    let (mut scene, letter) = recovered(db).await;
+    let (mut scene, letter) = scene_with_recovered_message(db).await;
     scene
         .db
         .execute("SELECT reset_dead_letters_for_generation('the next build')")
         .await;
     publish(&mut scene).await;
-    assert_eq!(scene.state(letter).await, (0, 0));
-    assert_eq!(scene.due().await, 1);
+    assert_eq!(scene.fetch_status_and_disposition(letter).await, (0, 0));
+    assert_eq!(scene.count_due().await, 1);
     assert!(
         scene
             .db
@@ -100,18 +100,18 @@ async fn the_sweep_breaks_the_link_and_the_message_runs_twice(db: TestDatabase) 
 }
 
 async fn a_newer_dead_letter_reopens_the_recovered_one(db: TestDatabase) {
-    let (mut scene, old) = recovered(db).await;
+    let (mut scene, old) = scene_with_recovered_message(db).await;
     publish(&mut scene).await;
-    assert_eq!(scene.state(old).await, (3, 0));
+    assert_eq!(scene.fetch_status_and_disposition(old).await, (3, 0));
 
     scene
         .db
-        .insert(scene.next(WorkTable::Outbox).id(scene.rows[0]))
+        .insert(scene.next_row(WorkTable::Outbox).id(scene.rows[0]))
         .await;
 
     let new = scene.dead_letter(WorkTable::Outbox, 1).await;
-    assert_eq!(scene.state(old).await, (2, 2));
-    assert_eq!(scene.state(new).await, (0, 0));
+    assert_eq!(scene.fetch_status_and_disposition(old).await, (2, 2));
+    assert_eq!(scene.fetch_status_and_disposition(new).await, (0, 0));
 
     let open = "SELECT count(*) FROM wh_dead_letters WHERE recovered_at IS NULL";
     assert_eq!(scene.db.scalar::<i64>(open).await, 2);
@@ -123,19 +123,19 @@ async fn the_service_brings_an_inbox_message_back(db: TestDatabase) {
     let cause = json!({"ty": 1, "sc": {"v": {"Sc": {"t": "other"}}}});
     let body = json!({"p": {"orderId": 1}, "h": [hop, cause], "pri": 60});
     let row = scene
-        .next(WorkTable::Inbox)
+        .next_row(WorkTable::Inbox)
         .body(body)
         .scope(json!({"t": "acme"}))
         .column("priority", 60);
     let id = scene.add(row).await;
     scene.db.insert(Row::deduplication(id, 1)).await;
 
-    let before = scene.row(WorkTable::Inbox).await;
+    let before = scene.fetch_only_row(WorkTable::Inbox).await;
     let letter = scene.dead_letter(WorkTable::Inbox, 1).await;
     assert_eq!(scene.worker.recover_due(10).await, [(letter, true)]);
-    assert_eq!(scene.state(letter).await, (1, 0));
+    assert_eq!(scene.fetch_status_and_disposition(letter).await, (1, 0));
 
-    let after = scene.row(WorkTable::Inbox).await;
+    let after = scene.fetch_only_row(WorkTable::Inbox).await;
     for column in [
         "event_data",
         "is_event",
@@ -158,14 +158,14 @@ async fn the_service_brings_an_inbox_message_back(db: TestDatabase) {
     );
     assert_eq!(scene.claim(WorkTable::Inbox).await, [1]);
     assert!(scene.worker.complete(WorkTable::Inbox, id).await);
-    assert_eq!(scene.state(letter).await, (3, 0));
-    assert_eq!(scene.count(WorkTable::Inbox).await, 0);
+    assert_eq!(scene.fetch_status_and_disposition(letter).await, (3, 0));
+    assert_eq!(scene.count_rows(WorkTable::Inbox).await, 0);
 }
 
 async fn a_dead_letter_holds_what_the_message_was(db: TestDatabase) {
-    let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
+    let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let moved = scene.dead_letter(WorkTable::Outbox, 1).await;
-    let made = scene.db.insert(DeadLetter::outbox_of_e()).await;
+    let made = scene.db.insert(DeadLetter::outbox_in_era_e()).await;
     let envelope = async |letter: Uuid| {
         let sql = format!("SELECT envelope FROM wh_dead_letters WHERE dead_letter_id = '{letter}'");
         scene.db.scalar::<Value>(&sql).await
@@ -196,7 +196,7 @@ async fn an_old_dead_letter_is_rebuilt_from_its_envelope(db: TestDatabase) {
     let letter = scene.db.insert(letter).await;
     assert_eq!(scene.recover(letter).await, Ok(true));
 
-    let row = scene.row(WorkTable::Outbox).await;
+    let row = scene.fetch_only_row(WorkTable::Outbox).await;
     assert_eq!(
         row["envelope_type"],
         "Whizbang.Core.Observability.MessageEnvelope`1[[Shop.Placed, Shop]], Whizbang.Core"
@@ -212,7 +212,7 @@ async fn an_item_comes_back_and_rewinds_its_projection(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let event = scene.db.insert(Row::stored_event(scene.stream, 4)).await;
     scene
-        .add(scene.next(WorkTable::Perspective).event(event))
+        .add(scene.next_row(WorkTable::Perspective).event(event))
         .await;
 
     let letter = scene.dead_letter(WorkTable::Perspective, 1).await;
@@ -237,7 +237,7 @@ async fn an_item_comes_back_and_rewinds_its_projection(db: TestDatabase) {
             .complete(WorkTable::Perspective, scene.rows[0])
             .await
     );
-    assert_eq!(scene.state(letter).await, (3, 0));
+    assert_eq!(scene.fetch_status_and_disposition(letter).await, (3, 0));
 }
 
 async fn an_item_that_cannot_run_is_held(db: TestDatabase) {
@@ -247,7 +247,7 @@ async fn an_item_that_cannot_run_is_held(db: TestDatabase) {
     for letter in [letter(), letter().stream(Uuid::nil()).event(event)] {
         let letter = scene.db.insert(letter).await;
         assert_eq!(scene.recover(letter).await, Ok(false));
-        assert_eq!(scene.state(letter).await, (2, 0));
+        assert_eq!(scene.fetch_status_and_disposition(letter).await, (2, 0));
     }
 
     let notes = "SELECT count(operator_notes) FROM wh_dead_letters";
@@ -260,7 +260,7 @@ async fn a_message_that_the_event_store_lacks_is_appended(db: TestDatabase) {
     let id = scene
         .add(
             scene
-                .next(WorkTable::Outbox)
+                .next_row(WorkTable::Outbox)
                 .body(json!({"p": {"orderId": 1}})),
         )
         .await;

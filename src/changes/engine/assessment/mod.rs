@@ -24,7 +24,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::group_example::GroupExample;
 use crate::domain::signature::ErrorGroupKey;
-use crate::domain::tables::table_name;
+use crate::domain::tables::short_table_name;
 use crate::error::Result;
 use crate::output::terminal::ProgressIndicator;
 use crate::store::operator::bulk::{self, GroupSpan, MemberClaim, MemberKinds, MemberSelection};
@@ -40,40 +40,40 @@ const MAX_SAMPLES: usize = 5;
 /// The predicted result of a change.
 #[derive(Debug, Default)]
 pub struct Assessment {
-    pub members: u64,
+    pub member_count: u64,
     /// How many members were judged individually.
-    pub judged: u64,
+    pub judged_count: u64,
     /// The predicted outcomes of all named ids, or of the first batch of a filter's matches.
     pub items: Vec<ItemOutcome>,
     /// All judged items that would not be changed.
-    pub refused: Vec<Uuid>,
+    pub refused_ids: Vec<Uuid>,
     /// The dead letters of the judged items that would be changed.
-    ready_letters: BTreeSet<Uuid>,
+    ready_dead_letters: BTreeSet<Uuid>,
     /// Descriptions by id, if the items are few or were named.
     subjects: BTreeMap<String, ItemSubject>,
     /// The members grouped by table, reason, type and error, with the numbers of streams and canary
     /// messages.
-    common: Vec<PlanGroup>,
+    member_groups: Vec<PlanGroup>,
     /// The error text of each signature in `common`.
     errors: BTreeMap<String, String>,
     requirements: RunRequirements,
     /// The count and an example for each objection code and override hint.
     objections: BTreeMap<ObjectionKey, (u64, GroupExample)>,
     /// Items that had no objection but did not succeed in the trial, counted by reason.
-    tried: BTreeMap<String, u64>,
+    trial_failures: BTreeMap<String, u64>,
     /// Overridden objections, counted by code and flag.
     overridden: BTreeMap<(&'static str, &'static str), u64>,
     /// The dead letters, counted by what would happen to them without a replay.
-    statuses: Vec<(String, i64)>,
+    status_counts: Vec<(String, i64)>,
     /// Warnings that are counted over all members, regardless of objections.
     common_warnings: Vec<(String, u64)>,
     warnings: ItemWarnings,
     /// The override flags that are granted by confirming at the prompt.
     pub granted_at_prompt: BTreeSet<&'static str>,
     /// How many items need those flags.
-    needs_yes: u64,
+    confirmable_count: u64,
     /// The objections to the first of those items.
-    needs_yes_reason: String,
+    confirmable_reason: String,
 }
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -87,29 +87,32 @@ struct ObjectionKey {
 #[derive(Clone, Debug)]
 pub struct PlanGroup {
     /// The name of the shared property.
-    pub by: &'static str,
+    pub property: &'static str,
     pub value: String,
     pub span: GroupSpan,
-    pub at_least: bool,
+    pub is_lower_bound: bool,
 }
 
 impl PlanGroup {
     fn new(by: &'static str, value: impl Into<String>, count: u64) -> Self {
         let count = i64::try_from(count).unwrap_or(i64::MAX);
         Self {
-            by,
+            property: by,
             value: value.into(),
             span: GroupSpan {
                 count,
                 ..GroupSpan::default()
             },
-            at_least: false,
+            is_lower_bound: false,
         }
     }
 
     /// Marks the count as a lower bound if `at_least` is set.
-    fn with_at_least(self, at_least: bool) -> Self {
-        Self { at_least, ..self }
+    fn with_lower_bound(self, at_least: bool) -> Self {
+        Self {
+            is_lower_bound: at_least,
+            ..self
+        }
     }
 }
 
@@ -133,8 +136,8 @@ impl JudgeOptions<'_> {
 
 /// Plans a single member, so that the verb resolves its options before they are recorded.
 pub(super) async fn resolve_options(tx: &mut AuditedTx<'_>, verb: &dyn AnyVerb) -> Result<()> {
-    let (claim, _) = bulk::page(tx, i32::MIN, 1).await?;
-    verb.begin(claim.table);
+    let (claim, _) = bulk::fetch_member_page(tx, i32::MIN, 1).await?;
+    verb.begin_batch(claim.table);
 
     let with_subjects = false;
     verb.forecast(
@@ -159,12 +162,12 @@ impl Assessment {
         expected: Option<u64>,
     ) -> Result<Self> {
         let mut assessment = Self {
-            members: (ids.len() + malformed_ids.len()) as u64,
+            member_count: (ids.len() + malformed_ids.len()) as u64,
             ..Self::default()
         };
 
         let terms = BatchTerms {
-            expected,
+            expected_count: expected,
             ..options.terms()
         };
         let with_subjects = true;
@@ -174,7 +177,7 @@ impl Assessment {
         assessment.judge_batch(forecast, options, usize::MAX);
         assessment.group_subjects();
 
-        assessment.judged = assessment.members;
+        assessment.judged_count = assessment.member_count;
         for argument in malformed_ids {
             assessment.items.push(malformed(argument));
         }
@@ -191,7 +194,7 @@ impl Assessment {
         options: &JudgeOptions<'_>,
         progress: &ProgressIndicator,
     ) -> Result<Self> {
-        let size = bulk::size(tx).await?;
+        let size = bulk::count_members(tx).await?;
         let summary = bulk::summarize(tx, members).await?;
         let count = size.members.unsigned_abs();
 
@@ -212,8 +215,8 @@ impl Assessment {
             .map(|(signature, error)| (signature.to_string(), error))
             .collect();
         let mut assessment = Self {
-            members: count,
-            common,
+            member_count: count,
+            member_groups: common,
             errors,
             ..Self::default()
         };
@@ -222,8 +225,9 @@ impl Assessment {
             .await?;
 
         if verb.action() == ChangeAction::Replay {
-            assessment.statuses = bulk::statuses(&summary.kinds, tx.capabilities().recovery());
-            assessment.common_warnings = bulk::warnings(tx)
+            assessment.status_counts =
+                bulk::status_warnings(&summary.kinds, tx.capabilities().recovery_rules());
+            assessment.common_warnings = bulk::fetch_warnings(tx)
                 .await?
                 .into_iter()
                 .map(|(text, count)| (text, count.unsigned_abs()))
@@ -241,30 +245,31 @@ impl Assessment {
         options: &JudgeOptions<'_>,
         progress: &ProgressIndicator,
     ) -> Result<()> {
-        let with_subjects = self.members <= MAX_LISTED_ITEMS as u64;
-        progress.begin(self.members);
+        let with_subjects = self.member_count <= MAX_LISTED_ITEMS as u64;
+        progress.begin(self.member_count);
 
         let started_at = Instant::now();
         let mut from_ordinal = i32::MIN;
         while started_at.elapsed() <= JUDGING_TIMEOUT {
-            let (claim, next_ordinal) = bulk::page(tx, from_ordinal, BATCH_SIZE).await?;
+            let (claim, next_ordinal) =
+                bulk::fetch_member_page(tx, from_ordinal, BATCH_SIZE).await?;
             if claim.ids.is_empty() {
                 break;
             }
             from_ordinal = next_ordinal;
 
-            verb.begin(claim.table);
+            verb.begin_batch(claim.table);
             let forecast = verb
                 .forecast(
                     tx,
                     &claim.ids,
                     options.terms(),
-                    &self.ready_letters,
+                    &self.ready_dead_letters,
                     with_subjects,
                 )
                 .await?;
             self.judge_batch(forecast, options, BATCH_SIZE as usize);
-            progress.set(self.judged);
+            progress.set_position(self.judged_count);
         }
         Ok(())
     }
@@ -280,8 +285,8 @@ impl Assessment {
     ) -> Result<Self> {
         let count = matches.iter().map(|claim| claim.ids.len() as u64).sum();
         let mut assessment = Self {
-            members: count,
-            common: group_by_kind(&MemberKinds::new(), count),
+            member_count: count,
+            member_groups: group_by_kind(&MemberKinds::new(), count),
             ..Self::default()
         };
         progress.begin(count);
@@ -299,24 +304,24 @@ impl Assessment {
                 break;
             }
 
-            verb.begin(table);
+            verb.begin_batch(table);
             let forecast = verb
                 .forecast(
                     tx,
                     ids,
                     options.terms(),
-                    &assessment.ready_letters,
+                    &assessment.ready_dead_letters,
                     with_subjects,
                 )
                 .await?;
             assessment.judge_batch(forecast, options, BATCH_SIZE as usize);
-            progress.set(assessment.judged);
+            progress.set_position(assessment.judged_count);
         }
 
-        if assessment.judged == count {
+        if assessment.judged_count == count {
             assessment.group_subjects();
         } else if let Some(kinds) = bulk::count_by_kind(tx, members).await? {
-            assessment.common = group_by_kind(&kinds, count);
+            assessment.member_groups = group_by_kind(&kinds, count);
         }
 
         Ok(assessment)
@@ -324,7 +329,10 @@ impl Assessment {
 
     /// Counts the matches without judging them, for sessions that cannot write a plan. Returns
     /// `None` if the selection cannot be counted in a read-only transaction.
-    pub async fn counted(tx: &mut ReadTx<'_>, members: &MemberSelection) -> Result<Option<Self>> {
+    pub async fn from_counts(
+        tx: &mut ReadTx<'_>,
+        members: &MemberSelection,
+    ) -> Result<Option<Self>> {
         let common = match (bulk::count_by_kind(tx, members).await?, members) {
             (Some(kinds), _) => group_by_kind(&kinds, 0),
             (None, MemberSelection::Ids(ids)) => {
@@ -336,8 +344,8 @@ impl Assessment {
         let members = common[0].span.count.unsigned_abs();
 
         Ok(Some(Self {
-            members,
-            common,
+            member_count: members,
+            member_groups: common,
             ..Self::default()
         }))
     }
@@ -358,7 +366,7 @@ impl Assessment {
             let mut counts: Vec<(String, u64)> = counts.into_iter().collect();
             counts.sort_by_key(|(_, count)| Reverse(*count));
             for (value, count) in counts {
-                self.common.push(PlanGroup::new(by, value, count));
+                self.member_groups.push(PlanGroup::new(by, value, count));
             }
         }
     }
@@ -376,9 +384,9 @@ impl Assessment {
 
         for item in &forecast.items {
             let outcome = self.judge_item(item, options);
-            self.judged += 1;
+            self.judged_count += 1;
             if outcome.result != ItemResult::Done {
-                self.refused.push(item.requested_id);
+                self.refused_ids.push(item.requested_id);
             }
             if self.items.len() < max_outcomes {
                 self.items.push(outcome);
@@ -414,16 +422,16 @@ impl Assessment {
                 .remaining_objections(overrides)
                 .map(|objection| objection.message.clone())
                 .collect();
-            if self.needs_yes == 0 {
-                self.needs_yes_reason = objections.join("; ");
+            if self.confirmable_count == 0 {
+                self.confirmable_reason = objections.join("; ");
             }
-            self.needs_yes += 1;
+            self.confirmable_count += 1;
             self.granted_at_prompt.extend(granted_flags);
             outcome.warnings.extend(objections);
         }
 
         if outcome.result == ItemResult::Done {
-            self.ready_letters.extend(item.dead_letter_id());
+            self.ready_dead_letters.extend(item.dead_letter_id());
 
             // An operator who overrides with a flag gets the same explanation as one who is
             // prompted.
@@ -439,7 +447,7 @@ impl Assessment {
         if trial_outcome.is_some_and(|trial_outcome| trial_outcome.result != ItemResult::Done) {
             let code = outcome.code.as_deref().unwrap_or_default();
             let reason = format!("{code}: {}", outcome.message);
-            *self.tried.entry(reason).or_default() += 1;
+            *self.trial_failures.entry(reason).or_default() += 1;
         } else {
             self.requirements.add(item, overrides);
             self.count_objections(item, overrides, options.prompts_for_one_item);
@@ -480,36 +488,36 @@ impl Assessment {
     }
 
     /// How many of the judged items would be changed.
-    pub fn ready(&self) -> u64 {
-        self.requirements.ready
+    pub fn ready_count(&self) -> u64 {
+        self.requirements.ready_count
     }
 
     /// An upper bound for the number of changed items, which assumes that unjudged items are ready.
     fn ready_at_most(&self) -> u64 {
-        self.ready() + self.members - self.judged
+        self.ready_count() + self.member_count - self.judged_count
     }
 
     /// An upper bound for the number of changed items if the operator confirms at the prompt.
     pub fn ready_if_confirmed(&self) -> u64 {
-        self.ready_at_most() + self.needs_yes
+        self.ready_at_most() + self.confirmable_count
     }
 
     /// Formats the totals for the prompt: how many items are ready, how many need confirmation and
     /// why, and how many stay unchanged.
-    pub fn prompt_totals(&self, past_tense: &str) -> String {
+    pub fn format_prompt_totals(&self, past_tense: &str) -> String {
         let mut text = format!(
             "{} matched, {} can be {past_tense}",
-            self.members,
+            self.member_count,
             self.ready_at_most()
         );
-        if self.needs_yes > 0 {
+        if self.confirmable_count > 0 {
             text += &format!(
                 "; {} more if you confirm: {}",
-                self.needs_yes, self.needs_yes_reason
+                self.confirmable_count, self.confirmable_reason
             );
         }
 
-        let skipped = self.judged - self.ready() - self.needs_yes;
+        let skipped = self.judged_count - self.ready_count() - self.confirmable_count;
         if skipped > 0 {
             text += &format!("; {skipped} will be skipped");
         }
@@ -517,7 +525,7 @@ impl Assessment {
     }
 
     /// Formats the message of an item, prefixed with its type and error.
-    pub fn describe(&self, item: &ItemOutcome) -> String {
+    pub fn describe_item(&self, item: &ItemOutcome) -> String {
         match self
             .subjects
             .get(&item.requested_id)
@@ -530,15 +538,15 @@ impl Assessment {
 
     pub fn requirements(&self) -> RunRequirements {
         RunRequirements {
-            ready: self.ready_at_most(),
+            ready_count: self.ready_at_most(),
             ..self.requirements.clone()
         }
     }
 
     /// The rows of the `plan` report.
     pub fn groups(&self) -> Vec<PlanGroup> {
-        let at_least = self.judged < self.members;
-        let mut groups = self.common.clone();
+        let at_least = self.judged_count < self.member_count;
+        let mut groups = self.member_groups.clone();
 
         for (
             ObjectionKey {
@@ -549,13 +557,15 @@ impl Assessment {
         ) in &self.objections
         {
             let group = PlanGroup::new("objection", format!("{code}{override_hint}"), *count);
-            groups.push(group.with_at_least(at_least));
+            groups.push(group.with_lower_bound(at_least));
         }
-        for (reason, count) in &self.tried {
+        for (reason, count) in &self.trial_failures {
             groups.push(PlanGroup::new("objection", reason, *count));
         }
         groups.extend(self.warning_groups());
-        groups.push(PlanGroup::new("would be done", "", self.ready()).with_at_least(at_least));
+        groups.push(
+            PlanGroup::new("would be done", "", self.ready_count()).with_lower_bound(at_least),
+        );
 
         let samples = self
             .items
@@ -570,20 +580,20 @@ impl Assessment {
     }
 
     fn warning_groups(&self) -> Vec<PlanGroup> {
-        let at_least = self.judged < self.members;
+        let at_least = self.judged_count < self.member_count;
         let mut groups = Vec::new();
         for ((code, flag), count) in &self.overridden {
             let text = format!("{code}, overridden by {flag}");
-            groups.push(PlanGroup::new("warning", text, *count).with_at_least(at_least));
+            groups.push(PlanGroup::new("warning", text, *count).with_lower_bound(at_least));
         }
-        for (text, count) in &self.statuses {
+        for (text, count) in &self.status_counts {
             groups.push(PlanGroup::new("warning", text, count.unsigned_abs()));
         }
         for (text, count) in &self.common_warnings {
             groups.push(PlanGroup::new("warning", text, *count));
         }
-        for (count, text) in self.warnings.counted() {
-            groups.push(PlanGroup::new("warning", text, count).with_at_least(at_least));
+        for (count, text) in self.warnings.top_kinds() {
+            groups.push(PlanGroup::new("warning", text, count).with_lower_bound(at_least));
         }
         groups
     }
@@ -639,7 +649,7 @@ fn group_by_kind(kinds: &MemberKinds, member_count: u64) -> Vec<PlanGroup> {
         let message_type = kind.message_type.clone().unwrap_or_default();
         let values = [
             String::new(),
-            table_name(&kind.source_table),
+            short_table_name(&kind.source_table),
             reason.unwrap_or_default(),
             message_type,
         ];

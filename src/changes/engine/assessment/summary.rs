@@ -15,7 +15,7 @@ const MAX_LINES: usize = 3;
 
 impl Assessment {
     /// Describes the items by their types and their most frequent errors.
-    pub fn common(&self) -> Vec<String> {
+    pub fn summary_lines(&self) -> Vec<String> {
         let mut lines = vec![self.format_types(), self.format_origin()];
         lines.retain(|line| !line.is_empty());
         lines.extend(self.format_errors());
@@ -27,7 +27,9 @@ impl Assessment {
     }
 
     fn groups_by(&self, key: &'static str) -> impl Iterator<Item = &PlanGroup> {
-        self.common.iter().filter(move |group| group.by == key)
+        self.member_groups
+            .iter()
+            .filter(move |group| group.property == key)
     }
 
     fn format_types(&self) -> String {
@@ -83,7 +85,7 @@ impl Assessment {
             let flag = override_hint.replace(" overrides", "");
             reasons.push((*count, format!("{example}{flag}")));
         }
-        for (reason, count) in &self.tried {
+        for (reason, count) in &self.trial_failures {
             reasons.push((*count, reason.clone()));
         }
         reasons.sort_by_key(|(count, _)| Reverse(*count));
@@ -102,7 +104,7 @@ impl Assessment {
 
     /// Lists the warnings with their item counts, the most frequent first.
     pub fn warning_lines(&self, show_all: bool) -> Vec<String> {
-        let at_least = if self.judged < self.members {
+        let at_least = if self.judged_count < self.member_count {
             "at least "
         } else {
             ""
@@ -110,7 +112,7 @@ impl Assessment {
 
         // An exact count replaces the one from the items that were judged.
         let mut by_text = BTreeMap::new();
-        for (count, text) in self.warnings.counted() {
+        for (count, text) in self.warnings.top_kinds() {
             by_text.insert(text, (at_least, count));
         }
         for (text, count) in &self.common_warnings {

@@ -17,7 +17,9 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::terminal::Console;
 use crate::session::context::Context;
-use crate::store::operator::bulk::{ChunkResult, MemberClaim, OrdinalWindow, results, totals};
+use crate::store::operator::bulk::{
+    ChunkResult, MemberClaim, OrdinalWindow, fetch_results, fetch_totals,
+};
 use crate::store::{AuditedTx, OperationSpec, Store, UnfinishedWork};
 
 /// How many times a chunk that ran into another session's locks is retried.
@@ -52,7 +54,7 @@ pub async fn apply(
 
     let result_groups = context
         .store
-        .read_bare(async |tx| results(tx, operation).await)
+        .read_without_service(async |tx| fetch_results(tx, operation).await)
         .await?;
     let run = RunResults {
         action: spec.action,
@@ -75,11 +77,11 @@ async fn resolve_chunk_size(
 ) -> Result<u32> {
     match requested {
         Some(size) => Ok(size),
-        None if pace.pauses() => Ok(DEFAULT_CHUNK_SIZE),
+        None if pace.has_back_pressure() => Ok(DEFAULT_CHUNK_SIZE),
         None => {
             context
                 .store
-                .read(async |tx| Ok(verb.chunk(tx.capabilities())))
+                .read(async |tx| Ok(verb.default_chunk_size(tx.capabilities())))
                 .await
         }
     }
@@ -91,16 +93,16 @@ async fn apply_on_all_connections(
     chunks: &OperationChunks<'_>,
     pace: BulkPace,
 ) -> Result<ChunkSummary> {
-    let tally = fetch_totals(context, chunks.spec.operation_id).await?;
+    let tally = fetch_tally(context, chunks.spec.operation_id).await?;
     let second = SecondConnection::default();
-    if !chunks.verb.is_shared() || pace != BulkPace::default() {
+    if !chunks.verb.supports_concurrency() || pace != BulkPace::default() {
         return apply_chunks(context, chunks, pace, tally, &second).await;
     }
 
-    let second_store = context.store.another();
+    let second_store = context.store.new_connection();
     let first = async {
         let summary = apply_chunks(context, chunks, pace, tally, &second).await;
-        second.end();
+        second.stop();
         summary
     };
     let (summary, second_warnings) = tokio::join!(first, second.run(second_store, chunks, tally));
@@ -112,7 +114,7 @@ async fn apply_on_all_connections(
 
 /// Prints why the pacer stopped the operation, and how to continue.
 fn report_stop(console: &mut Console, operation: Uuid, stop: &EarlyStop) {
-    console.warn(&format!("stopped: {}", stop.why));
+    console.warn(&format!("stopped: {}", stop.reason));
 
     let canary_note = if stop.at_canary {
         "   (starts with a new canary)"
@@ -157,7 +159,7 @@ impl OperationChunks<'_> {
         };
 
         let chunk = store
-            .chunk(self.spec, &super::attribution(self.spec), window, work)
+            .process_chunk(self.spec, &super::attribution(self.spec), window, work)
             .await?;
         // Only a committed chunk has a tally.
         if chunk.as_ref().is_some_and(|chunk| chunk.tally.is_some()) {
@@ -186,13 +188,17 @@ async fn apply_chunks(
     let spec = chunks.spec;
     let total = tally.pending;
     let mut pacer = Pacer::new(pace, spec, context.is_takeover());
-    let progress = context.console.progress(spec.action.name(), Some(total));
+    let progress = context
+        .console
+        .start_progress(spec.action.name(), Some(total));
     let mut scan = ChunkScan::new(spec.operation_id, tally);
     let mut warnings = ItemWarnings::default();
     let mut early_stop = None;
 
     while scan.tally.pending > 0 {
-        let ChunkLimits { size, below } = match pacer.next(context, chunks.size, scan.tally).await?
+        let ChunkLimits { size, below } = match pacer
+            .wait_for_next_chunk(context, chunks.size, scan.tally)
+            .await?
         {
             Ok(limits) => limits,
             Err(stop) => {
@@ -228,8 +234,8 @@ async fn apply_chunks(
             },
         }
 
-        progress.set(total.saturating_sub(scan.tally.pending));
-        if let Some(refailed) = pacer.refailed {
+        progress.set_position(total.saturating_sub(scan.tally.pending));
+        if let Some(refailed) = pacer.refailed_count {
             progress.set_detail(&format!("{refailed} failed again"));
         }
     }
@@ -267,7 +273,7 @@ impl ChunkScan {
     }
 
     fn advance(&mut self, chunk: &ChunkResult, pacer: &mut Pacer) {
-        self.from = chunk.next;
+        self.from = chunk.next_ordinal;
         if let Some(tally) = chunk.tally {
             pacer.advance(self.tally.pending.saturating_sub(tally.pending));
             self.tally = tally;
@@ -293,7 +299,7 @@ impl ChunkScan {
         self.from = i32::MIN;
 
         // A session that shares the operation may have finished it.
-        let tally = fetch_totals(context, self.operation).await?;
+        let tally = fetch_tally(context, self.operation).await?;
         if tally == self.tally {
             self.retries += 1;
         } else {
@@ -315,10 +321,10 @@ impl ChunkScan {
     }
 }
 
-async fn fetch_totals(context: &mut Context<'_>, operation: Uuid) -> Result<ItemTally> {
+async fn fetch_tally(context: &mut Context<'_>, operation: Uuid) -> Result<ItemTally> {
     let totals = context
         .store
-        .read_bare(async |tx| totals(tx, operation).await)
+        .read_without_service(async |tx| fetch_totals(tx, operation).await)
         .await?;
     totals.ok_or_else(|| Error::bug("the operation no longer exists"))
 }

@@ -31,7 +31,7 @@ pub struct BulkArgs {
 
 impl BulkArgs {
     /// Whether these flags can split the change into several transactions.
-    pub fn splits(&self) -> bool {
+    pub fn can_split(&self) -> bool {
         self.chunk.is_some() || self.pace != PaceArgs::default()
     }
 }

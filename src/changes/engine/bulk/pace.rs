@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::time_input::parse_duration;
-use crate::changes::warn_of_unused;
+use crate::changes::warn_about_unused_flags;
 use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::outcome::FateEvidence;
 use crate::domain::recovery_policy::longest_wait;
@@ -95,7 +95,7 @@ pub fn runs_messages(action: ChangeAction) -> bool {
 impl PaceArgs {
     /// Merges the flags over the recorded pace. A canary is a usage error for an action that runs
     /// no messages.
-    pub fn pace(&self, action: ChangeAction, recorded: &Value) -> Result<BulkPace> {
+    pub fn resolve(&self, action: ChangeAction, recorded: &Value) -> Result<BulkPace> {
         let recorded = BulkPace::from_recorded(recorded);
         let canary = if self.no_canary {
             None
@@ -124,7 +124,7 @@ impl PaceArgs {
 
     /// Whether a limit is below `count`, so that these items must not be changed in one
     /// transaction.
-    pub fn holds_back(&self, count: usize) -> bool {
+    pub fn has_limit_below(&self, count: usize) -> bool {
         [self.canary, self.rate, self.max_waiting]
             .into_iter()
             .flatten()
@@ -132,7 +132,7 @@ impl PaceArgs {
     }
 
     /// The given flags that act only between two transactions.
-    pub fn between_chunks(&self) -> impl Iterator<Item = &'static str> {
+    pub fn chunk_only_flags(&self) -> impl Iterator<Item = &'static str> {
         let flags = [
             ("--max-waiting", self.max_waiting.is_some()),
             ("--max-drift", self.max_drift.is_some()),
@@ -183,13 +183,13 @@ pub struct BulkPace {
 impl BulkPace {
     /// Whether back-pressure is on. Chunks must then stay small, so that little is added between
     /// two checks.
-    pub fn pauses(&self) -> bool {
+    pub fn has_back_pressure(&self) -> bool {
         self.max_waiting.is_some()
     }
 
-    pub fn warn_of_unused(&self, console: &mut Console) {
+    pub fn warn_about_unused_flags(&self, console: &mut Console) {
         if self.canary.is_none() && self.canary_wait.is_some() {
-            warn_of_unused(console, ["--canary-wait"], "without --canary");
+            warn_about_unused_flags(console, ["--canary-wait"], "without --canary");
         }
     }
 
@@ -235,7 +235,7 @@ impl BulkPace {
 
 /// Why an operation stopped early.
 pub struct EarlyStop {
-    pub why: String,
+    pub reason: String,
     /// Whether resuming starts with another canary.
     pub at_canary: bool,
 }
@@ -243,7 +243,7 @@ pub struct EarlyStop {
 impl EarlyStop {
     fn new(why: String) -> Self {
         Self {
-            why,
+            reason: why,
             at_canary: false,
         }
     }
@@ -307,7 +307,7 @@ pub struct Pacer {
     is_takeover: bool,
     is_paused: bool,
     /// The latest count of messages that failed again.
-    pub refailed: Option<usize>,
+    pub refailed_count: Option<usize>,
 }
 
 impl Pacer {
@@ -327,12 +327,12 @@ impl Pacer {
             not_done_before: is_takeover.then_some(0),
             is_takeover,
             is_paused: false,
-            refailed: None,
+            refailed_count: None,
         }
     }
 
     /// Waits until the next chunk may begin and returns its limits, or the reason to stop instead.
-    pub async fn next(
+    pub async fn wait_for_next_chunk(
         &mut self,
         context: &mut Context<'_>,
         chunk_size: u32,
@@ -389,7 +389,7 @@ impl Pacer {
 
         let operation = context
             .store
-            .read_bare(async |tx| bulk::operation(tx, self.operation).await)
+            .read_without_service(async |tx| bulk::fetch_operation(tx, self.operation).await)
             .await?;
         let expected = operation
             .as_ref()
@@ -418,7 +418,9 @@ impl Pacer {
         while !self.canary_passed {
             let canary = context
                 .store
-                .read_bare(async |tx| bulk::canary(tx, self.operation, self.canary_below).await)
+                .read_without_service(async |tx| {
+                    bulk::fetch_canary_progress(tx, self.operation, self.canary_below).await
+                })
                 .await?;
 
             if self.pace.starts_new_canary {
@@ -459,7 +461,7 @@ impl Pacer {
         let below = Some(self.canary_below);
         let messages = context
             .store
-            .read(async |tx| outcomes::item_fates(tx, self.operation, below).await)
+            .read(async |tx| outcomes::fetch_item_fates(tx, self.operation, below).await)
             .await?;
         let total = messages.len();
         let refailed = messages
@@ -470,7 +472,7 @@ impl Pacer {
             .iter()
             .filter(|message| message.fate.is_pending())
             .count();
-        self.refailed = Some(refailed);
+        self.refailed_count = Some(refailed);
 
         // Unlike the periodic check, a canary is judged however small it is.
         let min_sample = 1;
@@ -534,7 +536,7 @@ impl Pacer {
         let started_at = Instant::now();
         let messages = context
             .store
-            .read(async |tx| outcomes::item_fates(tx, self.operation, None).await)
+            .read(async |tx| outcomes::fetch_item_fates(tx, self.operation, None).await)
             .await?;
         // The slower the check, the less often it runs.
         self.checked_at = Instant::now() + started_at.elapsed() * 4;
@@ -547,7 +549,7 @@ impl Pacer {
             .iter()
             .filter(|message| !message.fate.is_pending())
             .count();
-        self.refailed = Some(refailed);
+        self.refailed_count = Some(refailed);
 
         let initial = if self.is_takeover {
             RefailureCounts::default()
@@ -587,7 +589,7 @@ impl Pacer {
         loop {
             let waiting = context
                 .store
-                .read(async |tx| bulk::waiting(tx, max_waiting + 1).await)
+                .read(async |tx| bulk::count_backlog(tx, max_waiting + 1).await)
                 .await?;
             if waiting <= max_waiting {
                 self.is_paused = false;
@@ -618,7 +620,7 @@ mod tests {
             stop_on_refailure: Some(0),
             ..PaceArgs::default()
         };
-        let planned = flags.pace(ChangeAction::Replay, &Value::Null).unwrap();
+        let planned = flags.resolve(ChangeAction::Replay, &Value::Null).unwrap();
         let recorded = json!({"pace": planned.parameters()});
         let planned = BulkPace {
             starts_new_canary: false,
@@ -626,7 +628,7 @@ mod tests {
         };
         assert_eq!(
             PaceArgs::default()
-                .pace(ChangeAction::Replay, &recorded)
+                .resolve(ChangeAction::Replay, &recorded)
                 .unwrap(),
             planned
         );
@@ -636,7 +638,7 @@ mod tests {
             ..PaceArgs::default()
         };
         assert_eq!(
-            faster.pace(ChangeAction::Replay, &recorded).unwrap(),
+            faster.resolve(ChangeAction::Replay, &recorded).unwrap(),
             BulkPace {
                 rate: Some(900),
                 ..planned
@@ -649,12 +651,12 @@ mod tests {
         };
         assert_eq!(
             without_canary
-                .pace(ChangeAction::Replay, &recorded)
+                .resolve(ChangeAction::Replay, &recorded)
                 .unwrap()
                 .canary,
             None
         );
-        assert!(flags.pace(ChangeAction::Hold, &Value::Null).is_err());
+        assert!(flags.resolve(ChangeAction::Hold, &Value::Null).is_err());
     }
 
     #[test]

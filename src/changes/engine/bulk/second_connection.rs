@@ -31,7 +31,7 @@ pub(super) struct SecondConnection {
 
 impl SecondConnection {
     /// Signals that the first connection has stopped, so no new chunk may begin.
-    pub fn end(&self) {
+    pub fn stop(&self) {
         self.is_stopped.set(true);
         self.stop_signal.notify_one();
     }
@@ -70,7 +70,7 @@ impl SecondConnection {
                 .apply_next(&mut store, window, OnLocked::Defer, &mut warnings)
                 .await;
             let Ok(Some(chunk)) = result else { break };
-            window.from = chunk.next;
+            window.from = chunk.next_ordinal;
             self.chunk_signal.notify_one();
 
             // Leave most of the time to the service's workers. On two cores they would otherwise
@@ -78,7 +78,7 @@ impl SecondConnection {
             let chunk_time = started_at.elapsed();
             let period = chunk_time.max(IDLE_AFTER);
             let workers_are_busy = store
-                .read_bare(async |tx| instances::others_are_active(tx, period).await)
+                .read_without_service(async |tx| instances::others_are_active(tx, period).await)
                 .await
                 .unwrap_or(true);
             if workers_are_busy {

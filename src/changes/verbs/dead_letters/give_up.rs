@@ -34,8 +34,8 @@ impl Verb for GiveUpVerb {
         Vec::new()
     }
 
-    fn members(&self, selected: MemberSelection) -> MemberSelection {
-        selected.without([NoOp::Recovered, NoOp::GivenUpByOperator])
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
+        selected.without_no_ops([NoOp::Recovered, NoOp::GivenUpByOperator])
     }
 
     async fn plan(
@@ -79,6 +79,6 @@ impl Verb for GiveUpVerb {
     ) -> Result<Vec<ItemOutcome>> {
         let decision = OperatorDecision::GiveUp;
         let disposition = Disposition::MARK_PERMANENTLY_FAILED;
-        dead_letters::decide(tx, items, decision, disposition, &self.author, |_| None).await
+        dead_letters::apply_decision(tx, items, decision, disposition, &self.author, |_| None).await
     }
 }

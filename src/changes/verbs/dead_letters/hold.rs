@@ -15,7 +15,7 @@ use crate::domain::no_op::NoOp;
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
-use crate::store::operator::bulk::{MemberSelection, reserved};
+use crate::store::operator::bulk::{MemberSelection, find_reserved};
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::dispositions::OperatorDecision;
 use crate::store::{AuditedTx, ReadTx};
@@ -63,7 +63,7 @@ impl Verb for HoldVerb {
         json!(self.options)
     }
 
-    fn members(&self, selected: MemberSelection) -> MemberSelection {
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         let already_held = if self.options.until_deploy {
             NoOp::HeldByService
         } else {
@@ -71,8 +71,8 @@ impl Verb for HoldVerb {
         };
 
         selected
-            .without(NoOp::closed(self.guard.override_disposition))
-            .without([already_held])
+            .without_no_ops(NoOp::closed_states(self.guard.override_disposition))
+            .without_no_ops([already_held])
     }
 
     async fn plan(
@@ -80,7 +80,7 @@ impl Verb for HoldVerb {
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
-        let stays_held = tx.capabilities().recovery().sweep_keeps_held;
+        let stays_held = tx.capabilities().recovery_rules().sweep_keeps_held;
         let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         other_incarnations::warn(tx, &mut planned).await?;
 
@@ -90,7 +90,7 @@ impl Verb for HoldVerb {
             .filter(|letter| self.is_held(letter))
             .map(|letter| letter.dead_letter_id)
             .collect();
-        let reserved = reserved(tx, &already_held).await?;
+        let reserved = find_reserved(tx, &already_held).await?;
 
         let effect = if !self.options.until_deploy {
             "held until an operator decides, even after a deploy"
@@ -130,8 +130,8 @@ impl Verb for HoldVerb {
                 .await?;
 
             if !stays_held {
-                handover::warn_of_consequences(
-                    tx.capabilities().recovery(),
+                handover::warn_about_consequences(
+                    tx.capabilities().recovery_rules(),
                     &mut planned,
                     RecoveryAttempts::Kept,
                 );
@@ -154,6 +154,6 @@ impl Verb for HoldVerb {
     ) -> Result<Vec<ItemOutcome>> {
         let disposition = self.disposition();
         let decision = OperatorDecision::Hold;
-        dead_letters::decide(tx, items, decision, disposition, &self.author, |_| None).await
+        dead_letters::apply_decision(tx, items, decision, disposition, &self.author, |_| None).await
     }
 }

@@ -24,7 +24,7 @@ use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::other_id::{OtherId, not_found_message};
 use crate::domain::replay::choice::replay_table;
 use crate::domain::status::{Disposition, RecoveryStatus};
-use crate::domain::tables::{WorkTable, table_name};
+use crate::domain::tables::{WorkTable, short_table_name};
 use crate::error::Result;
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded::overrides;
@@ -64,7 +64,7 @@ impl NoteAuthor {
         action: ChangeAction,
         flags: &ChangeArgs,
     ) -> Result<Self> {
-        let reason = changes::reason(context, flags)?;
+        let reason = changes::resolve_reason(context, flags)?;
         let ticket = reason
             .ticket
             .map(|ticket| format!(" [{ticket}]"))
@@ -81,7 +81,7 @@ impl NoteAuthor {
         })
     }
 
-    pub fn entry(&self) -> OperatorNote<'_> {
+    pub fn to_note(&self) -> OperatorNote<'_> {
         OperatorNote {
             actor: &self.actor,
             text: &self.text,
@@ -92,7 +92,7 @@ impl NoteAuthor {
 /// Finds dead letters by their id, or by the id of a message with exactly one unrecovered dead
 /// letter.
 pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
-    let mut matches_by_id = dead_letters::named(tx, ids).await?;
+    let mut matches_by_id = dead_letters::resolve_ids(tx, ids).await?;
     let missing: Vec<Uuid> = ids
         .iter()
         .copied()
@@ -104,8 +104,8 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<R
     let mut planned = Vec::with_capacity(ids.len());
     for &id in ids {
         let mut item = match matches_by_id.remove(&id) {
-            Some(matches) => choose_dead_letter(id, matches, tx.capabilities().recovery()),
-            None => PlannedItem::unknown(id, describe_unknown_id(id, other_matches.get(&id))),
+            Some(matches) => choose_dead_letter(id, matches, tx.capabilities().recovery_rules()),
+            None => PlannedItem::not_found(id, describe_unknown_id(id, other_matches.get(&id))),
         };
 
         if let Some(resolved) = &item.facts
@@ -149,7 +149,7 @@ async fn object_to_requeued(
     planned: &mut [PlannedItem<ResolvedLetter>],
 ) -> Result<()> {
     let ids: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
-    let still_queued = dead_letters::requeued_before(tx, &ids).await?;
+    let still_queued = dead_letters::find_requeued_before(tx, &ids).await?;
     for item in planned {
         let Some(letter) = item.facts.as_ref().map(|resolved| &resolved.letter) else {
             continue;
@@ -171,7 +171,7 @@ async fn object_to_requeued(
 
 fn describe_unknown_id(id: Uuid, other: Option<&OtherId>) -> String {
     match other {
-        Some(other) => format!("no dead letter has this id: {}", other.sentence(id, "")),
+        Some(other) => format!("no dead letter has this id: {}", other.explain(id, "")),
         None => not_found_message(id),
     }
 }
@@ -202,10 +202,10 @@ fn choose_dead_letter(
 ) -> PlannedItem<ResolvedLetter> {
     if let Some(letter) = matches.unreadable.first() {
         // Refuse even if there are others, because the unreadable one may be the one that is meant.
-        return unreadable(id, letter);
+        return unreadable_item(id, letter);
     }
 
-    let mut candidates = matches.found;
+    let mut candidates = matches.resolved;
     if recovery.follows_message {
         drop_superseded(&mut candidates);
     }
@@ -229,7 +229,7 @@ fn choose_dead_letter(
     PlannedItem {
         requested_id: id,
         target: Some(ItemTarget {
-            source_table: table_name(&letter.source_table),
+            source_table: short_table_name(&letter.source_table),
             message_id: letter.source_id,
             dead_letter_id: Some(letter.dead_letter_id),
             stream_id: letter.stream_id,
@@ -245,7 +245,7 @@ fn ambiguous_item(id: Uuid, letters: &[&DeadLetter]) -> PlannedItem<ResolvedLett
     let candidates: Vec<String> = letters
         .iter()
         .map(|letter| {
-            let table = table_name(&letter.source_table);
+            let table = short_table_name(&letter.source_table);
             let status = letter.recovery_status;
             format!("{} ({table}, {status})", letter.dead_letter_id)
         })
@@ -256,26 +256,26 @@ fn ambiguous_item(id: Uuid, letters: &[&DeadLetter]) -> PlannedItem<ResolvedLett
 }
 
 /// Builds a refused item for an id that matches an unreadable dead letter.
-pub fn unreadable<F>(requested_id: Uuid, letter: &UnreadableLetter) -> PlannedItem<F> {
+pub fn unreadable_item<F>(requested_id: Uuid, letter: &UnreadableLetter) -> PlannedItem<F> {
     let target = ItemTarget {
-        source_table: table_name(&letter.source_table),
+        source_table: short_table_name(&letter.source_table),
         message_id: letter.source_id,
         dead_letter_id: Some(letter.dead_letter_id),
         stream_id: None,
     };
-    PlannedItem::unreadable(requested_id, target, &letter.why)
+    PlannedItem::unreadable(requested_id, target, &letter.reason)
 }
 
 /// Locks the dead letters that [`find`] would choose. Waits for a single one, but skips locked rows
 /// if there are several.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
-    let mut matches_by_id = dead_letters::named(tx, ids).await?;
-    let recovery = tx.capabilities().recovery();
+    let mut matches_by_id = dead_letters::resolve_ids(tx, ids).await?;
+    let recovery = tx.capabilities().recovery_rules();
     let looked_up: Vec<PlannedItem<ResolvedLetter>> = ids
         .iter()
         .map(|&id| match matches_by_id.remove(&id) {
             Some(matches) => choose_dead_letter(id, matches, recovery),
-            None => PlannedItem::unknown(id, not_found_message(id)),
+            None => PlannedItem::not_found(id, not_found_message(id)),
         })
         .collect();
 
@@ -319,7 +319,7 @@ pub fn object_if_given_up(letter: &DeadLetter) -> Option<Objection> {
 /// Records the before-images, applies a decision, and returns the outcomes.
 ///
 /// `next_at` gives the time, if any, at which the service should recover each dead letter.
-pub async fn decide<F: AsRef<ResolvedLetter>>(
+pub async fn apply_decision<F: AsRef<ResolvedLetter>>(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &PlannedItem<F>)],
     decision: OperatorDecision,
@@ -327,13 +327,14 @@ pub async fn decide<F: AsRef<ResolvedLetter>>(
     author: &NoteAuthor,
     next_at: impl Fn(&F) -> Option<Instant>,
 ) -> Result<Vec<ItemOutcome>> {
-    record_before(tx, items).await?;
+    save_before_images(tx, items).await?;
     let letters: Vec<(&DeadLetter, Option<Instant>)> = items
         .iter()
         .filter_map(|(_, item)| item.facts.as_ref())
         .map(|facts| (&facts.as_ref().letter, next_at(facts)))
         .collect();
-    let changed = dispositions::decide(tx, decision, &letters, disposition, author.entry()).await?;
+    let changed =
+        dispositions::decide(tx, decision, &letters, disposition, author.to_note()).await?;
     verify_result(tx, items, &changed).await?;
 
     let status = match decision {
@@ -345,15 +346,15 @@ pub async fn decide<F: AsRef<ResolvedLetter>>(
 }
 
 /// Applies the same update as the service's sweep for `generation`, and adds a line to the notes.
-pub(super) async fn sweep(
+pub(super) async fn apply_sweep(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &PlannedItem<ResolvedLetter>)],
     generation: &str,
     author: &NoteAuthor,
 ) -> Result<Vec<ItemOutcome>> {
-    record_before(tx, items).await?;
+    save_before_images(tx, items).await?;
     let ids = dead_letter_ids(items);
-    let changed = dispositions::sweep(tx, &ids, generation, author.entry()).await?;
+    let changed = dispositions::sweep(tx, &ids, generation, author.to_note()).await?;
     verify_result(tx, items, &changed).await?;
 
     Ok(build_outcomes(items, &changed, |letter| {
@@ -364,16 +365,16 @@ pub(super) async fn sweep(
 /// Makes the service release a whole cohort over `stagger_seconds`, and adds a line to the notes.
 ///
 /// `items` must be all the dead letters that the service holds for this fingerprint.
-pub(super) async fn release_cohort(
+pub(super) async fn apply_cohort_release(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &PlannedItem<ResolvedLetter>)],
     cohort: &CohortOptions,
     author: &NoteAuthor,
 ) -> Result<Vec<ItemOutcome>> {
-    record_before(tx, items).await?;
+    save_before_images(tx, items).await?;
     campaigns::release(tx, &cohort.fingerprint, cohort.stagger_seconds, items.len()).await?;
     let ids = dead_letter_ids(items);
-    let changed = dispositions::note(tx, &ids, author.entry()).await?;
+    let changed = dispositions::add_note(tx, &ids, author.to_note()).await?;
     verify_result(tx, items, &changed).await?;
 
     Ok(build_outcomes(items, &changed, |letter| {
@@ -382,14 +383,14 @@ pub(super) async fn release_cohort(
 }
 
 /// Appends a line to the notes, without changing anything else.
-pub async fn note(
+pub async fn append_note(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &PlannedItem<ResolvedLetter>)],
     author: &NoteAuthor,
 ) -> Result<Vec<ItemOutcome>> {
-    record_before(tx, items).await?;
+    save_before_images(tx, items).await?;
     let ids = dead_letter_ids(items);
-    let changed = dispositions::note(tx, &ids, author.entry()).await?;
+    let changed = dispositions::add_note(tx, &ids, author.to_note()).await?;
     verify_result(tx, items, &changed).await?;
 
     Ok(build_outcomes(items, &changed, |letter| {
@@ -398,7 +399,7 @@ pub async fn note(
 }
 
 /// Records the before-images of the dead letters.
-pub async fn record_before<F>(
+pub async fn save_before_images<F>(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &PlannedItem<F>)],
 ) -> Result<()> {

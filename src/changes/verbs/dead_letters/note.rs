@@ -72,6 +72,6 @@ impl Verb for NoteVerb {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &PlannedItem<ResolvedLetter>)],
     ) -> Result<Vec<ItemOutcome>> {
-        dead_letters::note(tx, items, &self.author).await
+        dead_letters::append_note(tx, items, &self.author).await
     }
 }

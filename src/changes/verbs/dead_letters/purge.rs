@@ -102,7 +102,7 @@ impl Verb for PurgeVerb {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &PlannedItem<ResolvedLetter>)],
     ) -> Result<Vec<ItemOutcome>> {
-        dead_letters::record_before(tx, items).await?;
+        dead_letters::save_before_images(tx, items).await?;
         let ids = dead_letter_ids(items);
         let (events, progress) =
             fetch_collective_progress(tx, items.iter().map(|(_, item)| *item)).await?;
@@ -145,7 +145,7 @@ async fn fetch_collective_progress(
         .filter(|letter| letter.perspective_name.is_some())
         .map(|letter| letter.dead_letter_id)
         .collect();
-    let events = progress::events_by_dead_letter(tx, ids).await?;
+    let events = progress::fetch_events_by_dead_letter(tx, ids).await?;
 
     let mut progress = CollectiveProgress::default();
     progress.read(tx, events.values().copied()).await?;

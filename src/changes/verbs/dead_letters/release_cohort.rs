@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::NoteAuthor;
-use crate::base::duration::exact;
+use crate::base::duration::format_exact;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::changes::{Locks, OnLocked, Verb};
@@ -50,7 +50,7 @@ impl Verb for ReleaseCohortVerb {
     }
 
     /// Uses a single chunk, because the service releases a cohort completely or not at all.
-    fn chunk(&self, _capabilities: &Capabilities) -> u32 {
+    fn default_chunk_size(&self, _capabilities: &Capabilities) -> u32 {
         i32::MAX.unsigned_abs()
     }
 
@@ -61,7 +61,7 @@ impl Verb for ReleaseCohortVerb {
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         let seconds = u64::try_from(self.options.stagger_seconds).unwrap_or_default();
-        let period = exact(Duration::from_secs(seconds));
+        let period = format_exact(Duration::from_secs(seconds));
 
         for item in &mut planned {
             let Some(resolved) = &item.facts else {
@@ -88,8 +88,8 @@ impl Verb for ReleaseCohortVerb {
             RequeueTime::AtNextScan
         };
         self.handover.check(tx, &mut planned, requeue_time).await?;
-        handover::warn_of_consequences(
-            tx.capabilities().recovery(),
+        handover::warn_about_consequences(
+            tx.capabilities().recovery_rules(),
             &mut planned,
             RecoveryAttempts::Reset,
         );
@@ -119,9 +119,10 @@ impl Verb for ReleaseCohortVerb {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &PlannedItem<ResolvedLetter>)],
     ) -> Result<Vec<ItemOutcome>> {
-        let outcomes = dead_letters::release_cohort(tx, items, &self.options, &self.author).await?;
+        let outcomes =
+            dead_letters::apply_cohort_release(tx, items, &self.options, &self.author).await?;
         // An UPDATE does not wake the instances, so notify them (facts §5).
-        wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;
+        wakeups::wake_all(tx, wakeups::DEAD_LETTER_PAYLOAD).await?;
         Ok(outcomes)
     }
 }

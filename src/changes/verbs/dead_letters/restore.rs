@@ -39,8 +39,8 @@ impl Verb for RestoreVerb {
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
     ) -> Result<Vec<PlannedItem<PurgedLetter>>> {
-        let mut purged = purges::purged(tx, self.purge, ids).await?;
-        let pruned = retention::pruned(tx, self.purge).await?;
+        let mut purged = purges::fetch_purged(tx, self.purge, ids).await?;
+        let pruned = retention::fetch_prune_summary(tx, self.purge).await?;
 
         let mut planned = Vec::with_capacity(ids.len());
         for &id in ids {
@@ -49,7 +49,7 @@ impl Verb for RestoreVerb {
                 None => {
                     let message =
                         format!("operation {} did not delete this dead letter", self.purge);
-                    PlannedItem::unknown(id, message)
+                    PlannedItem::not_found(id, message)
                 }
             });
         }
@@ -112,7 +112,7 @@ fn plan_item(purged: PurgedLetter, pruned: Option<PruneSummary>) -> PlannedItem<
 
     let mut warnings = Vec::new();
     if let Some(recorded) = &purged.side_effects {
-        warnings.extend(side_effects::not_undone(recorded));
+        warnings.extend(side_effects::undo_warning(recorded));
     }
     if purged.recovered {
         warnings.push(

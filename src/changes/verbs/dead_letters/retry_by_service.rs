@@ -10,7 +10,7 @@ use crate::changes::verbs::work_rows::retry::RetryOptions;
 use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
-use crate::domain::recovery_policy::policy;
+use crate::domain::recovery_policy::policy_for;
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
@@ -42,16 +42,16 @@ impl Verb for RetryByServiceVerb {
 
     fn parameters(&self) -> Value {
         json!(RetryOptions {
-            at: self.at.recorded()
+            at: self.at.to_recorded()
         })
     }
 
-    fn members(&self, selected: MemberSelection) -> MemberSelection {
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         let again = false;
         selected
             .one_per_message(again)
-            .without(NoOp::closed(self.guard.override_disposition))
-            .without([NoOp::Requeued])
+            .without_no_ops(NoOp::closed_states(self.guard.override_disposition))
+            .without_no_ops([NoOp::Requeued])
     }
 
     async fn plan(
@@ -61,7 +61,7 @@ impl Verb for RetryByServiceVerb {
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let at = self.at.resolve(tx.now())?;
         let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
-        let live_instance_count = instances::live(tx).await?.len();
+        let live_instance_count = instances::fetch_live_ids(tx).await?.len();
 
         for item in &mut planned {
             let Some(resolved) = &item.facts else {
@@ -71,13 +71,13 @@ impl Verb for RetryByServiceVerb {
             item.objections
                 .extend(dead_letters::object_if_given_up(letter));
             item.objections.extend(handover::object_if_never_recovered(
-                tx.capabilities().recovery(),
+                tx.capabilities().recovery_rules(),
                 letter,
             ));
 
             let reason = letter.failure_reason;
             item.effect = match at {
-                None if policy(reason).max_attempts == 0 => {
+                None if policy_for(reason).max_attempts == 0 => {
                     format!(
                         "due now, but the service will give up on it again because it never \
                          recovers messages that failed with {reason}"
@@ -93,7 +93,7 @@ impl Verb for RetryByServiceVerb {
                 }
                 None => format!(
                     "due now; {}",
-                    WokenInstances::Everyone(live_instance_count).phrase()
+                    WokenInstances::Everyone(live_instance_count).describe()
                 ),
             };
 
@@ -107,8 +107,8 @@ impl Verb for RetryByServiceVerb {
         self.handover
             .check(tx, &mut planned, RequeueTime::AtNextScan)
             .await?;
-        handover::warn_of_consequences(
-            tx.capabilities().recovery(),
+        handover::warn_about_consequences(
+            tx.capabilities().recovery_rules(),
             &mut planned,
             RecoveryAttempts::ResetForInbox,
         );
@@ -131,12 +131,13 @@ impl Verb for RetryByServiceVerb {
         let disposition = Disposition::RETRY_NOW;
         let at = self.at.at();
         let outcomes =
-            dead_letters::decide(tx, items, decision, disposition, &self.author, |_| at).await?;
+            dead_letters::apply_decision(tx, items, decision, disposition, &self.author, |_| at)
+                .await?;
 
         // An UPDATE does not wake the instances, so notify them (facts §5). With `--at`, nothing is
         // due yet.
         if at.is_none() {
-            wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;
+            wakeups::wake_all(tx, wakeups::DEAD_LETTER_PAYLOAD).await?;
         }
         Ok(outcomes)
     }

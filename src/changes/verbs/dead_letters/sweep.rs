@@ -51,7 +51,7 @@ impl Verb for SweepVerb {
         let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         let dead_letter_ids: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
         let sweepable =
-            dispositions::sweepable(tx, &dead_letter_ids, &self.options.generation).await?;
+            dispositions::find_sweepable(tx, &dead_letter_ids, &self.options.generation).await?;
 
         for item in &mut planned {
             let Some(resolved) = &item.facts else {
@@ -73,8 +73,8 @@ impl Verb for SweepVerb {
         self.handover
             .check(tx, &mut planned, RequeueTime::AtNextScan)
             .await?;
-        handover::warn_of_consequences(
-            tx.capabilities().recovery(),
+        handover::warn_about_consequences(
+            tx.capabilities().recovery_rules(),
             &mut planned,
             RecoveryAttempts::Kept,
         );
@@ -92,9 +92,9 @@ impl Verb for SweepVerb {
         items: &[(i32, &PlannedItem<ResolvedLetter>)],
     ) -> Result<Vec<ItemOutcome>> {
         let outcomes =
-            dead_letters::sweep(tx, items, &self.options.generation, &self.author).await?;
+            dead_letters::apply_sweep(tx, items, &self.options.generation, &self.author).await?;
         // An UPDATE does not wake the instances, so notify them (facts §5).
-        wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;
+        wakeups::wake_all(tx, wakeups::DEAD_LETTER_PAYLOAD).await?;
         Ok(outcomes)
     }
 }

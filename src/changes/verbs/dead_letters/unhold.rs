@@ -42,10 +42,10 @@ impl Verb for UnholdVerb {
         [self.guard.override_flags(), self.handover.override_flags()].concat()
     }
 
-    fn members(&self, selected: MemberSelection) -> MemberSelection {
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         selected
-            .without(NoOp::closed(self.guard.override_disposition))
-            .without([NoOp::Requeued, NoOp::NotHeld])
+            .without_no_ops(NoOp::closed_states(self.guard.override_disposition))
+            .without_no_ops([NoOp::Requeued, NoOp::NotHeld])
     }
 
     async fn plan(
@@ -54,13 +54,14 @@ impl Verb for UnholdVerb {
         ids: &[Uuid],
     ) -> Result<Vec<PlannedItem<HeldLetter>>> {
         let now = tx.now();
-        let recovery = tx.capabilities().recovery();
+        let recovery = tx.capabilities().recovery_rules();
         let resolved = dead_letters::find_unrecovered(tx, ids).await?;
         let dead_letter_ids: Vec<Uuid> = resolved
             .iter()
             .filter_map(|item| Some(item.facts.as_ref()?.letter.dead_letter_id))
             .collect();
-        let due_before_hold = dispositions::due_before_hold(tx, &dead_letter_ids).await?;
+        let due_before_hold =
+            dispositions::fetch_due_times_before_hold(tx, &dead_letter_ids).await?;
 
         let mut planned = Vec::with_capacity(resolved.len());
         for item in resolved {
@@ -84,8 +85,8 @@ impl Verb for UnholdVerb {
         self.handover
             .check(tx, &mut planned, RequeueTime::AtNextScan)
             .await?;
-        handover::warn_of_consequences(
-            tx.capabilities().recovery(),
+        handover::warn_about_consequences(
+            tx.capabilities().recovery_rules(),
             &mut planned,
             RecoveryAttempts::Kept,
         );
@@ -102,7 +103,7 @@ impl Verb for UnholdVerb {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &PlannedItem<HeldLetter>)],
     ) -> Result<Vec<ItemOutcome>> {
-        dead_letters::decide(
+        dead_letters::apply_decision(
             tx,
             items,
             OperatorDecision::Recover,
@@ -116,7 +117,7 @@ impl Verb for UnholdVerb {
 
 impl HeldLetter {
     fn object_if_not_held(&self, recovery: RecoveryRules) -> Option<Objection> {
-        let message = match self.resolved.letter.next(recovery) {
+        let message = match self.resolved.letter.next_recovery(recovery) {
             NextRecovery::Service(_) => "it is not held; the service will recover it automatically",
             NextRecovery::Interrupted => {
                 "it is not held; the service started to recover it but did not finish"

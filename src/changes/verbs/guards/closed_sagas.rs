@@ -58,10 +58,11 @@ impl ClosedSagaGuard {
 
         let lookup = SagaLookup {
             configured: &definitions.value,
-            library: self.library,
-            may_be_unknown: self.include_closed,
+            include_library: self.library,
+            allow_unknown: self.include_closed,
         };
-        let sagas = closed_sagas::by_dead_letter(tx, lookup, &streams_by_dead_letter).await?;
+        let sagas =
+            closed_sagas::find_for_dead_letters(tx, lookup, &streams_by_dead_letter).await?;
 
         for item in planned {
             let Some(resolved) = &item.facts else {

@@ -16,15 +16,15 @@ use super::rerun;
 use crate::changes::verbs::work_rows::BREAK_AT_MOST_ONCE;
 use crate::domain::change::{Objection, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
-use crate::domain::recovery_policy::{PolicyStep, next_step, policy};
+use crate::domain::recovery_policy::{PolicyStep, next_step, policy_for};
 use crate::domain::replay::choice::{
-    DeadLetterCandidate, DeadLetterConflict, conflict, is_unrecovered, only_by_service,
+    DeadLetterCandidate, DeadLetterConflict, conflict, is_unrecovered, needs_service_to_requeue,
     replay_table,
 };
 use crate::domain::replay::earlier::RequeueTime;
-use crate::domain::replay::objections::{already_ran, ownership_objection};
+use crate::domain::replay::objections::{already_ran_objection, ownership_objection};
 use crate::domain::replay::ownership::DeadLetterOwner;
-use crate::domain::rerun::{RerunRoute, refused_row_remains};
+use crate::domain::rerun::{RerunRoute, refused_row_objection};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::flags::recorded::overrides;
@@ -68,7 +68,7 @@ impl HandoverChecks {
         }
     }
 
-    pub fn recorded(parameters: &Value, settings: &Settings) -> Self {
+    pub fn from_recorded(parameters: &Value, settings: &Settings) -> Self {
         Self::new(HandoverGuard::from_recorded(parameters), settings)
     }
 
@@ -76,7 +76,7 @@ impl HandoverChecks {
         self.guard.override_flags()
     }
 
-    /// Checks whether the messages may run again, adds the objections of [`object`], and objects to
+    /// Checks whether the messages may run again, adds the objections of [`add_objections`], and objects to
     /// messages of closed sagas.
     pub async fn check<F: AsRef<ResolvedLetter>>(
         &self,
@@ -92,14 +92,14 @@ impl HandoverChecks {
             unrecovered_dead_letter_id,
         )
         .await?;
-        object(tx, planned, &evidence).await?;
+        add_objections(tx, planned, &evidence).await?;
         self.sagas.check(tx, planned).await
     }
 }
 
 /// Objects to messages that may belong to another service, could run twice, or must run at most
 /// once.
-pub async fn object<F: AsRef<ResolvedLetter>>(
+pub async fn add_objections<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
     evidence: &EvidenceById,
@@ -109,8 +109,8 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
     let ids: Vec<Uuid> = dead_letters_in(planned)
         .map(|letter| letter.dead_letter_id)
         .collect();
-    let in_work_table = dead_letters::back_in_work(tx, &ids).await?;
-    let still_queued = dead_letters::requeued_before(tx, &ids).await?;
+    let in_work_table = dead_letters::find_back_in_work(tx, &ids).await?;
+    let still_queued = dead_letters::find_requeued_before(tx, &ids).await?;
 
     for item in planned {
         let Some(resolved) = item.facts.as_ref().map(AsRef::as_ref) else {
@@ -125,7 +125,7 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
 
         match in_work_table.get(&letter.dead_letter_id) {
             Some(RowInWork::Live) => item.objections.push(already_requeued_objection(letter)),
-            Some(RowInWork::Refused) => item.objections.push(refused_row_remains()),
+            Some(RowInWork::Refused) => item.objections.push(refused_row_objection()),
             None => {}
         }
 
@@ -133,7 +133,8 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
             .get(&letter.dead_letter_id)
             .is_some_and(|evidence| evidence.completed == Some(false));
         if still_queued.get(&letter.dead_letter_id) == Some(&false) && !never_ran {
-            item.objections.push(already_ran(replay_table(letter)));
+            item.objections
+                .push(already_ran_objection(replay_table(letter)));
         }
 
         let rival = owners
@@ -144,7 +145,8 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
         let unreadable_rival = unreadable
             .iter()
             .find(|other| other.source_id == letter.source_id);
-        item.objections.extend(unreadable_rival.map(unknown_rival));
+        item.objections
+            .extend(unreadable_rival.map(unreadable_rival_objection));
 
         item.objections.extend(object_if_at_most_once(resolved));
     }
@@ -216,10 +218,10 @@ fn object_to_newer_in_batch(
 }
 
 /// The objection for a message that has another, unreadable dead letter.
-pub fn unknown_rival(letter: &UnreadableLetter) -> Objection {
+pub fn unreadable_rival_objection(letter: &UnreadableLetter) -> Objection {
     let message = format!(
         "the message may also run from another dead letter: {}",
-        letter.sentence()
+        letter.describe()
     );
     Objection::new("unreadable", message)
 }
@@ -234,7 +236,7 @@ pub enum RecoveryAttempts {
 }
 
 /// Warns about the service's next recovery step, and the data that recovery loses.
-pub fn warn_of_consequences<F: AsRef<ResolvedLetter>>(
+pub fn warn_about_consequences<F: AsRef<ResolvedLetter>>(
     rules: RecoveryRules,
     planned: &mut [PlannedItem<F>],
     attempts: RecoveryAttempts,
@@ -368,7 +370,7 @@ fn describe_consequences(
     let letter = &resolved.letter;
     let id = letter.dead_letter_id;
     let reason = letter.failure_reason;
-    let is_service_only = only_by_service(rules, letter);
+    let is_service_only = needs_service_to_requeue(rules, letter);
     let attempts = match attempts {
         RecoveryAttempts::Reset => 0,
         RecoveryAttempts::ResetForInbox if is_service_only => 0,
@@ -376,7 +378,7 @@ fn describe_consequences(
     };
     let step = next_step(reason, attempts);
 
-    let mut sentences = vec![step.sentence(reason)];
+    let mut sentences = vec![step.describe(reason)];
     match step {
         PolicyStep::End { policy } if is_service_only && policy.max_attempts == 0 => {}
         PolicyStep::End { .. } if is_service_only => {
@@ -392,7 +394,7 @@ fn describe_consequences(
         PolicyStep::Recover { .. } => sentences.insert(0, describe_recovery_risk(rules, letter)),
     }
 
-    if rules.follows_message && resolved.parked {
+    if rules.follows_message && resolved.was_parked {
         sentences.push(format!(
             "it will still be parked when it is requeued, and will block the messages behind it \
              until you run {}",
@@ -427,7 +429,7 @@ fn describe_recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> String {
         None => "loses an unknown part of the message",
     };
 
-    if only_by_service(rules, letter) {
+    if needs_service_to_requeue(rules, letter) {
         format!("recovery by the service {risk}")
     } else {
         format!(
@@ -440,7 +442,7 @@ fn describe_recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> String {
 /// Objects if only the service can requeue the message, and its policy never does.
 pub fn object_if_never_recovered(rules: RecoveryRules, letter: &DeadLetter) -> Option<Objection> {
     let reason = letter.failure_reason;
-    if only_by_service(rules, letter) && policy(reason).max_attempts == 0 {
+    if needs_service_to_requeue(rules, letter) && policy_for(reason).max_attempts == 0 {
         let message = format!(
             "the service never recovers messages that failed with {reason}, so it would hold this \
              one again"

@@ -21,8 +21,8 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter
     };
     let message_ids: BTreeSet<Uuid> = letters().map(|letter| letter.source_id).collect();
     let decided_ids: BTreeSet<Uuid> = letters().map(|letter| letter.dead_letter_id).collect();
-    let recovery = tx.capabilities().recovery();
-    let by_message = dead_letters::named(tx, &Vec::from_iter(message_ids)).await?;
+    let recovery = tx.capabilities().recovery_rules();
+    let by_message = dead_letters::resolve_ids(tx, &Vec::from_iter(message_ids)).await?;
 
     for item in planned {
         let Some(letter) = item.facts.as_ref().map(|resolved| &resolved.letter) else {
@@ -32,15 +32,19 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter
             continue;
         };
 
-        for other in incarnations.found.iter().map(|resolved| &resolved.letter) {
+        for other in incarnations
+            .resolved
+            .iter()
+            .map(|resolved| &resolved.letter)
+        {
             let may_be_requeued = other.source_id == letter.source_id
                 && !decided_ids.contains(&other.dead_letter_id)
                 && replay_table(other) == replay_table(letter)
-                && other.next(recovery).may_be_recovered();
+                && other.next_recovery(recovery).may_be_recovered();
             if may_be_requeued {
                 item.warnings.push(format!(
                     "the service {} requeue the message from its other dead letter {}",
-                    other.next(recovery).certainty(),
+                    other.next_recovery(recovery).will_or_may(),
                     other.dead_letter_id
                 ));
             }
@@ -48,7 +52,7 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter
         for other in &incarnations.unreadable {
             item.warnings.push(format!(
                 "the service may requeue the message from its other dead letter {}",
-                other.sentence()
+                other.describe()
             ));
         }
     }

@@ -7,7 +7,9 @@ use crate::changes::verbs::replay::StreamOrder;
 use crate::domain::change::PlannedItem;
 use crate::domain::replay::earlier::{RequeueBatch, RequeueTime};
 use crate::domain::replay::order::LaterRan;
-use crate::domain::rerun::{RerunRoute, StreamPurge, objections, out_of_order, purged};
+use crate::domain::rerun::{
+    RerunRoute, StreamPurge, objections, out_of_order_objection, purged_objection,
+};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
@@ -48,7 +50,7 @@ pub async fn check_dead_letters<F>(
         .iter()
         .map(|&id| (id, requeue.unwrap_or(RequeueTime::Now)))
         .collect();
-    let evidence = rerun::for_dead_letters(tx, ids).await?;
+    let evidence = rerun::fetch_for_dead_letters(tx, ids).await?;
 
     for item in planned {
         let Some(id) = dead_letter_id_of(item) else {
@@ -62,9 +64,9 @@ pub async fn check_dead_letters<F>(
             continue;
         };
         item.objections
-            .extend(out_of_order(later, &explanation, route));
+            .extend(out_of_order_objection(later, &explanation, route));
 
-        let earlier = order.earlier_letters(id, &batch);
+        let earlier = order.object_to_earlier_dead_letters(id, &batch);
         if requeue.is_some() {
             item.objections.extend(earlier);
         } else if let Some(earlier) = earlier.and_then(|objection| objection.lapses_with)
@@ -77,7 +79,7 @@ pub async fn check_dead_letters<F>(
         }
 
         if route == RerunRoute::InPlace && requeue.is_some() {
-            item.objections.extend(order.earlier_requeued(id));
+            item.objections.extend(order.object_to_earlier_requeued(id));
         }
 
         if later == LaterRan::Unknown && route == RerunRoute::InPlace {
@@ -101,7 +103,7 @@ pub async fn check_work_rows<F>(
 ) -> Result<()> {
     let row_of = |item: &PlannedItem<F>| item.facts.as_ref().and_then(&row_of);
     let rows: Vec<(WorkTable, Uuid)> = planned.iter().filter_map(row_of).collect();
-    let evidence = rerun::for_work_rows(tx, &rows).await?;
+    let evidence = rerun::fetch_for_work_rows(tx, &rows).await?;
 
     for item in planned {
         if let Some((_, id)) = row_of(item)
@@ -117,13 +119,14 @@ pub async fn check_work_rows<F>(
 /// Refuses the items of purged streams, for changes that would store a copy of their messages.
 pub async fn refuse_purged<F>(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<F>]) -> Result<()> {
     let stream = |item: &PlannedItem<F>| item.target.as_ref()?.stream_id;
-    let purged_at = rerun::purged(tx, planned.iter().filter_map(stream).collect()).await?;
+    let purged_at =
+        rerun::fetch_purge_times(tx, planned.iter().filter_map(stream).collect()).await?;
     for item in planned {
         if let Some(stream_id) = stream(item)
             && let Some(&at) = purged_at.get(&stream_id)
         {
             item.objections
-                .insert(0, purged(StreamPurge { stream_id, at }));
+                .insert(0, purged_objection(StreamPurge { stream_id, at }));
         }
     }
     Ok(())

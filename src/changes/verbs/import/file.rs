@@ -19,8 +19,8 @@ use super::from_csv::CsvColumns;
 use crate::base::text::abbreviate;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::blocking::interruptible;
-use crate::input::limits::{MESSAGE_BYTES, exceeded};
-use crate::input::records::{RecordReader, unreadable};
+use crate::input::limits::{MAX_MESSAGE_BYTES, describe_exceeded_limit};
+use crate::input::records::{RecordReader, read_error};
 use crate::input::times;
 use crate::input::unicode::{Encoding, utf8_reader};
 use crate::output::terminal::{Console, ProgressIndicator};
@@ -89,19 +89,19 @@ pub(super) struct BadLines {
 impl BadLines {
     pub(super) fn add(&mut self, line: u64, error: LineError) {
         self.count += 1;
-        if self.lists_more() {
+        if self.has_room_for_example() {
             self.examples
                 .push(abbreviate(&format!("line {line}{error}")).into_owned());
         }
     }
 
     /// Whether the next bad line would still be described.
-    pub(super) fn lists_more(&self) -> bool {
+    pub(super) fn has_room_for_example(&self) -> bool {
         self.examples.len() < MAX_LISTED_ERRORS
     }
 
     /// Fails with a usage error if there are any bad lines.
-    pub(super) fn refuse(self, name: &str) -> Result<()> {
+    pub(super) fn into_result(self, name: &str) -> Result<()> {
         let lines = match self.count {
             0 => return Ok(()),
             1 => "an invalid line".to_owned(),
@@ -136,7 +136,7 @@ pub fn open(name: &str, console: &mut Console) -> Result<File> {
 }
 
 fn open_seekable(name: &str, console: &mut Console) -> Result<File> {
-    let read_error = |error: io::Error| unreadable(display_name(name), error);
+    let read_error = |error: io::Error| read_error(display_name(name), error);
     let mut file = open_or_copy(name, console).map_err(read_error)?;
 
     let mut head = Vec::new();
@@ -184,7 +184,7 @@ fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
     // Input without line ends must not fill the disk. UTF-16 takes twice the space.
     let mut chunk = vec![0; BUFFER_BYTES];
     let mut line_bytes = 0;
-    while line_bytes <= 2 * MESSAGE_BYTES {
+    while line_bytes <= 2 * MAX_MESSAGE_BYTES {
         let bytes = match source.read(&mut chunk) {
             Ok(0) => return file.rewind().map(|()| file),
             Ok(length) => &chunk[..length],
@@ -200,7 +200,10 @@ fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
         };
     }
 
-    Err(io::Error::other(exceeded("a line", MESSAGE_BYTES)))
+    Err(io::Error::other(describe_exceeded_limit(
+        "a line",
+        MAX_MESSAGE_BYTES,
+    )))
 }
 
 struct HashingReader<'f> {
@@ -245,7 +248,7 @@ impl LineIndex {
             }
 
             let line = records.line();
-            let (start, length) = records.bytes();
+            let (start, length) = records.byte_span();
             let id = match record_as_json(records, csv_columns) {
                 Ok(Some(json)) => validate_line(&json, table_columns)
                     .map_err(|reason| column_mismatch_error(name, line, &reason))?,
@@ -265,7 +268,7 @@ impl LineIndex {
 
             if start - last_yield_offset >= BYTES_PER_YIELD {
                 last_yield_offset = start;
-                progress.set(index.positions.len() as u64);
+                progress.set_position(index.positions.len() as u64);
                 tokio::task::yield_now().await;
             }
         }
@@ -284,7 +287,7 @@ fn read_csv_columns<R: BufRead>(
             let message = format!("{name} is a JSON array, but import expects one object per line");
             Err(Error::usage(message).hint("convert it with `jq -c '.[]'`"))
         }
-        Some(_) => CsvColumns::find(records, table_columns).map(Some),
+        Some(_) => CsvColumns::read_header(records, table_columns).map(Some),
     }
 }
 
@@ -294,7 +297,7 @@ fn record_as_json<'r, R: BufRead>(
     csv_columns: Option<&CsvColumns>,
 ) -> Result<Option<Cow<'r, str>>, LineError> {
     Ok(match csv_columns {
-        Some(columns) => columns.json(records.record())?.map(Cow::Owned),
+        Some(columns) => columns.record_to_json(records.record())?.map(Cow::Owned),
         None => Some(Cow::Borrowed(records.text()?)),
     })
 }
@@ -317,7 +320,7 @@ impl ImportFile {
             hasher: &mut hasher,
         };
         let reader = BufReader::with_capacity(BUFFER_BYTES, source);
-        let mut records = RecordReader::new(name, reader, MESSAGE_BYTES)?;
+        let mut records = RecordReader::new(name, reader, MAX_MESSAGE_BYTES)?;
 
         let columns = read_csv_columns(name, &mut records, &table_columns)?;
         let LineIndex {
@@ -346,7 +349,7 @@ impl ImportFile {
                 bad_lines.add(second.line, reason.into());
             }
         }
-        bad_lines.refuse(name)?;
+        bad_lines.into_result(name)?;
 
         let digest = hasher
             .finalize()
@@ -387,7 +390,7 @@ impl ImportFile {
 
         match &self.columns {
             Some(columns) => columns
-                .json(&bytes)
+                .record_to_json(&bytes)
                 .ok()
                 .flatten()
                 .ok_or_else(file_changed_error),
@@ -395,7 +398,7 @@ impl ImportFile {
         }
     }
 
-    pub(super) fn lines(&self, ids: &[Uuid]) -> Result<Vec<String>> {
+    pub(super) fn read_lines(&self, ids: &[Uuid]) -> Result<Vec<String>> {
         ids.iter().map(|id| self.read_line(*id)).collect()
     }
 
@@ -476,7 +479,7 @@ fn validate_line(
             }
         } else if column.is_time {
             let time: String = serde_json::from_str(value).unwrap_or_else(|_| value.to_owned());
-            if let Err(reason) = times::check(&time) {
+            if let Err(reason) = times::validate_timestamp(&time) {
                 return Ok(Err(LineError::in_column(&column.name, reason)));
             }
         }

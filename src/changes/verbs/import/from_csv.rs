@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 use super::file::LineError;
 use crate::error::Result;
 use crate::input::records::{self, RecordReader};
-use crate::input::table::{TableHeader, same_name};
+use crate::input::table::{TableHeader, is_same_name};
 use crate::store::service::dead_letters::copies::DeadLetterColumn;
 
 /// The columns of a file, matched to those of wh_dead_letters.
@@ -24,7 +24,7 @@ pub(super) struct CsvColumns {
 impl CsvColumns {
     /// Reads up to the header, and fails if there is none. The columns are validated later, for
     /// each dead letter.
-    pub(super) fn find<R: BufRead>(
+    pub(super) fn read_header<R: BufRead>(
         records: &mut RecordReader<R>,
         table_columns: &[DeadLetterColumn],
     ) -> Result<Self> {
@@ -36,7 +36,7 @@ impl CsvColumns {
         for name in header.names() {
             let table_column = table_columns
                 .iter()
-                .find(|column| same_name(&column.name, name));
+                .find(|column| is_same_name(&column.name, name));
             columns.push(table_column.cloned().unwrap_or_else(|| DeadLetterColumn {
                 name: name.clone(),
                 ..DeadLetterColumn::default()
@@ -47,8 +47,8 @@ impl CsvColumns {
     }
 
     /// Converts a record to a line of ndjson. Returns `None` for an empty record.
-    pub(super) fn json(&self, record: &[u8]) -> Result<Option<String>, LineError> {
-        let Some(fields) = self.header.fields(records::text(record)?)? else {
+    pub(super) fn record_to_json(&self, record: &[u8]) -> Result<Option<String>, LineError> {
+        let Some(fields) = self.header.parse_row(records::text(record)?)? else {
             return Ok(None);
         };
 

@@ -17,13 +17,13 @@ use super::guards::rerun::{self, RerunGuard};
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
 use crate::domain::rerun::{RerunRoute, objections};
-use crate::domain::tables::{SourceTable, table_name};
+use crate::domain::tables::{SourceTable, short_table_name};
 use crate::error::{Error, Result};
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::service::dead_letters::copies::{self, ImportCandidate};
-use crate::store::service::messages::rerun::for_exported;
+use crate::store::service::messages::rerun::fetch_for_exported;
 use crate::store::service::writes::imports;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -36,9 +36,9 @@ pub async fn scan(
 ) -> Result<(ImportFile, Vec<Uuid>)> {
     let columns = context
         .store
-        .read(async |tx| copies::columns(tx).await)
+        .read(async |tx| copies::list_columns(tx).await)
         .await?;
-    let progress = context.console.progress("reading dead letters", None);
+    let progress = context.console.start_progress("reading dead letters", None);
     ImportFile::scan(name, file, columns, &progress).await
 }
 
@@ -55,9 +55,9 @@ pub async fn from_plan(
         file: name,
         as_they_were,
         content: planned_digest,
-    } = recorded::options(parameters)?;
+    } = recorded::parse_options(parameters)?;
 
-    if name == "-" && context.console.on_terminal() {
+    if name == "-" && context.console.is_on_terminal() {
         return Err(Error::usage(
             "this import was planned from standard input and needs the same input again",
         )
@@ -82,8 +82,8 @@ pub async fn from_plan(
     }
 
     Ok(ImportVerb {
-        lines,
-        name,
+        file: lines,
+        file_name: name,
         as_they_were,
         rerun: RerunGuard::from_recorded(parameters),
         author,
@@ -99,8 +99,8 @@ struct ImportOptions {
 }
 
 pub struct ImportVerb {
-    pub lines: ImportFile,
-    pub name: String,
+    pub file: ImportFile,
+    pub file_name: String,
     /// Whether to keep the recovery status of the dead letters, rather than hold them.
     pub as_they_were: bool,
     pub rerun: RerunGuard,
@@ -130,7 +130,7 @@ impl ImportVerb {
             return Ok(());
         }
 
-        let evidence = for_exported(tx, self.lines.lines(&ids)?).await?;
+        let evidence = fetch_for_exported(tx, self.file.read_lines(&ids)?).await?;
         for item in planned {
             if let Some(evidence) = evidence.get(&item.requested_id) {
                 item.objections
@@ -149,9 +149,9 @@ impl ImportVerb {
         let candidate = match candidate {
             Ok(candidate) => candidate,
             Err(reason) => {
-                let mut item = PlannedItem::unknown(
+                let mut item = PlannedItem::not_found(
                     id,
-                    format!("line {}: {reason}", self.lines.line_number(id)),
+                    format!("line {}: {reason}", self.file.line_number(id)),
                 );
                 for objection in &mut item.objections {
                     objection.code = "malformed";
@@ -191,7 +191,7 @@ impl ImportVerb {
         PlannedItem {
             requested_id: id,
             target: Some(ItemTarget {
-                source_table: table_name(&candidate.source_table),
+                source_table: short_table_name(&candidate.source_table),
                 message_id: candidate.source_id,
                 dead_letter_id: Some(candidate.dead_letter_id),
                 stream_id: candidate.stream_id,
@@ -217,9 +217,9 @@ impl Verb for ImportVerb {
 
     fn parameters(&self) -> Value {
         json!(ImportOptions {
-            file: self.name.clone(),
+            file: self.file_name.clone(),
             as_they_were: self.as_they_were,
-            content: self.lines.digest().to_owned()
+            content: self.file.digest().to_owned()
         })
     }
 
@@ -229,8 +229,8 @@ impl Verb for ImportVerb {
         ids: &[Uuid],
     ) -> Result<Vec<PlannedItem<ImportCandidate>>> {
         let mut planned = Vec::with_capacity(ids.len());
-        for batch in self.lines.batches(ids) {
-            let candidates = copies::import_candidates(tx, &self.lines.lines(batch)?).await?;
+        for batch in self.file.batches(ids) {
+            let candidates = copies::compare_imports(tx, &self.file.read_lines(batch)?).await?;
             let mut items: Vec<_> = batch
                 .iter()
                 .zip(candidates)
@@ -254,15 +254,15 @@ impl Verb for ImportVerb {
     ) -> Result<Vec<ItemOutcome>> {
         let ids: Vec<Uuid> = items.iter().map(|(_, item)| item.requested_id).collect();
         let mut imported = BTreeMap::new();
-        for batch in self.lines.batches(&ids) {
-            let lines = self.lines.lines(batch)?;
+        for batch in self.file.batches(&ids) {
+            let lines = self.file.read_lines(batch)?;
             let candidates: Vec<&ImportCandidate> = items
                 .iter()
                 .filter(|(_, item)| batch.contains(&item.requested_id))
                 .filter_map(|(_, item)| item.facts.as_ref())
                 .collect();
             let hold = !self.as_they_were;
-            let entry = self.author.entry();
+            let entry = self.author.to_note();
             imported.extend(imports::import(tx, &lines, &candidates, hold, entry).await?);
         }
 

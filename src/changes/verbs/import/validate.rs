@@ -10,7 +10,7 @@ use super::file::{BadLines, ImportFile, LineError};
 use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::dead_letters::copies::{fits, import_candidates};
+use crate::store::service::dead_letters::copies::{can_store, compare_imports};
 
 /// A batch with a bad value is checked again line by line, so batches are small.
 const BATCH_LINES: usize = 500;
@@ -24,16 +24,16 @@ pub async fn check_values(
 ) -> Result<()> {
     let progress = context
         .console
-        .progress("checking dead letters", Some(ids.len() as u64));
+        .start_progress("checking dead letters", Some(ids.len() as u64));
 
     for batch in ids.chunks(BATCH_LINES).flat_map(|ids| file.batches(ids)) {
-        let lines = file.lines(batch)?;
+        let lines = file.read_lines(batch)?;
         let check = async |tx: &mut ReadTx<'_>| {
-            let candidates = import_candidates(tx, &lines).await?;
+            let candidates = compare_imports(tx, &lines).await?;
             let mut bad_lines = BadLines::default();
             for ((id, line), candidate) in batch.iter().zip(&lines).zip(candidates) {
                 let Err(reason) = candidate else { continue };
-                let column_error = if bad_lines.lists_more() {
+                let column_error = if bad_lines.has_room_for_example() {
                     find_bad_column(tx, line).await?
                 } else {
                     None
@@ -42,9 +42,9 @@ pub async fn check_values(
             }
             Ok(bad_lines)
         };
-        context.store.read(check).await?.refuse(name)?;
+        context.store.read(check).await?.into_result(name)?;
 
-        progress.add(batch.len() as u64);
+        progress.advance(batch.len() as u64);
     }
     Ok(())
 }
@@ -54,7 +54,7 @@ async fn find_bad_column(tx: &mut ReadTx<'_>, line: &str) -> Result<Option<LineE
     let values: BTreeMap<String, Box<RawValue>> = serde_json::from_str(line).unwrap_or_default();
     for (column, value) in values {
         let single_column = format!("{{{}: {value}}}", serde_json::Value::from(column.as_str()));
-        if !fits(tx, single_column).await? {
+        if !can_store(tx, single_column).await? {
             let reason = format!("{value} is not a valid value for this column");
             return Ok(Some(LineError::in_column(&column, reason)));
         }

@@ -5,13 +5,13 @@ use uuid::Uuid;
 
 use super::options::ReplayOptions;
 use super::plan::ReplayItem;
-use super::verb::{ReplayVerb, replayed};
+use super::verb::{ReplayVerb, to_requeue_message};
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::replay::facts::DeadLetterBody;
 use crate::domain::status::{Disposition, RecoveryStatus};
-use crate::domain::tables::{WorkTable, table_name};
+use crate::domain::tables::{WorkTable, short_table_name};
 use crate::error::{Error, Result};
 use crate::store::operator::images;
 use crate::store::service::writes::dispositions::{self, OperatorDecision, OperatorNote};
@@ -24,7 +24,7 @@ pub struct EditVerb {
     pub options: ReplayOptions,
     pub edit: edits::BodyEdit,
     /// The JSON paths that differ between the old and the new body.
-    pub changed: Vec<String>,
+    pub changed_paths: Vec<String>,
     pub actor: String,
     /// The line for the notes of the dead letter.
     pub note: String,
@@ -53,10 +53,10 @@ impl Verb for EditVerb {
         ids: &[Uuid],
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
         let mut planned = self.replay.plan(tx, ids).await?;
-        object_to_uneditable(&mut planned, tx.capabilities().recovery());
+        object_to_uneditable(&mut planned, tx.capabilities().recovery_rules());
         for item in &mut planned {
             let Some(replay) = &item.facts else { continue };
-            if replay.facts.table == Some(WorkTable::Outbox) {
+            if replay.message.table == Some(WorkTable::Outbox) {
                 item.warnings.push(
                     "receivers treat the new id as a different message and will handle it even if \
                      they already handled the original"
@@ -64,12 +64,12 @@ impl Verb for EditVerb {
                 );
             }
 
-            if replay.facts.details.event.is_some() {
+            if replay.message.details.event.is_some() {
                 item.warnings
                     .push("its event in the event store keeps the old body".to_owned());
             }
 
-            let places = match self.changed.len() {
+            let places = match self.changed_paths.len() {
                 1 => "1 place".to_owned(),
                 count => format!("{count} places"),
             };
@@ -82,8 +82,8 @@ impl Verb for EditVerb {
         Ok(planned)
     }
 
-    fn rows(&self, item: &PlannedItem<ReplayItem>) -> Vec<Uuid> {
-        self.replay.rows(item)
+    fn rows_to_lock(&self, item: &PlannedItem<ReplayItem>) -> Vec<Uuid> {
+        self.replay.rows_to_lock(item)
     }
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
@@ -115,48 +115,56 @@ impl EditVerb {
         let Some(item) = &planned.facts else {
             return Ok(moved(planned));
         };
-        let Some(table) = item.facts.table else {
+        let Some(table) = item.message.table else {
             return Ok(moved(planned));
         };
-        let choice = &item.facts.choice;
+        let choice = &item.message.choice;
         let letter = &choice.chosen.letter;
 
         let image = (
             ordinal,
             letter.dead_letter_id,
-            table_name(&letter.source_table),
+            short_table_name(&letter.source_table),
         );
         images::save_dead_letters(tx, &[image]).await?;
 
         let restore_priority = self.options.restore_priority;
-        match edits::send(tx, table, &replayed(item), &self.edit, restore_priority).await? {
-            EditOutcome::Done => {}
-            EditOutcome::Moved => return Ok(moved(planned)),
+        match edits::send(
+            tx,
+            table,
+            &to_requeue_message(item),
+            &self.edit,
+            restore_priority,
+        )
+        .await?
+        {
+            EditOutcome::Sent => {}
+            EditOutcome::Outdated => return Ok(moved(planned)),
         }
 
         let letter_state = self.give_up_original(tx, ordinal, letter).await?;
         let other_ids: Vec<Uuid> = choice
-            .others
+            .other_open
             .iter()
             .map(|other| other.letter.dead_letter_id)
             .collect();
         let replaced_by = vec![letter.dead_letter_id; other_ids.len()];
         let superseded = replay::supersede(tx, &other_ids, &replaced_by).await?;
-        let notified = wakeups::work(tx, table, &[item.facts.stream_id]).await?;
+        let notified = wakeups::wake_for_work(tx, table, &[item.message.stream_id]).await?;
 
-        let mut after = item.after(&superseded);
+        let mut after = item.audit_after(&superseded);
         after["status"] = json!(RecoveryStatus::GIVEN_UP.to_string());
         after["message_id"] = json!(self.edit.message_id);
         after["supersedes_message_id"] = json!(letter.source_id);
         after["left"] = letter_state;
-        after["changed"] = json!(self.changed);
+        after["changed"] = json!(self.changed_paths);
         after["event_data"] = serde_json::from_str(&self.edit.new_body).unwrap_or_default();
 
         let message = format!(
             "message {}: {}; {}",
             self.edit.message_id,
             planned.effect,
-            notified.phrase()
+            notified.describe()
         );
         Ok(done(planned, message, after))
     }
@@ -199,18 +207,18 @@ impl EditVerb {
 pub fn object_to_uneditable(planned: &mut [PlannedItem<ReplayItem>], recovery: RecoveryRules) {
     for item in planned {
         let Some(replay) = &item.facts else { continue };
-        if replay.facts.table == Some(WorkTable::Perspective) {
+        if replay.message.table == Some(WorkTable::Perspective) {
             let message = "a projection row only references an event, and events can't be edited";
             item.objections.push(Objection::new("no-body", message));
-        } else if recovery.follows_message && replay.facts.table == Some(WorkTable::Inbox) {
+        } else if recovery.follows_message && replay.message.table == Some(WorkTable::Inbox) {
             let message = "only the service can fully requeue an inbox message, and it doesn't \
                            accept an edited body";
             item.objections
                 .push(Objection::new("service-only", message));
-        } else if replay.facts.details.body == DeadLetterBody::InEventStore {
+        } else if replay.message.details.body == DeadLetterBody::InEventStore {
             let message = "its body exists only in the event store, and events can't be edited";
             item.objections.push(Objection::new("no-body", message));
-        } else if recovery.follows_message && replay.facts.details.event.is_some() {
+        } else if recovery.follows_message && replay.message.details.event.is_some() {
             let message = "the service would store the edited event alongside the original, so \
                            projections would apply both";
             item.objections

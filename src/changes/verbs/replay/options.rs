@@ -91,10 +91,10 @@ impl Default for ReplayOptions {
 impl ReplayOptions {
     /// Reads the options of a recorded plan. Fails if a value cannot be read. Unknown options are
     /// ignored.
-    pub fn recorded(parameters: &Value) -> Result<Self> {
+    pub fn from_recorded(parameters: &Value) -> Result<Self> {
         Ok(Self {
             overrides: ReplayOverrides::from_recorded(parameters),
-            ..recorded::options(parameters)?
+            ..recorded::parse_options(parameters)?
         })
     }
 }

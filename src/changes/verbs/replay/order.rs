@@ -9,9 +9,9 @@ use crate::base::instant::Instant;
 use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::replay::choice::replay_table;
-use crate::domain::replay::earlier::{DeadLetterQueues, RequeueBatch, StreamLetter};
+use crate::domain::replay::earlier::{DeadLetterQueues, RequeueBatch, StreamDeadLetter};
 use crate::domain::replay::facts::{ReplayDetails, TypicalColumns};
-use crate::domain::replay::order::{LaterMessages, LaterRan, later_ran};
+use crate::domain::replay::order::{LaterMessages, LaterRan, assess_later_messages};
 use crate::domain::replay::ownership::DeadLetterOwner;
 use crate::domain::replay::placement::{FormerPlace, WaitingNeighbours};
 use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
@@ -43,24 +43,24 @@ impl StreamOrder {
         queries.extend(replay_order::stream_letters_query(tx, &requested));
         tx.prefetch(queries).await;
 
-        let (details, _) = replay_facts::details(tx, &lookup, dead_letter_ids).await?;
-        Self::read_with(tx, &lookup, &details).await
+        let (details, _) = replay_facts::fetch_details(tx, &lookup, dead_letter_ids).await?;
+        Self::read_with_details(tx, &lookup, &details).await
     }
 
     /// Like [`read`](Self::read), for the dead letters whose `details` are already known.
-    pub(super) async fn read_with(
+    pub(super) async fn read_with_details(
         tx: &mut ReadTx<'_>,
         lookup: &ReplayCandidates,
         details: &BTreeMap<Uuid, ReplayDetails>,
     ) -> Result<Self> {
         let letters = select_dead_letters(lookup, |id| details.contains_key(id));
         let ids: Vec<Uuid> = details.keys().copied().collect();
-        let surroundings = replay_facts::surroundings(tx, lookup, &ids).await?;
+        let surroundings = replay_facts::fetch_neighbours(tx, lookup, &ids).await?;
 
-        let mut stream_letters = replay_order::stream_letters(tx, &letters).await?;
+        let mut stream_letters = replay_order::fetch_stream_letters(tx, &letters).await?;
         drop_foreign(tx, &mut stream_letters, details).await?;
         let sampled_types = types_to_sample(&letters, details, &stream_letters);
-        let typical_columns = replay_facts::habits(tx, &sampled_types).await?;
+        let typical_columns = replay_facts::infer_typical_columns(tx, &sampled_types).await?;
         for letter in stream_letters
             .iter_mut()
             .filter(|letter| letter.is_event.is_none())
@@ -71,7 +71,7 @@ impl StreamOrder {
         }
 
         let arrivals = unstored_inbox_events(&stream_letters, details);
-        let later_events = replay_order::later_events(tx, arrivals).await?;
+        let later_events = replay_order::fetch_later_events(tx, arrivals).await?;
 
         let mut later = BTreeMap::new();
         let mut later_ran_by_id = BTreeMap::new();
@@ -82,7 +82,10 @@ impl StreamOrder {
                 ..surroundings.later_messages(id, &details[&id])
             };
             if let Some(table) = replay_table(letter) {
-                later_ran_by_id.insert(id, later_ran(table, letter.stream().is_some(), &messages));
+                later_ran_by_id.insert(
+                    id,
+                    assess_later_messages(table, letter.stream().is_some(), &messages),
+                );
             }
             later.insert(id, messages);
         }
@@ -92,7 +95,7 @@ impl StreamOrder {
             neighbours: surroundings.neighbours,
             former_positions: details
                 .iter()
-                .filter_map(|(&id, details)| Some((id, details.before?.place()?)))
+                .filter_map(|(&id, details)| Some((id, details.before_image?.former_place()?)))
                 .collect(),
             later,
             later_ran: later_ran_by_id,
@@ -107,13 +110,17 @@ impl StreamOrder {
     }
 
     /// Objects if an earlier message of the stream is still a dead letter.
-    pub fn earlier_letters(&self, dead_letter_id: Uuid, batch: &RequeueBatch) -> Option<Objection> {
+    pub fn object_to_earlier_dead_letters(
+        &self,
+        dead_letter_id: Uuid,
+        batch: &RequeueBatch,
+    ) -> Option<Objection> {
         self.queues.objection(dead_letter_id, batch)
     }
 
     /// Objects if the position that the row had before it was promoted is now ahead of an earlier
     /// message.
-    pub fn earlier_requeued(&self, dead_letter_id: Uuid) -> Option<Objection> {
+    pub fn object_to_earlier_requeued(&self, dead_letter_id: Uuid) -> Option<Objection> {
         let former = self.former_positions.get(&dead_letter_id)?;
         let overtakes = former.overtakes(&self.neighbours(dead_letter_id))
             || self
@@ -146,7 +153,7 @@ impl StreamOrder {
             .unwrap_or_default()
     }
 
-    pub(super) fn habits(&self, message_type: &str) -> TypicalColumns {
+    pub(super) fn typical_columns(&self, message_type: &str) -> TypicalColumns {
         self.typical_columns
             .get(message_type)
             .cloned()
@@ -159,7 +166,7 @@ impl StreamOrder {
             || self
                 .later(dead_letter_id)
                 .events
-                .is_some_and(|later| later.waits)
+                .is_some_and(|later| later.is_waiting)
     }
 }
 
@@ -180,7 +187,7 @@ fn select_dead_letters(
 /// The requested dead letters of received events that the event store doesn't have, each with the
 /// time at which it first arrived, if that is known.
 fn unstored_inbox_events(
-    stream_letters: &[StreamLetter],
+    stream_letters: &[StreamDeadLetter],
     details: &BTreeMap<Uuid, ReplayDetails>,
 ) -> Vec<(Uuid, Option<Instant>)> {
     stream_letters
@@ -188,7 +195,7 @@ fn unstored_inbox_events(
         .filter(|letter| letter.is_event == Some(true) && !letter.was_stored)
         .filter(|letter| letter.queue.table == WorkTable::Inbox)
         .filter_map(|letter| {
-            let before = details.get(&letter.dead_letter_id)?.before;
+            let before = details.get(&letter.dead_letter_id)?.before_image;
             let arrived_at = before.and_then(|before| before.created_at);
             Some((letter.dead_letter_id, arrived_at))
         })
@@ -200,16 +207,16 @@ fn unstored_inbox_events(
 fn types_to_sample(
     letters: &[&DeadLetter],
     details: &BTreeMap<Uuid, ReplayDetails>,
-    stream_letters: &[StreamLetter],
+    stream_letters: &[StreamDeadLetter],
 ) -> BTreeSet<String> {
     let needs_columns = |letter: &&&DeadLetter| {
         let details = &details[&letter.dead_letter_id];
         replay_table(letter) == Some(WorkTable::Inbox)
-            && details.before.is_none()
+            && details.before_image.is_none()
             && details.event.is_none()
     };
 
-    let needs_kind = |letter: &&StreamLetter| {
+    let needs_kind = |letter: &&StreamDeadLetter| {
         letter.queue.table == WorkTable::Inbox && letter.is_event.is_none()
     };
 
@@ -229,7 +236,7 @@ fn types_to_sample(
 /// (facts §0).
 async fn drop_foreign(
     tx: &mut ReadTx<'_>,
-    letters: &mut Vec<StreamLetter>,
+    letters: &mut Vec<StreamDeadLetter>,
     requested: &BTreeMap<Uuid, ReplayDetails>,
 ) -> Result<()> {
     let other_ids: Vec<Uuid> = letters

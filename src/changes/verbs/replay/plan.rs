@@ -11,22 +11,22 @@ use super::order::StreamOrder;
 use super::unknown_ids::UnknownIds;
 use crate::base::instant::Instant;
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::unknown_rival;
+use crate::changes::verbs::guards::handover::unreadable_rival_objection;
 use crate::domain::change::{ItemTarget, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::recovery_policy::policy;
+use crate::domain::recovery_policy::policy_for;
 use crate::domain::replay::choice::{DeadLetterChoice, choose, is_unrecovered, replay_table};
 use crate::domain::replay::earlier::{RequeueBatch, RequeueTime};
 use crate::domain::replay::facts::{BeforeImage, ReplayDetails, ReplayFacts};
 use crate::domain::replay::objections::{
-    ReplayRules, objections, overtaken, overtaken_in_inbox, warnings,
+    ReplayRules, inbox_overtaken_objection, objections, overtaken_objection, warnings,
 };
 use crate::domain::replay::order::LaterRan;
-use crate::domain::replay::placement::{StreamPlacement, UnplacedMessage, place};
-use crate::domain::replay::restore::{ColumnRestoration, restoration};
+use crate::domain::replay::placement::{StreamPlacement, UnplacedMessage, place_messages};
+use crate::domain::replay::restore::{ColumnRestoration, plan_restoration};
 use crate::domain::saga::closed::MessageSagas;
 use crate::domain::status::RecoveryStatus;
-use crate::domain::tables::{WorkTable, table_name};
+use crate::domain::tables::{WorkTable, short_table_name};
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::ReadTx;
 use crate::store::operator::closed_sagas::SagaLookup;
@@ -42,7 +42,7 @@ use crate::store::service::service_settings;
 #[derive(Clone, Debug)]
 pub struct ReplayItem {
     /// Everything that is known about the message and its dead letters.
-    pub facts: ReplayFacts,
+    pub message: ReplayFacts,
     /// Which columns are restored and which are lost.
     pub restoration: ColumnRestoration,
 }
@@ -73,7 +73,7 @@ pub(super) async fn locate(
     let (candidates, choices) = resolve_ids(tx, ids, options).await?;
     let locate = |(requested_id, choice): (Uuid, Option<DeadLetterChoice>)| {
         if let Some(letter) = find_unreadable(&candidates.unreadable, requested_id) {
-            return dead_letters::unreadable(requested_id, letter);
+            return dead_letters::unreadable_item(requested_id, letter);
         }
 
         let choice = choice.filter(|choice| choice.ambiguous.is_empty());
@@ -118,7 +118,7 @@ pub async fn plan(
     if chosen_ids.is_empty() && candidates.unreadable.is_empty() {
         return Ok(choices
             .into_iter()
-            .map(|(id, _)| unknown.planned(id))
+            .map(|(id, _)| unknown.refused_item(id))
             .collect());
     }
 
@@ -141,13 +141,13 @@ async fn warn_about_campaigns(
     planned: &mut [PlannedItem<ReplayItem>],
 ) -> Result<()> {
     let count_cohort = false;
-    let campaigns = campaigns::by_dead_letter(tx, dead_letter_ids, count_cohort).await?;
+    let campaigns = campaigns::fetch_by_dead_letter(tx, dead_letter_ids, count_cohort).await?;
     for item in planned {
         if let Some(target) = &item.target
             && let Some(dead_letter_id) = target.dead_letter_id
             && let Some((cohort, is_probe)) = campaigns.get(&dead_letter_id)
         {
-            item.warnings.extend(cohort.warning(*is_probe));
+            item.warnings.extend(cohort.replay_warning(*is_probe));
         }
     }
     Ok(())
@@ -161,7 +161,7 @@ fn ambiguous_item(requested_id: Uuid, letters: &[Rc<DeadLetter>]) -> PlannedItem
             format!(
                 "{} ({}, {})",
                 letter.dead_letter_id,
-                table_name(&letter.source_table),
+                short_table_name(&letter.source_table),
                 letter.recovery_status
             )
         })
@@ -177,7 +177,7 @@ fn ambiguous_item(requested_id: Uuid, letters: &[Rc<DeadLetter>]) -> PlannedItem
 
 fn item_target(letter: &DeadLetter) -> ItemTarget {
     ItemTarget {
-        source_table: table_name(&letter.source_table),
+        source_table: short_table_name(&letter.source_table),
         message_id: letter.source_id,
         dead_letter_id: Some(letter.dead_letter_id),
         stream_id: letter.stream(),
@@ -214,29 +214,31 @@ impl<'a> ReplayPlanner<'a> {
         letters: &[&DeadLetter],
         ids: &[Uuid],
     ) -> Result<Self> {
-        let (details, unreadable_details) = replay_facts::details(tx, candidates, ids).await?;
-        let order = StreamOrder::read_with(tx, candidates, &details).await?;
-        let same_error_counts = replay_facts::deaths(tx, candidates, ids).await?;
-        let evidence = rerun::for_dead_letters(tx, ids.to_vec()).await?;
-        let retention = service_settings::stuck_inbox_retention(tx).await?;
-        let sagas = super::sagas::by_dead_letter(tx, sagas, letters.iter().copied()).await?;
+        let (details, unreadable_details) =
+            replay_facts::fetch_details(tx, candidates, ids).await?;
+        let order = StreamOrder::read_with_details(tx, candidates, &details).await?;
+        let same_error_counts = replay_facts::count_identical_failures(tx, candidates, ids).await?;
+        let evidence = rerun::fetch_for_dead_letters(tx, ids.to_vec()).await?;
+        let retention = service_settings::fetch_inbox_retention(tx).await?;
+        let sagas = super::sagas::find_by_dead_letter(tx, sagas, letters.iter().copied()).await?;
 
-        let follows_message = tx.capabilities().recovery().follows_message;
+        let follows_message = tx.capabilities().recovery_rules().follows_message;
         let has_inbox_letters = letters
             .iter()
             .any(|letter| replay_table(letter) == Some(WorkTable::Inbox));
-        let service_takes_inbox =
-            follows_message && has_inbox_letters && !instances::live(tx).await?.is_empty();
+        let service_takes_inbox = follows_message
+            && has_inbox_letters
+            && !instances::fetch_live_ids(tx).await?.is_empty();
 
         Ok(Self {
             service_takes_inbox,
             options,
             rules: ReplayRules {
-                several_services: tx.capabilities().services.len() > 1,
+                has_several_services: tx.capabilities().services.len() > 1,
                 max_incarnations: usize::try_from(options.max_incarnations).unwrap_or(usize::MAX),
                 reset_observations: options.reset_observations,
                 now: tx.now(),
-                split_inbox: tx.capabilities().split_inbox(),
+                has_split_inbox: tx.capabilities().has_split_inbox(),
                 follows_message,
                 skip_held: options.skip_held,
             },
@@ -263,11 +265,11 @@ impl<'a> ReplayPlanner<'a> {
         let mut planned = Vec::with_capacity(choices.len());
         for (requested_id, choice) in choices {
             if let Some(letter) = find_unreadable(unreadable_letters, requested_id) {
-                planned.push(dead_letters::unreadable(requested_id, letter));
+                planned.push(dead_letters::unreadable_item(requested_id, letter));
                 continue;
             }
             let Some(choice) = choice else {
-                planned.push(unknown.planned(requested_id));
+                planned.push(unknown.refused_item(requested_id));
                 continue;
             };
             if !choice.ambiguous.is_empty() {
@@ -286,7 +288,7 @@ impl<'a> ReplayPlanner<'a> {
 
             // An outdated dead letter is refused anyway, so it must not make the newer one count as
             // a duplicate.
-            let first_id = if choice.newer.is_some() {
+            let first_id = if choice.newer_id.is_some() {
                 requested_id
             } else {
                 let message = (replay_table(letter), letter.source_id);
@@ -296,7 +298,7 @@ impl<'a> ReplayPlanner<'a> {
             let rival = unreadable_letters
                 .iter()
                 .find(|other| other.source_id == letter.source_id)
-                .map(unknown_rival);
+                .map(unreadable_rival_objection);
             let sagas = self.sagas.get(&letter.dead_letter_id);
 
             let mut item = self.plan_item(requested_id, choice, duplicate_of)?;
@@ -326,14 +328,14 @@ impl<'a> ReplayPlanner<'a> {
         let target = item_target(letter);
         let mut facts = ReplayFacts {
             table,
-            handed_over: false,
+            is_delegated_to_service: false,
             stream_id: letter.stream(),
-            typical_columns: self.order.habits(&letter.message_type),
+            typical_columns: self.order.typical_columns(&letter.message_type),
             later_ran: self
                 .order
                 .later_ran(id)
                 .unwrap_or_else(|| (LaterRan::Unknown, "its table is unknown".to_owned())),
-            place: StreamPlacement::Alone(self.time_without_neighbours(table, &details)),
+            placement: StreamPlacement::Alone(self.time_without_neighbours(table, &details)),
             position: None,
             same_error_incarnations: self.same_error_counts.get(&id).copied().unwrap_or_default(),
             duplicate_item: duplicate_of,
@@ -342,11 +344,12 @@ impl<'a> ReplayPlanner<'a> {
             choice,
         };
 
-        let has_column =
-            |name: &str| table.is_some_and(|table| self.capabilities.column(table.wh_name(), name));
-        let mut restoration = restoration(&facts, has_column);
+        let has_column = |name: &str| {
+            table.is_some_and(|table| self.capabilities.has_column(table.wh_name(), name))
+        };
+        let mut restoration = plan_restoration(&facts, has_column);
         if self.hands_over(&facts, &restoration) {
-            facts.handed_over = true;
+            facts.is_delegated_to_service = true;
             restoration = ColumnRestoration::by_service();
         }
 
@@ -357,7 +360,10 @@ impl<'a> ReplayPlanner<'a> {
             objections,
             warnings: Vec::new(),
             effect: String::new(),
-            facts: Some(ReplayItem { facts, restoration }),
+            facts: Some(ReplayItem {
+                message: facts,
+                restoration,
+            }),
         })
     }
 
@@ -368,11 +374,11 @@ impl<'a> ReplayPlanner<'a> {
         // If its policy allows no attempts, the service would only hold the message again.
         let service_can_requeue = self.service_takes_inbox
             && facts.table == Some(WorkTable::Inbox)
-            && policy(letter.failure_reason).max_attempts > 0;
+            && policy_for(letter.failure_reason).max_attempts > 0;
 
         // The service chooses when and in which order it requeues, which could reorder the events.
         let order_matters = self.order.is_contested(letter.dead_letter_id);
-        let can_requeue_losslessly = restoration.truly_lost().next().is_none();
+        let can_requeue_losslessly = restoration.lost_without_default().next().is_none();
         service_can_requeue && !(order_matters && can_requeue_losslessly)
     }
 
@@ -380,7 +386,7 @@ impl<'a> ReplayPlanner<'a> {
     /// are requeued.
     fn object_to_overtaking(&self, planned: &mut [PlannedItem<ReplayItem>]) {
         let batch_entry = |item: &PlannedItem<ReplayItem>| {
-            let requeue = if item.facts.as_ref()?.facts.handed_over {
+            let requeue = if item.facts.as_ref()?.message.is_delegated_to_service {
                 RequeueTime::AtNextScan
             } else {
                 RequeueTime::Now
@@ -392,7 +398,7 @@ impl<'a> ReplayPlanner<'a> {
         for item in planned.iter_mut().filter(|item| item.facts.is_some()) {
             let objection = item
                 .dead_letter_id()
-                .and_then(|id| self.order.earlier_letters(id, &batch));
+                .and_then(|id| self.order.object_to_earlier_dead_letters(id, &batch));
             item.objections.extend(objection);
         }
     }
@@ -406,7 +412,7 @@ impl<'a> ReplayPlanner<'a> {
         table: Option<WorkTable>,
         details: &ReplayDetails,
     ) -> Instant {
-        let original = details.before.and_then(|before| before.created_at);
+        let original = details.before_image.and_then(|before| before.created_at);
         match table {
             // The service's function always uses the current time.
             Some(WorkTable::Inbox) if self.rules.follows_message => self.now,
@@ -429,7 +435,7 @@ impl<'a> ReplayPlanner<'a> {
                     || objection.flag.is_some_and(|flag| overrides.contains(&flag))
             });
             if may_be_replayed
-                && let Some(ReplayItem { facts, .. }) = &item.facts
+                && let Some(ReplayItem { message: facts, .. }) = &item.facts
                 && facts.table == Some(WorkTable::Outbox)
                 && let Some(stream) = facts.stream_id
             {
@@ -446,12 +452,12 @@ impl<'a> ReplayPlanner<'a> {
                 .filter_map(|&index| planned[index].facts.as_ref())
                 .map(|item| self.to_unplaced(item))
                 .collect();
-            let places = place(&unplaced, self.now, self.options.at_tail);
+            let places = place_messages(&unplaced, self.now, self.options.at_tail);
 
             for (index, (place, position)) in indexes.into_iter().zip(places) {
                 if let Some(item) = &mut planned[index].facts {
-                    item.facts.place = place;
-                    item.facts.position = position;
+                    item.message.placement = place;
+                    item.message.position = position;
                 }
             }
         }
@@ -460,15 +466,17 @@ impl<'a> ReplayPlanner<'a> {
     /// Adds the objections, the warnings and the effect, which depend on where an item is placed.
     fn finish_item(&self, item: &mut PlannedItem<ReplayItem>) {
         let Some(replay) = &item.facts else { return };
-        let facts = &replay.facts;
+        let facts = &replay.message;
 
         let later = self.order.later(facts.choice.chosen.letter.dead_letter_id);
-        if later.waits {
-            item.objections.extend(overtaken(facts.place));
+        if later.has_waiting_row {
+            item.objections.extend(overtaken_objection(facts.placement));
         }
         if let Some(events) = later.events {
-            item.objections
-                .extend(overtaken_in_inbox(events, facts.handed_over));
+            item.objections.extend(inbox_overtaken_objection(
+                events,
+                facts.is_delegated_to_service,
+            ));
         }
 
         let can_be_overridden = item
@@ -492,23 +500,25 @@ impl<'a> ReplayPlanner<'a> {
     }
 
     fn to_unplaced(&self, item: &ReplayItem) -> UnplacedMessage {
-        let letter = &item.facts.choice.chosen.letter;
-        let details = &item.facts.details;
+        let letter = &item.message.choice.chosen.letter;
+        let details = &item.message.details;
 
-        let former = details.before.and_then(BeforeImage::place);
+        let former = details.before_image.and_then(BeforeImage::former_place);
         // The service's recovery appends a row to its stream, which is not where its event belongs.
-        let may_be_misplaced =
-            details.event.is_some() && details.before.is_some_and(|before| before.was_requeued);
+        let may_be_misplaced = details.event.is_some()
+            && details
+                .before_image
+                .is_some_and(|before| before.was_requeued);
         let saved = if may_be_misplaced { None } else { former };
         let id_time = crate::base::ids::uuid_v7_millis(letter.source_id)
             .map(|millis| Instant::from_unix_micros(millis.saturating_mul(1_000)));
 
         UnplacedMessage {
             message_id: letter.source_id,
-            saved,
+            former_place: saved,
             // Without a before-image, guess the time from the event or the id. The neighbours limit
             // the guess.
-            original: former
+            first_stored_at: former
                 .map(|former| former.at)
                 .or(details.event.map(|event| event.created_at))
                 .or(id_time),
@@ -519,17 +529,19 @@ impl<'a> ReplayPlanner<'a> {
 
 impl ReplayItem {
     fn describe_effect(&self) -> String {
-        let facts = &self.facts;
+        let facts = &self.message;
         let mut effect = match facts.table {
-            _ if facts.handed_over => "will be requeued automatically by the service".to_owned(),
+            _ if facts.is_delegated_to_service => {
+                "will be requeued automatically by the service".to_owned()
+            }
             Some(WorkTable::Outbox) if facts.stream_id.is_some() => {
-                format!("returns to the outbox, {}", facts.place.phrase())
+                format!("returns to the outbox, {}", facts.placement.description())
             }
             Some(WorkTable::Outbox) => "returns to the outbox without a stream".to_owned(),
             Some(WorkTable::Inbox) => {
                 format!(
                     "returns to the inbox with received_at {}",
-                    facts.place.at().rfc3339()
+                    facts.placement.created_at().rfc3339()
                 )
             }
             Some(WorkTable::Perspective) => {
@@ -538,7 +550,7 @@ impl ReplayItem {
             None => return String::new(),
         };
 
-        let superseded_count = facts.choice.others.len();
+        let superseded_count = facts.choice.other_open.len();
         if superseded_count > 0 && is_unrecovered(&facts.choice.chosen.letter) {
             let subject = if superseded_count == 1 {
                 "dead letter for this message is"
@@ -548,7 +560,7 @@ impl ReplayItem {
             effect.push_str(&format!("; {superseded_count} other {subject} given up"));
         }
 
-        let lost: Vec<&str> = self.restoration.truly_lost().collect();
+        let lost: Vec<&str> = self.restoration.lost_without_default().collect();
         if !lost.is_empty() {
             effect.push_str(&format!("; lost: {}", lost.join(", ")));
         }
@@ -558,27 +570,27 @@ impl ReplayItem {
 
     /// Builds the `after` value for the audit log. `superseded` holds the before-images of the
     /// message's other dead letters.
-    pub fn after(&self, superseded: &BTreeMap<Uuid, Value>) -> Value {
-        let facts = &self.facts;
+    pub fn audit_after(&self, superseded: &BTreeMap<Uuid, Value>) -> Value {
+        let facts = &self.message;
         let superseded: Vec<&Value> = facts
             .choice
-            .others
+            .other_open
             .iter()
             .filter_map(|other| superseded.get(&other.letter.dead_letter_id))
             .collect();
 
         json!({
-            "handed_over": facts.handed_over,
+            "handed_over": facts.is_delegated_to_service,
             "status": RecoveryStatus::RECOVERED.to_string(),
             "table": facts.table.map(WorkTable::name),
             "message_id": facts.choice.chosen.letter.source_id,
-            "placed": facts.place.name(),
-            "placed_at": facts.place.at(),
+            "placed": facts.placement.name(),
+            "placed_at": facts.placement.created_at(),
             "restored_from": self.restoration.source,
             "inferred": self.restoration.inferred,
             "lost": self.restoration.lost,
             "owner": facts.choice.chosen.owner.name(),
-            "owner_evidence": facts.choice.chosen.evidence,
+            "owner_evidence": facts.choice.chosen.owner_evidence,
             "later_ran": facts.later_ran.0.name(),
             "later_ran_evidence": facts.later_ran.1,
             "superseded": superseded,
@@ -586,25 +598,27 @@ impl ReplayItem {
     }
 
     /// The columns inferred from live rows, by name.
-    pub fn inferred(&self) -> Value {
+    pub fn inferred_columns(&self) -> Value {
         let mut columns = serde_json::Map::new();
         for &name in &self.restoration.inferred {
             let value = match name {
                 "is_event" => {
                     json!(
-                        self.facts.evidence.is_event
-                            || self.facts.typical_columns.is_event == Some(true)
+                        self.message.evidence.is_event
+                            || self.message.typical_columns.is_event == Some(true)
                     )
                 }
-                "flags" => json!(self.facts.typical_columns.flags),
+                "flags" => json!(self.message.typical_columns.flags),
                 _ => continue,
             };
             columns.insert(name.to_owned(), value);
         }
 
         // A row image cannot distinguish a scope of JSON null from SQL NULL.
-        let details = &self.facts.details;
-        if details.before.is_none() && details.event.is_some_and(|event| event.scope_is_json_null) {
+        let details = &self.message.details;
+        if details.before_image.is_none()
+            && details.event.is_some_and(|event| event.scope_is_json_null)
+        {
             columns.insert("json_nulls".to_owned(), json!(["scope"]));
         }
 

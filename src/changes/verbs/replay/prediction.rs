@@ -19,11 +19,11 @@ const STATEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The predicted result of replaying a dead letter without override flags.
 #[derive(Clone, Debug)]
 pub struct ReplayOutlook {
-    pub replayable: bool,
+    pub is_replayable: bool,
     /// The effect, or the reason for the refusal, without a full stop.
-    pub why: String,
+    pub explanation: String,
     /// Whether the dead letter could be replayed together with the earlier ones of its stream.
-    pub replayable_in_bulk: bool,
+    pub is_replayable_in_bulk: bool,
     /// The flags that a replay needs, or `None` if no flag helps.
     pub flags: Option<Vec<&'static str>>,
 }
@@ -36,9 +36,9 @@ impl ReplayOutlook {
         decisive.retain(|objection| objection.code != "twice");
         if decisive.is_empty() {
             return Self {
-                replayable: true,
-                why: item.effect.clone(),
-                replayable_in_bulk: true,
+                is_replayable: true,
+                explanation: item.effect.clone(),
+                is_replayable_in_bulk: true,
                 flags: Some(Vec::new()),
             };
         }
@@ -54,24 +54,28 @@ impl ReplayOutlook {
             .all(|objection| objection.lapses_with.is_some());
 
         Self {
-            replayable: false,
-            why: reasons.join("; "),
-            replayable_in_bulk,
+            is_replayable: false,
+            explanation: reasons.join("; "),
+            is_replayable_in_bulk: replayable_in_bulk,
             flags: flags.map(Vec::from_iter),
         }
     }
 
     /// Describes the outlook as a sentence without a full stop.
-    pub fn sentence(&self) -> String {
-        if self.replayable {
-            format!("it can be replayed, and {}", self.why)
+    pub fn describe(&self) -> String {
+        if self.is_replayable {
+            format!("it can be replayed, and {}", self.explanation)
         } else {
-            format!("it can't be replayed: {}{}", self.why, self.remedy())
+            format!(
+                "it can't be replayed: {}{}",
+                self.explanation,
+                self.format_remedy()
+            )
         }
     }
 
     /// Formats the end of a sentence that names the override flags. It is empty if none would help.
-    pub fn remedy(&self) -> String {
+    pub fn format_remedy(&self) -> String {
         match self.flags.as_deref() {
             None | Some([]) => String::new(),
             Some([flag]) => format!("; use {flag} to replay it anyway"),
@@ -84,7 +88,7 @@ impl ReplayOutlook {
 ///
 /// The dead letters of a service are left out if the role lacks privileges, the schema is too old,
 /// the configuration is unreadable, or the check times out.
-pub async fn outlooks(
+pub async fn predict_replays(
     store: &mut Store,
     settings: &Settings,
     dead_letter_ids: &[(String, Uuid)],

@@ -35,7 +35,7 @@ pub(super) fn definitions_to_check<'s>(
 ///
 /// Projections are exempt, because they only reflect past events and must catch up. An unreadable
 /// saga is an error, unless closed sagas are included; then it is reported as unknown.
-pub(super) async fn by_dead_letter(
+pub(super) async fn find_by_dead_letter(
     tx: &mut ReadTx<'_>,
     lookup: SagaLookup<'_>,
     letters: impl Iterator<Item = &DeadLetter>,
@@ -44,5 +44,5 @@ pub(super) async fn by_dead_letter(
         .filter(|letter| replay_table(letter) != Some(WorkTable::Perspective))
         .map(|letter| (letter.dead_letter_id, letter.stream()))
         .collect();
-    closed_sagas::by_dead_letter(tx, lookup, &Vec::from_iter(streams)).await
+    closed_sagas::find_for_dead_letters(tx, lookup, &Vec::from_iter(streams)).await
 }

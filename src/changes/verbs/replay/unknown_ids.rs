@@ -38,7 +38,7 @@ impl UnknownIds {
         })
     }
 
-    pub(super) fn planned(&self, requested_id: Uuid) -> PlannedItem<ReplayItem> {
+    pub(super) fn refused_item(&self, requested_id: Uuid) -> PlannedItem<ReplayItem> {
         // An id known only from the audit log may still have a dead letter that `--table` excluded.
         let may_be_in_other_table =
             |other: &&OtherId| self.table.is_some() && matches!(other, OtherId::Recorded { .. });
@@ -50,7 +50,7 @@ impl UnknownIds {
             (Some(other), _) => {
                 format!(
                     "no dead letter has this id: {}",
-                    other.sentence(requested_id, "")
+                    other.explain(requested_id, "")
                 )
             }
             (None, Some(table)) => {
@@ -59,6 +59,6 @@ impl UnknownIds {
             (None, None) => not_found_message(requested_id),
         };
 
-        PlannedItem::unknown(requested_id, message)
+        PlannedItem::not_found(requested_id, message)
     }
 }

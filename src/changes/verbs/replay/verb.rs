@@ -10,9 +10,9 @@ use uuid::Uuid;
 use super::options::ReplayOptions;
 use super::plan::{ReplayItem, locate, plan};
 use super::sagas;
-use crate::base::duration::exact;
+use crate::base::duration::format_exact;
 use crate::changes::engine::bulk;
-use crate::changes::verbs::dead_letters::record_before;
+use crate::changes::verbs::dead_letters::save_before_images;
 use crate::changes::{HANDED_OVER, ItemSubject, Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
@@ -50,7 +50,7 @@ pub struct ReplayVerb {
 /// Fails if the configuration has lost a saga definition that the plan used, because its closed
 /// sagas would go unnoticed.
 pub fn from_plan(parameters: &Value, settings: &Settings) -> Result<impl Verb + use<>> {
-    let options = ReplayOptions::recorded(parameters)?;
+    let options = ReplayOptions::from_recorded(parameters)?;
     let sagas = sagas::definitions_to_check(settings, &options)?;
     let planned_names = parameters["sagas"]
         .as_array()
@@ -91,17 +91,17 @@ impl ReplayVerb {
 }
 
 fn dead_letter_id(item: &ReplayItem) -> Uuid {
-    item.facts.choice.chosen.letter.dead_letter_id
+    item.message.choice.chosen.letter.dead_letter_id
 }
 
 fn message_id(item: &ReplayItem) -> Uuid {
-    item.facts.choice.chosen.letter.source_id
+    item.message.choice.chosen.letter.source_id
 }
 
 /// The dead letters that an item changes.
 fn affected_dead_letters(choice: &DeadLetterChoice) -> impl Iterator<Item = Uuid> {
     std::iter::once(&choice.chosen)
-        .chain(&choice.others)
+        .chain(&choice.other_open)
         .map(|candidate| candidate.letter.dead_letter_id)
 }
 
@@ -125,12 +125,12 @@ impl Verb for ReplayVerb {
         parameters
     }
 
-    fn members(&self, selected: MemberSelection) -> MemberSelection {
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         let overrides = self.options.overrides;
         selected
             .one_per_message(overrides.again)
-            .without(NoOp::closed(overrides.override_disposition))
-            .without([NoOp::Requeued])
+            .without_no_ops(NoOp::closed_states(overrides.override_disposition))
+            .without_no_ops([NoOp::Requeued])
     }
 
     async fn plan(
@@ -140,8 +140,8 @@ impl Verb for ReplayVerb {
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
         let sagas = SagaLookup {
             configured: &self.sagas,
-            library: self.library_sagas,
-            may_be_unknown: self.options.overrides.include_closed_sagas,
+            include_library: self.library_sagas,
+            allow_unknown: self.options.overrides.include_closed_sagas,
         };
         plan(tx, ids, &self.options, sagas).await
     }
@@ -151,11 +151,11 @@ impl Verb for ReplayVerb {
         let handed_over = |item: &PlannedItem<ReplayItem>| {
             item.facts
                 .as_ref()
-                .is_some_and(|replay| replay.facts.handed_over)
+                .is_some_and(|replay| replay.message.is_delegated_to_service)
                 && item.is_ready(overrides)
         };
         let count = planned.iter().filter(|item| handed_over(item)).count();
-        let wait = exact(longest_wait(count as u64));
+        let wait = format_exact(longest_wait(count as u64));
 
         for item in planned.iter_mut().filter(|item| handed_over(item)) {
             item.warnings.push(format!(
@@ -165,7 +165,7 @@ impl Verb for ReplayVerb {
         }
     }
 
-    async fn subjects(
+    async fn fetch_subjects(
         &self,
         tx: &mut ReadTx<'_>,
         planned: &[PlannedItem<ReplayItem>],
@@ -175,11 +175,11 @@ impl Verb for ReplayVerb {
             .filter_map(|item| Some((item.requested_id, item.facts.as_ref()?)))
             .collect();
         let ids = items.iter().map(|(_, item)| dead_letter_id(item)).collect();
-        let mut errors = replay_facts::error_texts(tx, ids).await?;
+        let mut errors = replay_facts::fetch_error_texts(tx, ids).await?;
 
         let mut subjects = BTreeMap::new();
         for (requested_id, item) in items {
-            let letter = &item.facts.choice.chosen.letter;
+            let letter = &item.message.choice.chosen.letter;
             let error = errors.remove(&letter.dead_letter_id);
             subjects.insert(requested_id, ItemSubject::from_dead_letter(letter, error));
         }
@@ -191,22 +191,22 @@ impl Verb for ReplayVerb {
     ///
     /// Even larger chunks would need too many stream locks ([`replay::lock_streams`]), and two
     /// connections would wait for each other.
-    fn chunk(&self, capabilities: &Capabilities) -> u32 {
-        if capabilities.outbox_stream_index() {
+    fn default_chunk_size(&self, capabilities: &Capabilities) -> u32 {
+        if capabilities.has_outbox_stream_index() {
             bulk::DEFAULT_CHUNK_SIZE
         } else {
             4 * bulk::DEFAULT_CHUNK_SIZE
         }
     }
 
-    fn is_shared(&self) -> bool {
+    fn supports_concurrency(&self) -> bool {
         true
     }
 
-    fn rows(&self, item: &PlannedItem<ReplayItem>) -> Vec<Uuid> {
+    fn rows_to_lock(&self, item: &PlannedItem<ReplayItem>) -> Vec<Uuid> {
         item.facts
             .iter()
-            .flat_map(|item| affected_dead_letters(&item.facts.choice))
+            .flat_map(|item| affected_dead_letters(&item.message.choice))
             .collect()
     }
 
@@ -245,7 +245,7 @@ impl Verb for ReplayVerb {
     ) -> Result<Vec<ItemOutcome>> {
         let recording = ReplayRecording::for_schema(tx.capabilities());
         if recording != ReplayRecording::InOneStatement {
-            record_before(tx, items).await?;
+            save_before_images(tx, items).await?;
         }
 
         let mut effects = ReplayEffects::default();
@@ -253,7 +253,7 @@ impl Verb for ReplayVerb {
             let (to_hand_over, to_requeue): (Vec<&ReplayItem>, Vec<&ReplayItem>) =
                 items_in_stream_order(items, table)
                     .into_iter()
-                    .partition(|item| item.facts.handed_over);
+                    .partition(|item| item.message.is_delegated_to_service);
             self.hand_to_service(tx, table, &to_hand_over, &mut effects)
                 .await?;
             self.requeue(tx, table, &to_requeue, &mut effects).await?;
@@ -285,9 +285,9 @@ enum ReplayRecording {
 
 impl ReplayRecording {
     fn for_schema(capabilities: &Capabilities) -> Self {
-        if capabilities.recovery().follows_message {
+        if capabilities.recovery_rules().follows_message {
             Self::LeftToService
-        } else if capabilities.unknown.is_empty() {
+        } else if capabilities.unknown_objects.is_empty() {
             Self::InOneStatement
         } else {
             Self::BeforeAndAfter
@@ -325,7 +325,7 @@ impl ReplayEffects {
         let mut requeued = Vec::with_capacity(items.len());
         for &(ordinal, planned) in items {
             if let Some(item) = &planned.facts
-                && let Some(table) = item.facts.table
+                && let Some(table) = item.message.table
                 && let Some(woken) = self.woken.get(&(table, message_id(item)))
             {
                 requeued.push(RequeuedItem {
@@ -333,7 +333,7 @@ impl ReplayEffects {
                     item,
                     outcome_index: outcomes.len(),
                 });
-                let message = format!("{}; {}", planned.effect, woken.phrase());
+                let message = format!("{}; {}", planned.effect, woken.describe());
                 outcomes.push(done(planned, message, Value::Null));
             } else {
                 outcomes.push(moved(planned));
@@ -344,9 +344,9 @@ impl ReplayEffects {
 
     /// Builds an item's `after` value for the audit log.
     fn audit_after(&self, item: &ReplayItem) -> Value {
-        let mut after = item.after(&self.superseded);
+        let mut after = item.audit_after(&self.superseded);
         if let Some(observed) = self.observed.get(&message_id(item)) {
-            after["observations"] = observed.recorded();
+            after["observations"] = observed.to_json();
         }
         after
     }
@@ -361,9 +361,9 @@ fn items_in_stream_order<'a>(
     let mut in_table: Vec<&ReplayItem> = items
         .iter()
         .filter_map(|(_, planned)| planned.facts.as_ref())
-        .filter(|item| item.facts.table == Some(table))
+        .filter(|item| item.message.table == Some(table))
         .collect();
-    in_table.sort_by_key(|item| (item.facts.stream_id, item.facts.place.at()));
+    in_table.sort_by_key(|item| (item.message.stream_id, item.message.placement.created_at()));
     in_table
 }
 
@@ -382,13 +382,13 @@ impl ReplayVerb {
 
         let letters: Vec<_> = items
             .iter()
-            .map(|item| (dead_letter_id(item), item.facts.stream_id))
+            .map(|item| (dead_letter_id(item), item.message.stream_id))
             .collect();
         recovery::hand_over(tx, &letters).await?;
         self.update_related_rows_and_wake(tx, table, items, effects)
             .await?;
 
-        let instance_count = wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;
+        let instance_count = wakeups::wake_all(tx, wakeups::DEAD_LETTER_PAYLOAD).await?;
         let woken = WokenInstances::Everyone(instance_count);
         for item in items {
             effects.woken.insert((table, message_id(item)), woken);
@@ -409,8 +409,9 @@ impl ReplayVerb {
             return Ok(());
         }
 
-        let replays: Vec<MessageToRequeue> = items.iter().map(|item| replayed(item)).collect();
-        let inserted_ids = if tx.capabilities().recovery().follows_message {
+        let replays: Vec<MessageToRequeue> =
+            items.iter().map(|item| to_requeue_message(item)).collect();
+        let inserted_ids = if tx.capabilities().recovery_rules().follows_message {
             self.recover(tx, table, &replays).await?;
             replays.iter().map(|replay| replay.message_id).collect()
         } else {
@@ -444,7 +445,7 @@ impl ReplayVerb {
     ) -> Result<()> {
         let partition_count = match self.partition_count.get() {
             Some(cached) => cached,
-            None => recovery::partitions(tx).await?,
+            None => recovery::infer_partition_count(tx).await?,
         };
         self.partition_count.set(Some(partition_count));
         recovery::recover(tx, table, replays, partition_count).await
@@ -461,18 +462,18 @@ impl ReplayVerb {
     ) -> Result<WokenInstances> {
         // If the service's own function requeues the messages, it also updates their observation
         // counts.
-        let service_updates_counts = tx.capabilities().recovery().follows_message;
+        let service_updates_counts = tx.capabilities().recovery_rules().follows_message;
         let reset = self.options.reset_observations;
         if table == WorkTable::Inbox && (!service_updates_counts || reset) {
             let messages: Vec<Uuid> = items.iter().map(|item| message_id(item)).collect();
-            let observed = replay::observe(tx, &messages, reset).await?;
+            let observed = replay::update_observation_counts(tx, &messages, reset).await?;
             effects.observed.extend(observed);
         }
 
         let mut given_up = Vec::new();
         let mut replaced_by = Vec::new();
         for item in items {
-            for other in &item.facts.choice.others {
+            for other in &item.message.choice.other_open {
                 given_up.push(other.letter.dead_letter_id);
                 replaced_by.push(dead_letter_id(item));
             }
@@ -480,8 +481,8 @@ impl ReplayVerb {
         let superseded = replay::supersede(tx, &given_up, &replaced_by).await?;
         effects.superseded.extend(superseded);
 
-        let streams: Vec<Option<Uuid>> = items.iter().map(|item| item.facts.stream_id).collect();
-        wakeups::work(tx, table, &streams).await
+        let streams: Vec<Option<Uuid>> = items.iter().map(|item| item.message.stream_id).collect();
+        wakeups::wake_for_work(tx, table, &streams).await
     }
 }
 
@@ -496,10 +497,10 @@ async fn record_recovering(
         .iter()
         .map(|entry| dead_letter_id(entry.item))
         .collect();
-    let mut images = recovery::current_images(tx, &dead_letter_ids).await?;
+    let mut images = recovery::fetch_current_images(tx, &dead_letter_ids).await?;
 
     for entry in requeued {
-        let handed_over = entry.item.facts.handed_over;
+        let handed_over = entry.item.message.is_delegated_to_service;
         let status = if handed_over {
             RecoveryStatus::PENDING
         } else {
@@ -556,17 +557,17 @@ async fn settle_dead_letters(
     Ok(())
 }
 
-pub(super) fn replayed(item: &ReplayItem) -> MessageToRequeue {
-    let letter = &item.facts.choice.chosen.letter;
-    let details = &item.facts.details;
+pub(super) fn to_requeue_message(item: &ReplayItem) -> MessageToRequeue {
+    let letter = &item.message.choice.chosen.letter;
+    let details = &item.message.details;
     MessageToRequeue {
         dead_letter_id: letter.dead_letter_id,
         message_id: letter.source_id,
-        placed_at: item.facts.place.at(),
-        position: item.facts.position,
+        placed_at: item.message.placement.created_at(),
+        position: item.message.position,
         image: details
-            .before
+            .before_image
             .map(|before| (before.operation_id, before.ordinal)),
-        inferred: item.inferred(),
+        inferred_columns: item.inferred_columns(),
     }
 }

@@ -22,7 +22,7 @@ use crate::invocation::suggest::command;
 use crate::store::operator::bulk::OperationProgress;
 use crate::store::operator::undo::undone_operation;
 
-pub fn item_count(count: u64) -> String {
+pub fn format_item_count(count: u64) -> String {
     if count == 1 {
         "1 item".to_owned()
     } else {
@@ -31,13 +31,16 @@ pub fn item_count(count: u64) -> String {
 }
 
 /// Checks that the operation has ended and can be undone, and returns the method.
-pub fn check(id: Uuid, operation: &OperationProgress) -> Result<(UndoMethod, ChangeAction)> {
+pub fn check_undoable(
+    id: Uuid,
+    operation: &OperationProgress,
+) -> Result<(UndoMethod, ChangeAction)> {
     if operation.is_open() {
         let message = format!(
             "the {} has not finished: {} of {} remaining",
             operation.action,
             operation.pending,
-            item_count(operation.tally().matched())
+            format_item_count(operation.tally().matched())
         );
         let resume = command!("operation resume {id}");
         let cancel = command!("operation cancel {id}");
@@ -75,7 +78,7 @@ pub fn from_plan(parameters: &Value) -> Result<UndoVerb> {
         operation,
         undoes,
         max_attempts,
-    } = recorded::options(parameters)?;
+    } = recorded::parse_options(parameters)?;
     let defaults = undoes
         .parse()
         .ok()
@@ -85,7 +88,7 @@ pub fn from_plan(parameters: &Value) -> Result<UndoVerb> {
         })?;
 
     Ok(UndoVerb::new(UndoSettings {
-        reset_attempts: was_given(parameters, attempt_limit::RESET),
+        reset_attempts: was_given(parameters, attempt_limit::RESET_ATTEMPTS),
         max_attempts: max_attempts.unwrap_or(defaults.max_attempts),
         rerun: RerunGuard::from_recorded(parameters),
         ..defaults
@@ -187,17 +190,17 @@ fn suggest_alternative(action: ChangeAction, id: Uuid, parameters: &Value) -> St
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UndoMethod {
     /// Restore the old values of work rows that were changed in place.
-    Row,
+    RestoreRow,
     /// Return promoted rows to their work table.
-    PutBack,
+    ReinsertRow,
     /// Remove replayed rows from their work table.
-    TakeOut,
+    RemoveRow,
     /// Remove the messages that an edit created, and restore the dead letters that they superseded.
-    Unsend,
+    RemoveEditedRow,
     /// Restore the old values of dead letters that were changed in place.
-    Letter,
+    RestoreDeadLetter,
     /// Remove imported dead letters.
-    Remove,
+    RemoveDeadLetter,
 }
 
 impl UndoMethod {
@@ -206,18 +209,18 @@ impl UndoMethod {
             ChangeAction::Park
             | ChangeAction::Unpark
             | ChangeAction::Retry
-            | ChangeAction::Release => Some(Self::Row),
-            ChangeAction::Promote => Some(Self::PutBack),
-            ChangeAction::Replay => Some(Self::TakeOut),
-            ChangeAction::Edit => Some(Self::Unsend),
+            | ChangeAction::Release => Some(Self::RestoreRow),
+            ChangeAction::Promote => Some(Self::ReinsertRow),
+            ChangeAction::Replay => Some(Self::RemoveRow),
+            ChangeAction::Edit => Some(Self::RemoveEditedRow),
             ChangeAction::Hold
             | ChangeAction::Unhold
             | ChangeAction::GiveUp
             | ChangeAction::RetryByService
             | ChangeAction::Note
             | ChangeAction::Sweep
-            | ChangeAction::ReleaseCohort => Some(Self::Letter),
-            ChangeAction::Import => Some(Self::Remove),
+            | ChangeAction::ReleaseCohort => Some(Self::RestoreDeadLetter),
+            ChangeAction::Import => Some(Self::RemoveDeadLetter),
             ChangeAction::Purge
             | ChangeAction::Erase
             | ChangeAction::Restore
@@ -236,18 +239,18 @@ impl UndoMethod {
     }
 
     /// Whether items are identified by message id, because they were work rows before the change.
-    pub fn by_message(self) -> bool {
-        matches!(self, Self::Row | Self::PutBack)
+    pub fn is_keyed_by_message(self) -> bool {
+        matches!(self, Self::RestoreRow | Self::ReinsertRow)
     }
 
     /// Whether the undo changes, removes or inserts a work row.
-    fn has_row(self) -> bool {
-        !matches!(self, Self::Letter | Self::Remove)
+    fn touches_work_row(self) -> bool {
+        !matches!(self, Self::RestoreDeadLetter | Self::RemoveDeadLetter)
     }
 
     /// Whether the undo removes a work row that the change inserted.
-    fn takes_out(self) -> bool {
-        matches!(self, Self::TakeOut | Self::Unsend)
+    fn removes_work_row(self) -> bool {
+        matches!(self, Self::RemoveRow | Self::RemoveEditedRow)
     }
 }
 

@@ -29,14 +29,14 @@ use crate::store::{ReadTx, Statement};
 /// A recorded item, with the current state of its rows.
 #[derive(Clone, Debug)]
 pub struct UndoItem {
-    pub done: DoneItem,
+    pub recorded: DoneItem,
     pub table: WorkTable,
     /// Whether the work row is in `table` now.
     pub row_exists: bool,
     /// Whether the dead letter still exists.
     pub letter_exists: bool,
     /// Whether the service will recover the dead letter automatically after the undo.
-    pub due: bool,
+    pub is_due: bool,
     /// The `created_at` or `received_at` for a row that is requeued.
     pub placed_at: Option<Instant>,
 }
@@ -47,27 +47,27 @@ pub async fn find(
     ids: &[Uuid],
     settings: UndoSettings,
 ) -> Result<Vec<PlannedItem<UndoItem>>> {
-    let by_message = settings.method.by_message();
-    let recorded = undo::done(tx, settings.operation, ids, by_message).await?;
+    let by_message = settings.method.is_keyed_by_message();
+    let recorded = undo::fetch_done_items(tx, settings.operation, ids, by_message).await?;
     let chosen = match_to_ids(recorded, ids, settings.method);
 
     let mut queries = RowDrift::queries(tx, chosen.iter().flatten(), settings);
-    queries.push(retained::pruned_query(tx, settings.operation));
+    queries.push(retained::prune_summary_query(tx, settings.operation));
     let streams = streams_losing_a_message(chosen.iter().flatten(), settings.action);
     if !streams.is_empty() {
         queries.push(undo::requeued_since_query(settings.operation, &streams));
     }
     tx.prefetch(queries).await;
 
-    let requeued_since = undo::requeued_since(tx, settings.operation, &streams).await?;
+    let requeued_since = undo::find_requeued_since(tx, settings.operation, &streams).await?;
     let drift = RowDrift::read(tx, chosen.iter().flatten(), settings).await?;
-    let pruned = retained::pruned(tx, settings.operation).await?;
+    let pruned = retained::fetch_prune_summary(tx, settings.operation).await?;
 
     let planned = ids.iter().zip(chosen).map(|(&id, done)| {
-        let unknown = || PlannedItem::unknown(id, "the operation did not change it");
+        let unknown = || PlannedItem::not_found(id, "the operation did not change it");
         let Some(done) = done else { return unknown() };
         let has_image = done.has_image;
-        if !has_image && settings.method != UndoMethod::Remove && pruned.is_none() {
+        if !has_image && settings.method != UndoMethod::RemoveDeadLetter && pruned.is_none() {
             return unknown();
         }
         let Some(table) = done.work_table else {
@@ -105,7 +105,7 @@ fn match_to_ids(
 ) -> Vec<Option<DoneItem>> {
     let mut by_id: BTreeMap<Uuid, Vec<DoneItem>> = BTreeMap::new();
     for done in recorded {
-        let id = if method.by_message() {
+        let id = if method.is_keyed_by_message() {
             Some(done.message_id)
         } else {
             done.dead_letter_id
@@ -117,7 +117,7 @@ fn match_to_ids(
 
     let take_next = |id: &Uuid| {
         let items = by_id.get_mut(id)?;
-        let next = items.iter().position(|item| !item.undone).unwrap_or(0);
+        let next = items.iter().position(|item| !item.is_undone).unwrap_or(0);
         if items.len() > 1 {
             Some(items.remove(next))
         } else {
@@ -148,7 +148,11 @@ pub async fn plan(
     ids: &[Uuid],
     settings: UndoSettings,
 ) -> Result<Vec<PlannedItem<UndoItem>>> {
-    let done_query = undo::done_query(settings.operation, ids, settings.method.by_message());
+    let done_query = undo::done_items_query(
+        settings.operation,
+        ids,
+        settings.method.is_keyed_by_message(),
+    );
     tx.prefetch(vec![
         done_query,
         service_settings::inbox_retention_query(tx),
@@ -156,7 +160,7 @@ pub async fn plan(
     .await;
 
     let mut planned = find(tx, ids, settings).await?;
-    let retention = service_settings::stuck_inbox_retention(tx).await?;
+    let retention = service_settings::fetch_inbox_retention(tx).await?;
     for item in &mut planned {
         let is_pruned = item
             .objections
@@ -168,7 +172,7 @@ pub async fn plan(
     }
 
     check_rerun(tx, &mut planned, settings).await?;
-    if settings.method.takes_out() {
+    if settings.method.removes_work_row() {
         warn_about_lasting_effects(tx, &mut planned, settings.operation).await?;
     }
 
@@ -183,17 +187,20 @@ fn plan_restored_row(
     retention: Duration,
 ) {
     let Some(facts) = &mut item.facts else { return };
-    let Some(mut row) = facts.done.row.clone() else {
+    let Some(mut row) = facts.recorded.row_before.clone() else {
         return;
     };
     let now = tx.now();
 
     if row.is_parked() && !settings.reset_attempts {
         item.warnings
-            .extend(attempt_limit::fate_while_parked(&row, tx.capabilities()));
+            .extend(attempt_limit::parked_past_limit_warning(
+                &row,
+                tx.capabilities(),
+            ));
     }
 
-    if settings.method == UndoMethod::PutBack {
+    if settings.method == UndoMethod::ReinsertRow {
         // Renew the time of an old row, as a replay does, or the service would delete it at once
         // (facts §6.11).
         if facts.table == WorkTable::Inbox && row.created_at < now.saturating_sub(retention / 2) {
@@ -217,16 +224,16 @@ async fn check_rerun(
         settings.action,
         ChangeAction::Promote | ChangeAction::Hold | ChangeAction::GiveUp | ChangeAction::Edit
     );
-    let route = if settings.method == UndoMethod::PutBack {
+    let route = if settings.method == UndoMethod::ReinsertRow {
         RerunRoute::InPlace
     } else {
         RerunRoute::Recovery
     };
     let runnable_dead_letter_id = |item: &PlannedItem<UndoItem>| {
         let facts = item.facts.as_ref()?;
-        let runs = may_revive && (route == RerunRoute::InPlace || facts.due);
+        let runs = may_revive && (route == RerunRoute::InPlace || facts.is_due);
         if runs && facts.letter_exists && item.objections.is_empty() {
-            facts.done.dead_letter_id
+            facts.recorded.dead_letter_id
         } else {
             None
         }
@@ -250,14 +257,18 @@ async fn check_rerun(
     object_to_second_run(tx, planned, &runnable_ids, &evidence, settings.action).await?;
 
     let unparked = |item: &UndoItem| {
-        let was_parked = item.done.scheduled_after == Some(Instant::Infinity);
-        let will_run = item.done.row.as_ref().is_some_and(|row| !row.is_parked());
-        (settings.method == UndoMethod::Row && was_parked && will_run)
-            .then_some((item.table, item.done.row_id))
+        let was_parked = item.recorded.scheduled_after == Some(Instant::Infinity);
+        let will_run = item
+            .recorded
+            .row_before
+            .as_ref()
+            .is_some_and(|row| !row.is_parked());
+        (settings.method == UndoMethod::RestoreRow && was_parked && will_run)
+            .then_some((item.table, item.recorded.row_id))
     };
     rerun::check_work_rows(tx, planned, unparked).await?;
 
-    if settings.method.takes_out() {
+    if settings.method.removes_work_row() {
         rerun::refuse_purged(tx, planned).await?;
     }
 
@@ -275,21 +286,21 @@ async fn warn_about_lasting_effects(
             .iter()
             .filter_map(|item| item.facts.as_ref())
             .filter(|item| item.table == table && item.row_exists)
-            .map(|item| item.done.ordinal)
+            .map(|item| item.recorded.ordinal)
             .collect()
     };
     let outbox = ordinals_in(WorkTable::Outbox);
     let projections = ordinals_in(WorkTable::Perspective);
-    let added = undo::events_added(tx, operation, &outbox).await?;
-    let rewinds = undo::rewinds(tx, operation, &projections).await?;
+    let added = undo::find_items_with_added_events(tx, operation, &outbox).await?;
+    let rewinds = undo::find_items_with_rewinds(tx, operation, &projections).await?;
 
     for item in planned {
         let Some(facts) = &item.facts else { continue };
-        if rewinds.contains(&facts.done.ordinal) {
+        if rewinds.contains(&facts.recorded.ordinal) {
             item.warnings
                 .push("the projection will still rewind to this event".to_owned());
         }
-        if added.contains(&facts.done.ordinal) {
+        if added.contains(&facts.recorded.ordinal) {
             item.warnings.push(
                 "the event that the service stored when it requeued the message stays in the event \
                  store"
@@ -316,10 +327,10 @@ impl RowDrift {
     ) -> Vec<Statement> {
         // `None` stands for the dead letters.
         let mut tables = Vec::new();
-        if settings.method.has_row() {
+        if settings.method.touches_work_row() {
             tables.extend(WorkTable::ALL.map(Some));
         }
-        if settings.method != UndoMethod::Row {
+        if settings.method != UndoMethod::RestoreRow {
             tables.push(None);
         }
 
@@ -352,22 +363,24 @@ impl RowDrift {
             letters: BTreeMap::new(),
         };
 
-        if settings.method.has_row() {
+        if settings.method.touches_work_row() {
             for table in WorkTable::ALL {
                 let ordinals: Vec<i32> = items
                     .clone()
                     .filter(|done| done.work_table == Some(table))
                     .map(|done| done.ordinal)
                     .collect();
-                let rows = result_check::rows(tx, table, settings.operation, &ordinals).await?;
+                let rows =
+                    result_check::compare_rows(tx, table, settings.operation, &ordinals).await?;
                 drift.rows.extend(rows);
             }
         }
 
-        if settings.method != UndoMethod::Row {
+        if settings.method != UndoMethod::RestoreRow {
             tx.capabilities().require_dead_letters()?;
             let ordinals: Vec<i32> = items.map(|done| done.ordinal).collect();
-            drift.letters = result_check::dead_letters(tx, settings.operation, &ordinals).await?;
+            drift.letters =
+                result_check::compare_dead_letters(tx, settings.operation, &ordinals).await?;
         }
 
         Ok(drift)
@@ -383,7 +396,7 @@ impl RowDrift {
         let row = self.rows.get(&done.ordinal);
         let letter = self.letters.get(&done.ordinal);
         let letter_exists = letter.is_some_and(|letter| letter.here);
-        let objection = if done.undone {
+        let objection = if done.is_undone {
             Some(Objection::new(
                 "already-undone",
                 "it has already been undone",
@@ -404,12 +417,12 @@ impl RowDrift {
             warnings: done
                 .side_effects
                 .iter()
-                .filter_map(side_effects::not_undone)
+                .filter_map(side_effects::undo_warning)
                 .collect(),
             effect: describe_effect(&done, table, letter_exists, settings),
             facts: Some(UndoItem {
-                due: letter.is_some_and(|letter| letter.due),
-                done,
+                is_due: letter.is_some_and(|letter| letter.due),
+                recorded: done,
                 table,
                 row_exists: row.is_some_and(|row| row.here),
                 letter_exists,
@@ -427,7 +440,11 @@ fn object_if_changed_since(
     letter: Option<&RowDifference>,
     settings: UndoSettings,
 ) -> Option<Objection> {
-    if !matches!(settings.method, UndoMethod::Row | UndoMethod::TakeOut) && !done.has_left {
+    if !matches!(
+        settings.method,
+        UndoMethod::RestoreRow | UndoMethod::RemoveRow
+    ) && !done.has_dead_letter_after_image
+    {
         return Some(Objection::new(
             "not-recorded",
             "it was changed by an older version of whizbang, which did not record the dead \
@@ -455,25 +472,29 @@ fn describe_row_change(
 ) -> Option<String> {
     let table = table.name();
     match method {
-        UndoMethod::Row | UndoMethod::TakeOut | UndoMethod::Unsend if !row.here => {
+        UndoMethod::RestoreRow | UndoMethod::RemoveRow | UndoMethod::RemoveEditedRow
+            if !row.here =>
+        {
             Some(format!("its row is no longer in the {table}"))
         }
-        UndoMethod::Row | UndoMethod::TakeOut | UndoMethod::Unsend => {
+        UndoMethod::RestoreRow | UndoMethod::RemoveRow | UndoMethod::RemoveEditedRow => {
             describe_changed_columns("its row", row)
         }
-        UndoMethod::PutBack if row.here => Some(format!("its message is back in the {table}")),
-        UndoMethod::PutBack | UndoMethod::Letter | UndoMethod::Remove => None,
+        UndoMethod::ReinsertRow if row.here => Some(format!("its message is back in the {table}")),
+        UndoMethod::ReinsertRow | UndoMethod::RestoreDeadLetter | UndoMethod::RemoveDeadLetter => {
+            None
+        }
     }
 }
 
 /// Describes a change of the dead letter that prevents the undo.
 fn describe_dead_letter_change(letter: &RowDifference, method: UndoMethod) -> Option<String> {
     match method {
-        UndoMethod::Row => None,
+        UndoMethod::RestoreRow => None,
         _ if letter.here => describe_changed_columns("its dead letter", letter),
         // If the service has deleted the dead letter since, it is recreated.
-        UndoMethod::TakeOut | UndoMethod::Unsend => None,
-        UndoMethod::PutBack | UndoMethod::Letter | UndoMethod::Remove => {
+        UndoMethod::RemoveRow | UndoMethod::RemoveEditedRow => None,
+        UndoMethod::ReinsertRow | UndoMethod::RestoreDeadLetter | UndoMethod::RemoveDeadLetter => {
             Some("its dead letter no longer exists".to_owned())
         }
     }
@@ -498,32 +519,34 @@ fn describe_effect(
     let action = settings.action.name();
     let table = table.name();
     match settings.method {
-        UndoMethod::Row => {
-            let schedule = match done.row.as_ref().and_then(|row| row.scheduled_for) {
+        UndoMethod::RestoreRow => {
+            let schedule = match done.row_before.as_ref().and_then(|row| row.scheduled_for) {
                 None => "not scheduled".to_owned(),
                 Some(Instant::Infinity) => "parked".to_owned(),
                 Some(time) => format!("scheduled for {}", time.rfc3339()),
             };
             format!("{schedule}, as before the {action}")
         }
-        UndoMethod::PutBack => format!("returned to the {table}; dead letter removed"),
-        UndoMethod::TakeOut if done.handed_over => {
+        UndoMethod::ReinsertRow => format!("returned to the {table}; dead letter removed"),
+        UndoMethod::RemoveRow if done.handed_over => {
             "withdrawn from the service; dead letter restored".to_owned()
         }
-        UndoMethod::TakeOut if letter_exists => {
+        UndoMethod::RemoveRow if letter_exists => {
             format!("removed from the {table}; dead letter restored")
         }
-        UndoMethod::Unsend if letter_exists => {
+        UndoMethod::RemoveEditedRow if letter_exists => {
             let message = done.row_id;
             format!("message {message} removed from the {table}; dead letter restored")
         }
-        UndoMethod::TakeOut | UndoMethod::Unsend => {
+        UndoMethod::RemoveRow | UndoMethod::RemoveEditedRow => {
             format!(
                 "removed from the {table}; dead letter recreated because the service had deleted it"
             )
         }
-        UndoMethod::Letter => format!("dead letter restored to its state before the {action}"),
-        UndoMethod::Remove => "dead letter removed".to_owned(),
+        UndoMethod::RestoreDeadLetter => {
+            format!("dead letter restored to its state before the {action}")
+        }
+        UndoMethod::RemoveDeadLetter => "dead letter removed".to_owned(),
     }
 }
 
@@ -540,7 +563,7 @@ fn warn_about_restored_row(
     let current_schedule = item
         .facts
         .as_ref()
-        .and_then(|item| item.done.scheduled_after);
+        .and_then(|item| item.recorded.scheduled_after);
     let restored_schedule = row.scheduled_for;
 
     // Warn about the next claim only if the undo brings it forward. It does not if the row will
@@ -554,14 +577,14 @@ fn warn_about_restored_row(
             restored_schedule.is_none_or(|restored_schedule| restored_schedule < current_schedule)
         }),
     };
-    let is_leased = row.instance_id.is_some() && settings.method == UndoMethod::Row;
+    let is_leased = row.instance_id.is_some() && settings.method == UndoMethod::RestoreRow;
 
     if runs_sooner {
         item.warnings
             .extend(work_rows::object_if_at_most_once(&row).map(|objection| objection.message));
         if !settings.reset_attempts && row.is_at_cap(settings.max_attempts) {
             item.warnings
-                .push(attempt_limit::fate(&row, settings.max_attempts));
+                .push(attempt_limit::at_limit_warning(&row, settings.max_attempts));
         }
     }
 
@@ -602,7 +625,7 @@ async fn object_to_second_run(
 
     let mut checked = verbs::dead_letters::find_unrecovered(tx, &ids).await?;
     tx.prefetch(dead_letters::history_queries(tx, &ids)).await;
-    handover::object(tx, &mut checked, evidence).await?;
+    handover::add_objections(tx, &mut checked, evidence).await?;
 
     let mut objections: BTreeMap<Uuid, Vec<Objection>> = checked
         .into_iter()

@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::plan::{UndoItem, find, plan};
 use super::{UndoMethod, UndoSettings};
-use crate::changes::verbs::work_rows::{attempt_limit, is_due, with_notified};
+use crate::changes::verbs::work_rows::{append_woken, attempt_limit, is_due};
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
@@ -49,13 +49,13 @@ impl UndoVerb {
 
         let claimable_streams: Vec<Option<Uuid>> = items
             .iter()
-            .filter(|(_, item)| results.undone_ordinals.contains(&item.done.ordinal))
-            .filter_map(|(_, item)| item.done.row.as_ref())
+            .filter(|(_, item)| results.undone_ordinals.contains(&item.recorded.ordinal))
+            .filter_map(|(_, item)| item.recorded.row_before.as_ref())
             .filter(|row| is_due(row.scheduled_for, tx.now()))
             .map(|row| row.stream_id)
             .collect();
         if !claimable_streams.is_empty() {
-            let woken = wakeups::work(tx, table, &claimable_streams).await?;
+            let woken = wakeups::wake_for_work(tx, table, &claimable_streams).await?;
             results.woken.insert(table, woken);
         }
         Ok(())
@@ -76,12 +76,12 @@ impl UndoVerb {
             ..
         } = self.settings;
         let items = || items.iter().map(|(_, item)| item);
-        let ordinals: Vec<i32> = items().map(|item| item.done.ordinal).collect();
+        let ordinals: Vec<i32> = items().map(|item| item.recorded.ordinal).collect();
 
         match method {
-            UndoMethod::Row => {
+            UndoMethod::RestoreRow => {
                 let rows: Vec<(i32, Uuid)> = items()
-                    .map(|item| (item.done.ordinal, item.done.message_id))
+                    .map(|item| (item.recorded.ordinal, item.recorded.message_id))
                     .collect();
                 let restored =
                     undo::restore_rows(tx, table, operation, &rows, reset_attempts).await?;
@@ -91,10 +91,14 @@ impl UndoVerb {
                     .map(|(ordinal, _)| ordinal)
                     .collect())
             }
-            UndoMethod::PutBack => {
+            UndoMethod::ReinsertRow => {
                 let promoted: Vec<PromotedItem> = items()
                     .filter_map(|item| {
-                        Some((item.done.ordinal, item.done.message_id, item.placed_at?))
+                        Some((
+                            item.recorded.ordinal,
+                            item.recorded.message_id,
+                            item.placed_at?,
+                        ))
                     })
                     .collect();
                 let inserted =
@@ -105,11 +109,11 @@ impl UndoVerb {
                     .map(|(ordinal, ..)| ordinal)
                     .collect())
             }
-            UndoMethod::TakeOut | UndoMethod::Unsend => {
-                let was_edited = method == UndoMethod::Unsend;
+            UndoMethod::RemoveRow | UndoMethod::RemoveEditedRow => {
+                let was_edited = method == UndoMethod::RemoveEditedRow;
                 let ordinals_to_recreate: Vec<i32> = items()
                     .filter(|item| !item.letter_exists)
-                    .map(|item| item.done.ordinal)
+                    .map(|item| item.recorded.ordinal)
                     .collect();
                 undo::revert_replay(
                     tx,
@@ -121,8 +125,10 @@ impl UndoVerb {
                 )
                 .await
             }
-            UndoMethod::Letter => undo::restore_decisions(tx, operation, &ordinals).await,
-            UndoMethod::Remove => undo::remove_imported(tx, operation, &ordinals).await,
+            UndoMethod::RestoreDeadLetter => {
+                undo::restore_decisions(tx, operation, &ordinals).await
+            }
+            UndoMethod::RemoveDeadLetter => undo::remove_imported(tx, operation, &ordinals).await,
         }
     }
 
@@ -133,16 +139,16 @@ impl UndoVerb {
         table: WorkTable,
         items: &[(i32, &UndoItem)],
     ) -> Result<()> {
-        let saves_work_rows =
-            self.settings.method == UndoMethod::Row || self.settings.method.takes_out();
+        let saves_work_rows = self.settings.method == UndoMethod::RestoreRow
+            || self.settings.method.removes_work_row();
         // A message that was handed to the service has no work row yet.
         let (rows, dead_letter_items): (Vec<_>, Vec<_>) = items
             .iter()
-            .partition(|(_, item)| saves_work_rows && !item.done.handed_over);
+            .partition(|(_, item)| saves_work_rows && !item.recorded.handed_over);
 
         if !rows.is_empty() {
             let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
-            let ids: Vec<Uuid> = rows.iter().map(|(_, item)| item.done.row_id).collect();
+            let ids: Vec<Uuid> = rows.iter().map(|(_, item)| item.recorded.row_id).collect();
             images::save_work_rows(tx, table, &ordinals, &ids).await?;
         }
 
@@ -155,8 +161,8 @@ impl UndoVerb {
             .filter_map(|(ordinal, item)| {
                 Some((
                     *ordinal,
-                    item.done.dead_letter_id?,
-                    item.done.source_table.clone(),
+                    item.recorded.dead_letter_id?,
+                    item.recorded.source_table.clone(),
                 ))
             })
             .collect();
@@ -168,11 +174,11 @@ impl UndoVerb {
         let Some(facts) = &item.facts else {
             return moved(item);
         };
-        if !results.undone_ordinals.contains(&facts.done.ordinal) {
+        if !results.undone_ordinals.contains(&facts.recorded.ordinal) {
             return moved(item);
         }
 
-        let row = facts.done.row.as_ref();
+        let row = facts.recorded.row_before.as_ref();
         let mut after = json!({"undoes": self.settings.action.name(), "table": facts.table.name()});
         if let Some(row) = row {
             let attempts = if self.settings.reset_attempts {
@@ -185,7 +191,7 @@ impl UndoVerb {
             after["placed_at"] = json!(facts.placed_at);
         }
 
-        if self.settings.method.takes_out() {
+        if self.settings.method.removes_work_row() {
             let dead_letter_state = if facts.letter_exists {
                 "restored"
             } else {
@@ -199,7 +205,7 @@ impl UndoVerb {
         } else {
             None
         };
-        done(item, with_notified(&item.effect, woken), after)
+        done(item, append_woken(&item.effect, woken), after)
     }
 
     /// Locks the rows that the audit log names, without checking that they still exist.
@@ -210,18 +216,20 @@ impl UndoVerb {
         let UndoSettings {
             operation, method, ..
         } = self.settings;
-        let recorded = operator::undo::done(tx, operation, ids, method.by_message()).await?;
+        let recorded =
+            operator::undo::fetch_done_items(tx, operation, ids, method.is_keyed_by_message())
+                .await?;
 
         let mut rows = Vec::new();
         let mut dead_letter_ids = Vec::new();
         for done in &recorded {
-            if method.has_row()
-                && method != UndoMethod::PutBack
+            if method.touches_work_row()
+                && method != UndoMethod::ReinsertRow
                 && let Some(table) = done.work_table
             {
                 rows.push((table, done.row_id));
             }
-            if method != UndoMethod::Row {
+            if method != UndoMethod::RestoreRow {
                 dead_letter_ids.extend(done.dead_letter_id);
             }
         }
@@ -247,7 +255,7 @@ impl Verb for UndoVerb {
     fn overrides(&self) -> Vec<&'static str> {
         let mut overrides = Vec::new();
         if self.settings.reset_attempts {
-            overrides.push(attempt_limit::RESET);
+            overrides.push(attempt_limit::RESET_ATTEMPTS);
         }
         overrides.extend(self.settings.rerun.override_flags());
         overrides
@@ -272,17 +280,17 @@ impl Verb for UndoVerb {
         plan(tx, ids, self.settings).await
     }
 
-    fn rows(&self, item: &PlannedItem<UndoItem>) -> Vec<Uuid> {
+    fn rows_to_lock(&self, item: &PlannedItem<UndoItem>) -> Vec<Uuid> {
         let Some(facts) = &item.facts else {
             return Vec::new();
         };
 
         let mut rows = Vec::new();
         if facts.row_exists {
-            rows.push(facts.done.row_id);
+            rows.push(facts.recorded.row_id);
         }
         if facts.letter_exists {
-            rows.extend(facts.done.dead_letter_id);
+            rows.extend(facts.recorded.dead_letter_id);
         }
         rows
     }
@@ -304,11 +312,11 @@ impl Verb for UndoVerb {
         let items = || located.iter().filter_map(|item| item.facts.as_ref());
         let rows: Vec<_> = items()
             .filter(|item| item.row_exists)
-            .map(|item| (item.table, item.done.row_id))
+            .map(|item| (item.table, item.recorded.row_id))
             .collect();
         let dead_letter_ids: Vec<_> = items()
             .filter(|item| item.letter_exists)
-            .filter_map(|item| item.done.dead_letter_id)
+            .filter_map(|item| item.recorded.dead_letter_id)
             .collect();
 
         let wait_for_lock = ids.len() == 1;
@@ -337,14 +345,14 @@ impl Verb for UndoVerb {
         let any_is_due = items
             .iter()
             .filter_map(|(_, item)| item.facts.as_ref())
-            .any(|facts| facts.due);
+            .any(|facts| facts.is_due);
         if matches!(
             self.settings.method,
-            UndoMethod::Letter | UndoMethod::Unsend
+            UndoMethod::RestoreDeadLetter | UndoMethod::RemoveEditedRow
         ) && self.settings.action != ChangeAction::Note
             && any_is_due
         {
-            wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;
+            wakeups::wake_all(tx, wakeups::DEAD_LETTER_PAYLOAD).await?;
         }
 
         Ok(items

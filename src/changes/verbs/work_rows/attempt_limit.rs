@@ -11,7 +11,7 @@ use crate::domain::work_row::WorkRow;
 use crate::flags::at_least::at_least;
 use crate::store::service::schema::capabilities::Capabilities;
 
-pub const RESET: &str = "--reset-attempts";
+pub const RESET_ATTEMPTS: &str = "--reset-attempts";
 
 // How to treat the attempt count of a row that will run again.
 #[derive(Args, Clone, Copy, Debug, Serialize, Deserialize)]
@@ -38,7 +38,7 @@ pub struct AttemptLimitArgs {
 impl AttemptLimitArgs {
     pub fn override_flags(self) -> Vec<&'static str> {
         if self.reset_attempts {
-            vec![RESET]
+            vec![RESET_ATTEMPTS]
         } else {
             Vec::new()
         }
@@ -53,19 +53,19 @@ impl AttemptLimitArgs {
             return;
         }
 
-        let warning = fate(row, self.max_attempts);
+        let warning = at_limit_warning(row, self.max_attempts);
         if self.keep_attempts {
             item.warnings.push(warning);
         } else {
             let message = format!("{warning}; use --keep-attempts to allow this");
             item.objections
-                .push(Objection::unless(RESET, "at-cap", message));
+                .push(Objection::unless(RESET_ATTEMPTS, "at-cap", message));
         }
     }
 }
 
 /// Warns that the next claim dead-letters a row at the attempt limit.
-pub fn fate(row: &WorkRow, max_attempts: i32) -> String {
+pub fn at_limit_warning(row: &WorkRow, max_attempts: i32) -> String {
     let unit = if row.failures.is_some() {
         "failures"
     } else {
@@ -81,9 +81,9 @@ pub fn fate(row: &WorkRow, max_attempts: i32) -> String {
 
 /// Warns if maintenance dead-letters an inbox row past the attempt limit, even while it is parked
 /// (facts §6.35).
-pub fn fate_while_parked(row: &WorkRow, capabilities: &Capabilities) -> Option<String> {
+pub fn parked_past_limit_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<String> {
     let is_exhausted = row.table == WorkTable::Inbox && row.attempts > DEFAULT_MAX_ATTEMPTS;
-    if !is_exhausted || !capabilities.function("wh_drop_exhausted_inbox_rows") {
+    if !is_exhausted || !capabilities.has_function("wh_drop_exhausted_inbox_rows") {
         return None;
     }
     Some(format!(

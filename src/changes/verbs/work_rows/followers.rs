@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::rows;
 use crate::base::instant::Instant;
 use crate::domain::change::PlannedItem;
-use crate::domain::followers::{self, QueuedRow, RemainingRows, RowsBehind};
+use crate::domain::followers::{self, BlockingImpact, OtherBlockers, QueuedRow};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -42,7 +42,9 @@ impl StreamQueues {
                 .filter(|row| row.table == table && row.can_have_followers())
                 .filter_map(|row| row.stream_id)
                 .collect();
-            if let Some(queue) = store::queued_rows(tx, table, &Vec::from_iter(streams)).await? {
+            if let Some(queue) =
+                store::fetch_queued_rows(tx, table, &Vec::from_iter(streams)).await?
+            {
                 queues.insert(table, queue);
             }
         }
@@ -57,15 +59,15 @@ impl StreamQueues {
         self.due.take();
     }
 
-    fn rows_behind(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Option<RowsBehind> {
+    fn rows_behind(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Option<BlockingImpact> {
         let queues = self.queues.borrow();
         let queue = queues.as_ref()?.get(&row.table)?;
-        followers::count_behind(queue, row.message_id, removed)
+        followers::blocking_impact(queue, row.message_id, removed)
     }
 
     /// Returns the ids of the first few followers of a row. A promote records them, because rows
     /// leave no trace of their order after they run.
-    pub fn next_waiting(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Vec<Uuid> {
+    pub fn first_follower_ids(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Vec<Uuid> {
         const MAX_RECORDED: usize = 5;
 
         if row.table == WorkTable::Perspective || !self.can_block(row) {
@@ -76,7 +78,7 @@ impl StreamQueues {
             return Vec::new();
         };
 
-        let mut follower_ids = followers::next_waiting(queue, row.message_id, removed);
+        let mut follower_ids = followers::follower_ids(queue, row.message_id, removed);
         follower_ids.truncate(MAX_RECORDED);
         follower_ids
     }
@@ -102,8 +104,13 @@ impl StreamQueues {
         };
 
         match self.rows_behind(row, &BTreeSet::new()) {
-            Some(RowsBehind { rows: 0, .. }) => None,
-            Some(RowsBehind { rows, .. }) => Some(format!(
+            Some(BlockingImpact {
+                follower_count: 0, ..
+            }) => None,
+            Some(BlockingImpact {
+                follower_count: rows,
+                ..
+            }) => Some(format!(
                 "blocks {stream}: {} behind it until it runs",
                 format_waiting_count(rows)
             )),
@@ -122,13 +129,16 @@ impl StreamQueues {
         let Some(behind) = self.rows_behind(row, removed) else {
             return "unblocks any rows that only it was blocking (not counted)".to_owned();
         };
-        let RowsBehind {
-            rows, freed, rest, ..
+        let BlockingImpact {
+            follower_count: rows,
+            freed_count: freed,
+            other_blockers: rest,
+            ..
         } = behind;
 
         if rows == 0 {
             "nothing is waiting behind it".to_owned()
-        } else if !behind.blocks {
+        } else if !behind.is_blocking {
             "it isn't blocking the rows behind it".to_owned()
         } else if freed == rows {
             format!("unblocks the {} behind it", format_row_count(freed))
@@ -156,7 +166,7 @@ impl StreamQueues {
     /// Whether removing this row may unblock any follower. This agrees with
     /// [`describe_unblocked`](Self::describe_unblocked).
     pub fn unblocks_any(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> bool {
-        let frees_any = |behind: RowsBehind| behind.blocks && behind.freed > 0;
+        let frees_any = |behind: BlockingImpact| behind.is_blocking && behind.freed_count > 0;
         self.can_block(row) && self.rows_behind(row, removed).is_none_or(frees_any)
     }
 
@@ -171,13 +181,13 @@ impl StreamQueues {
     }
 
     /// Warns about rows that stay blocked even after all ready items are changed.
-    pub fn warn_of_blockers(
+    pub fn warn_about_blockers(
         &self,
         planned: &mut [PlannedItem<WorkRow>],
         overrides: &[&'static str],
     ) {
         let due = self.due.borrow();
-        let claimable: BTreeSet<Uuid> = ready(planned, overrides)
+        let claimable: BTreeSet<Uuid> = ready_rows(planned, overrides)
             .map(|row| row.message_id)
             .filter(|id| due.contains(id))
             .collect();
@@ -210,8 +220,14 @@ impl StreamQueues {
             None => Some(
                 "it may still be blocked by earlier rows in its stream (not checked)".to_owned(),
             ),
-            Some(RowsBehind { blockers: 0, .. }) => None,
-            Some(RowsBehind { blockers, .. }) => Some(format!(
+            Some(BlockingImpact {
+                earlier_blocker_count: 0,
+                ..
+            }) => None,
+            Some(BlockingImpact {
+                earlier_blocker_count: blockers,
+                ..
+            }) => Some(format!(
                 "still blocked by {} ahead of it in its stream",
                 format_row_count(blockers)
             )),
@@ -220,7 +236,7 @@ impl StreamQueues {
 }
 
 /// The rows that will change under the given override flags.
-pub fn ready<'a>(
+pub fn ready_rows<'a>(
     planned: &'a [PlannedItem<WorkRow>],
     overrides: &'a [&'static str],
 ) -> impl Iterator<Item = &'a WorkRow> {
@@ -228,8 +244,13 @@ pub fn ready<'a>(
 }
 
 /// Describes why the remaining followers still wait. If nothing blocks them, they are leased.
-fn describe_remaining(remaining_count: u64, rest: Option<RemainingRows>) -> String {
-    let Some(RemainingRows { rows, first, until }) = rest else {
+fn describe_remaining(remaining_count: u64, rest: Option<OtherBlockers>) -> String {
+    let Some(OtherBlockers {
+        count: rows,
+        first_id: first,
+        first_blocks_until: until,
+    }) = rest
+    else {
         let state = if remaining_count == 1 {
             "is leased"
         } else {

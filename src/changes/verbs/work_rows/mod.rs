@@ -86,8 +86,8 @@ impl WorkRowGuardArgs {
     }
 
     /// Rebuilds the guards from the parameters of a planned operation.
-    pub fn recorded(parameters: &Value) -> Result<Self> {
-        let GuardOptions { table } = recorded::options(parameters)?;
+    pub fn from_recorded(parameters: &Value) -> Result<Self> {
+        let GuardOptions { table } = recorded::parse_options(parameters)?;
         Ok(Self {
             table: Cell::new(table),
             flags: WorkRowOverrides::from_recorded(parameters),
@@ -127,7 +127,7 @@ async fn fetch_rows(
     guards: &WorkRowGuardArgs,
 ) -> Result<RowsById> {
     let mut rows_by_id = RowsById::new();
-    for (key, row) in work_rows::by_id(tx, ids).await? {
+    for (key, row) in work_rows::fetch_by_id(tx, ids).await? {
         if guards.table().is_none_or(|table| table == key.table) {
             rows_by_id
                 .entry(key.message_id)
@@ -177,17 +177,17 @@ pub async fn find(
         .copied()
         .filter(|id| !rows_by_id.contains_key(id))
         .collect();
-    let dead_letter_matches = if missing.is_empty() || !tx.capabilities().dead_letters() {
+    let dead_letter_matches = if missing.is_empty() || !tx.capabilities().has_dead_letters() {
         BTreeMap::new()
     } else {
-        dead_letters::named(tx, &missing).await?
+        dead_letters::resolve_ids(tx, &missing).await?
     };
     let unmatched: Vec<Uuid> = missing
         .into_iter()
         .filter(|id| !dead_letter_matches.contains_key(id))
         .collect();
     let other_matches = other_ids::find(tx, &unmatched).await?;
-    let live_instances = instances::live(tx).await?;
+    let live_instances = instances::fetch_live_ids(tx).await?;
 
     let mut planned = Vec::with_capacity(ids.len());
     for &id in ids {
@@ -205,9 +205,9 @@ pub async fn find(
                 let reason = describe_unknown_id(id, guards.table(), dead_letters, action);
                 format!("{reason}: it is in the {}", tables.join(" and the "))
             }
-            Some(other) => format!("no work row has this id: {}", other.sentence(id, "")),
+            Some(other) => format!("no work row has this id: {}", other.explain(id, "")),
         };
-        planned.push(PlannedItem::unknown(id, message));
+        planned.push(PlannedItem::not_found(id, message));
     }
     Ok(planned)
 }
@@ -222,13 +222,13 @@ fn describe_unknown_id(
     let letters = || {
         matches
             .into_iter()
-            .flat_map(|matches| &matches.found)
+            .flat_map(|matches| &matches.resolved)
             .map(|resolved| &resolved.letter)
     };
     let unrecovered = letters().find(|letter| letter.recovered_at.is_none());
     let Some(latest) = unrecovered.or_else(|| letters().next()) else {
         if let Some(letter) = matches.and_then(|matches| matches.unreadable.first()) {
-            return format!("the message is dead letter {}", letter.sentence());
+            return format!("the message is dead letter {}", letter.describe());
         }
         return match table {
             Some(table) => format!("no row in the {table} table has this id"),
@@ -274,7 +274,7 @@ fn plan_row(
 ) -> PlannedItem<WorkRow> {
     let tables: Vec<_> = rows.iter().map(|(table, _)| table.name()).collect();
     let Some((table, row)) = rows.pop() else {
-        return PlannedItem::unknown(id, "no work row has this id");
+        return PlannedItem::not_found(id, "no work row has this id");
     };
     if !rows.is_empty() {
         let tables = tables.join(" and ");
@@ -292,7 +292,7 @@ fn plan_row(
     let row = match row {
         DecodedRow::Read(row) => row,
         DecodedRow::Unreadable(unreadable) => {
-            return PlannedItem::unreadable(id, target(None), &unreadable.why);
+            return PlannedItem::unreadable(id, target(None), &unreadable.reason);
         }
     };
 
@@ -345,11 +345,11 @@ pub async fn warn_about_parked(
         .filter(|row| !is_due(row.scheduled_for, now))
         .map(|row| row.message_id)
         .collect();
-    let parks = parks::latest(tx, &parked).await?;
+    let parks = parks::fetch_latest(tx, &parked).await?;
 
     for item in planned {
         if let Some(row) = &item.facts
-            && let Some(park) = parks.iter().find(|park| park.holds(row))
+            && let Some(park) = parks.iter().find(|park| park.is_in_effect(row))
         {
             let parked_ago = park.started_at.ago(now);
             item.warnings.push(format!(
@@ -364,7 +364,7 @@ pub async fn warn_about_parked(
 
 /// Objects to running an occurrence that must run at most once (facts §6.10).
 pub fn object_if_at_most_once(row: &WorkRow) -> Option<Objection> {
-    let schedule = row.at_most_once.as_ref()?;
+    let schedule = row.at_most_once_schedule.as_ref()?;
     let message = format!(
         "it belongs to schedule {schedule} and must run at most once; it may already have run and \
          would run again"
@@ -398,7 +398,7 @@ pub fn coalescing_note(row: &WorkRow) -> Option<String> {
 /// Objects to changing an inbox row of era D whose state row is missing (facts §1.3). `table` is
 /// the value of `--table`.
 pub fn object_if_state_missing(row: &WorkRow, table: Option<WorkTable>) -> Option<Objection> {
-    if !row.state_missing {
+    if !row.is_state_missing {
         return None;
     }
 
@@ -464,9 +464,9 @@ pub fn is_due(schedule: Option<Instant>, now: Instant) -> bool {
 }
 
 /// Appends the woken instances to the description of an effect.
-pub fn with_notified(effect: &str, woken: Option<&WokenInstances>) -> String {
+pub fn append_woken(effect: &str, woken: Option<&WokenInstances>) -> String {
     match woken {
-        Some(woken) => format!("{effect}; {}", woken.phrase()),
+        Some(woken) => format!("{effect}; {}", woken.describe()),
         None => effect.to_owned(),
     }
 }
@@ -474,14 +474,14 @@ pub fn with_notified(effect: &str, woken: Option<&WokenInstances>) -> String {
 /// Warns if a row may not be claimed although it is due and nothing blocks it (facts §4).
 pub fn claim_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<String> {
     match row.table {
-        WorkTable::Inbox if row.stream_id.is_none() && capabilities.split_inbox() => Some(
+        WorkTable::Inbox if row.stream_id.is_none() && capabilities.has_split_inbox() => Some(
             "it has no stream, so it won't be claimed while another instance owns any stream, and \
              will be deleted if it stays unclaimed"
                 .to_owned(),
         ),
         WorkTable::Perspective
             if row.partition_number.is_none()
-                && capabilities.column("wh_perspective_events", "partition_number") =>
+                && capabilities.has_column("wh_perspective_events", "partition_number") =>
         {
             Some(
                 "it has no partition, so only an instance that owns its stream can claim it"

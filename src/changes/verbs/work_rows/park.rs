@@ -31,7 +31,7 @@ pub struct ParkOptions {
 }
 
 impl ParkOptions {
-    pub fn moment(self) -> Result<FutureTime> {
+    pub fn into_future_time(self) -> Result<FutureTime> {
         FutureTime::new(
             "the plan's --until",
             self.until.filter(|until| until != INDEFINITELY),
@@ -85,7 +85,7 @@ impl Verb for ParkVerb {
         ChangeAction::Park
     }
 
-    fn begin(&self, table: Option<WorkTable>) {
+    fn begin_batch(&self, table: Option<WorkTable>) {
         self.guards.restrict_to(table);
         self.queues.clear();
     }
@@ -100,7 +100,7 @@ impl Verb for ParkVerb {
     fn parameters(&self) -> Value {
         let until = self
             .until
-            .recorded()
+            .to_recorded()
             .unwrap_or_else(|| INDEFINITELY.to_owned());
         recorded::merge([
             json!(ParkOptions { until: Some(until) }),
@@ -108,12 +108,12 @@ impl Verb for ParkVerb {
         ])
     }
 
-    fn members(&self, selected: MemberSelection) -> MemberSelection {
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         // Parking until a time changes the schedule of a parked row too.
-        if self.until.recorded().is_some() {
+        if self.until.to_recorded().is_some() {
             selected
         } else {
-            selected.without([NoOp::Parked])
+            selected.without_no_ops([NoOp::Parked])
         }
     }
 
@@ -123,7 +123,7 @@ impl Verb for ParkVerb {
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
         self.queues.load(tx, &planned).await?;
 
-        let retention = retention::inbox_retention(tx, &planned).await?;
+        let retention = retention::fetch_inbox_retention(tx, &planned).await?;
 
         let now = tx.now();
         for item in &mut planned {
@@ -155,19 +155,23 @@ impl Verb for ParkVerb {
             item.objections.extend(work_rows::object_if_coalescing(row));
             item.warnings.extend(self.queues.blocking_warning(row));
 
-            if let Some(warning) = attempt_limit::fate_while_parked(row, tx.capabilities()) {
+            if let Some(warning) = attempt_limit::parked_past_limit_warning(row, tx.capabilities())
+            {
                 let promote =
                     work_rows::suggest_command("promote", row.message_id, self.guards.table());
                 let message =
                     format!("{warning}; use {promote} to hold it as a dead letter instead");
-                item.objections
-                    .push(Objection::unless(attempt_limit::RESET, "past-cap", message));
+                item.objections.push(Objection::unless(
+                    attempt_limit::RESET_ATTEMPTS,
+                    "past-cap",
+                    message,
+                ));
             } else if until != Instant::Infinity
                 && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
                 && !self.reset.reset_attempts
             {
                 item.warnings
-                    .push(attempt_limit::fate(row, DEFAULT_MAX_ATTEMPTS));
+                    .push(attempt_limit::at_limit_warning(row, DEFAULT_MAX_ATTEMPTS));
             }
 
             retention::check(item, Some(until), retention, now, self.guards.table());
@@ -176,7 +180,7 @@ impl Verb for ParkVerb {
         Ok(planned)
     }
 
-    async fn subjects(
+    async fn fetch_subjects(
         &self,
         _tx: &mut ReadTx<'_>,
         planned: &[PlannedItem<WorkRow>],

@@ -24,7 +24,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
 use crate::store::operator::images;
-use crate::store::postgres::quoting::quoted;
+use crate::store::postgres::quoting::quote_identifier;
 use crate::store::service::dead_letters::{self, LetterMatches};
 use crate::store::service::writes::dispositions::{self, LetterState, OperatorDecision};
 use crate::store::service::writes::linked;
@@ -112,7 +112,7 @@ impl PromoteVerb {
 
     async fn resolve_generation(&self, tx: &mut ReadTx<'_>) -> Result<()> {
         if self.generation.get().is_none() {
-            let Some(generation) = promotion::generation(tx).await? else {
+            let Some(generation) = promotion::find_generation(tx).await? else {
                 return Err(unknown_generation_error(tx).await?);
             };
             self.generation.get_or_init(|| generation);
@@ -146,7 +146,7 @@ impl PromoteVerb {
         let Some(row) = &item.facts else { return };
         let left_to_service = self.options.fate == PromotedFate::Service;
 
-        if row.state_missing {
+        if row.is_state_missing {
             let retry = work_rows::suggest_command("retry", row.message_id, self.guards.table());
             let message = format!(
                 "its wh_inbox_state row is missing, so the service's function would destroy the \
@@ -228,7 +228,7 @@ impl PromoteVerb {
         moved.refused.extend(refused);
 
         if !freed_streams.is_empty() {
-            let woken = wakeups::work(tx, table, &freed_streams).await?;
+            let woken = wakeups::wake_for_work(tx, table, &freed_streams).await?;
             moved.woken.insert(table, woken);
         }
         Ok(())
@@ -240,7 +240,7 @@ impl PromoteVerb {
 /// Only dead letters show how a service names its builds. Most services use Whizbang's default,
 /// which is good enough for a hint but not safe to assume.
 async fn unknown_generation_error(tx: &mut ReadTx<'_>) -> Result<Error> {
-    let hint = match promotion::library_version(tx).await? {
+    let hint = match promotion::fetch_library_version(tx).await? {
         Some(version) => {
             format!(
                 "use `--generation whizbang/{version}`, unless the service uses its own build names"
@@ -250,7 +250,7 @@ async fn unknown_generation_error(tx: &mut ReadTx<'_>) -> Result<Error> {
             "use `--generation whizbang/VERSION`, unless the service uses its own build names; \
              `SELECT library_version FROM {}.wh_schema_versions ORDER BY id DESC LIMIT 1` shows \
              the version",
-            quoted(&tx.capabilities().service)
+            quote_identifier(&tx.capabilities().service)
         ),
     };
 
@@ -275,18 +275,18 @@ fn earlier_dead_letter_warnings(
     for letter in &earlier.unreadable {
         warnings.push(format!(
             "can't tell whether the service will requeue it from its earlier dead letter {}",
-            letter.sentence()
+            letter.describe()
         ));
     }
 
-    for letter in earlier.found.iter().map(|found| &found.letter) {
+    for letter in earlier.resolved.iter().map(|found| &found.letter) {
         let source = SourceTable::from_wh_name(&letter.source_table);
         let may_be_requeued = letter.source_id == row.message_id
             && source.is_some_and(|source| source.replay_table() == row.table)
-            && letter.next(recovery).may_be_recovered();
+            && letter.next_recovery(recovery).may_be_recovered();
         if may_be_requeued {
             let id = letter.dead_letter_id;
-            let certainty = letter.next(recovery).certainty();
+            let certainty = letter.next_recovery(recovery).will_or_may();
             warnings.push(format!(
                 "the service {certainty} requeue it from its earlier dead letter {id}, unless \
                  you also hold that one with {}",
@@ -311,7 +311,7 @@ fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
         _ => return None,
     };
 
-    Some(match row.at_most_once {
+    Some(match row.at_most_once_schedule {
         Some(_) => {
             format!("{delay}; it must run at most once, so a replay needs `--break-at-most-once`")
         }
@@ -391,7 +391,7 @@ impl Verb for PromoteVerb {
         ChangeAction::Promote
     }
 
-    fn begin(&self, table: Option<WorkTable>) {
+    fn begin_batch(&self, table: Option<WorkTable>) {
         self.guards.restrict_to(table);
         self.queues.clear();
     }
@@ -420,15 +420,15 @@ impl Verb for PromoteVerb {
         let mut earlier = BTreeMap::new();
         if !ids.is_empty() {
             self.resolve_generation(tx).await?;
-            earlier = dead_letters::named(tx, &ids).await?;
+            earlier = dead_letters::resolve_ids(tx, &ids).await?;
         }
 
         let events: Vec<Uuid> = work_rows::rows(planned.iter())
             .filter_map(|row| row.event_id)
             .collect();
-        let missing_events = promotion::events_gone(tx, &events).await?;
+        let missing_events = promotion::find_missing_events(tx, &events).await?;
 
-        let recovery = tx.capabilities().recovery();
+        let recovery = tx.capabilities().recovery_rules();
         for item in &mut planned {
             let Some(row) = &item.facts else { continue };
             let unreplayable = unreplayable_reason(row, &missing_events);
@@ -453,7 +453,7 @@ impl Verb for PromoteVerb {
             object_to_skipped_followers(planned, overrides);
         }
 
-        let removed = followers::ready(planned, overrides)
+        let removed = followers::ready_rows(planned, overrides)
             .map(|row| row.message_id)
             .collect();
 
@@ -469,7 +469,7 @@ impl Verb for PromoteVerb {
         }
     }
 
-    async fn subjects(
+    async fn fetch_subjects(
         &self,
         _tx: &mut ReadTx<'_>,
         planned: &[PlannedItem<WorkRow>],
@@ -503,7 +503,7 @@ impl Verb for PromoteVerb {
         let dead_letter_ids: Vec<Uuid> = moved.dead_letter_ids.values().copied().collect();
         promotion::correct_texts(tx, &dead_letter_ids).await?;
         let states = self.apply_fate(tx, &dead_letter_ids).await?;
-        promotion::check(tx, &dead_letter_ids).await?;
+        promotion::verify(tx, &dead_letter_ids).await?;
 
         // A dry run is rolled back, so its dead letter ids would refer to nothing.
         let show_id = !tx.is_dry_run();
@@ -524,14 +524,14 @@ impl PromoteVerb {
         tx: &mut AuditedTx<'_>,
         ids: &[Uuid],
     ) -> Result<BTreeMap<Uuid, LetterState>> {
-        let matches_by_id = dead_letters::named(tx, ids).await?;
+        let matches_by_id = dead_letters::resolve_ids(tx, ids).await?;
         let letters: Vec<_> = matches_by_id
             .values()
-            .flat_map(|matches| &matches.found)
+            .flat_map(|matches| &matches.resolved)
             .map(|resolved| (&resolved.letter, None))
             .collect();
 
-        let note = self.author.entry();
+        let note = self.author.to_note();
         let decision = match self.options.fate {
             PromotedFate::Hold => Some((OperatorDecision::Hold, Disposition::HOLD_INDEFINITELY)),
             PromotedFate::GiveUp => Some((
@@ -544,7 +544,7 @@ impl PromoteVerb {
             Some((decision, disposition)) => {
                 dispositions::decide(tx, decision, &letters, disposition, note).await?
             }
-            None => dispositions::note(tx, ids, note).await?,
+            None => dispositions::add_note(tx, ids, note).await?,
         };
 
         if settled.len() != ids.len() {
@@ -595,13 +595,13 @@ impl PromoteVerb {
         if let Some(shown_id) = shown_id {
             message = format!("dead letter {shown_id}, {message}");
         }
-        let message = work_rows::with_notified(&message, moved.woken.get(&row.table));
+        let message = work_rows::append_woken(&message, moved.woken.get(&row.table));
 
         let mut after = json!({
             "dead_letter_id": shown_id,
             "failure_reason": reason,
             "generation": self.generation(),
-            "at_most_once": row.at_most_once.is_some(),
+            "at_most_once": row.at_most_once_schedule.is_some(),
             "left": state,
         });
         let other_images: Vec<&Value> = moved
@@ -613,7 +613,7 @@ impl PromoteVerb {
         if !other_images.is_empty() {
             after["others"] = json!(other_images);
         }
-        let followers = self.queues.next_waiting(row, removed);
+        let followers = self.queues.first_follower_ids(row, removed);
         if !followers.is_empty() {
             after["followers"] = json!(followers);
         }
@@ -639,5 +639,5 @@ fn describe_next_recovery(reason: FailureReason, state: Option<&Value>) -> Strin
         PolicyStep::Recover { .. } => "; it is due immediately",
         PolicyStep::End { .. } => ", at its next scan, within 10 minutes",
     };
-    format!("{}{timing}", step.sentence(reason))
+    format!("{}{timing}", step.describe(reason))
 }

@@ -42,7 +42,7 @@ impl ReleaseLeaseVerb {
     /// The new values of the columns that a release changes.
     fn assigned_values(&self, row: &WorkRow, now: Instant) -> Value {
         let mut values = json!({"instance_id": null, "lease_expiry": null});
-        if self.renewals.has(row) {
+        if self.renewals.contains(row) {
             values["received_at"] = json!(now);
         }
         values
@@ -69,14 +69,14 @@ impl ReleaseLeaseVerb {
             })
             .collect();
         let write = async |tx: &mut AuditedTx<'_>| {
-            let released = schedules::release(tx, table, &ids).await?;
+            let released = schedules::release_leases(tx, table, &ids).await?;
             self.renewals
                 .apply(tx, rows.iter().map(|(_, row)| *row), &released)
                 .await?;
             Ok(released)
         };
         let operation = tx.operation_id();
-        result_check::change_rows(tx, table, operation, assigned, write).await
+        result_check::change_and_verify(tx, table, operation, assigned, write).await
     }
 }
 
@@ -87,7 +87,7 @@ impl Verb for ReleaseLeaseVerb {
         ChangeAction::Release
     }
 
-    fn begin(&self, table: Option<WorkTable>) {
+    fn begin_batch(&self, table: Option<WorkTable>) {
         self.guards.restrict_to(table);
         self.queues.clear();
     }
@@ -104,14 +104,14 @@ impl Verb for ReleaseLeaseVerb {
         self.guards.parameters()
     }
 
-    fn members(&self, selected: MemberSelection) -> MemberSelection {
-        selected.without([NoOp::NotLeased])
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
+        selected.without_no_ops([NoOp::NotLeased])
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<WorkRow>>> {
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
         self.queues.load(tx, &planned).await?;
-        let retention = retention::inbox_retention(tx, &planned).await?;
+        let retention = retention::fetch_inbox_retention(tx, &planned).await?;
         let now = tx.now();
 
         for item in &mut planned {
@@ -151,7 +151,7 @@ impl Verb for ReleaseLeaseVerb {
 
             if row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {
                 item.warnings
-                    .push(attempt_limit::fate(row, DEFAULT_MAX_ATTEMPTS));
+                    .push(attempt_limit::at_limit_warning(row, DEFAULT_MAX_ATTEMPTS));
             }
 
             item.warnings
@@ -166,10 +166,10 @@ impl Verb for ReleaseLeaseVerb {
     }
 
     fn judge_batch(&self, planned: &mut [PlannedItem<WorkRow>], overrides: &[&'static str]) {
-        self.queues.warn_of_blockers(planned, overrides);
+        self.queues.warn_about_blockers(planned, overrides);
     }
 
-    async fn subjects(
+    async fn fetch_subjects(
         &self,
         _tx: &mut ReadTx<'_>,
         planned: &[PlannedItem<WorkRow>],
@@ -199,12 +199,12 @@ impl Verb for ReleaseLeaseVerb {
 
             changed_ids.extend(self.release(tx, table, &rows, now).await?);
             let streams: Vec<Option<Uuid>> = rows.iter().map(|(_, row)| row.stream_id).collect();
-            woken.insert(table, wakeups::work(tx, table, &streams).await?);
+            woken.insert(table, wakeups::wake_for_work(tx, table, &streams).await?);
         }
 
         let outcome = |item: &PlannedItem<WorkRow>| match item.facts.as_ref() {
             Some(row) if changed_ids.contains(&row.message_id) => {
-                let message = work_rows::with_notified(&item.effect, woken.get(&row.table));
+                let message = work_rows::append_woken(&item.effect, woken.get(&row.table));
                 done(item, message, self.assigned_values(row, now))
             }
             _ => moved(item),

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::retention::InboxRenewals;
-use super::{is_due, rows_in_table, with_notified};
+use super::{append_woken, is_due, rows_in_table};
 use crate::base::instant::Instant;
 use crate::changes::{done, moved};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
@@ -51,7 +51,10 @@ pub async fn reschedule(
             .map(|(_, row)| row.stream_id)
             .collect();
         if !claimable_streams.is_empty() {
-            woken.insert(table, wakeups::work(tx, table, &claimable_streams).await?);
+            woken.insert(
+                table,
+                wakeups::wake_for_work(tx, table, &claimable_streams).await?,
+            );
         }
     }
 
@@ -62,7 +65,7 @@ pub async fn reschedule(
             } else {
                 None
             };
-            let message = with_notified(&item.effect, woken);
+            let message = append_woken(&item.effect, woken);
             done(item, message, change.audit_after(row))
         }
         _ => moved(item),
@@ -97,7 +100,7 @@ impl ScheduleChange<'_> {
             values["attempts"] = json!(0);
             values["failures"] = json!(row.failures.map(|_| 0));
         }
-        if self.renewals.has(row) {
+        if self.renewals.contains(row) {
             values["received_at"] = json!(self.now);
         }
         values
@@ -108,7 +111,7 @@ impl ScheduleChange<'_> {
         let mut after = self.assigned_values(row);
         after["scheduled_for_before"] = json!(row.scheduled_for);
         after["at_cap_before"] = json!(row.is_at_cap(DEFAULT_MAX_ATTEMPTS));
-        after["at_most_once"] = json!(row.at_most_once.is_some());
+        after["at_most_once"] = json!(row.at_most_once_schedule.is_some());
         after
     }
 
@@ -133,7 +136,7 @@ impl ScheduleChange<'_> {
             .collect();
         let operation = tx.operation_id();
         let write = async |tx: &mut AuditedTx<'_>| self.write(tx, table, rows).await;
-        result_check::change_rows(tx, table, operation, assigned, write).await
+        result_check::change_and_verify(tx, table, operation, assigned, write).await
     }
 
     async fn write(
@@ -144,7 +147,7 @@ impl ScheduleChange<'_> {
     ) -> Result<BTreeSet<Uuid>> {
         let rows = || rows.iter().map(|(_, row)| *row);
         let (without_state, with_state): (Vec<&WorkRow>, Vec<&WorkRow>) =
-            rows().partition(|row| row.state_missing);
+            rows().partition(|row| row.is_state_missing);
 
         let updates = with_state
             .into_iter()

@@ -34,12 +34,12 @@ overrides! {
 /// The service's inbox retention, or unlimited if no item is an inbox row.
 ///
 /// A setting that is not a valid duration is a configuration error (78).
-pub async fn inbox_retention(
+pub async fn fetch_inbox_retention(
     tx: &mut ReadTx<'_>,
     planned: &[PlannedItem<WorkRow>],
 ) -> Result<Duration> {
     if rows(planned.iter()).any(|row| row.table == WorkTable::Inbox) {
-        service_settings::stuck_inbox_retention(tx).await
+        service_settings::fetch_inbox_retention(tx).await
     } else {
         Ok(Duration::MAX)
     }
@@ -83,7 +83,7 @@ impl InboxRenewals {
             .push_str("; received_at is reset to now so that the service doesn't delete it first");
     }
 
-    pub fn has(&self, row: &WorkRow) -> bool {
+    pub fn contains(&self, row: &WorkRow) -> bool {
         row.table == WorkTable::Inbox && self.ids.borrow().contains(&row.message_id)
     }
 
@@ -95,7 +95,7 @@ impl InboxRenewals {
         changed: &BTreeSet<Uuid>,
     ) -> Result<()> {
         let ids: Vec<Uuid> = rows
-            .filter(|row| self.has(row) && changed.contains(&row.message_id))
+            .filter(|row| self.contains(row) && changed.contains(&row.message_id))
             .map(|row| row.message_id)
             .collect();
         if ids.is_empty() {

@@ -26,7 +26,7 @@ pub struct RetryOptions {
 }
 
 impl RetryOptions {
-    pub fn moment(self) -> Result<FutureTime> {
+    pub fn into_future_time(self) -> Result<FutureTime> {
         FutureTime::new("the plan's --at", self.at, work_rows::REPLAN_HINT)
     }
 }
@@ -68,7 +68,7 @@ impl Verb for RetryVerb {
         ChangeAction::Retry
     }
 
-    fn begin(&self, table: Option<WorkTable>) {
+    fn begin_batch(&self, table: Option<WorkTable>) {
         self.guards.restrict_to(table);
         self.queues.clear();
     }
@@ -85,7 +85,7 @@ impl Verb for RetryVerb {
         recorded::merge([
             json!(self.attempt_limit),
             json!(RetryOptions {
-                at: self.at.recorded()
+                at: self.at.to_recorded()
             }),
             self.guards.parameters(),
         ])
@@ -96,7 +96,7 @@ impl Verb for RetryVerb {
         let at = self.at.resolve(now)?;
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
         self.queues.load(tx, &planned).await?;
-        let retention = retention::inbox_retention(tx, &planned).await?;
+        let retention = retention::fetch_inbox_retention(tx, &planned).await?;
 
         for item in &mut planned {
             let Some(row) = item.facts.as_ref() else {
@@ -107,7 +107,7 @@ impl Verb for RetryVerb {
                 Some(time) => format!("can run from {}", time.rfc3339()),
                 None => "can run now".to_owned(),
             };
-            if row.state_missing {
+            if row.is_state_missing {
                 item.effect
                     .push_str("; its missing wh_inbox_state row is created");
             }
@@ -137,11 +137,11 @@ impl Verb for RetryVerb {
 
     fn judge_batch(&self, planned: &mut [PlannedItem<WorkRow>], overrides: &[&'static str]) {
         if self.at.at().is_none() {
-            self.queues.warn_of_blockers(planned, overrides);
+            self.queues.warn_about_blockers(planned, overrides);
         }
     }
 
-    async fn subjects(
+    async fn fetch_subjects(
         &self,
         _tx: &mut ReadTx<'_>,
         planned: &[PlannedItem<WorkRow>],

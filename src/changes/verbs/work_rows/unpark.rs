@@ -44,11 +44,11 @@ async fn fetch_restored_schedules(
 ) -> Result<BTreeMap<Uuid, RestoredSchedule>> {
     let rows: Vec<&WorkRow> = rows.filter(|row| row.scheduled_for.is_some()).collect();
     let ids: Vec<Uuid> = rows.iter().map(|row| row.message_id).collect();
-    let parks = parks::latest(tx, &ids).await?;
+    let parks = parks::fetch_latest(tx, &ids).await?;
 
     let mut schedules = BTreeMap::new();
     for row in rows {
-        let park = parks.iter().find(|park| park.holds(row));
+        let park = parks.iter().find(|park| park.is_in_effect(row));
         if let Some(schedule) = restored_schedule(row, park, tx.now()) {
             schedules.insert(row.message_id, schedule);
         }
@@ -109,7 +109,7 @@ impl Verb for UnparkVerb {
         ChangeAction::Unpark
     }
 
-    fn begin(&self, table: Option<WorkTable>) {
+    fn begin_batch(&self, table: Option<WorkTable>) {
         self.guards.restrict_to(table);
         self.queues.clear();
     }
@@ -126,15 +126,15 @@ impl Verb for UnparkVerb {
         recorded::merge([json!(self.attempt_limit), self.guards.parameters()])
     }
 
-    fn members(&self, selected: MemberSelection) -> MemberSelection {
-        selected.without([NoOp::NotParked])
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
+        selected.without_no_ops([NoOp::NotParked])
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<WorkRow>>> {
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
         self.queues.load(tx, &planned).await?;
         let schedules = fetch_restored_schedules(tx, work_rows::rows(planned.iter())).await?;
-        let retention = retention::inbox_retention(tx, &planned).await?;
+        let retention = retention::fetch_inbox_retention(tx, &planned).await?;
         let now = tx.now();
 
         for item in &mut planned {
@@ -185,10 +185,10 @@ impl Verb for UnparkVerb {
     }
 
     fn judge_batch(&self, planned: &mut [PlannedItem<WorkRow>], overrides: &[&'static str]) {
-        self.queues.warn_of_blockers(planned, overrides);
+        self.queues.warn_about_blockers(planned, overrides);
     }
 
-    async fn subjects(
+    async fn fetch_subjects(
         &self,
         _tx: &mut ReadTx<'_>,
         planned: &[PlannedItem<WorkRow>],

@@ -33,8 +33,8 @@ impl DlqGroupsArgs {
         layout.select_columns(&KIND)?;
 
         let answers = fleet.run_on_all(async |context| {
-            partial_reads::choose_depth(context, layout.is_for_people())?;
-            let filter = self.filter.clone().filter(&context.settings)?;
+            partial_reads::choose_depth(context, layout.is_human_readable())?;
+            let filter = self.filter.clone().into_filter(&context.settings)?;
 
             // An error that is rare in each service may be the most frequent of the fleet, so
             // `--limit` is applied after merging.
@@ -48,7 +48,7 @@ impl DlqGroupsArgs {
             Ok(groups_by_schema)
         });
 
-        let shorten_errors = layout.is_for_people() && !layout.wide;
+        let shorten_errors = layout.is_human_readable() && !layout.wide;
         let mut groups = merge_by_signature(answers, shorten_errors);
         let group_count = groups.len();
         let total = groups.iter().map(FleetGroup::count).sum::<i64>();
@@ -63,7 +63,7 @@ impl DlqGroupsArgs {
         if groups.len() < group_count {
             fleet
                 .console
-                .mention_more_groups(group_count - groups.len());
+                .note_omitted_groups(group_count - groups.len());
         }
 
         if let Some(signature) = groups
@@ -85,7 +85,7 @@ impl DlqGroupsArgs {
             next_steps::print(fleet.console, &steps);
         }
 
-        Ok(fleet.status_of_list(group_count))
+        Ok(fleet.list_exit_status(group_count))
     }
 }
 
@@ -251,6 +251,6 @@ pub static KIND: ReportKind<FleetGroup> = ReportKind {
             "total number of groups, including those not shown",
         ),
         ("total", "total number of dead letters in all groups"),
-        fleet::SUMMARY,
+        fleet::SUMMARY_FIELD,
     ],
 };

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use crate::base::text::{counted, truncate_width};
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
-use crate::domain::signature::{ErrorGroupKey, ErrorSignature, normalized, signature};
+use crate::domain::signature::{ErrorGroupKey, ErrorSignature, normalize_error, signature};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::output::format::{
@@ -60,10 +60,10 @@ impl DlqGroupsArgs {
         let limit = self.groups.limit;
         let layout = context.console.layout();
         let with_verdicts = layout.select_columns(&KIND)?.needs(ColumnLookup::Verdict);
-        let is_human_readable = layout.is_for_people();
+        let is_human_readable = layout.is_human_readable();
         let shorten_errors = is_human_readable && !layout.wide;
 
-        let filter = self.filter.clone().filter(&context.settings)?;
+        let filter = self.filter.clone().into_filter(&context.settings)?;
         let groups_by_schema =
             fetch_groups(context, &filter, limit.into(), self.work, with_verdicts).await?;
         context.adopt_server_clock();
@@ -116,11 +116,11 @@ impl DlqGroupsArgs {
         if shown_count < group_count {
             context
                 .console
-                .mention_more_groups(group_count - shown_count);
+                .note_omitted_groups(group_count - shown_count);
         }
         if needs_decision > 0 && shown_count == group_count {
             let subject = counted(needs_decision, "dead letter needs", "dead letters need");
-            let note = if needs_decision == total && context.store.left_out().is_empty() {
+            let note = if needs_decision == total && context.store.omissions().is_empty() {
                 format!("{subject} a decision")
             } else {
                 format!("{subject} a decision, out of {total}")
@@ -156,13 +156,13 @@ async fn fetch_groups(
     context
         .store
         .read_each(async |tx| {
-            let schema = tx.capabilities().dead_letter_home().to_owned();
+            let schema = tx.capabilities().dead_letter_schema().to_owned();
             if !groups_by_schema.contains_key(&schema) {
                 let details = GroupDetails {
                     verdicts: with_verdicts,
                     first_appearance: true,
                 };
-                let dead_letters = groups::groups(tx, filter, limit, details).await?;
+                let dead_letters = groups::group_by_signature(tx, filter, limit, details).await?;
                 let work = with_work.then(FailedByError::new);
                 groups_by_schema.insert(schema.clone(), ServiceGroups { dead_letters, work });
             }
@@ -318,7 +318,7 @@ fn error_text(line: &ErrorLine) -> Option<String> {
     let text = line
         .error
         .as_deref()
-        .map(normalized)
+        .map(normalize_error)
         .filter(|text| !text.is_empty())?;
 
     Some(if line.shorten_errors {

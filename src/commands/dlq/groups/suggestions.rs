@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
-use crate::changes::verbs::replay::outlooks;
+use crate::changes::verbs::replay::predict_replays;
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::Verdict;
 use crate::domain::signature::ErrorGroupKey;
@@ -13,7 +13,7 @@ use crate::error::Result;
 use crate::flags::filters::{DeadLetterFilterArgs, judge_for};
 use crate::invocation::suggest::command;
 use crate::reporting::next_steps::NextStep;
-use crate::reporting::verdicts::judge_letters;
+use crate::reporting::verdicts::judge_dead_letters;
 use crate::session::context::Context;
 use crate::store::service::dead_letters;
 use crate::store::service::dead_letters::groups::SignatureGroup;
@@ -99,10 +99,10 @@ async fn judge_samples(
     ids: &[Uuid],
 ) -> Result<JudgedSamples> {
     let letters: Vec<_> = ids.iter().map(|id| (service.to_owned(), *id)).collect();
-    let replayable = outlooks(&mut context.store, &context.settings, &letters)
+    let replayable = predict_replays(&mut context.store, &context.settings, &letters)
         .await?
         .into_iter()
-        .filter(|(_, outlook)| outlook.replayable_in_bulk)
+        .filter(|(_, outlook)| outlook.is_replayable_in_bulk)
         .map(|(id, _)| id)
         .collect();
 
@@ -128,14 +128,14 @@ async fn read_transient_ids(
     ids: &[Uuid],
     filter: &MessageFilter,
 ) -> Result<BTreeSet<Uuid>> {
-    let (ids, letters): (Vec<_>, Vec<_>) = dead_letters::named(tx, ids)
+    let (ids, letters): (Vec<_>, Vec<_>) = dead_letters::resolve_ids(tx, ids)
         .await?
         .into_values()
-        .flat_map(|named| named.found)
+        .flat_map(|named| named.resolved)
         .map(|found| (found.letter.dead_letter_id, DecodedRow::Read(found.letter)))
         .unzip();
     let needs_verdicts = true;
-    let judgements = judge_letters(tx, filter, needs_verdicts, &letters).await?;
+    let judgements = judge_dead_letters(tx, filter, needs_verdicts, &letters).await?;
 
     let mut transient = BTreeSet::new();
     for (id, judgement) in ids.into_iter().zip(judgements) {

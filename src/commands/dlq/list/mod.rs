@@ -12,7 +12,7 @@ use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::judgement::Judgement;
 use crate::domain::sort_order::{DeadLetterPosition, TimeOrder, TimePosition};
-use crate::domain::tables::table_name;
+use crate::domain::tables::short_table_name;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::command;
@@ -22,7 +22,7 @@ use crate::output::format::{
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::next_steps::NextStep;
 use crate::reporting::verdicts::{
-    ATTEMPTS_USED_UP, RULE, VERDICT, attempts_used_up_cell, judge_letters, rule_cell,
+    ATTEMPTS_USED_UP, RULE, VERDICT, attempts_used_up_cell, judge_dead_letters, rule_cell,
     signature_cell, verdict_cell,
 };
 use crate::session::context::Context;
@@ -62,11 +62,11 @@ impl DlqListArgs {
         if self.fail_if_new.is_some() {
             self.validate_fail_if_new(context)?;
         }
-        self.filter.messages.warn_of_empty_text(context.console);
+        self.filter.messages.warn_about_empty_text(context.console);
 
         let mut list = DeadLetterListing {
             filter_flags: self.filter.format_flags(&[]),
-            filter: self.filter.filter(&context.settings)?,
+            filter: self.filter.into_filter(&context.settings)?,
             order: self.sort,
             shown_ids: Vec::new(),
         };
@@ -142,7 +142,7 @@ struct DeadLetterListing {
 }
 
 /// A dead letter and what happens to it next.
-pub struct ListedLetter {
+pub struct DeadLetterListRow {
     letter: DeadLetter,
     next: NextRecovery,
     judgement: Option<Judgement>,
@@ -152,15 +152,15 @@ pub struct ListedLetter {
 type DeadLetterListCursor = TimePosition<DeadLetterPosition>;
 
 impl listing::PagedList for DeadLetterListing {
-    type Row = (DeadLetterPosition, DecodedRow<ListedLetter>);
-    type Line = ListedLetter;
+    type Row = (DeadLetterPosition, DecodedRow<DeadLetterListRow>);
+    type Line = DeadLetterListRow;
     type Key = DeadLetterListCursor;
 
-    fn kind(&self) -> &'static ReportKind<InService<ListedLetter>> {
+    fn kind(&self) -> &'static ReportKind<InService<DeadLetterListRow>> {
         &KIND
     }
 
-    async fn page(
+    async fn fetch_page(
         &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<DeadLetterListCursor>>,
@@ -168,13 +168,14 @@ impl listing::PagedList for DeadLetterListing {
         columns: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
         let after = after.map(|after| (*after.key.key(), after.inclusive));
-        let recovery = tx.capabilities().recovery();
+        let recovery = tx.capabilities().recovery_rules();
         let listed = dead_letters::list(tx, &self.filter, self.order, after, limit).await?;
         let (positions, rows): (Vec<_>, Vec<_>) = listed.into_iter().unzip();
 
         let needs_verdicts =
             columns.needs(ColumnLookup::Verdict) || !self.filter.messages.verdicts.is_empty();
-        let judgements = judge_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
+        let judgements =
+            judge_dead_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
 
         let tenant_lookup_ids: Vec<Uuid> = if columns.needs(ColumnLookup::Tenant) {
             rows.iter()
@@ -184,11 +185,11 @@ impl listing::PagedList for DeadLetterListing {
         } else {
             Vec::new()
         };
-        let mut tenants = tenants::by_dead_letter(tx, &tenant_lookup_ids).await?;
+        let mut tenants = tenants::fetch_by_dead_letter(tx, &tenant_lookup_ids).await?;
 
         let letters = rows.into_iter().zip(judgements).map(|(row, judgement)| {
-            row.map(|letter| ListedLetter {
-                next: letter.next(recovery),
+            row.map(|letter| DeadLetterListRow {
+                next: letter.next_recovery(recovery),
                 tenant: tenants.remove(&letter.dead_letter_id),
                 letter,
                 judgement,
@@ -197,7 +198,7 @@ impl listing::PagedList for DeadLetterListing {
         Ok(positions.into_iter().zip(letters).collect())
     }
 
-    fn keep(&self, (_, row): &Self::Row) -> bool {
+    fn matches_filter(&self, (_, row): &Self::Row) -> bool {
         match row {
             DecodedRow::Read(row) => self
                 .filter
@@ -211,15 +212,15 @@ impl listing::PagedList for DeadLetterListing {
         DeadLetterListCursor::new(self.order, *position)
     }
 
-    fn in_order(&self, cursor: &DeadLetterListCursor) -> bool {
+    fn matches_sort_order(&self, cursor: &DeadLetterListCursor) -> bool {
         cursor.order() == self.order
     }
 
-    fn home(&self, capabilities: &Capabilities) -> String {
-        capabilities.dead_letter_home().to_owned()
+    fn source_schema(&self, capabilities: &Capabilities) -> String {
+        capabilities.dead_letter_schema().to_owned()
     }
 
-    fn note_shown(&mut self, (position, _): &Self::Row) {
+    fn on_row_shown(&mut self, (position, _): &Self::Row) {
         self.shown_ids.push(position.id);
     }
 
@@ -228,7 +229,7 @@ impl listing::PagedList for DeadLetterListing {
     }
 
     fn next_steps(&self, (_, first): &Self::Row, service: &str) -> Vec<NextStep> {
-        let Some(ListedLetter { letter, .. }) = first.as_read() else {
+        let Some(DeadLetterListRow { letter, .. }) = first.as_read() else {
             return Vec::new();
         };
 
@@ -248,7 +249,7 @@ impl listing::PagedList for DeadLetterListing {
         self.filter.messages.note_when_nothing_found()
     }
 
-    fn line(&self, (_, row): Self::Row) -> DecodedRow<ListedLetter> {
+    fn to_line(&self, (_, row): Self::Row) -> DecodedRow<DeadLetterListRow> {
         row
     }
 }
@@ -276,7 +277,7 @@ pub fn next_at(next: NextRecovery) -> Option<Instant> {
     }
 }
 
-pub static KIND: ReportKind<InService<ListedLetter>> = ReportKind {
+pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
     name: "dead-letters",
     version: 1,
     doc: "One dead letter",
@@ -286,7 +287,7 @@ pub static KIND: ReportKind<InService<ListedLetter>> = ReportKind {
             .with_cell(|row| row.letter.dead_letter_id.into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")
             .low_priority()
-            .with_cell(|row| table_name(&row.letter.source_table).into()),
+            .with_cell(|row| short_table_name(&row.letter.source_table).into()),
         Column::new(
             "message_type",
             "message type; perspective_event for a projection",

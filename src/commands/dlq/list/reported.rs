@@ -11,11 +11,11 @@ use uuid::Uuid;
 
 use crate::base::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
-use crate::input::limits::{MESSAGE_BYTES, read_file};
+use crate::input::limits::{MAX_MESSAGE_BYTES, read_file};
 use crate::output::terminal::AtomicFile;
 
 /// The size limit for the file. It guards against reading a large, unrelated file by mistake.
-const MAX_FILE_BYTES: usize = MESSAGE_BYTES;
+const MAX_FILE_BYTES: usize = MAX_MESSAGE_BYTES;
 
 /// Replaces the ids in the file with `current_ids`, and returns those that were not in it before.
 ///

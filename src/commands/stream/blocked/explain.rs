@@ -48,7 +48,7 @@ pub async fn run(
     let search = StreamScanLimit {
         scan_limit: scan_limit
             .unwrap_or(DEFAULT_SCAN_LIMIT)
-            .min(context.store.limits().statement),
+            .min(context.store.timeouts().statement),
         is_explicit: scan_limit.is_some(),
     };
     let columns = context.console.layout().select_columns(&KIND)?;
@@ -73,7 +73,7 @@ pub async fn run(
     };
     let diagnoses = context.store.read_each(examine).await?;
 
-    let is_human_readable = context.console.layout().is_for_people();
+    let is_human_readable = context.console.layout().is_human_readable();
     let mut explanation = StreamExplanation::default();
     for diagnosis in diagnoses {
         explanation.add(id, diagnosis, is_human_readable);
@@ -178,11 +178,11 @@ impl StreamExplanation {
             context.console.note(description);
         }
         if self.is_waiting {
-            context.next_step("report for a ticket", &command!("message report {id}"));
+            context.suggest_next_step("report for a ticket", &command!("message report {id}"));
         }
         if self.dead_letter_count > 0 {
             let dead_letters = counted(self.dead_letter_count, "dead letter", "dead letters");
-            context.next_step(
+            context.suggest_next_step(
                 &format!("the stream also has {dead_letters}"),
                 &command!("stream show {id}"),
             );
@@ -231,7 +231,7 @@ async fn examine(
 
     // A schedule or a cursor may be the only trace of a stream.
     let has_trace = checkup
-        .affected
+        .affected_topics
         .iter()
         .any(|topic| matches!(topic, HealthTopic::Schedules | HealthTopic::Rewinds));
     let is_known = has_trace || resolved.is_found() || !lanes.is_empty() || !gaps.is_empty();
@@ -257,7 +257,7 @@ async fn examine(
 ///
 /// Returns no lines if nothing blocks the stream. If `id` is a message, that message is explained
 /// even if it blocks no other.
-pub async fn advice(
+pub async fn fetch_advice(
     tx: &mut ReadTx<'_>,
     id: Uuid,
     table: WorkTable,
@@ -280,8 +280,8 @@ pub async fn advice(
             continue;
         }
 
-        lines.push(lane.verdict.clone());
-        lines.extend(lane.why.clone());
+        lines.push(lane.summary.clone());
+        lines.extend(lane.explanation.clone());
         let best = useful_remedies(lane).find(|remedy| remedy.command.is_some());
         if let Some(remedy) = best {
             lines.extend(remedy_lines(remedy));

@@ -27,9 +27,9 @@ pub(super) fn useful_remedies(lane: &LaneDiagnosis) -> impl Iterator<Item = &Lan
 
     lane.remedies.iter().filter(move |remedy| {
         if is_healthy {
-            remedy.hastens()
+            remedy.is_faster_than_waiting()
         } else {
-            remedy.does_something() || lane.remedies.len() == 1
+            remedy.has_effect() || lane.remedies.len() == 1
         }
     })
 }
@@ -75,12 +75,14 @@ impl LaneReport {
 
     /// The number of rows behind a blocking head, and whether that number is exact.
     fn followers(&self) -> Option<(i64, bool)> {
-        self.diagnosis.blocks.then(|| self.diagnosis.followers())
+        self.diagnosis
+            .is_blocked
+            .then(|| self.diagnosis.follower_count())
     }
 
     fn blocker_count(&self) -> Option<i64> {
         self.diagnosis
-            .blocks
+            .is_blocked
             .then_some(self.diagnosis.counts.blockers)
     }
 
@@ -106,7 +108,7 @@ impl LaneReport {
     }
 
     fn at_most_once(&self) -> Option<&str> {
-        self.subject()?.at_most_once.as_deref()
+        self.subject()?.at_most_once_schedule.as_deref()
     }
 
     fn schedule_key(&self) -> Option<&str> {
@@ -172,7 +174,7 @@ const FURTHER_BLOCKER_COLUMNS: &[Field<(RowFacts, WaitCause)>] = &[
         "when the next automatic action is due; infinity means never",
     )
     .future_time()
-    .with_cell(|(_, cause)| cause.next_at().into()),
+    .with_cell(|(_, cause)| cause.next_change_at().into()),
     Column::new("attempts", "number of times it has been claimed")
         .align_right()
         .with_cell(|(facts, _)| facts.row.attempts.into()),
@@ -188,13 +190,13 @@ const REMEDY_COLUMNS: &[Field<LaneRemedy>] = &[
         "number of rows in the stream that become claimable; null if unknown",
     )
     .align_right()
-    .with_cell(|remedy| remedy.claimable.into()),
+    .with_cell(|remedy| remedy.claimable_count.into()),
     Column::new(
         "still_blocked_by",
         "number of rows that still block the stream",
     )
     .align_right()
-    .with_cell(|remedy| remedy.still_blocked_by.into()),
+    .with_cell(|remedy| remedy.remaining_blocker_count.into()),
     Column::new("effect", "effect on the message and the messages behind it")
         .no_truncate()
         .with_cell(|remedy| remedy.effect.clone().into()),
@@ -243,9 +245,9 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
         InService::SERVICE,
         Column::new("verdict", "status, in one sentence")
             .headline()
-            .with_cell(|lane| lane.diagnosis.verdict.clone().into()),
+            .with_cell(|lane| lane.diagnosis.summary.clone().into()),
         Column::new("why", "why the row isn't running, in one sentence")
-            .with_cell(|lane| lane.diagnosis.why.clone().into()),
+            .with_cell(|lane| lane.diagnosis.explanation.clone().into()),
         Column::new(
             "asked",
             "status of the message you asked about, if the verdict is about a different message",
@@ -279,7 +281,7 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
             "stalled",
             "whether the row is stuck until someone intervenes",
         )
-        .with_cell(|lane| lane.cause().map(WaitCause::stalls).into()),
+        .with_cell(|lane| lane.cause().map(WaitCause::is_stalled).into()),
         Column::new(
             "message_id",
             "the head (the earliest blocking row) or, if none is blocking, the row that the state \
@@ -299,7 +301,7 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
             "when the next automatic action is due; infinity means never",
         )
         .future_time()
-        .with_cell(|lane| lane.cause().and_then(WaitCause::next_at).into()),
+        .with_cell(|lane| lane.cause().and_then(WaitCause::next_change_at).into()),
         Column::new("attempts", "number of times it has been claimed")
             .with_cell(|lane| lane.subject().map(|row| row.attempts).into()),
         Column::new(

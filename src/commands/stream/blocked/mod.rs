@@ -19,11 +19,11 @@ use crate::base::json_path::WhereClause;
 use crate::base::text::first_line;
 use crate::base::time_input::parse_duration;
 use crate::domain::diagnosis::{
-    LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, cause,
+    LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, diagnose_row,
 };
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};
-use crate::domain::tables::{WorkTable, table_name};
+use crate::domain::tables::{WorkTable, short_table_name};
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::{judge_for, with_tenant};
@@ -89,7 +89,7 @@ impl StreamBlockedArgs {
         if self.oldest {
             let oldest_by_service = context
                 .store
-                .read_each(async |tx| streams::oldest(tx, &self.tables).await)
+                .read_each(async |tx| streams::find_oldest(tx, &self.tables).await)
                 .await?;
             self.id = oldest_by_service
                 .into_iter()
@@ -120,13 +120,13 @@ impl StreamBlockedArgs {
         let filter = streams::BlockedFilter {
             tables: self.tables,
             streams: None,
-            stalled: self.stalled,
-            working: self.working,
+            stalled_only: self.stalled,
+            include_working: self.working,
             count_followers: self.count_followers,
             scan_limit: self
                 .scan_limit
-                .map(|limit| limit.min(context.store.limits().statement)),
-            hidden_in: None,
+                .map(|limit| limit.min(context.store.timeouts().statement)),
+            tables_with_unindexed_rows: None,
         };
 
         let conditions = with_tenant(self.conditions, self.tenant);
@@ -190,8 +190,8 @@ impl BlockedLane {
         let head = lane.head.map(|facts| BlockedHead {
             stream_id,
             since: lane.position.since,
-            followers: lane.followers,
-            cause: cause(&facts, circumstances),
+            followers: lane.follower_count,
+            cause: diagnose_row(&facts, circumstances),
             facts,
             judgement: next_judgement(),
         });
@@ -210,7 +210,7 @@ impl BlockedHead {
 }
 
 impl CursorKey for LanePosition {
-    fn parts(&self) -> Vec<String> {
+    fn to_parts(&self) -> Vec<String> {
         vec![
             self.since.to_pg_micros().to_string(),
             self.table.clone(),
@@ -244,28 +244,28 @@ impl listing::PagedList for BlockedStreams {
         &KIND
     }
 
-    async fn page(
+    async fn fetch_page(
         &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<LanePosition>>,
         limit: i64,
         shown: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
-        let mut circumstances = streams::circumstances_and_health(tx).await?;
-        let checkup = health::checkup(tx, CheckupExtent::Quick, &circumstances).await?;
+        let mut circumstances = streams::fetch_circumstances_and_prefetch_health(tx).await?;
+        let checkup = health::run_checkup(tx, CheckupExtent::Quick, &circumstances).await?;
 
         let mut filter = self.filter.clone();
         if !self.conditions.is_empty() {
-            let matches = streams::matching(tx, &self.conditions, None, MAX_MATCHES).await?;
-            self.is_truncated |= matches.more;
+            let matches = streams::find_matching(tx, &self.conditions, None, MAX_MATCHES).await?;
+            self.is_truncated |= matches.is_truncated;
             let streams = matches.messages.into_iter().map(|(_, stream)| stream);
             filter.streams = Some(streams.collect());
         }
 
         let after = after.map(|after| (&after.key, after.inclusive));
-        let blocked = streams::blocked(tx, &filter, after, &circumstances, limit).await?;
+        let blocked = streams::find_blocked(tx, &filter, after, &circumstances, limit).await?;
         let survey = blocked.survey();
-        circumstances.grouped = blocked.grouped;
+        circumstances.overdue_for_grouping = blocked.overdue_for_grouping;
 
         let service = tx.capabilities().service.clone();
         let mut notes = checkup.notes;
@@ -273,7 +273,7 @@ impl listing::PagedList for BlockedStreams {
         let service_survey = ServiceSurvey {
             survey,
             gaps: blocked.gaps,
-            standstill: circumstances.standstill(),
+            standstill: circumstances.standstill_reason(),
             notes,
         };
         self.by_service.insert(service, service_survey);
@@ -297,7 +297,7 @@ impl listing::PagedList for BlockedStreams {
         Ok(lanes.collect())
     }
 
-    fn keep(&self, row: &Self::Row) -> bool {
+    fn matches_filter(&self, row: &Self::Row) -> bool {
         match &row.head {
             DecodedRow::Read(head) => self
                 .verdict_filter
@@ -321,7 +321,7 @@ impl listing::PagedList for BlockedStreams {
 
         vec![
             ("stream_id", row.stream_id.into()),
-            ("table", table_name(table).into()),
+            ("table", short_table_name(table).into()),
             ("perspective_name", perspective.into()),
             ("since", (*since).into()),
         ]
@@ -340,7 +340,7 @@ impl listing::PagedList for BlockedStreams {
     fn notes(&self) -> Vec<String> {
         let is_filtered = !self.conditions.is_empty()
             || !self.filter.tables.is_empty()
-            || self.filter.stalled
+            || self.filter.stalled_only
             || self.verdict_filter.has_client_side_conditions();
         let scope = if is_filtered {
             SurveyScope::Filtered
@@ -350,7 +350,7 @@ impl listing::PagedList for BlockedStreams {
 
         let mut notes = Vec::new();
         for (name, service) in &self.by_service {
-            let sentence = service.survey.sentence(service.standstill, scope);
+            let sentence = service.survey.summary(service.standstill, scope);
             if self.by_service.len() > 1 {
                 notes.push(format!("{name}: {sentence}"));
             } else {
@@ -368,7 +368,7 @@ impl listing::PagedList for BlockedStreams {
         if self
             .by_service
             .values()
-            .any(|service| service.survey.lanes > 0)
+            .any(|service| service.survey.total > 0)
         {
             let explain = command!("stream blocked STREAM_ID");
             notes.push(format!(
@@ -379,10 +379,10 @@ impl listing::PagedList for BlockedStreams {
     }
 
     fn note_when_empty(&self) -> Option<&'static str> {
-        WhereClause::note_when_nothing_found(&self.conditions)
+        WhereClause::empty_result_hint(&self.conditions)
     }
 
-    fn line(&self, row: Self::Row) -> DecodedRow<BlockedHead> {
+    fn to_line(&self, row: Self::Row) -> DecodedRow<BlockedHead> {
         row.head
     }
 }
@@ -421,7 +421,7 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
             "whether the head is stuck until someone intervenes",
         )
         .low_priority()
-        .with_cell(|head| head.cause.stalls().into()),
+        .with_cell(|head| head.cause.is_stalled().into()),
         Column::new("since", "when the head was created")
             .low_priority()
             .with_cell(|head| head.since.into()),
@@ -430,7 +430,7 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
             "when the next automatic action is due; infinity means never",
         )
         .future_time()
-        .with_cell(|head| head.cause.next_at().into()),
+        .with_cell(|head| head.cause.next_change_at().into()),
         Column::new("attempts", "number of times the head has been claimed")
             .align_right()
             .low_priority()
@@ -466,7 +466,7 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
 /// Builds the summary fields that `stream blocked` and `overview` share. These are the first three
 /// of [`SURVEY_FIELDS`].
 pub fn survey_fields(survey: &LaneSurvey) -> impl Iterator<Item = (String, Value)> + use<> {
-    let numbers = [survey.stalled, survey.resuming(), survey.blocked].map(Value::from);
+    let numbers = [survey.stalled, survey.resuming_count(), survey.blocked].map(Value::from);
     SURVEY_FIELDS
         .iter()
         .map(|(name, _)| (*name).to_owned())

@@ -70,18 +70,18 @@ pub struct Board {
     pub title: String,
     pub is_production: bool,
     pub read_only: bool,
-    pub vitals: BoardFigures,
+    pub figures: BoardFigures,
     pub home: TriagePage,
     /// The pages that were opened with Enter.
-    pub opened: Vec<TriagePage>,
+    pub opened_pages: Vec<TriagePage>,
     pub mode: InputMode,
     pub input: Input,
     /// The last reason that was entered, which is the default for the next change.
-    pub reason: String,
+    pub last_reason: String,
     /// The most recently loaded details, which may belong to a row that is no longer selected.
-    pub report: Option<LoadedDetails>,
+    pub loaded_details: Option<LoadedDetails>,
     /// How many lines of the details didn't fit in the last frame.
-    pub hidden_details: usize,
+    pub hidden_detail_lines: usize,
     /// A message in the footer about the last key or command.
     pub notice: Option<String>,
     /// The error from the last refresh, if it failed.
@@ -94,14 +94,14 @@ impl Board {
             title,
             is_production: false,
             read_only: false,
-            vitals: figures,
+            figures,
             home: TriagePage::default(),
-            opened: Vec::new(),
+            opened_pages: Vec::new(),
             mode: InputMode::List,
             input: Input::default(),
-            reason: String::new(),
-            report: None,
-            hidden_details: 0,
+            last_reason: String::new(),
+            loaded_details: None,
+            hidden_detail_lines: 0,
             notice: None,
             last_error: None,
         }
@@ -109,22 +109,22 @@ impl Board {
 
     /// The page that is currently shown.
     pub fn page(&self) -> &TriagePage {
-        self.opened.last().unwrap_or(&self.home)
+        self.opened_pages.last().unwrap_or(&self.home)
     }
 
     pub fn page_mut(&mut self) -> &mut TriagePage {
-        self.opened.last_mut().unwrap_or(&mut self.home)
+        self.opened_pages.last_mut().unwrap_or(&mut self.home)
     }
 
     /// The sections of all pages.
     pub fn sections_mut(&mut self) -> impl Iterator<Item = &mut Section> {
         std::iter::once(&mut self.home)
-            .chain(&mut self.opened)
+            .chain(&mut self.opened_pages)
             .flat_map(|page| &mut page.sections)
     }
 
     /// Collects everything that a key could act on now.
-    pub fn chosen(&self) -> TriageSelection<'_> {
+    pub fn key_targets(&self) -> TriageSelection<'_> {
         let last_change = self.log().iter().rev().find_map(|row| match row.target {
             KeyTarget::Change(id) => Some(id),
             _ => None,
@@ -132,7 +132,7 @@ impl Board {
 
         TriageSelection {
             last_change,
-            ..self.page().chosen()
+            ..self.page().key_targets()
         }
     }
 
@@ -147,7 +147,7 @@ impl Board {
 
     /// Adds an entry to the log. If its command undid the change `undone`, that change can no
     /// longer be selected for undo.
-    pub fn record(&mut self, entry: TriageRow, undone: Option<Uuid>) {
+    pub fn append_to_log(&mut self, entry: TriageRow, undone: Option<Uuid>) {
         if self.log().is_empty() {
             let heading = TriageRow {
                 id: "log".to_owned(),
@@ -156,7 +156,7 @@ impl Board {
             };
 
             self.home.sections.push(Section {
-                expanded: true,
+                is_expanded: true,
                 ..Section::new(ListBand::Log, heading)
             });
         }
@@ -181,17 +181,17 @@ impl Board {
     }
 
     /// Marks all lists as stale, so that they are read again.
-    pub fn expire(&mut self) {
+    pub fn invalidate_lists(&mut self) {
         for section in self.sections_mut() {
             section.is_current = false;
         }
     }
 
-    pub fn press(&mut self, key: KeyEvent) -> KeyAction {
+    pub fn handle_key(&mut self, key: KeyEvent) -> KeyAction {
         if key.code == KeyCode::Char('c') && key.modifiers.contains(KeyModifiers::CONTROL) {
             return match self.mode {
                 InputMode::Filter | InputMode::Command | InputMode::Reason(_) => {
-                    self.press(KeyCode::Esc.into())
+                    self.handle_key(KeyCode::Esc.into())
                 }
                 InputMode::List | InputMode::Details(_) | InputMode::Help => KeyAction::Interrupt,
             };
@@ -230,10 +230,12 @@ impl Board {
             (mode @ (InputMode::List | InputMode::Details(_)), code) => {
                 match (mode, movement_distance(code)) {
                     (InputMode::Details(top), Some(lines)) => {
-                        let top = top.min(self.hidden_details).saturating_add_signed(lines);
-                        self.mode = InputMode::Details(top.min(self.hidden_details));
+                        let top = top
+                            .min(self.hidden_detail_lines)
+                            .saturating_add_signed(lines);
+                        self.mode = InputMode::Details(top.min(self.hidden_detail_lines));
                     }
-                    (_, Some(lines)) => self.page_mut().step(lines),
+                    (_, Some(lines)) => self.page_mut().move_selection(lines),
                     (_, None) => return self.handle_list_key(code),
                 }
             }
@@ -248,20 +250,20 @@ impl Board {
         match key {
             KeyCode::Enter | KeyCode::Right | KeyCode::Char('l') => {
                 match page
-                    .selection()
+                    .selected_line()
                     .and_then(|line| TriagePage::for_row(line.row()))
                 {
-                    Some(opened) => self.opened.push(opened),
-                    None if page.selection().is_some_and(|line| line.row.is_none()) => {
+                    Some(opened) => self.opened_pages.push(opened),
+                    None if page.selected_line().is_some_and(|line| line.row.is_none()) => {
                         page.toggle_expanded();
                     }
                     None => self.mode = InputMode::Details(0),
                 }
             }
-            KeyCode::Esc if !page.marked().is_empty() => page.clear_marks(),
+            KeyCode::Esc if !page.marked_lines().is_empty() => page.clear_marks(),
             KeyCode::Esc if !page.filter().is_empty() => page.set_filter(""),
             KeyCode::Esc | KeyCode::Left | KeyCode::Backspace | KeyCode::Char('h') => {
-                self.opened.pop();
+                self.opened_pages.pop();
             }
             // The guard toggles the mark, so this arm runs only if the row can't be marked.
             KeyCode::Char(' ') if !page.toggle_mark() => {
@@ -275,7 +277,7 @@ impl Board {
                 self.mode = InputMode::Filter;
             }
             KeyCode::Char(':') => {
-                self.input = self.chosen().default_command().into();
+                self.input = self.key_targets().default_command().into();
                 self.mode = InputMode::Command;
             }
             KeyCode::Char('?') => self.mode = InputMode::Help,
@@ -292,12 +294,12 @@ impl Board {
             return KeyAction::Nothing;
         };
 
-        if let Some(offer) = (binding.offer)(&self.chosen()) {
+        if let Some(offer) = (binding.offer)(&self.key_targets()) {
             return self.submit_command(&SuggestedCommand::new(offer.command).arguments());
         }
 
-        match self.page().selection() {
-            Some(line) if line.row().gone => self.refuse("This row is no longer listed."),
+        match self.page().selected_line() {
+            Some(line) if line.row().is_gone => self.refuse("This row is no longer listed."),
             Some(line) if line.section.is_loading() => self.refuse("This list is still loading."),
             _ => self.refuse(&format!("`{key}` works on {}.", binding.works_on)),
         }
@@ -341,9 +343,9 @@ impl Board {
     fn submit_reason(&mut self, mut args: Vec<String>) -> KeyAction {
         let input = self.input.value().trim();
         if !input.is_empty() {
-            input.clone_into(&mut self.reason);
+            input.clone_into(&mut self.last_reason);
         }
-        if self.reason.is_empty() {
+        if self.last_reason.is_empty() {
             return self.refuse("Enter a reason for this change, for the audit log.");
         }
 
@@ -352,7 +354,7 @@ impl Board {
             .iter()
             .position(|word| word == "--")
             .unwrap_or(args.len());
-        args.insert(end_of_flags, format!("--reason={}", self.reason));
+        args.insert(end_of_flags, format!("--reason={}", self.last_reason));
         KeyAction::Run(args)
     }
 

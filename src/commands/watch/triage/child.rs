@@ -8,12 +8,12 @@ use uuid::Uuid;
 use super::row::{KeyTarget, RowDetails, TriageRow};
 use crate::base::instant::Instant;
 use crate::base::text::counted;
-use crate::commands::audit::list::counts;
+use crate::commands::audit::list::format_item_counts;
 use crate::domain::change::ChangeAction;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::catalog;
 use crate::invocation::shell::quote_argument;
-use crate::invocation::suggest::{self, program};
+use crate::invocation::suggest::{self, program_name};
 use crate::output::terminal::DISCARD_TYPEAHEAD;
 use crate::session::child_process::{self, ChildGuard};
 use crate::session::context::Context;
@@ -39,7 +39,7 @@ impl TriageLauncher {
         ];
 
         Self {
-            environment: child_process::environment(context, variables),
+            environment: child_process::build_environment(context, variables),
         }
     }
 
@@ -49,7 +49,7 @@ impl TriageLauncher {
             |error| Error::new(ExitStatus::Failed, "could not run the command").because(error);
         let mut command = Command::new(std::env::current_exe().map_err(run_error)?);
         command
-            .arg0(program())
+            .arg0(program_name())
             .args(args)
             .env_clear()
             .envs(self.environment.iter().cloned());
@@ -129,7 +129,9 @@ impl FinishedCommand {
             ([], Some(EXIT_NOT_CONFIRMED)) => "not confirmed".to_owned(),
             ([], Some(EXIT_INTERRUPTED) | None) => "interrupted".to_owned(),
             ([], Some(code)) => format!("failed with exit code {code}"),
-            ([only], _) if only.state == "settled" || only.state == "refused" => counts(only),
+            ([only], _) if only.state == "settled" || only.state == "refused" => {
+                format_item_counts(only)
+            }
             ([only], _) => only.state.replace('-', " "),
             (several, _) => {
                 let done_count: i64 = several.iter().map(|operation| operation.done).sum();

@@ -54,7 +54,7 @@ pub async fn run(context: &mut Context<'_>, options: TriageOptions) -> Result<Ex
     let progress = context.store.progress();
 
     let mut session = TriageSession {
-        background: BackgroundReader::new(context.with_console(&mut console), options.checks),
+        reader: BackgroundReader::new(context.with_console(&mut console), options.checks),
         pace: SamplePace::new(options.every, started_at),
         board: &mut board,
         launcher,
@@ -63,15 +63,15 @@ pub async fn run(context: &mut Context<'_>, options: TriageOptions) -> Result<Ex
         sampled_at: Instant::now(),
         listed_at: Instant::now(),
         pressed_at: started_at,
-        finished: Vec::new(),
-        logged: BTreeSet::new(),
+        unlogged_commands: Vec::new(),
+        logged_operations: BTreeSet::new(),
     };
     session.apply_sample();
 
     let result = session.run(context.console).await;
     let TriageSession {
-        background,
-        finished: unlogged,
+        reader: background,
+        unlogged_commands: unlogged,
         ..
     } = session;
 
@@ -83,7 +83,7 @@ pub async fn run(context: &mut Context<'_>, options: TriageOptions) -> Result<Ex
     }
 
     for finished in &unlogged {
-        board.record(finished.to_log_row(&[]), None);
+        board.append_to_log(finished.to_log_row(&[]), None);
     }
     context.console.print(&format_exit_summary(&board))?;
     result
@@ -111,7 +111,7 @@ fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
     board.is_production = settings.is_production();
     board.read_only = read_only;
     if let Some(reason) = &settings.reason {
-        board.reason = reason.value.clone();
+        board.last_reason = reason.value.clone();
     }
     board
 }
@@ -135,7 +135,7 @@ fn format_exit_summary(board: &Board) -> String {
         .home
         .sections
         .iter()
-        .filter(|section| section.band == ListBand::OnHold && !section.heading.gone);
+        .filter(|section| section.band == ListBand::OnHold && !section.heading.is_gone);
     text.extend(on_hold.map(|section| format!("On hold: {}\n", section.heading.text)));
     text
 }
@@ -143,7 +143,7 @@ fn format_exit_summary(board: &Board) -> String {
 /// The state of the event loop.
 struct TriageSession<'s, 'c> {
     board: &'s mut Board,
-    background: BackgroundReader<'c>,
+    reader: BackgroundReader<'c>,
     launcher: TriageLauncher,
     pace: SamplePace,
     sample: Sample,
@@ -154,9 +154,9 @@ struct TriageSession<'s, 'c> {
     /// When the last key was pressed.
     pressed_at: Instant,
     /// The commands whose operations have not been looked up yet, oldest first.
-    finished: Vec<FinishedCommand>,
+    unlogged_commands: Vec<FinishedCommand>,
     /// The operations that are already in the log.
-    logged: BTreeSet<Uuid>,
+    logged_operations: BTreeSet<Uuid>,
 }
 
 impl TriageSession<'_, '_> {
@@ -164,18 +164,20 @@ impl TriageSession<'_, '_> {
         let mut screen = FullScreen::open(console.layout().colour)?;
         while self.samples_left != Some(0) {
             let (width, height) = screen.size();
-            self.board.home.preview = frame::preview(height);
-            if self.background.is_idle()
+            self.board.home.collapsed_row_count = frame::collapsed_row_count(height);
+            if self.reader.is_idle()
                 && let Some(task) = self.next_task(width.into())
             {
-                self.background.start(task);
+                self.reader.start(task);
             }
 
             let age = self.sampled_at.elapsed();
-            screen.draw(|frame| self.board.hidden_details = frame::draw(frame, self.board, age))?;
+            screen.draw(|frame| {
+                self.board.hidden_detail_lines = frame::draw(frame, self.board, age)
+            })?;
             let key = tokio::select! {
-                key = screen.key() => key?,
-                completed = self.background.next_result() => {
+                key = screen.next_key() => key?,
+                completed = self.reader.next_result() => {
                     self.apply_read(completed);
                     None
                 }
@@ -184,7 +186,7 @@ impl TriageSession<'_, '_> {
             let Some(key) = key else { continue };
 
             self.pressed_at = Instant::now();
-            match self.board.press(key) {
+            match self.board.handle_key(key) {
                 KeyAction::Nothing => {}
                 KeyAction::Quit => break,
                 KeyAction::Interrupt => {
@@ -219,7 +221,7 @@ impl TriageSession<'_, '_> {
             loop {
                 tokio::select! {
                     exit_code = &mut command => break exit_code?,
-                    completed = self.background.next_result() => completed_read = Some(completed),
+                    completed = self.reader.next_result() => completed_read = Some(completed),
                 }
             }
         };
@@ -239,20 +241,20 @@ impl TriageSession<'_, '_> {
             self.board.page_mut().clear_marks();
         }
 
-        self.finished.push(finished);
+        self.unlogged_commands.push(finished);
         Ok(())
     }
 
     /// Picks the most urgent read: a finished command's operations, a due sample, a stale list or
     /// the selected row's details.
     fn next_task(&mut self, width: usize) -> Option<ReadTask> {
-        if let Some(finished) = self.finished.first() {
+        if let Some(finished) = self.unlogged_commands.first() {
             return Some(ReadTask::Operations {
                 args: finished.args.clone(),
                 started_after: finished.started_after,
             });
         }
-        if self.pace.wait().is_zero() {
+        if self.pace.time_until_due().is_zero() {
             return Some(ReadTask::Sample);
         }
 
@@ -260,20 +262,20 @@ impl TriageSession<'_, '_> {
         let stale = page
             .sections
             .iter()
-            .filter(|section| !section.is_current && !section.heading.gone)
+            .filter(|section| !section.is_current && !section.heading.is_gone)
             .find_map(|section| section.listing.clone());
         if let Some(listing) = stale {
             return Some(ReadTask::List(listing));
         }
 
-        let row = page.selection()?.row();
+        let row = page.selected_line()?.row();
         let is_loaded = self
             .board
-            .report
+            .loaded_details
             .as_ref()
             .is_some_and(|loaded| loaded.source == row.details);
         let is_wanted = row.details.command().is_some()
-            && !row.gone
+            && !row.is_gone
             && self.pressed_at.elapsed() >= DETAILS_DELAY;
 
         if !is_wanted || is_loaded {
@@ -288,36 +290,38 @@ impl TriageSession<'_, '_> {
     fn apply_read(&mut self, CompletedRead { result, elapsed }: CompletedRead) {
         match result {
             ReadResult::Sample(sample) => {
-                self.pace.sampled(elapsed);
+                self.pace.record_sample(elapsed);
                 self.samples_left = self.samples_left.map(|left| left.saturating_sub(1));
                 match *sample {
                     Ok(sample) => {
-                        self.sample = sample.after(Some(&self.sample));
+                        self.sample = sample.with_baseline(Some(&self.sample));
                         self.apply_sample();
                     }
                     // Keep going, because the server may come back.
-                    Err(error) => self.board.last_error = Some(error.with_causes()),
+                    Err(error) => self.board.last_error = Some(error.message_with_causes()),
                 }
             }
             ReadResult::List { listing, rows } => {
-                self.pace.spent(elapsed);
+                self.pace.record_read(elapsed);
                 for section in self.board.sections_mut() {
-                    if section.listing.as_ref() == Some(&listing) && !section.heading.gone {
+                    if section.listing.as_ref() == Some(&listing) && !section.heading.is_gone {
                         section.update_rows(rows.clone());
                         section.is_current = true;
                     }
                 }
             }
-            ReadResult::Details(loaded) => self.board.report = Some(loaded),
+            ReadResult::Details(loaded) => self.board.loaded_details = Some(loaded),
             ReadResult::Operations(operations) => {
                 // If the audit log can't be read, the log entry shows only the exit code.
                 let mut operations = operations.unwrap_or_default();
-                operations.retain(|operation| self.logged.insert(operation.operation_id));
-                let row = self.finished.remove(0).to_log_row(&operations);
-                self.board.record(row, child::undone_change(&operations));
-                self.board.report = None;
-                self.board.expire();
-                self.pace.hurry();
+                operations
+                    .retain(|operation| self.logged_operations.insert(operation.operation_id));
+                let row = self.unlogged_commands.remove(0).to_log_row(&operations);
+                self.board
+                    .append_to_log(row, child::undone_change(&operations));
+                self.board.loaded_details = None;
+                self.board.invalidate_lists();
+                self.pace.make_due();
             }
         }
     }
@@ -330,17 +334,17 @@ impl TriageSession<'_, '_> {
 
         if board.last_error.take().is_some() || self.listed_at.elapsed() >= LIST_LIFETIME {
             self.listed_at = Instant::now();
-            board.expire();
+            board.invalidate_lists();
         }
 
         self.sampled_at = Instant::now();
-        board.home.update(outline::sections(sample));
+        board.home.update_sections(outline::build_sections(sample));
 
-        let figures = &mut board.vitals;
+        let figures = &mut board.figures;
         figures.now = vitals.now;
         figures.is_complete = vitals.is_complete();
-        figures.instances = overview::live_instances(vitals);
-        figures.table = overview::table(vitals, vitals.now);
+        figures.instances = overview::describe_live_instances(vitals);
+        figures.table = overview::render_work_table(vitals, vitals.now);
 
         if let Some(backlog) = count_backlog(sample) {
             figures.trend.push_back(TrendPoint {
@@ -363,6 +367,6 @@ fn count_backlog(sample: &Sample) -> Option<i64> {
     ];
     WorkTable::ALL
         .into_iter()
-        .flat_map(|table| states.map(|state| sample.vitals.rows(table, state)))
+        .flat_map(|table| states.map(|state| sample.vitals.row_count(table, state)))
         .sum()
 }

@@ -14,11 +14,11 @@ use super::board::{Board, InputMode, is_read_only};
 use super::keys::BINDINGS;
 use super::page::{PageLine, TriagePage};
 use super::row::{ListBand, RowDetails, TriageRow};
-use crate::base::duration::coarse;
+use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::base::text::{escape_terminal, truncate_width};
 use crate::invocation::shell::quote_argument;
-use crate::invocation::suggest::program;
+use crate::invocation::suggest::program_name;
 use crate::output::format::{sparkline, wrap};
 
 /// From this height on, the screen has room for the table of work rows and for more rows in each
@@ -48,7 +48,7 @@ const NAVIGATION_KEYS: [(&str, &str); 8] = [
 ];
 
 /// Returns how many rows a collapsed section shows on a terminal of this height.
-pub fn preview(height: u16) -> usize {
+pub fn collapsed_row_count(height: u16) -> usize {
     if height < MIN_TALL_HEIGHT { 2 } else { 3 }
 }
 
@@ -57,7 +57,7 @@ pub fn preview(height: u16) -> usize {
 pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
     let area = frame.area();
     let table = if area.height >= MIN_TALL_HEIGHT {
-        board.vitals.table.as_slice()
+        board.figures.table.as_slice()
     } else {
         &[]
     };
@@ -145,9 +145,12 @@ fn render_header(board: &Board, age: Duration, width: u16) -> Line<'static> {
     );
     let age = match age.as_secs() {
         0 => "updated just now".to_owned(),
-        seconds => format!("updated {} ago", coarse(Duration::from_secs(seconds))),
+        seconds => format!(
+            "updated {} ago",
+            format_coarse(Duration::from_secs(seconds))
+        ),
     };
-    let instances_and_age = format!("{}, {age}", board.vitals.instances);
+    let instances_and_age = format!("{}, {age}", board.figures.instances);
     let right = if title.width() + instances_and_age.width() < usize::from(width) {
         instances_and_age
     } else {
@@ -175,7 +178,7 @@ fn render_list(board: &Board, area: Rect) -> Vec<Line<'static>> {
         .any(|section| matches!(section.band, ListBand::Attention | ListBand::Opened));
 
     if !has_problems {
-        let text = if board.vitals.is_complete {
+        let text = if board.figures.is_complete {
             "Nothing needs attention."
         } else {
             "No known problems."
@@ -193,7 +196,7 @@ fn render_list(board: &Board, area: Rect) -> Vec<Line<'static>> {
             rendered.extend(render_band_title(line.section.band));
         }
 
-        let is_selected = index == page.position(&lines);
+        let is_selected = index == page.selected_index(&lines);
         if is_selected {
             selected_index = rendered.len();
         }
@@ -203,12 +206,12 @@ fn render_list(board: &Board, area: Rect) -> Vec<Line<'static>> {
             .iter()
             .filter(|other| std::ptr::eq(other.section, line.section))
             .count();
-        let folded_count = page.count(line.section) + 1 - shown_count;
+        let folded_count = page.count_filtered_rows(line.section) + 1 - shown_count;
         rendered.push(render_row(
             *line,
             is_selected,
             folded_count,
-            board.vitals.now,
+            board.figures.now,
             area.width,
         ));
     }
@@ -262,20 +265,20 @@ fn render_row(
     let cursor = if is_selected { '>' } else { ' ' };
     let indent = match line.row {
         None => "",
-        Some(row) if row.marked => "* ",
+        Some(row) if row.is_marked => "* ",
         Some(_) => "  ",
     };
     let left = format!("{cursor} {indent}{}", row.text);
     let right = match line.row {
-        _ if row.gone => "no longer listed".to_owned(),
+        _ if row.is_gone => "no longer listed".to_owned(),
         None if section.is_loading() => "loading…".to_owned(),
         None if folded_count > 0 => format!("Enter shows {folded_count} more"),
         _ => format_facts(row, now, width),
     };
 
     let style = match (line.row, section.band) {
-        _ if row.gone => Style::new().dim(),
-        (None, ListBand::Attention) if section.critical => Style::new().fg(Color::Red),
+        _ if row.is_gone => Style::new().dim(),
+        (None, ListBand::Attention) if section.is_critical => Style::new().fg(Color::Red),
         (None, ListBand::Attention) => Style::new().fg(Color::Yellow),
         (None, ListBand::Opened) => Style::new().bold(),
         (_, ListBand::Automatic) => Style::new().dim(),
@@ -292,11 +295,11 @@ fn render_row(
 fn format_facts(row: &TriageRow, now: Instant, width: u16) -> String {
     let mut parts = Vec::new();
     if width >= MIN_WIDE_WIDTH {
-        parts.push(row.extra.clone());
+        parts.push(row.wide_facts.clone());
     }
     parts.push(row.facts.clone());
     if let Some(age) = row.at.and_then(|at| now.since(at)) {
-        parts.push(format!("{:>7}", coarse(age)));
+        parts.push(format!("{:>7}", format_coarse(age)));
     }
 
     parts.retain(|part| !part.is_empty());
@@ -304,7 +307,7 @@ fn format_facts(row: &TriageRow, now: Instant, width: u16) -> String {
 }
 
 fn render_trend(board: &Board) -> Line<'static> {
-    let trend = &board.vitals.trend;
+    let trend = &board.figures.trend;
     let backlog: Vec<i64> = trend.iter().map(|point| point.backlog).collect();
     let rates: Vec<i64> = trend
         .iter()
@@ -332,12 +335,12 @@ fn format_chart(label: &str, values: &[i64], unit: &str) -> Option<String> {
 /// Renders the details of the selected row, and returns how many of their lines don't fit.
 fn render_details(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'static>, usize) {
     let page = board.page();
-    let Some(row) = page.selection().map(PageLine::row) else {
+    let Some(row) = page.selected_line().map(PageLine::row) else {
         return Default::default();
     };
 
-    let lines = match (&row.details, &board.report) {
-        _ if row.gone => vec!["This row is no longer listed. Select another one.".to_owned()],
+    let lines = match (&row.details, &board.loaded_details) {
+        _ if row.is_gone => vec!["This row is no longer listed. Select another one.".to_owned()],
         (RowDetails::Text(lines), _) => lines
             .iter()
             .cloned()
@@ -361,7 +364,7 @@ fn render_details(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph
     let title = row
         .details
         .command()
-        .map(|command| format!("─ {} {command} ", program()))
+        .map(|command| format!("─ {} {command} ", program_name()))
         .unwrap_or_default();
     let (top, style) = match board.mode {
         InputMode::Details(top) => (top.min(hidden_count), Style::new().bold()),
@@ -390,7 +393,7 @@ fn render_details(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph
 
 /// Describes the keys for a selected heading, where they act on all of its rows.
 fn key_hints(board: &Board, page: &TriagePage) -> Vec<String> {
-    let selection = page.chosen();
+    let selection = page.key_targets();
     if !selection.is_heading || board.read_only {
         return Vec::new();
     }
@@ -427,11 +430,11 @@ fn render_help() -> Vec<Line<'static>> {
 fn prompt_text(board: &Board) -> Option<String> {
     match &board.mode {
         InputMode::Filter => Some("/".to_owned()),
-        InputMode::Command => Some(format!(": {} ", program())),
-        InputMode::Reason(_) if board.reason.is_empty() => Some("Reason: ".to_owned()),
+        InputMode::Command => Some(format!(": {} ", program_name())),
+        InputMode::Reason(_) if board.last_reason.is_empty() => Some("Reason: ".to_owned()),
         InputMode::Reason(_) => Some(format!(
             "Reason [{}]: ",
-            truncate_width(&board.reason, MAX_REASON_WIDTH)
+            truncate_width(&board.last_reason, MAX_REASON_WIDTH)
         )),
         InputMode::List | InputMode::Details(_) | InputMode::Help => None,
     }
@@ -468,7 +471,7 @@ fn render_footer(board: &Board, width: usize) -> Vec<Line<'static>> {
         }
 
         let args: Vec<String> = args.iter().map(|word| quote_argument(word)).collect();
-        let command = format!("$ {} {}", program(), args.join(" "));
+        let command = format!("$ {} {}", program_name(), args.join(" "));
         lines.push(escaped_line(&truncate_width(&command, width)).bold());
     }
 
@@ -510,23 +513,23 @@ fn available_keys(board: &Board) -> Vec<(String, String)> {
     let mut keys = Vec::new();
     let mut add = |key: &str, label: &str| keys.push((key.to_owned(), label.to_owned()));
 
-    for (key, offer) in board.chosen().offers() {
+    for (key, offer) in board.key_targets().offers() {
         if !board.read_only || is_read_only(&offer.command) {
             add(&key.to_string(), offer.label);
         }
     }
 
-    let marked_count = page.marked().len();
+    let marked_count = page.marked_lines().len();
     if marked_count > 0 {
         add("Esc", &format!("unmark {marked_count}"));
     } else if !page.filter().is_empty() {
         add("Esc", &format!("clear /{}", page.filter()));
-    } else if !board.opened.is_empty() {
+    } else if !board.opened_pages.is_empty() {
         add("Esc", "back");
     }
 
     if page
-        .selection()
+        .selected_line()
         .is_some_and(|line| line.row().opens.is_some())
     {
         add("Enter", "open");

@@ -26,7 +26,7 @@ pub enum Listing {
     /// The messages in the stream of this message.
     Stream(String),
     /// The errors of the dead letters with this status.
-    Groups(&'static str),
+    ErrorGroups(&'static str),
     /// The dead letters that pass this filter.
     DeadLetters(String),
     FailingMessages,
@@ -41,7 +41,7 @@ impl Listing {
     pub fn for_check(check: &str) -> Option<Self> {
         Some(match check {
             "blocked-streams" => Self::Streams { stuck: true },
-            "dead-letters" => Self::Groups(NEEDS_DECISION),
+            "dead-letters" => Self::ErrorGroups(NEEDS_DECISION),
             "poison" => Self::FailingMessages,
             "compensation-failed" => Self::FailedCompensations,
             "stuck-sagas" => Self::StuckSagas,
@@ -56,7 +56,7 @@ impl Listing {
             Self::Streams { stuck: true } => "stream blocked --stalled".to_owned(),
             Self::Streams { stuck: false } => "stream blocked".to_owned(),
             Self::Stream(message) => format!("stream show {message}"),
-            Self::Groups(status) => format!("dlq groups --status {status}"),
+            Self::ErrorGroups(status) => format!("dlq groups --status {status}"),
             Self::DeadLetters(filter) => format!("dlq list {filter}"),
             Self::FailingMessages => "poison list".to_owned(),
             Self::FailedCompensations => "saga list --standing compensation-failed".to_owned(),
@@ -87,12 +87,12 @@ impl Listing {
     /// The command that counts the dead letters with a transient error, if this listing starts with
     /// a row for replaying them.
     pub fn transient_command(&self) -> Option<String> {
-        (*self == Self::Groups(NEEDS_DECISION))
+        (*self == Self::ErrorGroups(NEEDS_DECISION))
             .then(|| format!("dlq groups --status {TRANSIENT_STATUS} {TRANSIENT_CONDITION}"))
     }
 
     /// Converts this listing's JSON report to rows. `read_at` is the server's time of the report.
-    pub fn rows(&self, report: &Value, read_at: Instant) -> Vec<TriageRow> {
+    pub fn parse_rows(&self, report: &Value, read_at: Instant) -> Vec<TriageRow> {
         let data = report["data"].as_array().map_or(&[][..], Vec::as_slice);
         let mut rows: Vec<TriageRow> = data
             .iter()
@@ -102,7 +102,7 @@ impl Listing {
         if report["page"]["next"].is_string()
             || report["summary"]["groups"].as_u64() > Some(data.len() as u64)
         {
-            rows.push(note(format!("Only the first {MAX_ROWS} are listed.")));
+            rows.push(note_row(format!("Only the first {MAX_ROWS} are listed.")));
         }
         rows
     }
@@ -111,10 +111,10 @@ impl Listing {
         match self {
             Self::Streams { .. } => blocked_stream_row(row),
             Self::Stream(_) => stream_entry_row(row),
-            Self::Groups(status) => error_group_row(row, status, read_at),
+            Self::ErrorGroups(status) => error_group_row(row, status, read_at),
             Self::DeadLetters(_) => TriageRow {
                 at: row.time("dead_lettered_at"),
-                extra: row.text("next").to_owned(),
+                wide_facts: row.text("next").to_owned(),
                 ..dead_letter_row(row)
             },
             Self::FailingMessages => failing_message_row(row),
@@ -170,7 +170,7 @@ pub fn transient_row(report: &Value, read_at: Instant) -> Option<TriageRow> {
 }
 
 /// Creates an informational row that no key acts on.
-pub fn note(text: String) -> TriageRow {
+pub fn note_row(text: String) -> TriageRow {
     TriageRow {
         id: "note".to_owned(),
         details: RowDetails::Text(vec![text.clone()]),
@@ -213,7 +213,7 @@ fn error_group_row(row: JsonFields<'_>, status: &'static str, read_at: Instant) 
     TriageRow {
         text: format!("{count:>2}  {}", row.error().unwrap_or("no error text")),
         facts: facts.to_owned(),
-        extra: format!("{}  {signature}", row.text("verdict")),
+        wide_facts: format!("{}  {signature}", row.text("verdict")),
         at: row.time("last_seen"),
         details: RowDetails::Report(format!("dlq show {}", row.text("sample_id"))),
         ..group_row(DeadLetterGroupTarget {
@@ -265,7 +265,7 @@ fn message_row(row: JsonFields<'_>) -> TriageRow {
     TriageRow {
         id: format!("{table} {id}"),
         text: row.summary(),
-        extra: format!("{table}  {id}"),
+        wide_facts: format!("{table}  {id}"),
         details: RowDetails::Diagnosis(format!("stream blocked {id} --table {table}")),
         target: KeyTarget::Message { id, table },
         ..TriageRow::default()

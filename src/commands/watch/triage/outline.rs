@@ -8,9 +8,9 @@ use crate::domain::check::CheckState;
 use crate::health::{CheckResult, attention};
 use crate::store::operator::activity::OpenOperation;
 
-pub fn sections(sample: &Sample) -> Vec<Section> {
+pub fn build_sections(sample: &Sample) -> Vec<Section> {
     let vitals = &sample.vitals;
-    let mut sections: Vec<Section> = attention::needs(&vitals.findings)
+    let mut sections: Vec<Section> = attention::list_items(&vitals.check_results)
         .iter()
         .map(problem_section)
         .collect();
@@ -26,13 +26,15 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
         ));
     }
 
-    sections.extend(attention::unknown(&vitals.findings).map(|finding| {
-        let text = format!("{}: {}", finding.name, finding.message);
-        Section::new(
-            ListBand::Unknown,
-            text_heading(format!("unknown {}", finding.name), text.clone(), [text]),
-        )
-    }));
+    sections.extend(
+        attention::unknown_results(&vitals.check_results).map(|finding| {
+            let text = format!("{}: {}", finding.name, finding.message);
+            Section::new(
+                ListBand::Unknown,
+                text_heading(format!("unknown {}", finding.name), text.clone(), [text]),
+            )
+        }),
+    );
 
     for operation in sample.operations.iter().flatten() {
         sections.push(Section::new(
@@ -41,7 +43,7 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
         ));
     }
 
-    for postponed in attention::postponed(vitals) {
+    for postponed in attention::list_postponed(vitals) {
         let details = [
             postponed.text.clone(),
             format!("List them with {}.", postponed.command),
@@ -51,10 +53,10 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
             postponed.text,
             details,
         );
-        let opens = if postponed.acknowledged {
+        let opens = if postponed.is_acknowledged {
             Listing::for_check(postponed.check)
         } else {
-            Some(Listing::Groups("held-by-operator"))
+            Some(Listing::ErrorGroups("held-by-operator"))
         };
 
         sections.push(Section::new(
@@ -63,7 +65,7 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
         ));
     }
 
-    sections.extend(attention::automatic(vitals).map(|text| {
+    sections.extend(attention::describe_automatic_retries(vitals).map(|text| {
         let heading = text_heading("automatic".to_owned(), text.clone(), [text]);
         Section::new(
             ListBand::Automatic,
@@ -93,7 +95,7 @@ fn problem_section(item: &attention::AttentionItem<'_>) -> Section {
         state,
         message,
         ..
-    } = item.finding;
+    } = item.result;
     let listing = Listing::for_check(name);
 
     // The check's message may count more than the heading does, such as dead letters that the
@@ -122,7 +124,7 @@ fn problem_section(item: &attention::AttentionItem<'_>) -> Section {
     };
 
     Section {
-        critical: *state == CheckState::Critical,
+        is_critical: *state == CheckState::Critical,
         check: Some(name),
         listing,
         ..Section::new(ListBand::Attention, heading)

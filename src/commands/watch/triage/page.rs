@@ -41,7 +41,7 @@ pub struct TriagePage {
     selected: Option<LineId>,
     filter: String,
     /// How many rows a section shows until it is expanded.
-    pub preview: usize,
+    pub collapsed_row_count: usize,
 }
 
 impl TriagePage {
@@ -54,7 +54,7 @@ impl TriagePage {
         };
         let section = Section {
             listing: Some(row.opens.clone()?),
-            expanded: true,
+            is_expanded: true,
             ..Section::new(ListBand::Opened, heading)
         };
 
@@ -66,10 +66,10 @@ impl TriagePage {
 
     /// Merges in the sections of a new sample. Existing sections keep their order and rows, and
     /// missing ones are flagged as gone.
-    pub fn update(&mut self, sections: Vec<Section>) {
+    pub fn update_sections(&mut self, sections: Vec<Section>) {
         for section in &mut self.sections {
             if section.band != ListBand::Log {
-                section.heading.gone = true;
+                section.heading.is_gone = true;
             }
         }
 
@@ -88,7 +88,7 @@ impl TriagePage {
             let existing = &mut self.sections[index];
             existing.is_current &= existing.heading.text == section.heading.text;
             existing.heading = section.heading;
-            existing.critical = section.critical;
+            existing.is_critical = section.is_critical;
             insert_index = insert_index.max(index + 1);
         }
 
@@ -96,20 +96,25 @@ impl TriagePage {
         for section in self
             .sections
             .iter_mut()
-            .filter(|section| section.heading.gone)
+            .filter(|section| section.heading.is_gone)
         {
             section.update_rows(Vec::new());
             section.is_current = false;
         }
 
-        self.selected = self.selection().map(PageLine::id);
+        self.selected = self.selected_line().map(PageLine::id);
     }
 
     fn matches_filter(&self, section: &Section, row: &TriageRow) -> bool {
         let filter = self.filter.to_lowercase();
-        [&section.heading.text, &row.text, &row.facts, &row.extra]
-            .iter()
-            .any(|text| text.to_lowercase().contains(&filter))
+        [
+            &section.heading.text,
+            &row.text,
+            &row.facts,
+            &row.wide_facts,
+        ]
+        .iter()
+        .any(|text| text.to_lowercase().contains(&filter))
     }
 
     /// The rows of a section that pass the filter, including those that are folded away.
@@ -124,7 +129,7 @@ impl TriagePage {
     pub fn lines(&self) -> Vec<PageLine<'_>> {
         let mut lines = Vec::new();
         for section in &self.sections {
-            let is_unfolded = section.expanded || !self.filter.is_empty();
+            let is_unfolded = section.is_expanded || !self.filter.is_empty();
             let rows: Vec<PageLine<'_>> = self
                 .filtered_rows(section)
                 .map(|row| PageLine {
@@ -133,7 +138,9 @@ impl TriagePage {
                 })
                 .enumerate()
                 .filter(|(index, line)| {
-                    is_unfolded || *index < self.preview || self.selected == Some(line.id())
+                    is_unfolded
+                        || *index < self.collapsed_row_count
+                        || self.selected == Some(line.id())
                 })
                 .map(|(_, line)| line)
                 .collect();
@@ -146,28 +153,28 @@ impl TriagePage {
     }
 
     /// The number of rows of a section that pass the filter.
-    pub fn count(&self, section: &Section) -> usize {
+    pub fn count_filtered_rows(&self, section: &Section) -> usize {
         self.filtered_rows(section).count()
     }
 
     /// The index of the selected line in `lines`.
-    pub fn position(&self, lines: &[PageLine<'_>]) -> usize {
+    pub fn selected_index(&self, lines: &[PageLine<'_>]) -> usize {
         lines
             .iter()
             .position(|line| self.selected == Some(line.id()))
             .unwrap_or(0)
     }
 
-    pub fn selection(&self) -> Option<PageLine<'_>> {
+    pub fn selected_line(&self) -> Option<PageLine<'_>> {
         let lines = self.lines();
-        lines.get(self.position(&lines)).copied()
+        lines.get(self.selected_index(&lines)).copied()
     }
 
     /// Moves the selection, and removes the rows that are gone.
-    pub fn step(&mut self, distance: isize) {
+    pub fn move_selection(&mut self, distance: isize) {
         let lines = self.lines();
-        let current = self.position(&lines);
-        let is_present = |line: &&PageLine<'_>| !line.row().gone;
+        let current = self.selected_index(&lines);
+        let is_present = |line: &&PageLine<'_>| !line.row().is_gone;
         let before: Vec<_> = lines[..current].iter().rev().filter(is_present).collect();
         let after: Vec<_> = lines.iter().skip(current + 1).filter(is_present).collect();
         let (ahead, behind) = if distance < 0 {
@@ -185,9 +192,9 @@ impl TriagePage {
             .or(behind.first().copied())
             .map(|line| line.id());
 
-        self.sections.retain(|section| !section.heading.gone);
+        self.sections.retain(|section| !section.heading.is_gone);
         for section in &mut self.sections {
-            section.rows.retain(|row| !row.gone);
+            section.rows.retain(|row| !row.is_gone);
         }
     }
 
@@ -201,29 +208,29 @@ impl TriagePage {
         let lines = self.lines();
         let marked: Vec<LineId> = lines
             .iter()
-            .filter(|line| line.row().marked)
+            .filter(|line| line.row().is_marked)
             .map(|line| line.id())
             .collect();
-        self.selected = lines.get(self.position(&lines)).map(|line| line.id());
+        self.selected = lines.get(self.selected_index(&lines)).map(|line| line.id());
         self.set_marks(&marked);
     }
 
     fn set_marks(&mut self, marked: &[LineId]) {
         for section in &mut self.sections {
             for row in &mut section.rows {
-                row.marked = marked.contains(&LineId {
+                row.is_marked = marked.contains(&LineId {
                     section: section.heading.id.clone(),
                     row: Some(row.id.clone()),
                 });
-                section.expanded |= row.marked;
+                section.is_expanded |= row.is_marked;
             }
         }
     }
 
-    pub fn marked(&self) -> Vec<PageLine<'_>> {
+    pub fn marked_lines(&self) -> Vec<PageLine<'_>> {
         self.lines()
             .into_iter()
-            .filter(|line| line.row().marked)
+            .filter(|line| line.row().is_marked)
             .collect()
     }
 
@@ -240,7 +247,7 @@ impl TriagePage {
 
         let rows: Vec<&TriageRow> = self
             .filtered_rows(line.section)
-            .filter(|row| !row.gone && row.target != KeyTarget::Nothing)
+            .filter(|row| !row.is_gone && row.target != KeyTarget::Nothing)
             .collect();
 
         // The first row may be the group of transient errors, which overlaps the other groups, so
@@ -264,10 +271,10 @@ impl TriagePage {
     /// selection can't be marked.
     pub fn toggle_mark(&mut self) -> bool {
         let targets = self
-            .selection()
+            .selected_line()
             .map(|line| self.target_lines(line))
             .unwrap_or_default();
-        let is_markable = |row: &&TriageRow| !row.gone && row.target.is_markable();
+        let is_markable = |row: &&TriageRow| !row.is_gone && row.target.is_markable();
         let Some(first) = targets
             .first()
             .and_then(|line| line.row)
@@ -277,11 +284,11 @@ impl TriagePage {
         };
 
         let kept = self
-            .marked()
+            .marked_lines()
             .into_iter()
             .filter(|line| line.row().target.combines_with(&first.target));
         let mut marked: Vec<LineId> = kept.map(PageLine::id).collect();
-        if targets.iter().all(|line| line.row().marked) {
+        if targets.iter().all(|line| line.row().is_marked) {
             marked.retain(|id| targets.iter().all(|line| line.id() != *id));
         } else {
             marked.extend(targets.into_iter().map(PageLine::id));
@@ -293,7 +300,7 @@ impl TriagePage {
 
     /// Expands or collapses the selected section. A section with marked rows stays expanded.
     pub fn toggle_expanded(&mut self) {
-        let Some(selected) = self.selection().map(PageLine::id) else {
+        let Some(selected) = self.selected_line().map(PageLine::id) else {
             return;
         };
 
@@ -302,16 +309,17 @@ impl TriagePage {
             .iter_mut()
             .filter(|section| section.heading.id == selected.section)
         {
-            section.expanded = !section.expanded || section.rows.iter().any(|row| row.marked);
+            section.is_expanded =
+                !section.is_expanded || section.rows.iter().any(|row| row.is_marked);
         }
     }
 
     /// Collects the targets for a key: the marked rows, or else the selected line.
-    pub fn chosen(&self) -> TriageSelection<'_> {
+    pub fn key_targets(&self) -> TriageSelection<'_> {
         let mut selection = TriageSelection::default();
-        let mut lines = self.marked();
+        let mut lines = self.marked_lines();
         if lines.is_empty()
-            && let Some(line) = self.selection().filter(|line| !line.row().gone)
+            && let Some(line) = self.selected_line().filter(|line| !line.row().is_gone)
         {
             selection.is_heading = line.row.is_none();
             selection.check = line.section.check;

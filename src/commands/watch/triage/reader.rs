@@ -9,11 +9,11 @@ use futures_util::future::LocalBoxFuture;
 use serde_json::Value;
 
 use super::keys::BINDINGS;
-use super::listing::{Listing, note, transient_row};
+use super::listing::{Listing, note_row, transient_row};
 use super::row::{LoadedDetails, RowDetails, TriageRow};
 use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
-use crate::changes::verbs::replay::outlooks;
+use crate::changes::verbs::replay::predict_replays;
 use crate::commands::watch::sample::Sample;
 use crate::commands::{dlq, finding, operation, poison, saga, stream};
 use crate::domain::redact::command_line::redact_argv;
@@ -21,7 +21,7 @@ use crate::domain::sort_order::TimeOrder;
 use crate::error::{Error, Result};
 use crate::health::CheckOptions;
 use crate::invocation::catalog::{self, CommandEffect};
-use crate::invocation::suggest::{SuggestedCommand, program};
+use crate::invocation::suggest::{SuggestedCommand, program_name};
 use crate::output::format::{Format, Layout};
 use crate::output::terminal::{Console, RemarkKind, Transcript};
 use crate::session::context::Context;
@@ -166,7 +166,7 @@ impl TriageReader<'_> {
                 let rows = self
                     .fetch_rows(&listing)
                     .await
-                    .unwrap_or_else(|error| vec![note(format_read_error(&error))]);
+                    .unwrap_or_else(|error| vec![note_row(format_read_error(&error))]);
                 ReadResult::List { listing, rows }
             }
             ReadTask::Details { details, width } => {
@@ -200,7 +200,7 @@ impl TriageReader<'_> {
         let report = self
             .run_as_json(&listing.command(), listing.columns())
             .await?;
-        rows.extend(listing.rows(&report, self.context.now()));
+        rows.extend(listing.parse_rows(&report, self.context.now()));
         Ok(rows)
     }
 
@@ -221,13 +221,14 @@ impl TriageReader<'_> {
             .filter_map(parse_sample)
             .collect();
 
-        let outlook_by_id = outlooks(&mut self.context.store, &self.context.settings, &samples)
-            .await
-            .unwrap_or_default();
+        let outlook_by_id =
+            predict_replays(&mut self.context.store, &self.context.settings, &samples)
+                .await
+                .unwrap_or_default();
         samples.iter().any(|(_, id)| {
             outlook_by_id
                 .get(id)
-                .is_none_or(|outlook| outlook.replayable_in_bulk)
+                .is_none_or(|outlook| outlook.is_replayable_in_bulk)
         })
     }
 
@@ -317,7 +318,7 @@ impl TriageReader<'_> {
         let list = async |tx: &mut ReadTx<'_>| {
             audit::list(tx, &filter, TimeOrder::Newest, None, RECENT_OPERATION_LIMIT).await
         };
-        let mut operations = self.context.store.read_bare(list).await?;
+        let mut operations = self.context.store.read_without_service(list).await?;
 
         // A runner records the command line of the request, which may differ from `argv`.
         let matches_command = |operation: &AuditedOperation| {
@@ -337,7 +338,7 @@ fn parse_read_only(command: &str) -> Option<ReadOnlyCommand> {
 }
 
 fn format_read_error(error: &Error) -> String {
-    format!("Could not read this: {}", error.with_causes())
+    format!("Could not read this: {}", error.message_with_causes())
 }
 
 /// Formats the report of `stream blocked ID`, with the key to press for each remedy.
@@ -384,6 +385,6 @@ fn format_remedy(remedy: &Value) -> Option<String> {
     let binding = BINDINGS.iter().find(|binding| binding.remedy == Some(name));
     Some(match binding {
         Some(binding) => format!("{}  {name}: {effect}", binding.key),
-        None => format!(":  {effect}; run `{} {name}`", program()),
+        None => format!(":  {effect}; run `{} {name}`", program_name()),
     })
 }

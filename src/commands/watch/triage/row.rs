@@ -14,7 +14,7 @@ pub struct TriageRow {
     /// Short text at the right edge, such as a count.
     pub facts: String,
     /// Additional text at the right edge, shown only on wide terminals.
-    pub extra: String,
+    pub wide_facts: String,
     /// The time from which the row's age is calculated.
     pub at: Option<Instant>,
     pub target: KeyTarget,
@@ -22,8 +22,8 @@ pub struct TriageRow {
     /// The list that Enter opens on this row.
     pub opens: Option<Listing>,
     /// Whether the row has disappeared from its report. It stays until the selection moves.
-    pub gone: bool,
-    pub marked: bool,
+    pub is_gone: bool,
+    pub is_marked: bool,
 }
 
 /// The object that a key's command acts on.
@@ -130,7 +130,7 @@ pub enum ListBand {
 pub struct Section {
     pub band: ListBand,
     pub heading: TriageRow,
-    pub critical: bool,
+    pub is_critical: bool,
     /// The check that `a` acknowledges.
     pub check: Option<&'static str>,
     /// The report that supplies the rows, or `None` if the rows are not read from a report.
@@ -138,7 +138,7 @@ pub struct Section {
     pub rows: Vec<TriageRow>,
     /// Whether the rows have been read since the heading last changed.
     pub is_current: bool,
-    pub expanded: bool,
+    pub is_expanded: bool,
 }
 
 impl Section {
@@ -151,12 +151,12 @@ impl Section {
         Self {
             band,
             heading,
-            critical: false,
+            is_critical: false,
             check: None,
             listing: None,
             rows: Vec::new(),
             is_current: false,
-            expanded: false,
+            is_expanded: false,
         }
     }
 
@@ -164,13 +164,13 @@ impl Section {
     /// missing rows are flagged as gone.
     pub fn update_rows(&mut self, rows: Vec<TriageRow>) {
         for row in &mut self.rows {
-            row.gone = true;
+            row.is_gone = true;
         }
         for row in rows {
             match self.rows.iter_mut().find(|existing| existing.id == row.id) {
                 Some(existing) => {
                     *existing = TriageRow {
-                        marked: existing.marked,
+                        is_marked: existing.is_marked,
                         ..row
                     }
                 }
@@ -178,7 +178,7 @@ impl Section {
             }
         }
         for row in &mut self.rows {
-            row.marked &= !row.gone;
+            row.is_marked &= !row.is_gone;
         }
     }
 }

@@ -28,7 +28,7 @@ fn id(number: u128) -> Uuid {
 }
 
 fn rows(listing: &Listing, data: Value) -> Vec<TriageRow> {
-    listing.rows(&json!({"data": data}), now())
+    listing.parse_rows(&json!({"data": data}), now())
 }
 
 fn heading(check: &'static str, text: &str) -> Section {
@@ -98,8 +98,8 @@ fn board() -> Board {
             .into(),
     };
     let mut board = Board::new("orders on shop".to_owned(), figures);
-    board.home.preview = 3;
-    board.home.update(headings());
+    board.home.collapsed_row_count = 3;
+    board.home.update_sections(headings());
 
     let groups = json!([
         {
@@ -126,7 +126,7 @@ fn board() -> Board {
     let lists = [
         stream_rows(&[1, 2]),
         transient
-            .chain(rows(&Listing::Groups("needs-decision"), groups))
+            .chain(rows(&Listing::ErrorGroups("needs-decision"), groups))
             .collect(),
         rows(&Listing::StuckSagas, sagas),
     ];
@@ -136,7 +136,7 @@ fn board() -> Board {
         section.is_current = true;
     }
 
-    board.reason = "why".to_owned();
+    board.last_reason = "why".to_owned();
     board
 }
 
@@ -155,7 +155,7 @@ fn press(board: &mut Board, keys: &str) -> Option<String> {
 
     let mut action = KeyAction::Nothing;
     for character in keys.chars() {
-        action = board.press(key(character));
+        action = board.handle_key(key(character));
     }
     match action {
         KeyAction::Run(args) => Some(args.join(" ")),
@@ -232,9 +232,9 @@ fn every_offered_command_parses_and_has_no_override() {
     let allowed = "--table --status --signature --verdict --older-than --expect --saga --apply \
                    --ack --until --reason --";
     for _ in 0..board.home.lines().len() {
-        for (key, _) in board.chosen().offers().collect::<Vec<_>>() {
-            let action = match board.press(KeyCode::Char(key).into()) {
-                KeyAction::Nothing => board.press(KeyCode::Enter.into()),
+        for (key, _) in board.key_targets().offers().collect::<Vec<_>>() {
+            let action = match board.handle_key(KeyCode::Char(key).into()) {
+                KeyAction::Nothing => board.handle_key(KeyCode::Enter.into()),
                 action => action,
             };
             let KeyAction::Run(args) = action else {
@@ -258,7 +258,7 @@ fn every_offered_command_parses_and_has_no_override() {
 #[test]
 fn the_reason_is_asked_for_once_and_offered_again() {
     let mut board = Board {
-        reason: String::new(),
+        last_reason: String::new(),
         ..board()
     };
     assert_eq!(press(&mut board, "jd\r"), None);
@@ -279,7 +279,7 @@ fn the_reason_is_asked_for_once_and_offered_again() {
 fn a_refresh_changes_neither_the_selection_nor_a_command_that_waits_for_its_reason() {
     let mut board = board();
     press(&mut board, "jjd");
-    board.home.update(
+    board.home.update_sections(
         [heading("instances", "no instance is running")]
             .into_iter()
             .chain(headings())
@@ -303,7 +303,7 @@ fn a_row_that_is_gone_stays_without_keys_until_the_selection_moves() {
     let mut board = board();
     press(&mut board, "j ");
     board.home.sections[0].update_rows(stream_rows(&[2]));
-    assert!(board.home.selection().unwrap().row().gone);
+    assert!(board.home.selected_line().unwrap().row().is_gone);
     assert_eq!(press(&mut board, "d"), None);
     assert!(board.notice.is_some());
     assert!(
@@ -354,7 +354,7 @@ fn undo_takes_the_last_change_that_was_not_undone() {
     assert_eq!(press(&mut board, "u"), None);
 
     for number in [5, 6] {
-        board.record(
+        board.append_to_log(
             TriageRow {
                 target: KeyTarget::Change(id(number)),
                 ..TriageRow::default()
@@ -368,7 +368,7 @@ fn undo_takes_the_last_change_that_was_not_undone() {
         Some(format!("undo {} --reason=why", id(6)))
     );
 
-    board.record(TriageRow::default(), Some(id(6)));
+    board.append_to_log(TriageRow::default(), Some(id(6)));
     assert_eq!(
         press(&mut board, "u\r"),
         Some(format!("undo {} --reason=why", id(5)))
@@ -378,7 +378,7 @@ fn undo_takes_the_last_change_that_was_not_undone() {
 fn render(board: &mut Board, width: u16, height: u16) -> String {
     let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
     terminal
-        .draw(|frame| board.hidden_details = frame::draw(frame, board, Duration::from_secs(2)))
+        .draw(|frame| board.hidden_detail_lines = frame::draw(frame, board, Duration::from_secs(2)))
         .unwrap();
     terminal.backend().to_string()
 }
@@ -389,8 +389,8 @@ fn the_frames_are_as_recorded() {
     let mut frames = String::new();
     for keys in ["j", "jjjj ", "p", "\u{1b}?"] {
         press(&mut board, keys);
-        let details = board.home.selection().unwrap().row().details.clone();
-        board.report = Some(LoadedDetails {
+        let details = board.home.selected_line().unwrap().row().details.clone();
+        board.loaded_details = Some(LoadedDetails {
             source: details,
             lines: vec!["The explanation.".to_owned()],
         });
@@ -412,13 +412,13 @@ fn the_frames_are_as_recorded() {
 fn in_the_details_every_movement_key_scrolls_them_and_stops_at_the_end() {
     let mut board = board();
     press(&mut board, "j");
-    board.press(KeyCode::Tab.into());
+    board.handle_key(KeyCode::Tab.into());
 
-    let selected = board.home.selection().unwrap().row().clone();
+    let selected = board.home.selected_line().unwrap().row().clone();
     let lines = (0..30)
         .map(|number| format!("<{number}> {}", "wraps ".repeat(20)))
         .chain(["the end".to_owned()]);
-    board.report = Some(LoadedDetails {
+    board.loaded_details = Some(LoadedDetails {
         source: selected.details.clone(),
         lines: lines.collect(),
     });
@@ -433,7 +433,7 @@ fn in_the_details_every_movement_key_scrolls_them_and_stops_at_the_end() {
         let frame = render(&mut board, 80, 24);
         assert!(frame.contains(shown), "{keys}:\n{frame}");
         assert!(!frame.contains(hidden), "{keys}:\n{frame}");
-        assert_eq!(board.home.selection().unwrap().row().id, selected.id);
+        assert_eq!(board.home.selected_line().unwrap().row().id, selected.id);
     }
 }
 
@@ -442,7 +442,7 @@ fn any_size_can_be_drawn_in_any_mode() {
     for keys in ["", "G", "jd", "/nothing", ":", "?"] {
         let mut board = board();
         board.last_error = Some("the server went away".to_owned());
-        board.report = Some(LoadedDetails {
+        board.loaded_details = Some(LoadedDetails {
             source: RowDetails::default(),
             lines: Vec::new(),
         });
@@ -457,7 +457,7 @@ fn any_size_can_be_drawn_in_any_mode() {
 fn ctrl_c_at_a_prompt_cancels_only_the_prompt() {
     let ctrl_c = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
     let mut board = board();
-    board.press(KeyCode::Char('d').into());
-    assert_eq!(board.press(ctrl_c), KeyAction::Nothing);
-    assert_eq!(board.press(ctrl_c), KeyAction::Interrupt);
+    board.handle_key(KeyCode::Char('d').into());
+    assert_eq!(board.handle_key(ctrl_c), KeyAction::Nothing);
+    assert_eq!(board.handle_key(ctrl_c), KeyAction::Interrupt);
 }

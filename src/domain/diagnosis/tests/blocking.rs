@@ -4,11 +4,11 @@ use super::*;
 
 #[test]
 fn an_outbox_row_without_stream_blocks_nothing() {
-    let streamless = with(row(Outbox, 5), |facts| {
+    let streamless = modified(row(Outbox, 5), |facts| {
         facts.row.stream_id = None;
         facts.row.scheduled_for = Some(Instant::Infinity);
     });
-    assert!(!blocks(&streamless.row, &circumstances()));
+    assert!(!is_blocking(&streamless.row, &circumstances()));
     assert_eq!(
         diagnose_lane(Outbox, vec![streamless], LaneCounts::default()).status,
         LaneStatus::Stalled
@@ -17,68 +17,69 @@ fn an_outbox_row_without_stream_blocks_nothing() {
 
 #[test]
 fn outbox_blocks_by_schedule_alone() {
-    let is_blocking_with =
-        |change: fn(&mut RowFacts)| blocks(&with(row(Outbox, 5), change).row, &circumstances());
+    let is_blocking_with = |change: fn(&mut RowFacts)| {
+        is_blocking(&modified(row(Outbox, 5), change).row, &circumstances())
+    };
     assert!(is_blocking_with(
-        |facts| facts.row.scheduled_for = Some(ahead(1))
+        |facts| facts.row.scheduled_for = Some(minutes_ahead(1))
     ));
     assert!(is_blocking_with(
         |facts| facts.row.scheduled_for = Some(Instant::Infinity)
     ));
     assert!(!is_blocking_with(
-        |facts| facts.row.scheduled_for = Some(ago(1))
+        |facts| facts.row.scheduled_for = Some(minutes_ago(1))
     ));
     assert!(!is_blocking_with(|facts| {
-        facts.row.instance_id = Some(OWN);
-        facts.row.lease_expiry = Some(ahead(1));
+        facts.row.instance_id = Some(LIVE);
+        facts.row.lease_expiry = Some(minutes_ahead(1));
     }));
     assert!(!is_blocking_with(|facts| {
-        facts.row.scheduled_for = Some(ahead(1));
+        facts.row.scheduled_for = Some(minutes_ahead(1));
         facts.row.coalesce_group = Some("g".to_owned());
     }));
     assert!(!is_blocking_with(|facts| {
-        facts.row.scheduled_for = Some(ahead(1));
-        facts.row.processed_at = Some(ago(1));
+        facts.row.scheduled_for = Some(minutes_ahead(1));
+        facts.row.processed_at = Some(minutes_ago(1));
     }));
 }
 
 #[test]
 fn perspective_blocks_by_lease_or_schedule_even_when_finished() {
     let is_blocking_with = |change: fn(&mut RowFacts)| {
-        blocks(&with(row(Perspective, 5), change).row, &circumstances())
+        is_blocking(&modified(row(Perspective, 5), change).row, &circumstances())
     };
     assert!(is_blocking_with(|facts| {
-        facts.row.instance_id = Some(OWN);
-        facts.row.lease_expiry = Some(ahead(1));
+        facts.row.instance_id = Some(LIVE);
+        facts.row.lease_expiry = Some(minutes_ahead(1));
     }));
     assert!(!is_blocking_with(|facts| {
-        facts.row.instance_id = Some(OWN);
-        facts.row.lease_expiry = Some(ago(1));
+        facts.row.instance_id = Some(LIVE);
+        facts.row.lease_expiry = Some(minutes_ago(1));
     }));
     assert!(is_blocking_with(|facts| {
-        facts.row.scheduled_for = Some(ahead(1));
-        facts.row.processed_at = Some(ago(1));
+        facts.row.scheduled_for = Some(minutes_ahead(1));
+        facts.row.processed_at = Some(minutes_ago(1));
     }));
 }
 
 #[test]
 fn other_inbox_messages_bypass_a_parked_one() {
     let parked = scheduled(Inbox, 9, Instant::Infinity);
-    assert!(!blocks(&parked.row, &circumstances()));
+    assert!(!is_blocking(&parked.row, &circumstances()));
 
     let lane = diagnose_lane(Inbox, vec![row(Inbox, 5), parked.clone()], waiting(2));
-    assert!(!lane.blocks);
+    assert!(!lane.is_blocked);
     assert_eq!(lane.subject.as_ref().unwrap().0, parked);
     assert!(
-        lane.verdict.contains("other messages bypass"),
+        lane.summary.contains("other messages bypass"),
         "{}",
-        lane.verdict
+        lane.summary
     );
 }
 
 #[test]
 fn the_head_is_the_earliest_row_that_blocks() {
-    let head = scheduled(Outbox, 8, ahead(1));
+    let head = scheduled(Outbox, 8, minutes_ahead(1));
     let next = scheduled(Outbox, 3, Instant::Infinity);
 
     let counts = LaneCounts {
@@ -86,7 +87,7 @@ fn the_head_is_the_earliest_row_that_blocks() {
         blockers: 2,
         followers: Some(3),
         freed: Some(1),
-        oldest_follower_at: Some(ago(6)),
+        oldest_follower_at: Some(minutes_ago(6)),
         ahead: Some(1),
     };
 
@@ -111,8 +112,8 @@ fn the_head_is_the_earliest_row_that_blocks() {
         .map(|remedy| {
             (
                 remedy.name,
-                remedy.claimable,
-                remedy.still_blocked_by,
+                remedy.claimable_count,
+                remedy.remaining_blocker_count,
                 remedy.command.is_some(),
             )
         })
@@ -139,11 +140,13 @@ fn the_head_is_the_earliest_row_that_blocks() {
 #[test]
 fn projection_items_are_ordered_by_event_and_not_by_time() {
     // This row was stored earlier, but its event is later.
-    let late = with(row(Perspective, 9), |facts| {
+    let late = modified(row(Perspective, 9), |facts| {
         facts.row.event_id = Some(Uuid::max())
     });
-    let late = with(late, |facts| facts.row.scheduled_for = Some(ahead(1)));
-    let head = scheduled(Perspective, 5, ahead(1));
+    let late = modified(late, |facts| {
+        facts.row.scheduled_for = Some(minutes_ahead(1))
+    });
+    let head = scheduled(Perspective, 5, minutes_ahead(1));
     let lane = diagnose_lane(Perspective, vec![late, head.clone()], LaneCounts::default());
     assert_eq!(lane.subject.unwrap().0, head);
 }
@@ -152,15 +155,15 @@ fn projection_items_are_ordered_by_event_and_not_by_time() {
 fn other_blockers_are_a_lower_bound_for_uncounted_followers() {
     let head = scheduled(Outbox, 8, Instant::Infinity);
     let lane = diagnose_lane(Outbox, vec![head], blockers(4));
-    assert_eq!(lane.followers(), (3, false));
+    assert_eq!(lane.follower_count(), (3, false));
     assert!(
-        lane.verdict.contains("at least 3 messages"),
+        lane.summary.contains("at least 3 messages"),
         "{}",
-        lane.verdict
+        lane.summary
     );
 
     let promote = remedy(&lane, "promote");
-    assert_eq!(promote.claimable, None);
+    assert_eq!(promote.claimable_count, None);
 }
 
 #[test]
@@ -171,9 +174,9 @@ fn a_lane_that_could_not_be_searched_has_an_unknown_status() {
 
 #[test]
 fn a_row_that_waits_to_be_grouped_only_blocks_in_some_eras() {
-    let head = with(row(Outbox, 8), |facts| {
+    let head = modified(row(Outbox, 8), |facts| {
         facts.row.coalesce_group = Some("daily".to_owned());
-        facts.row.scheduled_for = Some(ahead(4));
+        facts.row.scheduled_for = Some(minutes_ahead(4));
     });
 
     for grouped_rows_block in [true, false] {
@@ -188,7 +191,7 @@ fn a_row_that_waits_to_be_grouped_only_blocks_in_some_eras() {
             lane.status == LaneStatus::Blocked,
             grouped_rows_block,
             "{}",
-            lane.verdict
+            lane.summary
         );
 
         // The schedule belongs to the group, so the row needs no parking and resumes automatically.
@@ -202,21 +205,21 @@ fn a_row_that_waits_to_be_grouped_only_blocks_in_some_eras() {
             lane.remedies
         );
         assert!(
-            !lane.verdict.contains("needs attention"),
+            !lane.summary.contains("needs attention"),
             "{}",
-            lane.verdict
+            lane.summary
         );
     }
 }
 
 #[test]
 fn an_event_without_a_commit_sequence_delays_its_followers() {
-    let unstamped = with(row(Outbox, 8), |facts| {
+    let unstamped = modified(row(Outbox, 8), |facts| {
         // Workers keep claiming the row while it waits.
-        facts.row.instance_id = Some(OWN);
-        facts.row.lease_expiry = Some(ahead(1));
+        facts.row.instance_id = Some(LIVE);
+        facts.row.lease_expiry = Some(minutes_ahead(1));
         facts.row.attempts = 7;
-        facts.held_until = Some(ahead(30));
+        facts.stamp_deadline = Some(minutes_ahead(30));
     });
 
     let lane = diagnose_lane(
@@ -225,7 +228,7 @@ fn an_event_without_a_commit_sequence_delays_its_followers() {
         waiting(4),
     );
     assert_eq!(
-        (lane.status, lane.followers()),
+        (lane.status, lane.follower_count()),
         (LaneStatus::Blocked, (2, true))
     );
     assert_eq!(
@@ -243,7 +246,9 @@ fn an_event_without_a_commit_sequence_delays_its_followers() {
         lane.remedies
     );
 
-    let just_stored = with(row(Outbox, 0), |facts| facts.held_until = Some(ahead(30)));
+    let just_stored = modified(row(Outbox, 0), |facts| {
+        facts.stamp_deadline = Some(minutes_ahead(30))
+    });
     assert_eq!(
         cause_name(&just_stored, &circumstances()),
         "not-blocked",

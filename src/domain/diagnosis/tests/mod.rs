@@ -18,7 +18,7 @@ use crate::domain::status::MessageStatus;
 use crate::domain::tables::WorkTable::{self, Inbox, Outbox, Perspective};
 use crate::domain::work_row::WorkRow;
 
-const OWN: Uuid = Uuid::from_u128(1);
+const LIVE: Uuid = Uuid::from_u128(1);
 const OTHER: Uuid = Uuid::from_u128(2);
 const GONE: Uuid = Uuid::from_u128(9);
 
@@ -26,11 +26,11 @@ fn now() -> Instant {
     Instant::from_unix_micros(1_764_000_000_000_000)
 }
 
-fn ago(minutes: u64) -> Instant {
+fn minutes_ago(minutes: u64) -> Instant {
     now().saturating_sub(Duration::from_secs(minutes * 60))
 }
 
-fn ahead(minutes: u64) -> Instant {
+fn minutes_ahead(minutes: u64) -> Instant {
     now().saturating_add(Duration::from_secs(minutes * 60))
 }
 
@@ -39,8 +39,8 @@ fn instance(id: Uuid, live: bool) -> InstanceFacts {
         instance_id: id,
         host_name: "h".to_owned(),
         live,
-        started_at: ago(120),
-        last_heartbeat_at: if live { now() } else { ago(60) },
+        started_at: minutes_ago(120),
+        last_heartbeat_at: if live { now() } else { minutes_ago(60) },
         liveness_window_seconds: 30,
     }
 }
@@ -49,8 +49,8 @@ fn instance(id: Uuid, live: bool) -> InstanceFacts {
 fn circumstances() -> ServiceCircumstances {
     ServiceCircumstances {
         now: Some(now()),
-        instances: vec![instance(OWN, true), instance(GONE, false)],
-        perspective_partitions: true,
+        instances: vec![instance(LIVE, true), instance(GONE, false)],
+        has_projection_partitions: true,
         ..ServiceCircumstances::default()
     }
 }
@@ -60,7 +60,7 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
     let id = Uuid::from_u128(0x1000 - u128::from(minutes));
     let is_projection = table == WorkTable::Perspective;
     RowFacts {
-        in_several_tables: false,
+        is_in_several_tables: false,
         row: WorkRow {
             table,
             message_id: id,
@@ -78,18 +78,18 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
             instance_id: None,
             lease_expiry: None,
             scheduled_for: None,
-            created_at: ago(minutes),
+            created_at: minutes_ago(minutes),
             processed_at: None,
             partition_number: Some(0),
             coalesce_group: None,
-            at_most_once: None,
-            state_missing: false,
+            at_most_once_schedule: None,
+            is_state_missing: false,
             is_unstored: false,
         },
         claimed_at: None,
         owner: None,
         partition: None,
-        held_until: None,
+        stamp_deadline: None,
         event: if is_projection {
             EventState::Present
         } else {
@@ -101,7 +101,7 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
     }
 }
 
-fn with(mut facts: RowFacts, change: impl FnOnce(&mut RowFacts)) -> RowFacts {
+fn modified(mut facts: RowFacts, change: impl FnOnce(&mut RowFacts)) -> RowFacts {
     change(&mut facts);
     facts
 }
@@ -110,16 +110,16 @@ fn owned_by(id: Uuid, lease: Option<Instant>) -> Option<StreamOwner> {
     Some(StreamOwner {
         instance_id: id,
         lease_expiry: lease,
-        connected: false,
+        is_connected: false,
     })
 }
 
 fn cause_name(facts: &RowFacts, circumstances: &ServiceCircumstances) -> &'static str {
-    cause(facts, circumstances).name()
+    diagnose_row(facts, circumstances).name()
 }
 
 fn scheduled(table: WorkTable, minutes: u64, at: Instant) -> RowFacts {
-    with(row(table, minutes), |facts| {
+    modified(row(table, minutes), |facts| {
         facts.row.scheduled_for = Some(at)
     })
 }

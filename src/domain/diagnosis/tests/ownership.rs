@@ -4,12 +4,12 @@ use super::*;
 
 #[test]
 fn a_split_inbox_row_without_stream_waits_for_the_owners_of_other_streams() {
-    let facts = with(row(Inbox, 5), |facts| facts.row.stream_id = None);
+    let facts = modified(row(Inbox, 5), |facts| facts.row.stream_id = None);
     let mut circumstances = ServiceCircumstances {
-        split_inbox: true,
+        has_split_inbox: true,
         ..circumstances()
     };
-    circumstances.stream_holders = [OWN].into();
+    circumstances.stream_holders = [LIVE].into();
     assert_eq!(
         cause_name(&facts, &circumstances),
         "unclaimed",
@@ -21,7 +21,7 @@ fn a_split_inbox_row_without_stream_waits_for_the_owners_of_other_streams() {
     circumstances.stream_holders = [OTHER].into();
     assert_eq!(cause_name(&facts, &circumstances), "never-no-stream");
 
-    circumstances.split_inbox = false;
+    circumstances.has_split_inbox = false;
     assert_eq!(cause_name(&facts, &circumstances), "unclaimed");
 }
 
@@ -30,23 +30,23 @@ fn a_stream_lease_excludes_others_from_outbox_and_inbox_until_it_expires() {
     let mut circumstances = circumstances();
     circumstances.instances.push(instance(OTHER, true));
     let claimers = |lease| {
-        circumstances.claimers(&with(row(Outbox, 5), |facts| {
+        circumstances.claimers(&modified(row(Outbox, 5), |facts| {
             facts.owner = owned_by(OTHER, lease)
         }))
     };
-    assert_eq!(claimers(Some(ahead(1))), [OTHER]);
+    assert_eq!(claimers(Some(minutes_ahead(1))), [OTHER]);
     assert_eq!(
-        claimers(Some(ago(1))),
-        [OWN, OTHER],
+        claimers(Some(minutes_ago(1))),
+        [LIVE, OTHER],
         "the owner, and whoever has the partition"
     );
     assert_eq!(
         claimers(None),
-        [OWN, OTHER],
+        [LIVE, OTHER],
         "no lease is written before September 2026"
     );
 
-    let perspective = with(row(Perspective, 5), |facts| {
+    let perspective = modified(row(Perspective, 5), |facts| {
         facts.owner = owned_by(OTHER, None)
     });
     assert_eq!(
@@ -68,10 +68,10 @@ fn lane_owned_by_gone(
     circumstances: &ServiceCircumstances,
     change: impl FnOnce(&mut RowFacts),
 ) -> LaneDiagnosis {
-    let facts = with(row(Perspective, 5), |facts| {
+    let facts = modified(row(Perspective, 5), |facts| {
         facts.owner = owned_by(GONE, None)
     });
-    let facts = lane_facts(Perspective, vec![with(facts, change)], waiting(3));
+    let facts = lane_facts(Perspective, vec![modified(facts, change)], waiting(3));
     diagnose(facts, circumstances, None)
 }
 
@@ -84,7 +84,7 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
         };
 
         ServiceCircumstances {
-            instances: vec![instance(OWN, true), gone],
+            instances: vec![instance(LIVE, true), gone],
             ..circumstances()
         }
     };
@@ -92,16 +92,16 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
     // After 5 silent minutes an instance always counts as stopped, and maintenance runs within
     // another 10.
     for (heartbeat, window, freed_by) in [
-        (ago(1), 30, Some(ahead(14))),
-        (ago(14), 150, Some(ahead(1))),
-        (ago(16), 150, None),
-        (ago(16), 300, Some(ahead(4))),
+        (minutes_ago(1), 30, Some(minutes_ahead(14))),
+        (minutes_ago(14), 150, Some(minutes_ahead(1))),
+        (minutes_ago(16), 150, None),
+        (minutes_ago(16), 300, Some(minutes_ahead(4))),
     ] {
         let circumstances = circumstances_with(heartbeat, window);
         let lane = lane_owned_by_gone(&circumstances, |_| {});
         let (_, cause) = lane.subject.as_ref().unwrap();
         assert_eq!(
-            (cause.next_at(), cause.stalls()),
+            (cause.next_change_at(), cause.is_stalled()),
             (freed_by, freed_by.is_none()),
             "{heartbeat:?} {window}"
         );
@@ -126,20 +126,20 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
         );
     }
 
-    let lane = lane_owned_by_gone(&circumstances_with(ago(1), 30), |_| {});
+    let lane = lane_owned_by_gone(&circumstances_with(minutes_ago(1), 30), |_| {});
     assert_eq!(
-        lane.why.unwrap(),
+        lane.explanation.unwrap(),
         format!(
             "instance {GONE} at h has sent no heartbeat for 1m; another instance will take over \
              its streams in 14m at the latest"
         )
     );
-    assert_eq!(lane.remedies[0].claimable, Some(3));
+    assert_eq!(lane.remedies[0].claimable_count, Some(3));
 
     // Removing the instance frees its leases.
-    let lane = lane_owned_by_gone(&circumstances_with(ago(6), 30), |facts| {
+    let lane = lane_owned_by_gone(&circumstances_with(minutes_ago(6), 30), |facts| {
         facts.row.instance_id = Some(GONE);
-        facts.row.lease_expiry = Some(ago(1));
+        facts.row.lease_expiry = Some(minutes_ago(1));
     });
     assert_eq!(lane.subject.unwrap().1.name(), "instance-stopped");
 }
@@ -147,27 +147,31 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
 #[test]
 fn a_new_instance_gets_time_to_remove_the_stopped_ones() {
     let just_started = InstanceFacts {
-        started_at: ago(2),
-        ..instance(OWN, true)
+        started_at: minutes_ago(2),
+        ..instance(LIVE, true)
     };
     let circumstances = ServiceCircumstances {
-        instances: vec![just_started, stopped_instance(GONE, ago(600))],
+        instances: vec![just_started, stopped_instance(GONE, minutes_ago(600))],
         ..circumstances()
     };
-    assert_eq!(circumstances.freed_by(GONE), Some(ahead(8)));
-    assert_eq!(circumstances.freed_by(OWN), None);
-    assert_eq!(circumstances.freed_by(OTHER), None, "it is not registered");
+    assert_eq!(circumstances.upcoming_removal(GONE), Some(minutes_ahead(8)));
+    assert_eq!(circumstances.upcoming_removal(LIVE), None);
+    assert_eq!(
+        circumstances.upcoming_removal(OTHER),
+        None,
+        "it is not registered"
+    );
 }
 
 #[test]
 fn without_live_instances_the_advice_is_to_start_the_service() {
     let no_live_instances = ServiceCircumstances {
-        instances: vec![stopped_instance(GONE, ago(600))],
+        instances: vec![stopped_instance(GONE, minutes_ago(600))],
         ..circumstances()
     };
     let leased = |facts: &mut RowFacts| {
         facts.row.instance_id = Some(GONE);
-        facts.row.lease_expiry = Some(ahead(1));
+        facts.row.lease_expiry = Some(minutes_ahead(1));
         facts.row.attempts = 1;
     };
 
@@ -177,7 +181,7 @@ fn without_live_instances_the_advice_is_to_start_the_service() {
     ] {
         let (_, cause) = lane.subject.as_ref().unwrap();
         assert_eq!(
-            (cause.name(), cause.stalls()),
+            (cause.name(), cause.is_stalled()),
             ("unclaimed-no-instance", false)
         );
         assert_eq!(remedy_names(&lane), ["wait"]);
@@ -204,20 +208,20 @@ fn without_live_instances_the_advice_is_to_start_the_service() {
 #[test]
 fn the_partition_map_overrides_other_ownership() {
     let cause_with = |instance_id, handover_deadline| {
-        let facts = with(row(Outbox, 5), |facts| {
-            facts.owner = owned_by(OWN, Some(ahead(5)));
+        let facts = modified(row(Outbox, 5), |facts| {
+            facts.owner = owned_by(LIVE, Some(minutes_ahead(5)));
             facts.partition = Some(PartitionOwner {
                 instance_id,
                 handover_deadline,
             });
         });
-        let cause = cause(&facts, &circumstances());
+        let cause = diagnose_row(&facts, &circumstances());
 
-        (cause.name(), cause.stalls())
+        (cause.name(), cause.is_stalled())
     };
-    assert_eq!(cause_with(Some(OWN), None), ("unclaimed", false));
+    assert_eq!(cause_with(Some(LIVE), None), ("unclaimed", false));
     assert_eq!(
-        cause_with(Some(OWN), Some(ago(2))),
+        cause_with(Some(LIVE), Some(minutes_ago(2))),
         ("partition-handover-overdue", true)
     );
     assert_eq!(
@@ -240,10 +244,10 @@ fn the_partition_map_overrides_other_ownership() {
         }
         .service_problems(None)
     };
-    assert!(problems(vec![owned(Some(OWN), 0)]).is_empty());
+    assert!(problems(vec![owned(Some(LIVE), 0)]).is_empty());
     assert!(
-        problems(vec![owned(None, 0), owned(Some(OWN), 0)])[0]
+        problems(vec![owned(None, 0), owned(Some(LIVE), 0)])[0]
             .starts_with("3 partitions (starting with 7) have no live owner")
     );
-    assert!(problems(vec![owned(Some(OWN), 1)])[0].contains("is late handing over 1 partition"));
+    assert!(problems(vec![owned(Some(LIVE), 1)])[0].contains("is late handing over 1 partition"));
 }

@@ -4,9 +4,9 @@ use super::*;
 
 #[test]
 fn remedies_are_complete_commands() {
-    let head = with(row(Outbox, 8), |facts| {
+    let head = modified(row(Outbox, 8), |facts| {
         facts.row.scheduled_for = Some(Instant::Infinity);
-        facts.row.at_most_once = Some("s".to_owned());
+        facts.row.at_most_once_schedule = Some("s".to_owned());
         facts.row.attempts = 10;
     });
     let id = head.row.message_id;
@@ -39,9 +39,9 @@ fn remedies_are_complete_commands() {
 #[test]
 fn a_live_lease_needs_the_steal_flag_whatever_the_cause() {
     let lane_with = |schedule, expiry| {
-        let head = with(row(Outbox, 8), |facts| {
+        let head = modified(row(Outbox, 8), |facts| {
             facts.row.scheduled_for = schedule;
-            facts.row.instance_id = Some(OWN);
+            facts.row.instance_id = Some(LIVE);
             facts.row.lease_expiry = expiry;
         });
 
@@ -49,8 +49,8 @@ fn a_live_lease_needs_the_steal_flag_whatever_the_cause() {
     };
 
     for (schedule, expiry) in [
-        (Some(Instant::Infinity), Some(ahead(1))),
-        (Some(ahead(9)), Some(ahead(1))),
+        (Some(Instant::Infinity), Some(minutes_ahead(1))),
+        (Some(minutes_ahead(9)), Some(minutes_ahead(1))),
         (None, None),
     ] {
         let lane = lane_with(schedule, expiry);
@@ -70,7 +70,7 @@ fn a_live_lease_needs_the_steal_flag_whatever_the_cause() {
         );
     }
 
-    let expired = lane_with(Some(Instant::Infinity), Some(ago(1)));
+    let expired = lane_with(Some(Instant::Infinity), Some(minutes_ago(1)));
     assert!(expired.remedies.iter().all(|remedy| {
         remedy
             .command
@@ -81,9 +81,9 @@ fn a_live_lease_needs_the_steal_flag_whatever_the_cause() {
 
 #[test]
 fn parking_a_row_without_a_stream_freezes_nothing() {
-    let head = with(row(Outbox, 8), |facts| {
+    let head = modified(row(Outbox, 8), |facts| {
         facts.row.stream_id = None;
-        facts.row.scheduled_for = Some(ahead(9));
+        facts.row.scheduled_for = Some(minutes_ahead(9));
     });
     let lane = diagnose_lane(Outbox, vec![head], blockers(1));
 
@@ -96,7 +96,7 @@ fn parking_a_row_without_a_stream_freezes_nothing() {
 
 #[test]
 fn a_row_that_can_never_finish_can_only_be_promoted_or_parked() {
-    let facts = with(row(Perspective, 5), |facts| {
+    let facts = modified(row(Perspective, 5), |facts| {
         facts.event = EventState::Missing
     });
     let lane = diagnose_lane(Perspective, vec![facts], waiting(1));
@@ -113,8 +113,8 @@ fn a_row_that_can_never_finish_can_only_be_promoted_or_parked() {
 
 #[test]
 fn a_finished_row_gets_no_command() {
-    let facts = with(row(Perspective, 5), |facts| {
-        facts.row.processed_at = Some(ago(1));
+    let facts = modified(row(Perspective, 5), |facts| {
+        facts.row.processed_at = Some(minutes_ago(1));
         facts.row.scheduled_for = Some(Instant::Infinity);
     });
     let lane = diagnose_lane(Perspective, vec![facts], blockers(1));
@@ -127,13 +127,13 @@ fn a_lane_that_moves_needs_no_remedy() {
     let lane = diagnose_lane(Outbox, vec![row(Outbox, 0)], waiting(1));
     assert_eq!(lane.status, LaneStatus::Moving);
     assert!(lane.remedies.is_empty());
-    assert_eq!(lane.verdict.split(':').next(), Some("outbox is not stuck"));
+    assert_eq!(lane.summary.split(':').next(), Some("outbox is not stuck"));
 }
 
 #[test]
 fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
-    let head = with(row(Outbox, 8), |facts| {
-        facts.row.scheduled_for = Some(ahead(4));
+    let head = modified(row(Outbox, 8), |facts| {
+        facts.row.scheduled_for = Some(minutes_ahead(4));
         facts.row.attempts = 11;
     });
     let advice_for = |promotion| {
@@ -157,7 +157,7 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
 
         (
             lane.notes.join("; ").contains("dead-letter"),
-            wait.claimable,
+            wait.claimable_count,
             wait.effect,
         )
     };
@@ -177,7 +177,7 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
 #[test]
 fn the_remedy_that_fits_the_verdict_on_the_error_comes_first() {
     let first_remedy = |schedule, verdict| {
-        let head = with(row(Outbox, 8), |facts| {
+        let head = modified(row(Outbox, 8), |facts| {
             facts.row.scheduled_for = Some(schedule);
             facts.row.status = MessageStatus::FAILED;
         });
@@ -187,9 +187,9 @@ fn the_remedy_that_fits_the_verdict_on_the_error_comes_first() {
     };
 
     for (schedule, verdict, expected) in [
-        (ahead(4), Some(Verdict::Retry), "wait"),
-        (ahead(4), Some(Verdict::Quarantine), "promote"),
-        (ahead(4), None, "wait"),
+        (minutes_ahead(4), Some(Verdict::Retry), "wait"),
+        (minutes_ahead(4), Some(Verdict::Quarantine), "promote"),
+        (minutes_ahead(4), None, "wait"),
         (Instant::Infinity, Some(Verdict::Retry), "retry"),
         (Instant::Infinity, Some(Verdict::Compensate), "promote"),
         (Instant::Infinity, None, "retry"),
@@ -204,7 +204,7 @@ fn the_remedy_that_fits_the_verdict_on_the_error_comes_first() {
 
 #[test]
 fn no_retry_is_promised_after_the_last_attempt() {
-    let out_of_attempts = with(row(Outbox, 8), |facts| facts.row.attempts = 11);
+    let out_of_attempts = modified(row(Outbox, 8), |facts| facts.row.attempts = 11);
     let facts = lane_facts(Outbox, vec![out_of_attempts], blockers(1));
     let circumstances = ServiceCircumstances {
         promotion: PromotionSupport::Ready,
@@ -212,11 +212,11 @@ fn no_retry_is_promised_after_the_last_attempt() {
     };
     let lane = diagnose(facts, &circumstances, None);
     assert!(
-        lane.verdict.contains("has no attempts left"),
+        lane.summary.contains("has no attempts left"),
         "{}",
-        lane.verdict
+        lane.summary
     );
-    assert!(!lane.verdict.contains("is ready"), "{}", lane.verdict);
+    assert!(!lane.summary.contains("is ready"), "{}", lane.summary);
 
     let retry = remedy(&lane, "retry");
     assert!(

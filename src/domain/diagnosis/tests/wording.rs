@@ -5,13 +5,13 @@ use super::*;
 #[test]
 fn a_lease_or_lock_without_an_expiry_is_said_to_never_expire() {
     let leased = |id| {
-        with(row(Perspective, 5), |facts| {
+        modified(row(Perspective, 5), |facts| {
             facts.row.instance_id = Some(id);
             facts.row.lease_expiry = Some(Instant::Infinity);
         })
     };
 
-    let locked = with(row(Perspective, 5), |facts| {
+    let locked = modified(row(Perspective, 5), |facts| {
         facts.cursor = Some(ProjectionCursorState {
             lock_instance_id: Some(OTHER),
             lock_expiry: Some(Instant::Infinity),
@@ -19,33 +19,36 @@ fn a_lease_or_lock_without_an_expiry_is_said_to_never_expire() {
         });
     });
 
-    for (facts, is_stalled) in [(leased(OWN), false), (leased(GONE), true), (locked, false)] {
+    for (facts, is_stalled) in [(leased(LIVE), false), (leased(GONE), true), (locked, false)] {
         let lane = diagnose_lane(Perspective, vec![facts], LaneCounts::default());
         let effects = lane.remedies.iter().map(|remedy| remedy.effect.clone());
-        let texts: Vec<String> = effects.chain(lane.why).chain([lane.verdict]).collect();
+        let texts: Vec<String> = effects
+            .chain(lane.explanation)
+            .chain([lane.summary])
+            .collect();
         let text = texts.join("; ");
         assert!(text.contains("never expires"), "{text}");
         assert!(!text.contains("expires never"), "{text}");
 
         let (_, cause) = lane.subject.unwrap();
-        assert_eq!(cause.stalls(), is_stalled, "{text}");
+        assert_eq!(cause.is_stalled(), is_stalled, "{text}");
     }
 }
 
 #[test]
 fn a_locked_cursor_names_its_holder_and_reason() {
     let why = |cursor: ProjectionCursorState| {
-        let facts = with(row(Perspective, 5), |facts| facts.cursor = Some(cursor));
+        let facts = modified(row(Perspective, 5), |facts| facts.cursor = Some(cursor));
         diagnose_lane(Perspective, vec![facts], LaneCounts::default())
-            .why
+            .explanation
             .unwrap()
     };
 
     let locked = ProjectionCursorState {
         lock_instance_id: Some(OTHER),
-        lock_expiry: Some(ahead(1)),
+        lock_expiry: Some(minutes_ahead(1)),
         lock_reason: Some("rewind".to_owned()),
-        rewinding: true,
+        is_rewinding: true,
         rewind_flagged_at: None,
     };
     assert_eq!(
@@ -54,8 +57,8 @@ fn a_locked_cursor_names_its_holder_and_reason() {
     );
 
     let rewinding = ProjectionCursorState {
-        rewinding: true,
-        rewind_flagged_at: Some(ago(5)),
+        is_rewinding: true,
+        rewind_flagged_at: Some(minutes_ago(5)),
         ..ProjectionCursorState::default()
     };
     assert_eq!(why(rewinding), "a rewind was requested 5m ago");
@@ -64,9 +67,9 @@ fn a_locked_cursor_names_its_holder_and_reason() {
 #[test]
 fn a_schedule_that_is_late_is_not_said_to_fire_in_the_past() {
     let why = |next| {
-        let facts = with(row(Outbox, 5), |facts| {
+        let facts = modified(row(Outbox, 5), |facts| {
             facts.row.scheduled_for = Some(Instant::Infinity);
-            facts.row.at_most_once = Some("s".to_owned());
+            facts.row.at_most_once_schedule = Some("s".to_owned());
             facts.row.status = MessageStatus::FAILED;
             facts.occurrence = Some(ScheduleOccurrence {
                 next_fire_at: Some(next),
@@ -74,28 +77,30 @@ fn a_schedule_that_is_late_is_not_said_to_fire_in_the_past() {
             });
         });
 
-        diagnose_lane(Outbox, vec![facts], blockers(1)).why.unwrap()
+        diagnose_lane(Outbox, vec![facts], blockers(1))
+            .explanation
+            .unwrap()
     };
     assert!(
-        why(ahead(3)).ends_with("next due in 3m"),
+        why(minutes_ahead(3)).ends_with("next due in 3m"),
         "{}",
-        why(ahead(3))
+        why(minutes_ahead(3))
     );
     assert!(
-        why(ago(3)).ends_with("was due to fire again 3m ago"),
+        why(minutes_ago(3)).ends_with("was due to fire again 3m ago"),
         "{}",
-        why(ago(3))
+        why(minutes_ago(3))
     );
 }
 
 #[test]
 fn a_delay_by_a_live_instance_is_not_called_a_refusal() {
-    let owned = with(row(Outbox, 5), |facts| {
-        facts.owner = owned_by(OWN, Some(ahead(5)))
+    let owned = modified(row(Outbox, 5), |facts| {
+        facts.owner = owned_by(LIVE, Some(minutes_ahead(5)))
     });
     let free = row(Outbox, 5);
     for facts in [owned, free] {
-        let verdict = diagnose_lane(Outbox, vec![facts], waiting(1)).verdict;
+        let verdict = diagnose_lane(Outbox, vec![facts], waiting(1)).summary;
         assert!(
             !["does not", "won't", "will claim it"]
                 .iter()

@@ -279,7 +279,7 @@ fn an_at_most_once_message_is_never_retried() {
     ] {
         let text = error_with_status(code);
         let at_most_once_case = FailureCase {
-            at_most_once: true,
+            is_at_most_once: true,
             ..case(&text, 1)
         };
         assert_eq!(
@@ -381,7 +381,7 @@ fn the_same_error_is_counted_over_the_incarnations_of_a_message() {
     assert_eq!(
         (
             judge.repeats_to_change_verdict(&fresh),
-            judge.repeats(&fresh)
+            judge.has_reached_repeat_limit(&fresh)
         ),
         (Some(4), false)
     );
@@ -394,7 +394,7 @@ fn the_same_error_is_counted_over_the_incarnations_of_a_message() {
     assert_eq!(
         (
             judge.repeats_to_change_verdict(&repeated),
-            judge.repeats(&repeated)
+            judge.has_reached_repeat_limit(&repeated)
         ),
         (None, true)
     );
@@ -525,7 +525,7 @@ fn rules_are_listed_up_to_the_deciding_one() {
     let names: Vec<&str> = tried.iter().map(|tried| tried.rule.as_str()).collect();
     assert_eq!(names.first(), Some(&"own"));
     assert_eq!(names.last(), Some(&"transient"));
-    assert_eq!(tried[0].about, "different status");
+    assert_eq!(tried[0].description, "different status");
     assert_eq!(
         tried
             .iter()
@@ -592,11 +592,15 @@ fn verdict_names_parse_and_rule_names_are_unique() {
         assert_eq!(verdict.name().parse(), Ok(*verdict));
     }
 
-    let mut names: Vec<&str> = RULES.iter().map(|rule| rule.name).collect();
+    let mut names: Vec<&str> = BUILT_IN_RULES.iter().map(|rule| rule.name).collect();
     names.sort_unstable();
     names.dedup();
-    assert_eq!(names.len(), RULES.len());
-    assert!(RULES.iter().all(|rule| !rule.doc.is_empty()));
+    assert_eq!(names.len(), BUILT_IN_RULES.len());
+    assert!(
+        BUILT_IN_RULES
+            .iter()
+            .all(|rule| !rule.description.is_empty())
+    );
 }
 
 proptest! {
@@ -666,7 +670,7 @@ fn a_missing_event_body_is_recognized_by_its_text_and_not_by_its_number() {
 }
 
 fn judge_by_built_in_rules(case: &FailureCase<'_>) -> (Verdict, String) {
-    let judgement = rules::RULES
+    let judgement = rules::BUILT_IN_RULES
         .iter()
         .find_map(|rule| rule.try_on(case, JudgementLimits::default()).judgement)
         .unwrap();

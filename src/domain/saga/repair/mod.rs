@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 use super::call::ProbeAnswer;
-use super::stuck::StuckTest;
+use super::stuck::StuckCriterion;
 use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::instant::Instant;
 use crate::domain::change::ChangeAction;
@@ -142,9 +142,9 @@ pub struct RecordedRepair {
     /// try.
     pub may_have_effect: bool,
     /// The probes that gave the expected answer.
-    pub undone: Vec<String>,
+    pub confirmed_probes: Vec<String>,
     /// The parts that remain to be done, or are unconfirmed.
-    pub remains: Vec<String>,
+    pub remaining: Vec<String>,
     /// The reason why the repair is not done.
     pub why: Option<String>,
     pub tries: i32,
@@ -161,9 +161,9 @@ pub struct RecordedRepair {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NextRepairStep {
     /// The repair had no effect, so it can be tried again.
-    Make,
+    Retry,
     /// The repair may have taken effect, and only the participants can tell.
-    Ask,
+    Probe,
     /// The repair is done.
     Nothing,
     /// A person has to take over.
@@ -181,21 +181,23 @@ impl RecordedRepair {
 
     /// The state after a try that did nothing. The effects of earlier tries may still exist.
     pub const fn state_after_idle_try(&self) -> RepairState {
-        match (self.next(), self.state) {
-            (NextRepairStep::Make, _) => RepairState::Refused,
+        match (self.next_step(), self.state) {
+            (NextRepairStep::Retry, _) => RepairState::Refused,
             (_, RepairState::Started) => RepairState::Unknown,
             (_, state) => state,
         }
     }
 
     /// The next step, once the process that started the repair is gone.
-    pub const fn next(&self) -> NextRepairStep {
+    pub const fn next_step(&self) -> NextRepairStep {
         match self.state {
             RepairState::Started if self.was_interrupted_before_any_effect() => {
-                NextRepairStep::Make
+                NextRepairStep::Retry
             }
-            RepairState::Started | RepairState::Made | RepairState::Unknown => NextRepairStep::Ask,
-            RepairState::Refused => NextRepairStep::Make,
+            RepairState::Started | RepairState::Made | RepairState::Unknown => {
+                NextRepairStep::Probe
+            }
+            RepairState::Refused => NextRepairStep::Retry,
             RepairState::Done => NextRepairStep::Nothing,
             RepairState::CompensationFailed | RepairState::Failed => NextRepairStep::Human,
         }
@@ -226,28 +228,28 @@ pub const NOTHING_LEFT: &str = "it has ended, and the probes found nothing left 
 impl SagaDefinition {
     /// Builds the name of a built-in invariant of this kind of saga. Configured names have no
     /// colon, so they cannot collide.
-    pub fn own_invariant(&self, name: &str) -> String {
+    pub fn built_in_invariant_name(&self, name: &str) -> String {
         format!("{}:{name}", self.name)
     }
 
     /// Whether there is too little data to tell if a saga is past its deadline.
     pub fn is_overdue_unknown(&self, saga: &Saga, now: Instant) -> bool {
         match self.judge(saga, now) {
-            Some(judgement) => judgement.unknown.contains(&StuckTest::Age),
+            Some(judgement) => judgement.unknown_criteria.contains(&StuckCriterion::Age),
             None => self.status(saga) == SagaStatus::Unknown,
         }
     }
 
     /// When an unfinished saga became overdue, allowing for the settle time. `None` if it is not
     /// known to be overdue.
-    pub fn overdue(&self, saga: &Saga, now: Instant) -> Option<Instant> {
+    pub fn overdue_since(&self, saga: &Saga, now: Instant) -> Option<Instant> {
         let judgement = self.judge(saga, now)?;
         let age = judgement
             .reasons
             .into_iter()
-            .find(|reason| reason.test == StuckTest::Age)?;
+            .find(|reason| reason.criterion == StuckCriterion::Age)?;
         age.since
-            .filter(|since| since.saturating_add(self.settle) < now)
+            .filter(|since| since.saturating_add(self.settle_time) < now)
     }
 
     /// Proposes the action that the policy calls for, given these answers. `is_overdue` means that
@@ -271,7 +273,7 @@ impl SagaDefinition {
         }
 
         let inconclusive_reason = answers.iter().find_map(|participant| {
-            let why = participant.answer.why()?;
+            let why = participant.answer.unknown_reason()?;
             Some(format!("{} is inconclusive: {why}", participant.probe))
         });
 
@@ -301,7 +303,7 @@ impl SagaDefinition {
         status: SagaStatus,
         answers: &[ParticipantAnswer],
     ) -> RepairProposal {
-        if status.terminal() == Some(true) && is_nothing_left(answers) {
+        if status.is_terminal() == Some(true) && is_nothing_left(answers) {
             needs_human(NOTHING_LEFT)
         } else if self.compensate.is_some() {
             RepairProposal::Make(SagaRepair::Compensate)
@@ -316,11 +318,11 @@ impl SagaDefinition {
         status: SagaStatus,
         answers: &[ParticipantAnswer],
     ) -> RepairProposal {
-        if status.terminal() == Some(true) {
+        if status.is_terminal() == Some(true) {
             return needs_human("it has already ended and can't be completed");
         }
 
-        match unproved(answers) {
+        match first_unproved_answer(answers) {
             None if self.complete.is_some() => RepairProposal::Make(SagaRepair::Complete),
             None => {
                 needs_human("all of its steps are done, but no completion is configured for it")
@@ -343,7 +345,7 @@ fn is_nothing_left(answers: &[ParticipantAnswer]) -> bool {
 
 /// Finds the first answer that does not prove a durable, unique effect. Missing effects come before
 /// doubtful ones.
-pub fn unproved(answers: &[ParticipantAnswer]) -> Option<&ProbeAnswer> {
+pub fn first_unproved_answer(answers: &[ParticipantAnswer]) -> Option<&ProbeAnswer> {
     let mut answers = answers.iter().map(|participant| &participant.answer);
     answers
         .clone()
@@ -365,9 +367,9 @@ pub enum RepairEffect {
 pub struct RepairResult {
     pub state: RepairState,
     /// The probes that gave the expected answer.
-    pub undone: Vec<String>,
+    pub confirmed_probes: Vec<String>,
     /// The parts that remain to be done, or are unconfirmed.
-    pub remains: Vec<String>,
+    pub remaining: Vec<String>,
     /// The reason why the repair is not done.
     pub why: Option<String>,
 }
@@ -395,7 +397,7 @@ pub fn judge(
             undone.push(probe.clone());
         } else {
             remains.push(probe.clone());
-            is_known_wrong |= answer.why().is_none();
+            is_known_wrong |= answer.unknown_reason().is_none();
         }
     }
 
@@ -406,7 +408,7 @@ pub fn judge(
         SagaRepair::Complete => SagaStatus::Failed,
     };
     match status {
-        Some(status) if status.terminal() == Some(false) || status == opposite_status => {
+        Some(status) if status.is_terminal() == Some(false) || status == opposite_status => {
             is_known_wrong = true;
             remains.push(format!("the saga itself, which is {status}"));
         }
@@ -417,8 +419,8 @@ pub fn judge(
     if remains.is_empty() && !answers.is_empty() {
         return RepairResult {
             state: RepairState::Done,
-            undone,
-            remains,
+            confirmed_probes: undone,
+            remaining: remains,
             why: None,
         };
     }
@@ -440,8 +442,8 @@ pub fn judge(
 
     RepairResult {
         state,
-        undone,
-        remains,
+        confirmed_probes: undone,
+        remaining: remains,
         why: Some(why),
     }
 }

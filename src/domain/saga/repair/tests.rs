@@ -1,6 +1,6 @@
 use super::*;
 use crate::domain::saga::call::{SagaCall, SagaCallee};
-use crate::domain::saga::checkout;
+use crate::domain::saga::checkout_definition;
 
 fn participant_answers(answers: &[ProbeAnswer]) -> Vec<ParticipantAnswer> {
     let reply = |(number, answer): (usize, &ProbeAnswer)| ParticipantAnswer {
@@ -28,7 +28,7 @@ fn with_both_repairs() -> SagaDefinition {
     SagaDefinition {
         compensate: call(),
         complete: call(),
-        ..checkout()
+        ..checkout_definition()
     }
 }
 
@@ -258,7 +258,10 @@ fn an_unreadable_saga_counts_as_neither_finished_nor_running() {
             &participant_answers(&[GONE]),
             is_late,
         );
-        assert_eq!((result.state, result.remains.len()), (RepairState::Made, 1));
+        assert_eq!(
+            (result.state, result.remaining.len()),
+            (RepairState::Made, 1)
+        );
     }
 }
 
@@ -272,8 +275,11 @@ fn a_failed_compensation_says_what_was_undone_and_what_remains() {
         &participant_answers(&[GONE, PRESENT]),
         false,
     );
-    assert_eq!(result.undone, ["p0"]);
-    assert_eq!(result.remains, ["p1", "the saga itself, which is running"]);
+    assert_eq!(result.confirmed_probes, ["p0"]);
+    assert_eq!(
+        result.remaining,
+        ["p1", "the saga itself, which is running"]
+    );
 }
 
 #[test]
@@ -310,15 +316,15 @@ fn a_saga_is_overdue_after_its_deadline_and_the_settle_time() {
         ..Saga::from_id("1")
     };
     let definition = SagaDefinition {
-        settle: Duration::from_secs(300),
-        ..checkout()
+        settle_time: Duration::from_secs(300),
+        ..checkout_definition()
     };
-    assert_eq!(definition.overdue(&saga_overdue_by(4), now), None);
-    assert!(definition.overdue(&saga_overdue_by(6), now).is_some());
+    assert_eq!(definition.overdue_since(&saga_overdue_by(4), now), None);
+    assert!(definition.overdue_since(&saga_overdue_by(6), now).is_some());
 
     let ended = Saga {
         state: Some("FAILED".to_owned()),
         ..saga_overdue_by(60)
     };
-    assert_eq!(definition.overdue(&ended, now), None);
+    assert_eq!(definition.overdue_since(&ended, now), None);
 }

@@ -7,11 +7,13 @@ use unicode_width::UnicodeWidthStr;
 
 use super::width_after;
 use crate::base::text::{escape_terminal, truncate_width};
-use crate::invocation::suggest::program;
+use crate::invocation::suggest::program_name;
 use crate::output::format::cell::Cell;
-use crate::output::format::cell_text::abbreviated;
+use crate::output::format::cell_text::format_abbreviated;
 use crate::output::format::column::{Column, ColumnPriority};
-use crate::output::format::fit::{GAP, WidthRequest, fit, min_text_width, total_width, wrap};
+use crate::output::format::fit::{
+    GAP, WidthRequest, assign_widths, min_text_width, total_width, wrap,
+};
 use crate::output::format::layout::Layout;
 use crate::output::format::tone::Tone;
 
@@ -111,7 +113,7 @@ impl<'r> FormattedColumn<'r> {
         let cells: Vec<&Cell> = rows.iter().map(|row| &row[index]).collect();
         let texts = cells
             .iter()
-            .map(|cell| abbreviated(definition, cell, layout))
+            .map(|cell| format_abbreviated(definition, cell, layout))
             .collect();
         Self {
             definition,
@@ -181,7 +183,7 @@ impl<'r> FormattedColumn<'r> {
     fn table_cell(&self, row: usize, layout: &Layout) -> comfy_table::Cell {
         let text = self.texts[row].clone();
         match Tone::for_cell(self.definition, self.cells[row]) {
-            Some(tone) if layout.colour => tone.cell(text),
+            Some(tone) if layout.colour => tone.paint_cell(text),
             _ => text.into(),
         }
     }
@@ -295,7 +297,7 @@ impl ListTable<'_> {
             .unwrap_or(0)
     }
 
-    /// Drops and truncates columns as [`fit`] decides, and returns the keys of the dropped columns.
+    /// Drops and truncates columns as [`assign_widths`] decides, and returns the keys of the dropped columns.
     /// Does nothing if the width is unlimited, as in a pipe.
     fn fit_terminal(&mut self, layout: &Layout) -> Vec<&'static str> {
         let Some(terminal_width) = layout.width else {
@@ -307,7 +309,7 @@ impl ListTable<'_> {
             .iter()
             .map(|column| column.width_request(layout))
             .collect();
-        let widths = fit(&requests, terminal_width);
+        let widths = assign_widths(&requests, terminal_width);
 
         let mut hidden_keys = Vec::new();
         for (mut column, width) in std::mem::take(&mut self.columns).into_iter().zip(widths) {
@@ -359,7 +361,7 @@ impl ListTable<'_> {
         for column in &self.columns_below {
             for text in column.texts_below(row, width) {
                 // Never wrap a command, so that it can be copied.
-                if text.starts_with(program()) {
+                if text.starts_with(program_name()) {
                     lines.push(text);
                 } else {
                     lines.extend(wrap(&text, width));

@@ -59,7 +59,7 @@ pub(super) fn record_columns(
     };
 
     let deciding_cell = kind
-        .position(abbreviation.when_column)
+        .column_index(abbreviation.when_column)
         .map(|index| &row[index]);
     let can_abbreviate = matches!(
         deciding_cell,
@@ -71,7 +71,7 @@ pub(super) fn record_columns(
 
     let is_kept = |&index: &usize| {
         let column = &kind.columns[index];
-        column.per_service
+        column.is_per_service
             || column.key == RecordedReport::PROFILE.key
             || abbreviation.columns.contains(&column.key)
     };
@@ -123,13 +123,13 @@ mod tests {
             format: Format::Table,
             columns: None,
             wide: false,
-            exact: false,
+            exact_csv: false,
             width,
             height: None,
-            absolute: false,
+            absolute_times: false,
             colour,
-            local: false,
-            several_services: false,
+            local_times: false,
+            has_several_services: false,
             now: Instant::from_unix_micros(0),
         };
 

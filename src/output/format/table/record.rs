@@ -5,9 +5,9 @@ use std::io::{self, Write};
 use super::list::write_list;
 use super::{nested_columns, width_after};
 use crate::base::text::escape_terminal;
-use crate::invocation::suggest::program;
+use crate::invocation::suggest::program_name;
 use crate::output::format::cell::{Cell, NestedRows};
-use crate::output::format::cell_text::one_line;
+use crate::output::format::cell_text::format_one_line;
 use crate::output::format::column::Column;
 use crate::output::format::fit::wrap;
 use crate::output::format::layout::Layout;
@@ -38,7 +38,11 @@ pub(super) fn write_record(
         .unwrap_or(0);
     for &(column, cell) in &scalars {
         if column.label().is_empty() {
-            let headline = wrap(&one_line(column, cell, layout), width_after(0, layout)).join("\n");
+            let headline = wrap(
+                &format_one_line(column, cell, layout),
+                width_after(0, layout),
+            )
+            .join("\n");
             let gap = if scalars.len() > 1 { "\n" } else { "" };
             writeln!(out, "{headline}{gap}")?;
         } else {
@@ -86,7 +90,7 @@ fn write_field(
             write_beside_label(out, &label, label_width, &lines)
         }
         _ => {
-            let mut lines = wrap(&one_line(column, cell, layout), value_width);
+            let mut lines = wrap(&format_one_line(column, cell, layout), value_width);
             if layout.colour
                 && let Some(tone) = Tone::for_cell(column, cell)
             {
@@ -144,8 +148,8 @@ fn write_nested_rows(
 
     // A single column has no heading, which would only repeat the label.
     for row in rows {
-        let text = one_line(column, &row[0], layout);
-        if text.starts_with(program()) {
+        let text = format_one_line(column, &row[0], layout);
+        if text.starts_with(program_name()) {
             // Never wrap a command, so that it can be copied.
             writeln!(out, "    {text}")?;
         } else {

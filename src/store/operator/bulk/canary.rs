@@ -91,7 +91,7 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
     let query = statement(CANARY_CANDIDATES)
         .bind(tx.operation_id())
         .bind(ERROR_TEXT_LENGTH);
-    tx.each("look for a canary", query, |row: CanaryCandidate| {
+    tx.for_each_row("look for a canary", query, |row: CanaryCandidate| {
         let ordinals = by_signature
             .entry(row.text.as_deref().and_then(signature))
             .or_default();
@@ -124,9 +124,13 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
 
 /// Fetches the progress of the canary below ordinal `below`, which is 0 or the first ordinal of the
 /// previous canary.
-pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<CanaryProgress> {
+pub async fn fetch_canary_progress(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    below: i32,
+) -> Result<CanaryProgress> {
     let query = statement(CANARY_PROGRESS).bind(operation).bind(below);
-    tx.row("read the canary", query).await
+    tx.fetch_one("read the canary", query).await
 }
 
 impl Store {
@@ -144,9 +148,9 @@ struct WaitingCount {
 }
 
 /// Counts the due rows in the work table that has the most, up to `limit`.
-pub async fn waiting(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
+pub async fn count_backlog(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
     let query = statement(COUNT_BACKLOG).bind(limit);
-    let row: WaitingCount = tx.row("count the waiting items", query).await?;
+    let row: WaitingCount = tx.fetch_one("count the waiting items", query).await?;
     Ok(row.waiting)
 }
 

@@ -15,7 +15,7 @@ use crate::store::service::filters::{self, FilterContext, verdict_filter};
 #[derive(Clone, Debug)]
 pub enum MemberSelection {
     /// The dead letters that pass a filter.
-    DeadLetters(Box<MatchingLetters>),
+    DeadLetters(Box<MatchingDeadLetters>),
     /// The matching dead letters that the service's sweep for this generation would take.
     Swept(Box<DeadLetterFilter>, String),
     /// The matching dead letters that were recovered or given up.
@@ -40,7 +40,7 @@ pub enum MemberSelection {
 
 impl MemberSelection {
     pub fn dead_letters(filter: DeadLetterFilter) -> Self {
-        Self::DeadLetters(Box::new(MatchingLetters::new(filter)))
+        Self::DeadLetters(Box::new(MatchingDeadLetters::new(filter)))
     }
 
     pub fn work_rows(filter: WorkFilter) -> Self {
@@ -65,13 +65,13 @@ impl MemberSelection {
 
     /// Makes a filter leave out the rows in these states, unless it asks for them by status.
     #[must_use]
-    pub fn without(mut self, no_ops: impl IntoIterator<Item = NoOp>) -> Self {
+    pub fn without_no_ops(mut self, no_ops: impl IntoIterator<Item = NoOp>) -> Self {
         match &mut self {
             Self::DeadLetters(matching) => {
                 let statuses = &matching.filter.statuses;
                 let unrequested = no_ops
                     .into_iter()
-                    .filter(|state| !state.is_asked_for(statuses));
+                    .filter(|state| !state.is_selected_by(statuses));
                 matching.no_ops.extend(unrequested);
             }
             Self::WorkRows(rows) => rows.no_ops.extend(no_ops),
@@ -92,14 +92,14 @@ impl MemberSelection {
 
 /// A dead-letter filter, with the further restrictions that a change adds.
 #[derive(Clone, Debug)]
-pub struct MatchingLetters {
+pub struct MatchingDeadLetters {
     filter: DeadLetterFilter,
     no_ops: Vec<NoOp>,
     one_per_message: bool,
     include_recovered: bool,
 }
 
-impl MatchingLetters {
+impl MatchingDeadLetters {
     pub(super) fn new(filter: DeadLetterFilter) -> Self {
         Self {
             filter,
@@ -129,9 +129,11 @@ pub struct MatchingRows {
 impl MatchingRows {
     /// Binds the parameters of the filter and of `work_row_no_op.sql`.
     pub(super) async fn bind(&self, tx: &mut ReadTx<'_>, query: Query) -> Result<Statement> {
-        let admitted = verdict_filter::work_rows(tx, &self.filter).await?;
-        Ok(filters::work_rows(query, &self.filter, &admitted, tx.now())
-            .bind(no_op_names(&self.no_ops)))
+        let admitted = verdict_filter::admitted_work_rows(tx, &self.filter).await?;
+        Ok(
+            filters::bind_work_filter(query, &self.filter, &admitted, tx.now())
+                .bind(no_op_names(&self.no_ops)),
+        )
     }
 }
 
@@ -143,8 +145,8 @@ pub(super) async fn bind_filter(
 ) -> Result<Statement> {
     tx.capabilities().require_dead_letters()?;
     let count_verdicts = false;
-    let (admitted, _) = verdict_filter::dead_letters(tx, filter, count_verdicts).await?;
-    Ok(filters::dead_letters(
+    let (admitted, _) = verdict_filter::judge_dead_letters(tx, filter, count_verdicts).await?;
+    Ok(filters::bind_dead_letter_filter(
         query,
         filter,
         &admitted,

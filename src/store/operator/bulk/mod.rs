@@ -19,14 +19,18 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-pub use self::canary::{canary, choose_canary, save_judged_counts, waiting};
+pub use self::canary::{choose_canary, count_backlog, fetch_canary_progress, save_judged_counts};
 pub use self::members::MemberSelection;
 pub use self::no_ops::count_no_ops;
-pub use self::progress::{OperationProgress, ResultGroup, operation, results, totals};
-pub use self::reserve::reserved;
-pub use self::selection::{choose, drop_members, keep_members, matches};
-pub use self::summary::{GroupSpan, MemberKinds, count_by_kind, page, size, summarize};
-pub use self::warnings::{statuses, warnings};
+pub use self::progress::{
+    OperationProgress, ResultGroup, fetch_operation, fetch_results, fetch_totals,
+};
+pub use self::reserve::find_reserved;
+pub use self::selection::{drop_members, keep_members, preview_members, select_members};
+pub use self::summary::{
+    GroupSpan, MemberKinds, count_by_kind, count_members, fetch_member_page, summarize,
+};
+pub use self::warnings::{fetch_warnings, status_warnings};
 use super::operations::{self, OperationTotals};
 use super::repairs;
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
@@ -122,7 +126,7 @@ pub struct Attribution {
 
 impl Attribution {
     /// Returns a copy with one more field in its audit record.
-    pub(super) fn with(&self, field: &str, value: Value) -> Self {
+    pub(super) fn with_field(&self, field: &str, value: Value) -> Self {
         let mut record = self.record.clone();
         if let Some(fields) = record.as_object_mut() {
             fields.insert(field.to_owned(), value);
@@ -156,7 +160,7 @@ pub struct ChunkResult {
     /// other sessions hold the rows or are working on earlier parts of their streams.
     pub tally: Option<ItemTally>,
     /// The ordinal at which the next search for members begins.
-    pub next: i32,
+    pub next_ordinal: i32,
 }
 
 #[derive(FromRow)]
@@ -194,7 +198,7 @@ impl MemberClaim {
     }
 
     /// Splits members into claims that each cover one work table, in the order of their ordinals.
-    fn per_table(mut members: Vec<OperationMember>) -> Vec<Self> {
+    fn split_by_table(mut members: Vec<OperationMember>) -> Vec<Self> {
         members.sort_unstable_by_key(|member| member.ordinal);
         members
             .chunk_by(|a, b| a.work_table == b.work_table)
@@ -233,8 +237,8 @@ struct ClaimRow {
 /// Removes all members so that this transaction can process them. Each claim covers one work table.
 pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<MemberClaim>> {
     let delete = statement(TAKE_ALL).bind(tx.operation_id());
-    let members: Vec<OperationMember> = tx.rows("claim the operation's items", delete).await?;
-    Ok(MemberClaim::per_table(members))
+    let members: Vec<OperationMember> = tx.fetch_all("claim the operation's items", delete).await?;
+    Ok(MemberClaim::split_by_table(members))
 }
 
 /// Finishes planning the transaction's operation.
@@ -242,7 +246,7 @@ pub(in crate::store) async fn save_plan(tx: &mut AuditedTx<'_>) -> Result<SavedP
     let update = statement(SAVE_PLAN)
         .bind(tx.operation_id())
         .bind(Json(tx.parameters().clone()));
-    tx.row("save the plan", update).await
+    tx.fetch_one("save the plan", update).await
 }
 
 impl Store {
@@ -251,7 +255,7 @@ impl Store {
     /// `work` returns one outcome per member, in order. Members whose outcome is pending remain for
     /// a later chunk. Fails with conflict (6) if the operation has ended meanwhile. Any failure
     /// rolls back the whole chunk.
-    pub async fn chunk(
+    pub async fn process_chunk(
         &mut self,
         spec: &OperationSpec,
         attribution: &Attribution,
@@ -263,7 +267,10 @@ impl Store {
                 return Ok(None);
             };
             let Some(&first_ordinal) = claim.ordinals.first() else {
-                return Ok(Some(ChunkResult { tally: None, next }));
+                return Ok(Some(ChunkResult {
+                    tally: None,
+                    next_ordinal: next,
+                }));
             };
 
             tx.begin_chunk(first_ordinal);
@@ -271,7 +278,10 @@ impl Store {
             let outcomes = work(tx, &claim).await?;
 
             let tally = finish_chunk(tx, attribution, claim, outcomes).await?;
-            Ok(Some(ChunkResult { tally, next }))
+            Ok(Some(ChunkResult {
+                tally,
+                next_ordinal: next,
+            }))
         };
 
         Ok(self.transact(spec, CommitMode::Apply, process).await?)
@@ -298,7 +308,7 @@ impl Store {
             append_audit(tx, attribution).await?;
 
             let operation = tx.operation_id();
-            progress::totals(tx, operation)
+            progress::fetch_totals(tx, operation)
                 .await?
                 .ok_or_else(|| Error::bug("the operation no longer exists"))
         };
@@ -428,7 +438,7 @@ pub(in crate::store) async fn settle(
 pub(super) async fn lock_operation(tx: &mut AuditedTx<'_>) -> Result<()> {
     let operation = tx.operation_id();
     let lock = statement(LOCK_OPERATION).bind(operation);
-    let locked: Vec<Uuid> = tx.ids("read the operation", lock).await?;
+    let locked: Vec<Uuid> = tx.fetch_ids("read the operation", lock).await?;
     if locked.is_empty() {
         return Err(already_ended_error(operation));
     }
@@ -453,8 +463,8 @@ pub(in crate::store) async fn append_audit(
         .bind(tx.operation_id())
         .bind(tx.chunk())
         .bind(Json(attribution.record.clone()));
-    tx.raw_rows("write the audit record", append)
+    tx.fetch_raw("write the audit record", append)
         .await
-        .map_err(|error| operations::audit_failure(tx, error))?;
+        .map_err(|error| operations::to_audit_error(tx, error))?;
     Ok(())
 }

@@ -5,10 +5,10 @@ use super::MemberSelection;
 use crate::domain::no_op::NoOpCounts;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
-use crate::store::service::fragments::{MATCHING, PASSING, on_work_rows};
+use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, MATCHING, on_work_rows};
 
 queries! {
-    DEAD_LETTERS = [PASSING, MATCHING, "
+    DEAD_LETTERS = [FILTERED_DEAD_LETTERS, MATCHING, "
         SELECT d.no_op, count(*) FROM matching AS d WHERE d.no_op IS NOT NULL GROUP BY d.no_op"],
         needs: ["wh_dead_letters"];
 
@@ -26,7 +26,7 @@ pub async fn count_no_ops(tx: &mut ReadTx<'_>, members: &MemberSelection) -> Res
         _ => return Ok(NoOpCounts::default()),
     };
     let counts: Vec<(String, i64)> = tx
-        .rows("count the matches that need no change", query)
+        .fetch_all("count the matches that need no change", query)
         .await?;
 
     // The query returns separate counts for each work table, so they have to be added up.

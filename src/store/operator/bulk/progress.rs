@@ -24,9 +24,9 @@ queries! {
     OPERATION = [include_str!("progress/operation.sql")];
 }
 
-pub async fn totals(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<ItemTally>> {
+pub async fn fetch_totals(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<ItemTally>> {
     let query = statement(TOTALS).bind(operation);
-    let totals: Option<OperationTotals> = tx.optional("read the operation", query).await?;
+    let totals: Option<OperationTotals> = tx.fetch_optional("read the operation", query).await?;
     Ok(totals.map(|totals| totals.tally()))
 }
 
@@ -53,9 +53,9 @@ impl ResultGroup {
 }
 
 /// Counts an operation's items by result.
-pub async fn results(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<ResultGroup>> {
+pub async fn fetch_results(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<ResultGroup>> {
     let results = statement(RESULTS).bind(operation);
-    tx.rows("read the items", results).await
+    tx.fetch_all("read the items", results).await
 }
 
 /// An operation with its progress and approval state.
@@ -137,8 +137,8 @@ impl OperationProgress {
     }
 }
 
-pub async fn operation(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<OperationProgress>> {
+pub async fn fetch_operation(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<OperationProgress>> {
     tx.capabilities().require_approvals()?;
     let query = statement(OPERATION).bind(id);
-    tx.optional("read the operation", query).await
+    tx.fetch_optional("read the operation", query).await
 }

@@ -34,7 +34,7 @@ const CHUNK_WITHOUT_ITEMS: i32 = i32::MIN;
 const BATCH_SIZE: i64 = 500;
 
 /// Returns the dead letters among `ids` that an operation has reserved and will eventually release.
-pub async fn reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
+pub async fn find_reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     if ids.is_empty() {
         return Ok(BTreeSet::new());
     }
@@ -42,7 +42,7 @@ pub async fn reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
     let query = statement(DISPOSITIONS_RESERVED)
         .bind(ids.to_vec())
         .bind(format!("%: {NOTE_PREFIX} %"));
-    tx.ids("read the reservations", query).await
+    tx.fetch_ids("read the reservations", query).await
 }
 
 impl Store {
@@ -64,14 +64,14 @@ impl Store {
                     text: &text,
                 };
                 let batch = reservations::reserve(tx, next_ordinal, BATCH_SIZE, note).await?;
-                append_count_to_audit(tx, attribution, "reserved", batch.held).await?;
+                append_count_to_audit(tx, attribution, "reserved", batch.held_count).await?;
                 Ok(batch)
             };
 
             let batch = self.transact(spec, CommitMode::Apply, reserve).await?;
-            reserved_count += batch.held;
+            reserved_count += batch.held_count;
 
-            match batch.last {
+            match batch.last_ordinal {
                 Some(last) => next_ordinal = last.saturating_add(1),
                 None => return Ok(reserved_count),
             }
@@ -102,7 +102,7 @@ impl Store {
 /// Releases the claimed members before they are processed, so that they are judged and recorded in
 /// their original state.
 pub(super) async fn release_claimed(tx: &mut AuditedTx<'_>, ordinals: &[i32]) -> Result<()> {
-    if !tx.capabilities().dead_letters() {
+    if !tx.capabilities().has_dead_letters() {
         return Ok(());
     }
     reservations::release(tx, Some(ordinals), i64::MAX)
@@ -121,5 +121,5 @@ async fn append_count_to_audit(
     }
 
     tx.begin_chunk(CHUNK_WITHOUT_ITEMS);
-    append_audit(tx, &attribution.with(field, json!(count))).await
+    append_audit(tx, &attribution.with_field(field, json!(count))).await
 }

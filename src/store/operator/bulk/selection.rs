@@ -13,7 +13,7 @@ use crate::store::operator::column;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::fragments::{MATCHING, PASSING, around_work_rows};
+use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, MATCHING, around_work_rows};
 use crate::store::service::writes::dispositions;
 
 queries! {
@@ -45,14 +45,14 @@ queries! {
         FROM whizbang_operator.items AS i
         WHERE i.operation_id = $2 AND i.result = 'done'"];
 
-    CHOOSE_DEAD_LETTERS = [PASSING, MATCHING, include_str!("choose_dead_letters.sql")],
+    CHOOSE_DEAD_LETTERS = [FILTERED_DEAD_LETTERS, MATCHING, include_str!("choose_dead_letters.sql")],
         needs: ["wh_dead_letters"];
-    CHOOSE_SWEPT = [PASSING, include_str!("choose_swept.sql")], needs: ["wh_dead_letters"];
+    CHOOSE_SWEPT = [FILTERED_DEAD_LETTERS, include_str!("choose_swept.sql")], needs: ["wh_dead_letters"];
 
     // Like `CHOOSE_DEAD_LETTERS`, for dead letters that were given up or recovered. The filter's
     // minimum age also applies to the recovery.
     // $20 operation
-    CHOOSE_FINISHED = [PASSING, "
+    CHOOSE_FINISHED = [FILTERED_DEAD_LETTERS, "
         INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
         SELECT $20, row_number() OVER (ORDER BY d.stream_id, d.source_id, d.dead_letter_id) - 1,
                d.dead_letter_id, d.source_table, d.source_id, d.stream_id
@@ -98,14 +98,14 @@ const IDS_PER_STATEMENT: usize = 20_000;
 ///
 /// Members are in stream order. A promote reverses that, because removing a row lets its followers
 /// run.
-pub async fn choose(
+pub async fn select_members(
     tx: &mut AuditedTx<'_>,
     selection: &MemberSelection,
     action: ChangeAction,
 ) -> Result<u64> {
     let operation = tx.operation_id();
     let select = match selection {
-        MemberSelection::Ids(ids) => return choose_ids(tx, ids, action).await,
+        MemberSelection::Ids(ids) => return store_ids(tx, ids, action).await,
         selection => selection_statement(tx, operation, selection, action).await?,
     };
     tx.execute("select the items", select).await
@@ -113,11 +113,11 @@ pub async fn choose(
 
 /// Stores explicit ids as members, and returns their number. If they have to be reordered, they are
 /// staged under negative ordinals first.
-async fn choose_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: ChangeAction) -> Result<u64> {
+async fn store_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: ChangeAction) -> Result<u64> {
     let operation = tx.operation_id();
     let (insert, reorder) = if action == ChangeAction::Promote {
         (CHOOSE_IDS, Some(ORDER_IDS_TO_PROMOTE))
-    } else if tx.capabilities().dead_letters() {
+    } else if tx.capabilities().has_dead_letters() {
         (CHOOSE_IDS_OF_DEAD_LETTERS, Some(ORDER_IDS_OF_DEAD_LETTERS))
     } else {
         (CHOOSE_IDS, None)
@@ -143,9 +143,9 @@ async fn choose_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: ChangeAction) 
     }
 }
 
-/// Like [`choose`], but returns the members instead of storing them, so it needs no write
+/// Like [`select_members`], but returns the members instead of storing them, so it needs no write
 /// privilege.
-pub async fn matches(
+pub async fn preview_members(
     tx: &mut ReadTx<'_>,
     selection: &MemberSelection,
     action: ChangeAction,
@@ -159,12 +159,12 @@ pub async fn matches(
         .await?
         .without_insert();
     let mut selected = Vec::new();
-    tx.each("select the items", select, |SelectedMember(member)| {
+    tx.for_each_row("select the items", select, |SelectedMember(member)| {
         selected.push(member);
     })
     .await?;
 
-    Ok(MemberClaim::per_table(selected))
+    Ok(MemberClaim::split_by_table(selected))
 }
 
 /// A member as a selection would insert it: operation, ordinal, id, table and, except in an undo,

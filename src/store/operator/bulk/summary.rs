@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 
 use sqlx::FromRow;
 
-use super::members::MatchingLetters;
+use super::members::MatchingDeadLetters;
 use super::{MemberClaim, MemberSelection, OperationMember, same_table_prefix};
 use crate::base::instant::Instant;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
-use crate::domain::signature::{ErrorSignature, normalized, signature};
+use crate::domain::signature::{ErrorSignature, normalize_error, signature};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
@@ -16,7 +16,7 @@ use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::dead_letters::ERROR_TEXT_LENGTH;
 use crate::store::service::filters;
 use crate::store::service::filters::verdict_filter::AdmittedCases;
-use crate::store::service::fragments::{MATCHING, PASSING, on_work_rows};
+use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, MATCHING, on_work_rows};
 use crate::store::service::writes::dispositions;
 
 queries! {
@@ -52,7 +52,7 @@ queries! {
         GROUP BY 1, 2, 3"));
 
     COUNT_DEAD_LETTER_KINDS =
-        [PASSING, MATCHING, include_str!("summary/summarize_dead_letters.sql")],
+        [FILTERED_DEAD_LETTERS, MATCHING, include_str!("summary/summarize_dead_letters.sql")],
         needs: ["wh_dead_letters"];
     PAGE = [include_str!("summary/page.sql")];
 }
@@ -63,9 +63,9 @@ pub struct SelectionSize {
     pub streams: i64,
 }
 
-pub async fn size(tx: &mut AuditedTx<'_>) -> Result<SelectionSize> {
+pub async fn count_members(tx: &mut AuditedTx<'_>) -> Result<SelectionSize> {
     let query = statement(COUNT_MEMBERS).bind(tx.operation_id());
-    tx.row("count the selected items", query).await
+    tx.fetch_one("count the selected items", query).await
 }
 
 /// A breakdown of an operation's members.
@@ -168,7 +168,7 @@ impl MemberSummaryBuilder {
         self.summary
             .errors
             .entry(signature)
-            .or_insert_with(|| normalized(text));
+            .or_insert_with(|| normalize_error(text));
         Some(signature)
     }
 
@@ -192,20 +192,20 @@ pub async fn summarize(
         | MemberSelection::Quarantined(_)
         | MemberSelection::Tails(..) => {
             let unfiltered = WorkFilter::default();
-            filters::work_rows(
+            filters::bind_work_filter(
                 MEMBERS_WORK_ROWS,
                 &unfiltered,
                 &AdmittedCases::ANY,
                 tx.now(),
             )
         }
-        _ if !tx.capabilities().dead_letters() => return Ok(MemberSummary::default()),
+        _ if !tx.capabilities().has_dead_letters() => return Ok(MemberSummary::default()),
         _ => statement(MEMBERS_DEAD_LETTERS),
     };
     let query = query.bind(tx.operation_id()).bind(ERROR_TEXT_LENGTH);
 
     let mut builder = MemberSummaryBuilder::default();
-    tx.each("read the selected items", query, |row| builder.add(row))
+    tx.for_each_row("read the selected items", query, |row| builder.add(row))
         .await?;
     Ok(builder.summary)
 }
@@ -224,7 +224,7 @@ pub async fn count_by_kind(
     tx: &mut ReadTx<'_>,
     selection: &MemberSelection,
 ) -> Result<Option<MemberKinds>> {
-    let matching_filter = |filter: &DeadLetterFilter| MatchingLetters::new(filter.clone());
+    let matching_filter = |filter: &DeadLetterFilter| MatchingDeadLetters::new(filter.clone());
     let (matching, sweep_generation, only_finished) = match selection {
         MemberSelection::DeadLetters(matching) => (matching.as_ref().clone(), None, false),
         MemberSelection::Swept(filter, generation) => {
@@ -253,7 +253,7 @@ pub async fn count_by_kind(
 
 async fn count_kinds(tx: &mut ReadTx<'_>, query: Statement) -> Result<MemberKinds> {
     let groups: Vec<MemberGroup> = tx
-        .rows("count the rows that match the filter", query)
+        .fetch_all("count the rows that match the filter", query)
         .await?;
     Ok(groups
         .into_iter()
@@ -263,12 +263,16 @@ async fn count_kinds(tx: &mut ReadTx<'_>, query: Statement) -> Result<MemberKind
 
 /// Reads the members in a window of `limit` ordinals, starting with the first at or after `from`.
 /// Returns them with the ordinal to continue from.
-pub async fn page(tx: &mut AuditedTx<'_>, from: i32, limit: i64) -> Result<(MemberClaim, i32)> {
+pub async fn fetch_member_page(
+    tx: &mut AuditedTx<'_>,
+    from: i32,
+    limit: i64,
+) -> Result<(MemberClaim, i32)> {
     let page = statement(PAGE)
         .bind(tx.operation_id())
         .bind(from)
         .bind(limit);
-    let members: Vec<OperationMember> = tx.rows("read the selected items", page).await?;
+    let members: Vec<OperationMember> = tx.fetch_all("read the selected items", page).await?;
     let same_table = same_table_prefix(&members, |member| member.work_table.as_deref());
     let next = same_table
         .last()

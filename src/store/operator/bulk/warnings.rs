@@ -41,7 +41,7 @@ struct MemberCount {
 }
 
 /// Counts the dead letters of these kinds by what would happen to them without a replay.
-pub fn statuses(kinds: &MemberKinds, recovery: RecoveryRules) -> PlanWarnings {
+pub fn status_warnings(kinds: &MemberKinds, recovery: RecoveryRules) -> PlanWarnings {
     let mut counts: BTreeMap<&'static str, i64> = BTreeMap::new();
     for (kind, span) in kinds {
         let status = RecoveryStatus::from_i32(kind.recovery_status);
@@ -77,7 +77,7 @@ pub fn statuses(kinds: &MemberKinds, recovery: RecoveryRules) -> PlanWarnings {
 }
 
 /// Collects the warnings for the transaction's operation, whose members must be dead letters.
-pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<PlanWarnings> {
+pub async fn fetch_warnings(tx: &mut AuditedTx<'_>) -> Result<PlanWarnings> {
     let mut warnings = PlanWarnings::new();
     warnings.extend(poison_warning(tx).await?);
     warnings.extend(old_instances_warning(tx).await?);
@@ -87,7 +87,7 @@ pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<PlanWarnings> {
 async fn poison_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String, i64)>> {
     if !tx
         .capabilities()
-        .column("wh_message_deduplication", "observation_count")
+        .has_column("wh_message_deduplication", "observation_count")
     {
         return Ok(None);
     }
@@ -95,7 +95,7 @@ async fn poison_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String, i64)>>
     let query = statement(COUNT_FREQUENT_ARRIVALS)
         .bind(tx.operation_id())
         .bind(POISON_ARRIVALS);
-    let MemberCount { count } = tx.row("read the delivery counts", query).await?;
+    let MemberCount { count } = tx.fetch_one("read the delivery counts", query).await?;
     if count == 0 {
         return Ok(None);
     }
@@ -108,8 +108,8 @@ async fn poison_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String, i64)>>
 }
 
 async fn old_instances_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String, i64)>> {
-    let live_instances: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
-    let Some(newest_generation) = promotion::generation(tx).await? else {
+    let live_instances: Vec<Uuid> = instances::fetch_live_ids(tx).await?.into_iter().collect();
+    let Some(newest_generation) = promotion::find_generation(tx).await? else {
         return Ok(None);
     };
     if live_instances.is_empty() {
@@ -119,7 +119,9 @@ async fn old_instances_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String,
     let query = statement(OLD_INSTANCES)
         .bind(live_instances)
         .bind(newest_generation.clone());
-    let outdated_instances: Vec<Uuid> = tx.ids("read the instances' generations", query).await?;
+    let outdated_instances: Vec<Uuid> = tx
+        .fetch_ids("read the instances' generations", query)
+        .await?;
     if outdated_instances.is_empty() {
         return Ok(None);
     }

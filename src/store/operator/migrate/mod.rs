@@ -22,17 +22,17 @@ use crate::invocation::suggest::command;
 use crate::store::postgres::catalog::Capabilities;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::depth::ScanBounds;
-use crate::store::postgres::failure::failure;
+use crate::store::postgres::failure::convert_error;
 use crate::store::postgres::prefetch::PrefetchedResults;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{self, Store, StoreTimeouts};
-use crate::store::postgres::statement::{bare, statement};
+use crate::store::postgres::statement::{statement, unrewritten_query};
 use crate::store::service::read::PROBE;
 use crate::store::service::schema::whizbang_schema::{self, SchemaShape};
 
-pub use plan::script;
-pub use stand_alone::{StandAlonePlan, StandAloneTask, stand_alone};
+pub use plan::render_script;
+pub use stand_alone::{StandAlonePlan, StandAloneTask, plan_stand_alone};
 
 queries! {
     EXISTING_SCHEMAS = [include_str!("found.sql")];
@@ -153,14 +153,14 @@ fn operator_migrator() -> Migrator {
     migrator
 }
 
-pub async fn status(tx: &mut ReadTx<'_>) -> Result<MigrationStatus> {
+pub async fn fetch_status(tx: &mut ReadTx<'_>) -> Result<MigrationStatus> {
     let schemas: ExistingSchemas = tx
-        .row("look for the schemas", statement(EXISTING_SCHEMAS))
+        .fetch_one("look for the schemas", statement(EXISTING_SCHEMAS))
         .await?;
     let mut applied: BTreeMap<i64, AppliedMigration> = BTreeMap::new();
     if schemas.bookkeeping_exists {
         let rows: Vec<AppliedMigration> = tx
-            .rows("read the applied migrations", statement(APPLIED_MIGRATIONS))
+            .fetch_all("read the applied migrations", statement(APPLIED_MIGRATIONS))
             .await?;
         applied = rows.into_iter().map(|row| (row.version, row)).collect();
     }
@@ -224,7 +224,7 @@ pub async fn apply(connection: &mut PgConnection) -> Result<()> {
     let mut transaction = connection
         .begin()
         .await
-        .map_err(|error| failure(error_context, error))?;
+        .map_err(|error| convert_error(error_context, error))?;
 
     lock_migrations(&mut transaction).await?;
     let schema_exists = false;
@@ -233,7 +233,7 @@ pub async fn apply(connection: &mut PgConnection) -> Result<()> {
     transaction
         .commit()
         .await
-        .map_err(|error| failure(error_context, error))
+        .map_err(|error| convert_error(error_context, error))
 }
 
 /// Creates the stand-alone Whizbang schema up to `shape` in the first schema of the search path.
@@ -250,7 +250,7 @@ async fn apply_files(
         sqlx::raw_sql(sql)
             .execute(&mut *connection)
             .await
-            .map_err(|error| failure(&format!("apply {name}"), error))?;
+            .map_err(|error| convert_error(&format!("apply {name}"), error))?;
     }
     Ok(())
 }
@@ -260,7 +260,7 @@ async fn execute_raw(connection: &mut PgConnection, error_context: &str, sql: Qu
         .execute(connection)
         .await
         .map(drop)
-        .map_err(|error| failure(error_context, error))
+        .map_err(|error| convert_error(error_context, error))
 }
 
 async fn lock_migrations(connection: &mut PgConnection) -> Result<()> {
@@ -291,11 +291,11 @@ async fn migrate_whizbang(
     from: Option<SchemaShape>,
 ) -> Result<()> {
     let error_context = format!("create schema {schema}");
-    bare(CHOOSE_SERVICE)
+    unrewritten_query(CHOOSE_SERVICE)
         .bind(schema.to_owned())
         .execute(&mut *connection)
         .await
-        .map_err(|error| failure(&error_context, error))?;
+        .map_err(|error| convert_error(&error_context, error))?;
 
     if from.is_none() && schema != "public" {
         execute_raw(connection, &error_context, CREATE_SERVICE).await?;
@@ -308,9 +308,9 @@ async fn migrate_whizbang(
 fn migration_failure(error: MigrateError) -> Error {
     match error {
         MigrateError::ExecuteMigration(error, version) => {
-            failure(&format!("apply migration {version}"), error)
+            convert_error(&format!("apply migration {version}"), error)
         }
-        MigrateError::Execute(error) => failure("apply the migrations", error),
+        MigrateError::Execute(error) => convert_error("apply the migrations", error),
         other => Error::schema("could not migrate schema whizbang_operator")
             .hint(format!("run {}", command!("migrate status")))
             .because(other),
@@ -329,9 +329,14 @@ impl Store {
         spec: &OperationSpec,
         with_service: bool,
     ) -> Result<OperationResult> {
-        let timeouts = self.limits();
+        let timeouts = self.timeouts();
         let progress = self.progress();
-        let service = self.scope().single().ok().flatten().map(str::to_owned);
+        let service = self
+            .scope()
+            .single_schema()
+            .ok()
+            .flatten()
+            .map(str::to_owned);
         let service = service.as_deref();
         let search_path = &self.target().search_path.clone();
         self.require_full_view()?;
@@ -343,15 +348,15 @@ impl Store {
         };
         let (now, backend, capabilities) =
             session::probe_schema(&mut transaction, "", PROBE, wanted).await?;
-        progress.opened(backend);
-        progress.changing(spec.operation_id);
+        progress.mark_opened(backend);
+        progress.mark_changing(spec.operation_id);
         lock_migrations(&mut transaction).await?;
 
         let mut tx = to_read_tx(&mut transaction, now, capabilities, timeouts).await?;
-        let status = status(&mut tx).await?;
+        let status = fetch_status(&mut tx).await?;
         status.require_known()?;
         let stand_alone = if with_service {
-            Some(stand_alone(&mut tx, service, &status).await?)
+            Some(plan_stand_alone(&mut tx, service, &status).await?)
         } else {
             None
         };
@@ -368,8 +373,8 @@ impl Store {
         let cannot_record = result.tally().done == 0 && status.pending().next().is_some();
         if result.outcomes.is_empty() || cannot_record {
             let rolled_back = transaction.rollback().await;
-            progress.closed();
-            rolled_back.map_err(|error| failure("end the transaction", error))?;
+            progress.mark_closed();
+            rolled_back.map_err(|error| convert_error("end the transaction", error))?;
             return Ok(result);
         }
 
@@ -383,7 +388,7 @@ impl Store {
         };
         let xid = record_migration(&mut transaction, wanted, timeouts, spec, &result).await?;
 
-        progress.committing();
+        progress.mark_committing();
         if let Err(error) = transaction.commit().await {
             let CommitFailure { error, in_doubt } = CommitFailure::new(error);
             if in_doubt {
@@ -391,20 +396,20 @@ impl Store {
             }
             return Err(error);
         }
-        progress.closed();
+        progress.mark_closed();
 
         Ok(result)
     }
 
     async fn begin_migration(&mut self) -> Result<Transaction<'_, Postgres>> {
         // The connection may have timed out at the prompt. Beginning a transaction replaces it.
-        self.read_bare(async |_| Ok(())).await?;
+        self.read_without_service(async |_| Ok(())).await?;
 
         self.connection()
             .await?
             .begin_with("BEGIN ISOLATION LEVEL READ COMMITTED")
             .await
-            .map_err(|error| failure("begin a transaction", error))
+            .map_err(|error| convert_error("begin a transaction", error))
     }
 }
 
@@ -417,14 +422,14 @@ async fn to_read_tx(
 ) -> Result<ReadTx<'_>> {
     let mut tx = ReadTx {
         bounds: ScanBounds::default(),
-        denied: Default::default(),
-        queue: session::settings(&capabilities, timeouts),
+        denied_objects: Default::default(),
+        queue: session::queue_settings(&capabilities, timeouts),
         connection,
         capabilities,
-        fit: PROBE.fit,
+        rewrite: PROBE.rewrite,
         now,
         prefetched: PrefetchedResults::default(),
-        broken: false,
+        is_aborted: false,
     };
     tx.flush("begin a transaction").await?;
     Ok(tx)
@@ -451,7 +456,7 @@ async fn record_migration(
     operations::start(&mut tx, spec).await?;
     operations::settle(&mut tx, &result.outcomes, state, None).await?;
 
-    let xid = operations::transaction_id(&mut tx).await?;
+    let xid = operations::fetch_transaction_id(&mut tx).await?;
     operations::append_audit(&mut tx).await?;
     Ok(xid)
 }
@@ -469,7 +474,7 @@ async fn apply_pending(
             StandAloneTask::Upgrade(from) => {
                 migrate_whizbang(connection, &plan.schema, Some(from)).await?
             }
-            StandAloneTask::Nothing | StandAloneTask::Refuse { .. } => {}
+            StandAloneTask::UpToDate | StandAloneTask::Refuse { .. } => {}
         }
         let is_done = true;
         outcomes.extend(plan.outcome(is_done));

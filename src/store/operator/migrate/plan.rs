@@ -6,7 +6,7 @@ use sqlx::migrate::Migration as SqlxMigration;
 
 use super::{MigrationState, MigrationStatus, StandAlonePlan, StandAloneTask, operator_migrator};
 use crate::error::{Error, Result};
-use crate::store::postgres::quoting::quoted;
+use crate::store::postgres::quoting::quote_identifier;
 use crate::store::service::schema::whizbang_schema::{self, SchemaShape};
 
 /// Stops the script if an instance is alive. The service may have started since the script was
@@ -25,7 +25,10 @@ END $$;
 ///
 /// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if the
 /// stand-alone schema is refused.
-pub fn script(status: &MigrationStatus, stand_alone: Option<&StandAlonePlan>) -> Result<String> {
+pub fn render_script(
+    status: &MigrationStatus,
+    stand_alone: Option<&StandAlonePlan>,
+) -> Result<String> {
     status.require_known()?;
     debug_assert!(
         status
@@ -57,9 +60,9 @@ pub fn script(status: &MigrationStatus, stand_alone: Option<&StandAlonePlan>) ->
 
 /// Renders the statements that create or upgrade the stand-alone schema, if it is not up to date.
 fn service_section(plan: &StandAlonePlan) -> Result<String> {
-    let schema = quoted(&plan.schema);
+    let schema = quote_identifier(&plan.schema);
     let (from, mut text) = match &plan.task {
-        StandAloneTask::Nothing => return Ok(String::new()),
+        StandAloneTask::UpToDate => return Ok(String::new()),
         StandAloneTask::Refuse { why, .. } => {
             return Err(Error::conflict(why.clone()).hint(
                 "remove --stand-alone; a live service only needs the whizbang_operator schema",

@@ -40,7 +40,7 @@ pub enum StandAloneTask {
     /// An earlier version of this program created the schema. It is upgraded and keeps its data.
     Upgrade(SchemaShape),
     /// The schema is up to date.
-    Nothing,
+    UpToDate,
     /// The schema cannot be created or upgraded in this database.
     Refuse {
         /// Stable name of the reason.
@@ -55,7 +55,7 @@ struct SchemaMark {
 }
 
 /// Plans the migration of `requested_schema`, which defaults to the existing one, or else `public`.
-pub async fn stand_alone(
+pub async fn plan_stand_alone(
     tx: &mut ReadTx<'_>,
     requested_schema: Option<&str>,
     status: &MigrationStatus,
@@ -85,10 +85,11 @@ async fn task_for_existing(
 ) -> Result<StandAloneTask> {
     let has_bookkeeping = ["wh_schema_versions", "wh_schema_migrations"]
         .iter()
-        .all(|table| tx.capabilities().table(table));
+        .all(|table| tx.capabilities().has_table(table));
     let mark_row: Option<SchemaMark> = if has_bookkeeping {
         let query = statement(VERSION_MARK);
-        tx.optional("check who created the schema", query).await?
+        tx.fetch_optional("check who created the schema", query)
+            .await?
     } else {
         None
     };
@@ -106,8 +107,8 @@ async fn task_for_existing(
             "newer-schema",
             "this schema was created by a newer version of whizbang; upgrade whizbang",
         ),
-        Some(SchemaShape::NEWEST) => StandAloneTask::Nothing,
-        Some(_) if !instances::live(tx).await?.is_empty() => refuse(
+        Some(SchemaShape::NEWEST) => StandAloneTask::UpToDate,
+        Some(_) if !instances::fetch_live_ids(tx).await?.is_empty() => refuse(
             "instances-alive",
             "service instances are running in this schema; stop them first, because the functions \
              they call will change",
@@ -154,7 +155,7 @@ impl StandAlonePlan {
             (ItemResult::Pending, "would be ")
         };
         let (result, code, message) = match &self.task {
-            StandAloneTask::Nothing => return None,
+            StandAloneTask::UpToDate => return None,
             StandAloneTask::Refuse { code, why } => {
                 (ItemResult::Skipped, Some((*code).to_owned()), why.clone())
             }

@@ -18,7 +18,7 @@ use crate::settings::{
 
 /// Whether other servers would fail in the same way, because the login or the settings are at
 /// fault. This is not the case for a server that is starting or shutting down.
-pub(super) fn is_final(cause: &SqlxError) -> bool {
+pub(super) fn affects_all_servers(cause: &SqlxError) -> bool {
     match cause {
         SqlxError::Database(error) => error.code().as_deref() != Some("57P03"),
         SqlxError::Io(error) => error.kind() == ErrorKind::InvalidData,
@@ -75,7 +75,7 @@ pub(super) fn combine(mut failures: Vec<Error>) -> Error {
         }
     }
 
-    let messages: Vec<_> = failures.iter().map(Error::with_causes).collect();
+    let messages: Vec<_> = failures.iter().map(Error::message_with_causes).collect();
     let error = Error::new(ExitStatus::Unavailable, messages.join("; "));
     hints.into_iter().fold(error, Error::hint)
 }

@@ -114,11 +114,11 @@ pub struct OpenConnection {
 pub async fn open(target: &ConnectTarget, timeout: Duration) -> Result<OpenConnection> {
     let target = &target.with_fresh_password().await?;
     let mut servers: Vec<_> = target.servers().collect();
-    if target.shuffled.value {
+    if target.shuffle_servers.value {
         shuffle(&mut servers);
     }
 
-    let wanted = &target.wanted;
+    let wanted = &target.wanted_server;
     let is_preference = matches!(
         wanted.value,
         WantedServer::PreferStandby | WantedServer::PreferPrimary
@@ -175,7 +175,7 @@ async fn connect_to_server(
         .await
         .map_err(|_| timed_out())?
         .map_err(|cause| ConnectFailure::Unreachable(failure::unknown_host(target, cause)))?;
-    if target.shuffled.value {
+    if target.shuffle_servers.value {
         shuffle(&mut resolved);
     }
 
@@ -183,7 +183,7 @@ async fn connect_to_server(
     for target in resolved {
         let unreachable = match tokio::time::timeout(timeout, options(&target).connect()).await {
             Ok(Ok(connection)) => return Ok(OpenConnection { connection, target }),
-            Ok(Err(cause)) if failure::is_final(&cause) => {
+            Ok(Err(cause)) if failure::affects_all_servers(&cause) => {
                 return Err(ConnectFailure::Refused(failure::explain(&target, cause)));
             }
             Ok(Err(cause)) => ConnectFailure::Unreachable(failure::explain(&target, cause)),
@@ -252,5 +252,7 @@ async fn fetch_server_role(opened: &mut OpenConnection, timeout: Duration) -> Re
         .await
         .map_err(|_| failure::no_response(&opened.target, timeout))?
         .and_then(|row| ServerRole::from_row(&row))
-        .map_err(|error| super::failure::failure("check whether the server is the primary", error))
+        .map_err(|error| {
+            super::failure::convert_error("check whether the server is the primary", error)
+        })
 }

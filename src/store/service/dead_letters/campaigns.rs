@@ -39,7 +39,7 @@ const CAMPAIGNS_TABLE: &str = "wh_dlq_probe_campaigns";
 const ERROR_TEXT_LENGTH: i32 = 400;
 
 /// The service's function that releases a cohort.
-pub const RELEASE: &str = "release_held_dead_letter_cohort";
+pub const RELEASE_FUNCTION: &str = "release_held_dead_letter_cohort";
 
 impl FromRow<'_, PgRow> for HeldCohort {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
@@ -48,9 +48,9 @@ impl FromRow<'_, PgRow> for HeldCohort {
             Some(generation) => Some(Campaign {
                 generation,
                 started_at: row.try_get("started_at")?,
-                probes: row.try_get::<Option<i32>, _>("probes")?.unwrap_or_default(),
-                succeeded: row.try_get("probes_succeeded")?,
-                failed: row.try_get("probes_failed")?,
+                probe_count: row.try_get::<Option<i32>, _>("probes")?.unwrap_or_default(),
+                succeeded_count: row.try_get("probes_succeeded")?,
+                failed_count: row.try_get("probes_failed")?,
                 verdict: CampaignVerdict::from_i32(row.try_get("verdict")?),
                 verdict_at: row.try_get("verdict_at")?,
                 wave: row.try_get("wave")?,
@@ -61,7 +61,7 @@ impl FromRow<'_, PgRow> for HeldCohort {
         Ok(Self {
             fingerprint: row.try_get("fingerprint")?,
             campaign,
-            held: row.try_get("held")?,
+            held_count: row.try_get("held")?,
             error: row.try_get("error")?,
         })
     }
@@ -69,7 +69,7 @@ impl FromRow<'_, PgRow> for HeldCohort {
 
 /// Whether the service has campaigns at all.
 pub fn are_supported(tx: &ReadTx<'_>) -> bool {
-    tx.capabilities().table(CAMPAIGNS_TABLE)
+    tx.capabilities().has_table(CAMPAIGNS_TABLE)
 }
 
 /// Lists campaigns, latest first, along with errors that have held dead letters but no campaign.
@@ -81,11 +81,11 @@ pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<HeldCoho
 
     partial_reads::narrow(tx, TablePart::DeadLetters).await;
     let list = statement(LIST)
-        .up_to(partial_reads::cut(tx, TablePart::DeadLetters))
+        .with_scan_cutoff(partial_reads::scan_cutoff(tx, TablePart::DeadLetters))
         .bind(limit)
         .bind(ERROR_TEXT_LENGTH);
 
-    tx.rows("list the service's campaigns", list)
+    tx.fetch_all("list the service's campaigns", list)
         .await
         .map(Some)
 }
@@ -111,20 +111,21 @@ impl FromRow<'_, PgRow> for DeadLetterCampaignRow {
 ///
 /// With `count_cohort`, all held dead letters with that error are counted, which is slow. Otherwise
 /// only the given dead letter is counted.
-pub async fn by_dead_letter(
+pub async fn fetch_by_dead_letter(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     count_cohort: bool,
 ) -> Result<BTreeMap<Uuid, (HeldCohort, bool)>> {
-    if ids.is_empty() || !tx.capabilities().reads(CAMPAIGNS_TABLE) {
+    if ids.is_empty() || !tx.capabilities().can_read(CAMPAIGNS_TABLE) {
         return Ok(BTreeMap::new());
     }
 
     let find = statement(OF_DEAD_LETTERS)
         .bind(ids.to_vec())
         .bind(count_cohort);
-    let rows: Vec<DeadLetterCampaignRow> =
-        tx.rows("look for the service's campaigns", find).await?;
+    let rows: Vec<DeadLetterCampaignRow> = tx
+        .fetch_all("look for the service's campaigns", find)
+        .await?;
     Ok(rows
         .into_iter()
         .map(|row| (row.dead_letter_id, (row.cohort, row.probe)))
@@ -133,12 +134,12 @@ pub async fn by_dead_letter(
 
 /// Finds the held dead letters that the service would release together. Fails with a schema error
 /// if the service cannot release cohorts.
-pub async fn cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<Uuid>> {
-    if !are_supported(tx) || !tx.capabilities().function(RELEASE) {
+pub async fn fetch_cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<Uuid>> {
+    if !are_supported(tx) || !tx.capabilities().has_function(RELEASE_FUNCTION) {
         return Err(release_unsupported(&tx.capabilities().service));
     }
     let find = statement(COHORT).bind(fingerprint.to_owned());
-    tx.ids("find the dead letters held for this error", find)
+    tx.fetch_ids("find the dead letters held for this error", find)
         .await
 }
 
@@ -153,7 +154,7 @@ fn release_unsupported(service: &str) -> Error {
 }
 
 /// Whether the service has recorded any campaign. Unlike [`list`], this reads no dead letters.
-pub async fn any(tx: &mut ReadTx<'_>) -> Result<bool> {
-    let (has_any,): (bool,) = tx.row("look for campaigns", statement(ANY)).await?;
+pub async fn has_any(tx: &mut ReadTx<'_>) -> Result<bool> {
+    let (has_any,): (bool,) = tx.fetch_one("look for campaigns", statement(ANY)).await?;
     Ok(has_any)
 }

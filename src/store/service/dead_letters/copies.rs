@@ -12,14 +12,14 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::filters::verdict_filter::{self, AdmittedCases};
 use crate::store::service::filters::{self, FilterContext};
-use crate::store::service::fragments::PASSING;
+use crate::store::service::fragments::FILTERED_DEAD_LETTERS;
 
 queries! {
     COLUMNS = [include_str!("copies/columns.sql")], needs: ["wh_dead_letters"];
 
     // Counts the dead letters that pass the filter.
     // $20 only these ids (null: all)
-    COUNT = [PASSING, "
+    COUNT = [FILTERED_DEAD_LETTERS, "
         SELECT count(*) AS count FROM passing AS d
         WHERE $20::uuid[] IS NULL OR d.dead_letter_id = ANY ($20)"],
         needs: ["wh_dead_letters"];
@@ -30,10 +30,10 @@ queries! {
         FROM json_populate_record(NULL::wh_dead_letters, $1::text::json) AS r"],
         needs: ["wh_dead_letters"];
 
-    EXPORT = [PASSING, include_str!("copies/export.sql")], needs: ["wh_dead_letters"];
-    EXPORT_CSV = [PASSING, include_str!("copies/export_csv.sql")],
+    EXPORT = [FILTERED_DEAD_LETTERS, include_str!("copies/export.sql")], needs: ["wh_dead_letters"];
+    EXPORT_CSV = [FILTERED_DEAD_LETTERS, include_str!("copies/export_csv.sql")],
         needs: ["wh_dead_letters"];
-    pub(in crate::store) IMPORT_LOOK = [include_str!("copies/import_check.sql")],
+    pub(in crate::store) CHECK_IMPORT = [include_str!("copies/import_check.sql")],
         needs: ["wh_dead_letters"];
 }
 
@@ -106,13 +106,13 @@ pub struct DeadLetterColumn {
 }
 
 /// Lists the columns of the dead letter table.
-pub async fn columns(tx: &mut ReadTx<'_>) -> Result<Vec<DeadLetterColumn>> {
+pub async fn list_columns(tx: &mut ReadTx<'_>) -> Result<Vec<DeadLetterColumn>> {
     tx.capabilities().require_dead_letters()?;
-    tx.rows("read the columns", statement(COLUMNS)).await
+    tx.fetch_all("read the columns", statement(COLUMNS)).await
 }
 
 /// Appends one CSV record to `text`. `None` becomes an empty field, and an empty string is quoted.
-pub fn csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mut String) {
+pub fn write_csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mut String) {
     for (position, field) in fields.into_iter().enumerate() {
         if position > 0 {
             text.push(',');
@@ -137,7 +137,10 @@ pub fn csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mu
 }
 
 /// Evaluates the filter's signatures and verdicts once for the whole export.
-pub async fn admitted(tx: &mut ReadTx<'_>, filter: &DeadLetterFilter) -> Result<AdmittedCases> {
+pub async fn evaluate_filter(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+) -> Result<AdmittedCases> {
     tx.capabilities().require_dead_letters()?;
     verdict_filter::admitted_dead_letters(tx, filter).await
 }
@@ -147,7 +150,7 @@ struct CopyCountRow {
     count: i64,
 }
 
-/// Counts the dead letters that [`page`] will return over a whole export. Times out after
+/// Counts the dead letters that [`fetch_page`] will return over a whole export. Times out after
 /// [`COUNT_TIMEOUT`].
 pub async fn count(
     tx: &mut ReadTx<'_>,
@@ -158,15 +161,16 @@ pub async fn count(
     tx.capabilities().require_dead_letters()?;
     tx.set_timeout(COUNT_TIMEOUT).await?;
 
-    let query = filters::dead_letters(COUNT, filter, admitted, FilterContext::from_tx(tx))
-        .bind(only_ids.map(<[Uuid]>::to_vec));
-    let row: CopyCountRow = tx.row("count the dead letters", query).await?;
+    let query =
+        filters::bind_dead_letter_filter(COUNT, filter, admitted, FilterContext::from_tx(tx))
+            .bind(only_ids.map(<[Uuid]>::to_vec));
+    let row: CopyCountRow = tx.fetch_one("count the dead letters", query).await?;
     Ok(row.count.unsigned_abs())
 }
 
 /// Reads one page of matching dead letters from `cursor` on, oldest first. `only_ids` restricts
-/// them by id, and `admitted` comes from [`admitted`].
-pub async fn page(
+/// them by id, and `admitted` comes from [`evaluate_filter`].
+pub async fn fetch_page(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     only_ids: Option<&[Uuid]>,
@@ -180,7 +184,7 @@ pub async fn page(
         CopyFormat::Ndjson => EXPORT,
         CopyFormat::Csv => EXPORT_CSV,
     };
-    let query = filters::dead_letters(sql, filter, admitted, FilterContext::from_tx(tx))
+    let query = filters::bind_dead_letter_filter(sql, filter, admitted, FilterContext::from_tx(tx))
         .bind(cursor.after)
         .bind(cursor.limit)
         .bind(PAGE_BYTES)
@@ -193,7 +197,7 @@ pub async fn page(
 
     match format {
         CopyFormat::Ndjson => {
-            tx.each(error_context, query, |row: JsonLineRow| {
+            tx.for_each_row(error_context, query, |row: JsonLineRow| {
                 page.count += 1;
                 last = Some(row.id);
                 bytes += row.line.len();
@@ -203,11 +207,11 @@ pub async fn page(
             .await?;
         }
         CopyFormat::Csv => {
-            tx.each(error_context, query, |row: CsvFieldsRow| {
+            tx.for_each_row(error_context, query, |row: CsvFieldsRow| {
                 page.count += 1;
                 last = Some(row.id);
                 bytes += row.fields.iter().flatten().map(String::len).sum::<usize>();
-                csv_line(row.fields.iter().map(Option::as_deref), &mut page.text);
+                write_csv_line(row.fields.iter().map(Option::as_deref), &mut page.text);
             })
             .await?;
         }
@@ -250,7 +254,7 @@ pub struct ImportCandidate {
 
 /// Compares exported dead letters with the table. Returns one entry per line, in order: the
 /// comparison, or the reason why the table cannot store the line.
-pub async fn import_candidates(
+pub async fn compare_imports(
     tx: &mut ReadTx<'_>,
     lines: &[String],
 ) -> Result<Vec<std::result::Result<ImportCandidate, String>>> {
@@ -271,9 +275,10 @@ pub async fn import_candidates(
 }
 
 /// Whether the table can store the values of a JSON object, which may have any of its columns.
-pub async fn fits(tx: &mut ReadTx<'_>, values: String) -> Result<bool> {
+pub async fn can_store(tx: &mut ReadTx<'_>, values: String) -> Result<bool> {
     let parse = async |tx: &mut ReadTx<'_>| -> Result<CopyCountRow> {
-        tx.row("check a value", statement(PARSE).bind(values)).await
+        tx.fetch_one("check a value", statement(PARSE).bind(values))
+            .await
     };
     Ok(read_if_valid(tx, parse).await?.is_some())
 }
@@ -282,9 +287,9 @@ async fn try_import_candidates(
     tx: &mut ReadTx<'_>,
     lines: &[String],
 ) -> Result<Option<Vec<ImportCandidate>>> {
-    let query = statement(IMPORT_LOOK).bind(lines.to_vec());
+    let query = statement(CHECK_IMPORT).bind(lines.to_vec());
     read_if_valid(tx, async |tx| {
-        tx.rows("compare with the existing dead letters", query)
+        tx.fetch_all("compare with the existing dead letters", query)
             .await
     })
     .await
@@ -297,14 +302,15 @@ async fn read_if_valid<T>(
     read: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
 ) -> Result<Option<T>> {
     let error_context = "check the dead letters";
-    tx.control(error_context, "SAVEPOINT lines").await?;
+    tx.run_control(error_context, "SAVEPOINT lines").await?;
     match read(tx).await {
         Ok(value) => {
-            tx.control(error_context, "RELEASE SAVEPOINT lines").await?;
+            tx.run_control(error_context, "RELEASE SAVEPOINT lines")
+                .await?;
             Ok(Some(value))
         }
         Err(error) if error.status() == ExitStatus::Failed => {
-            tx.control(
+            tx.run_control(
                 error_context,
                 "ROLLBACK TO SAVEPOINT lines; RELEASE SAVEPOINT lines",
             )
@@ -322,7 +328,7 @@ mod tests {
     #[test]
     fn csv_distinguishes_null_from_an_empty_string() {
         let mut text = String::new();
-        csv_line(
+        write_csv_line(
             [None, Some(""), Some("a"), Some("b,\"c\"\nd"), None],
             &mut text,
         );

@@ -10,11 +10,11 @@ use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
 use crate::store::service::filters::{self, FilterContext, verdict_filter};
-use crate::store::service::fragments::{NEEDS_DECISION, PASSING};
+use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, NEEDS_DECISION};
 use crate::store::service::partial_reads;
 
 queries! {
-    HISTOGRAM = [PASSING, NEEDS_DECISION, include_str!("counts/histogram.sql")],
+    HISTOGRAM = [FILTERED_DEAD_LETTERS, NEEDS_DECISION, include_str!("counts/histogram.sql")],
         needs: ["wh_dead_letters"];
 }
 
@@ -72,11 +72,13 @@ pub async fn count(
 
     let by_error = by == DeadLetterCountBy::Error;
     let limit = if by_error { None } else { limit };
-    let query = filters::dead_letters(HISTOGRAM, filter, &admitted, FilterContext::from_tx(tx))
-        .bind(<&'static str>::from(by))
-        .bind(age_bounds(tx.now()))
-        .bind(by_error)
-        .bind(ERROR_TEXT_LENGTH)
-        .bind(limit);
-    tx.each("count the dead letters", query, on_group).await
+    let query =
+        filters::bind_dead_letter_filter(HISTOGRAM, filter, &admitted, FilterContext::from_tx(tx))
+            .bind(<&'static str>::from(by))
+            .bind(age_bounds(tx.now()))
+            .bind(by_error)
+            .bind(ERROR_TEXT_LENGTH)
+            .bind(limit);
+    tx.for_each_row("count the dead letters", query, on_group)
+        .await
 }

@@ -11,11 +11,11 @@ use crate::error::Result;
 use crate::store::postgres::read::{DecodedRow, ReadTx, columns};
 use crate::store::service::filters::verdict_filter::AdmittedCases;
 use crate::store::service::filters::{self, FilterContext};
-use crate::store::service::fragments::PASSING;
+use crate::store::service::fragments::FILTERED_DEAD_LETTERS;
 use crate::store::service::partial_reads;
 
 queries! {
-    DUE = [PASSING, include_str!("due/due.sql")], needs: ["wh_dead_letters"];
+    DUE = [FILTERED_DEAD_LETTERS, include_str!("due/due.sql")], needs: ["wh_dead_letters"];
 }
 
 /// The sort key of a due dead letter.
@@ -51,17 +51,22 @@ pub async fn list(
     }
     let is_partial = partial_reads::narrow_dead_letters(tx, &open_filter).await?;
     if is_partial {
-        partial_reads::leave_out(tx, "older dead letters that may be due sooner, or overdue,");
+        partial_reads::note_omission(tx, "older dead letters that may be due sooner, or overdue,");
     }
 
-    let list = filters::dead_letters(DUE, filter, &AdmittedCases::ANY, FilterContext::from_tx(tx))
-        .bind(after.map(|(position, _)| position.due_at))
-        .bind(after.map(|(position, _)| position.dead_letter_id))
-        .bind(after.is_some_and(|(_, inclusive)| inclusive))
-        .bind(limit)
-        .bind(ERROR_TEXT_LENGTH)
-        .bind(tx.capabilities().recovery().follows_message);
+    let list = filters::bind_dead_letter_filter(
+        DUE,
+        filter,
+        &AdmittedCases::ANY,
+        FilterContext::from_tx(tx),
+    )
+    .bind(after.map(|(position, _)| position.due_at))
+    .bind(after.map(|(position, _)| position.dead_letter_id))
+    .bind(after.is_some_and(|(_, inclusive)| inclusive))
+    .bind(limit)
+    .bind(ERROR_TEXT_LENGTH)
+    .bind(tx.capabilities().recovery_rules().follows_message);
 
-    tx.keyed("list the dead letters that are due", "dead_letter_id", list)
+    tx.fetch_keyed("list the dead letters that are due", "dead_letter_id", list)
         .await
 }

@@ -13,28 +13,28 @@ use crate::base::instant::Instant;
 use crate::domain::dead_letter::is_build;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::judgement::Verdict;
-use crate::domain::signature::{ErrorSignature, ShapeCache, exception_type, signature};
+use crate::domain::signature::{ErrorSignature, ErrorTemplateCache, exception_type, signature};
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::filters::verdict_filter::{self, AdmittedCases};
 use crate::store::service::filters::{self, FilterContext};
-use crate::store::service::fragments::{NEEDS_DECISION, PASSING};
+use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, NEEDS_DECISION};
 use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
     // Lists distinct error texts, whose signatures are computed here.
     // $20 length of the error text
-    ERROR_TEXTS = [PASSING, "
+    ERROR_TEXTS = [FILTERED_DEAD_LETTERS, "
         SELECT DISTINCT left(d.error_text, $20) AS text FROM passing AS d
         WHERE d.error_text IS NOT NULL"],
         needs: ["wh_dead_letters"];
 
-    FIRST_SEEN = [PASSING, include_str!("groups/first_seen.sql")],
+    FIRST_SEEN = [FILTERED_DEAD_LETTERS, include_str!("groups/first_seen.sql")],
         needs: ["wh_dead_letters"];
     GENERATIONS = [include_str!("groups/generations.sql")], needs: ["wh_dead_letters"];
-    GROUPS = [PASSING, NEEDS_DECISION, include_str!("groups/groups.sql")],
+    GROUPS = [FILTERED_DEAD_LETTERS, NEEDS_DECISION, include_str!("groups/groups.sql")],
         needs: ["wh_dead_letters"];
 }
 
@@ -197,15 +197,16 @@ async fn fetch_error_type_patterns(
     filter: &DeadLetterFilter,
     admitted: &AdmittedCases,
 ) -> Result<Option<Vec<String>>> {
-    if !filter.narrows() {
+    if !filter.has_sql_conditions() {
         return Ok(None);
     }
 
-    let query = filters::dead_letters(ERROR_TEXTS, filter, admitted, FilterContext::from_tx(tx))
-        .bind(ERROR_TEXT_LENGTH);
+    let query =
+        filters::bind_dead_letter_filter(ERROR_TEXTS, filter, admitted, FilterContext::from_tx(tx))
+            .bind(ERROR_TEXT_LENGTH);
     let mut patterns = BTreeSet::new();
     let mut has_untyped = false;
-    tx.each("read the errors", query, |row: ErrorTextRow| {
+    tx.for_each_row("read the errors", query, |row: ErrorTextRow| {
         if let Some(name) = exception_type(&row.text) {
             patterns.insert(format!("%{name}%"));
         } else {
@@ -232,30 +233,35 @@ async fn index_signatures(
     // have the error.
     let (query, types) = if only_matching {
         (
-            filters::dead_letters(FIRST_SEEN, filter, admitted, FilterContext::from_tx(tx)),
+            filters::bind_dead_letter_filter(
+                FIRST_SEEN,
+                filter,
+                admitted,
+                FilterContext::from_tx(tx),
+            ),
             None,
         )
     } else {
         let types = fetch_error_type_patterns(tx, filter, admitted).await?;
-        (filters::unfiltered(FIRST_SEEN, tx), types)
+        (filters::bind_empty_filter(FIRST_SEEN, tx), types)
     };
     let is_narrowed = types.is_some();
     let query = query.bind(ERROR_TEXT_LENGTH).bind(types);
 
     let mut index = SignatureIndex::default();
-    let mut cache = ShapeCache::default();
-    tx.each("read the errors", query, |row: FirstSeenRow| {
+    let mut cache = ErrorTemplateCache::default();
+    tx.for_each_row("read the errors", query, |row: FirstSeenRow| {
         let signature = row
             .text
             .as_deref()
-            .and_then(|text| cache.get(text, (), || signature(text)));
+            .and_then(|text| cache.get_or_insert_with(text, (), || signature(text)));
         index.add(row, signature);
     })
     .await?;
 
     let newest_generation = if is_narrowed {
         let row: Option<GenerationNameRow> = tx
-            .optional("read the generations", statement(GENERATIONS))
+            .fetch_optional("read the generations", statement(GENERATIONS))
             .await?;
         row.map(|row| row.generation)
     } else {
@@ -265,7 +271,7 @@ async fn index_signatures(
 }
 
 /// Groups the matching dead letters by error signature and returns the `limit` largest groups.
-pub async fn groups(
+pub async fn group_by_signature(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     limit: i64,
@@ -277,23 +283,25 @@ pub async fn groups(
     // Finding where an error first appeared requires reading all dead letters, however few pass the
     // filter.
     let is_too_large = is_partial
-        || (filter.narrows() && partial_reads::bound(tx, TablePart::DeadLetters).is_some());
+        || (filter.has_sql_conditions()
+            && partial_reads::row_limit(tx, TablePart::DeadLetters).is_some());
     if is_too_large && details.first_appearance {
-        partial_reads::leave_out(tx, "which errors are new");
+        partial_reads::note_omission(tx, "which errors are new");
     }
 
     let only_matching = is_too_large || !details.first_appearance;
     let (admitted, mut verdicts) =
-        verdict_filter::dead_letters(tx, filter, details.verdicts).await?;
+        verdict_filter::judge_dead_letters(tx, filter, details.verdicts).await?;
     let (index, newest_generation) = index_signatures(tx, filter, &admitted, only_matching).await?;
 
     let (hashes, numbers): (Vec<i64>, Vec<i32>) = index.numbers.iter().unzip();
-    let query = filters::dead_letters(GROUPS, filter, &admitted, FilterContext::from_tx(tx))
-        .bind(hashes)
-        .bind(numbers)
-        .bind(ERROR_TEXT_LENGTH)
-        .bind(limit);
-    let rows: Vec<GroupRow> = tx.rows("group the dead letters", query).await?;
+    let query =
+        filters::bind_dead_letter_filter(GROUPS, filter, &admitted, FilterContext::from_tx(tx))
+            .bind(hashes)
+            .bind(numbers)
+            .bind(ERROR_TEXT_LENGTH)
+            .bind(limit);
+    let rows: Vec<GroupRow> = tx.fetch_all("group the dead letters", query).await?;
 
     let signatures = index.signatures_by_number();
     let mut result = SignatureGroups::default();

@@ -61,7 +61,7 @@ queries! {
 
 /// Reads all dead letters of these messages, newest first. A dead letter id stands for its message.
 /// `whole_errors` includes the full error texts, which can be megabytes.
-pub async fn for_messages(
+pub async fn fetch_for_messages(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     whole_errors: bool,
@@ -71,15 +71,15 @@ pub async fn for_messages(
         .bind(ids.to_vec())
         .bind(ERROR_TEXT_LENGTH)
         .bind(whole_errors);
-    tx.decoded(FIND, "dead_letter_id", find).await
+    tx.fetch_lenient(FIND_CONTEXT, "dead_letter_id", find).await
 }
 
 /// The error context of [`incarnations_query`].
-pub(in crate::store) const FIND: &str = "find the dead letters";
+pub(in crate::store) const FIND_CONTEXT: &str = "find the dead letters";
 
-/// The query behind [`for_messages`], for batching. Empty if the service keeps no dead letters.
+/// The query behind [`fetch_for_messages`], for batching. Empty if the service keeps no dead letters.
 pub(in crate::store) fn incarnations_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
-    if !tx.capabilities().dead_letters() {
+    if !tx.capabilities().has_dead_letters() {
         return statement(NOTHING);
     }
 
@@ -91,9 +91,12 @@ pub(in crate::store) fn incarnations_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Sta
 }
 
 /// Reads the bodies of these dead letters, by dead letter id.
-pub async fn envelopes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, StoredBody>> {
+pub async fn fetch_envelopes(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+) -> Result<BTreeMap<Uuid, StoredBody>> {
     let find = statement(ENVELOPES).bind(ids.to_vec());
-    let bodies: Vec<StoredBody> = tx.rows("read the bodies", find).await?;
+    let bodies: Vec<StoredBody> = tx.fetch_all("read the bodies", find).await?;
     Ok(bodies.into_iter().map(|body| (body.id, body)).collect())
 }
 
@@ -103,12 +106,14 @@ struct Frame {
 }
 
 /// Reads the frames of a stack, if the service stores them separately (facts §1.11).
-pub async fn stack(tx: &mut ReadTx<'_>, stack_id: &str) -> Result<Vec<String>> {
-    if !tx.capabilities().table("wh_stack_links") || !tx.capabilities().table("wh_stack_frames") {
+pub async fn fetch_stack(tx: &mut ReadTx<'_>, stack_id: &str) -> Result<Vec<String>> {
+    if !tx.capabilities().has_table("wh_stack_links")
+        || !tx.capabilities().has_table("wh_stack_frames")
+    {
         return Ok(Vec::new());
     }
     let find = statement(STACK).bind(stack_id.to_owned());
-    let frames: Vec<Frame> = tx.rows("read the stack", find).await?;
+    let frames: Vec<Frame> = tx.fetch_all("read the stack", find).await?;
     Ok(frames.into_iter().map(|frame| frame.frame).collect())
 }
 
@@ -142,11 +147,11 @@ struct CopyRow {
 }
 
 /// Finds copies of these dead letters in every other schema that has a dead letter table.
-pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaCopies> {
+pub async fn find_in_other_schemas(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaCopies> {
     let error_context = "search the other schemas";
-    let own_schema = tx.capabilities().dead_letter_home().to_owned();
+    let own_schema = tx.capabilities().dead_letter_schema().to_owned();
     let schemas: Vec<DeadLetterSchema> = tx
-        .rows(error_context, statement(DEAD_LETTER_SCHEMAS))
+        .fetch_all(error_context, statement(DEAD_LETTER_SCHEMAS))
         .await?;
     let mut result = OtherSchemaCopies::default();
     let Some(original_path) = schemas.first().map(|other| other.search_path.clone()) else {
@@ -167,12 +172,12 @@ pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaC
             continue;
         }
 
-        tx.raw_rows(error_context, set_search_path(Some(other.schema.clone())))
+        tx.fetch_raw(error_context, set_search_path(Some(other.schema.clone())))
             .await?;
         let rows: Vec<CopyRow> = tx
-            .rows(error_context, statement(COPIES).bind(ids.to_vec()))
+            .fetch_all(error_context, statement(COPIES).bind(ids.to_vec()))
             .await?;
-        tx.raw_rows(error_context, set_search_path(None)).await?;
+        tx.fetch_raw(error_context, set_search_path(None)).await?;
 
         for row in rows {
             let copies = result.copies.entry(row.dead_letter_id).or_default();
@@ -192,16 +197,16 @@ impl FromRow<'_, PgRow> for Incarnation {
         let event_id: Option<String> = row.try_get("event_id")?;
         Ok(Self {
             letter: DeadLetter::from_row(row)?,
-            whole_error: row.try_get("whole_error")?,
+            full_error: row.try_get("whole_error")?,
             last_recovery_at: row.try_get("last_recovery_at")?,
             retried_on_generations: generations.into_iter().flatten().collect(),
             operator_notes: row.try_get("operator_notes")?,
             operator_actor: row.try_get("operator_actor")?,
             event_id: event_id.and_then(|id| parse_uuid(&id).ok()),
-            at_most_once: row
+            at_most_once_schedule: row
                 .try_get::<Option<Value>, _>("schedule")?
                 .as_ref()
-                .and_then(message::at_most_once),
+                .and_then(message::at_most_once_schedule),
             body_bytes: row.try_get("body_bytes")?,
             stack_id: row.try_get("stack_id")?,
         })

@@ -19,7 +19,7 @@ use uuid::Uuid;
 
 use super::filters::verdict_filter::AdmittedCases;
 use super::filters::{self, FilterContext};
-use super::fragments::{ASKED, PASSING};
+use super::fragments::{FILTERED_DEAD_LETTERS, REQUESTED_MESSAGES};
 use super::partial_reads;
 use super::writes::rows;
 use crate::base::instant::Instant;
@@ -37,9 +37,9 @@ use crate::store::postgres::read::{DecodedRow, ReadTx, UnreadableRow};
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
-    LIST = [PASSING, include_str!("list.sql")], needs: ["wh_dead_letters"];
+    LIST = [FILTERED_DEAD_LETTERS, include_str!("list.sql")], needs: ["wh_dead_letters"];
     BY_ID = [include_str!("by_id.sql")], needs: ["wh_dead_letters"];
-    CANDIDATES = [ASKED, include_str!("candidates.sql")], needs: ["wh_dead_letters"];
+    CANDIDATES = [REQUESTED_MESSAGES, include_str!("candidates.sql")], needs: ["wh_dead_letters"];
     BACK_IN_WORK = [include_str!("back_in_work.sql")], needs: ["wh_dead_letters"];
     REQUEUED = [include_str!("requeued.sql")],
         needs: ["wh_dead_letters", "wh_outbox.recovered_from_dead_letter_id", "wh_inbox_state"];
@@ -84,7 +84,7 @@ pub async fn list(
     let previous = after.map(|(position, _)| position);
     let is_ordered_by_id = previous.is_some_and(|position| position.dead_lettered_at.is_none());
     let previous_time = previous.and_then(|position| position.dead_lettered_at);
-    let list = filters::dead_letters(
+    let list = filters::bind_dead_letter_filter(
         LIST,
         filter,
         &AdmittedCases::ANY,
@@ -97,13 +97,15 @@ pub async fn list(
     .bind(ERROR_TEXT_LENGTH)
     .bind(order == TimeOrder::Newest)
     .bind(is_ordered_by_id);
-    let rows: Vec<(ListedAt, _)> = tx.keyed("list the dead letters", ID_COLUMN, list).await?;
+    let rows: Vec<(ListedAt, _)> = tx
+        .fetch_keyed("list the dead letters", ID_COLUMN, list)
+        .await?;
 
     // A full page ended before the scan cutoff, so it omits nothing.
     if let Some(omission) = omission
         && (rows.len() as i64) < limit
     {
-        partial_reads::leave_out(tx, &omission);
+        partial_reads::note_omission(tx, &omission);
     }
 
     let position = |listed: ListedAt| DeadLetterPosition {
@@ -129,7 +131,7 @@ pub struct ResolvedLetter {
     pub at_most_once: Option<String>,
     /// Whether the message was parked when it was dead-lettered. The service's recovery preserves
     /// that (facts §3.1).
-    pub parked: bool,
+    pub was_parked: bool,
 }
 
 impl AsRef<ResolvedLetter> for ResolvedLetter {
@@ -146,7 +148,7 @@ pub struct UnreadableLetter {
     /// The table that the message came from, as stored.
     pub source_table: String,
     /// The column and what is wrong with it.
-    pub why: String,
+    pub reason: String,
 }
 
 impl UnreadableLetter {
@@ -155,15 +157,15 @@ impl UnreadableLetter {
             dead_letter_id: row.id,
             source_id: source.source_id,
             source_table: source.source_table,
-            why: row.why,
+            reason: row.reason,
         }
     }
 
     /// Describes the dead letter as "ID, which could not be read: REASON".
-    pub fn sentence(&self) -> String {
+    pub fn describe(&self) -> String {
         format!(
             "{}, which could not be read: {}",
-            self.dead_letter_id, self.why
+            self.dead_letter_id, self.reason
         )
     }
 }
@@ -178,19 +180,22 @@ struct LetterSource {
 #[derive(Clone, Debug, Default)]
 pub struct LetterMatches {
     /// Newest first.
-    pub found: Vec<ResolvedLetter>,
+    pub resolved: Vec<ResolvedLetter>,
     pub unreadable: Vec<UnreadableLetter>,
 }
 
 /// Looks up each id as a dead letter id, or else as a message id, which yields all dead letters of
 /// that message.
-pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, LetterMatches>> {
+pub async fn resolve_ids(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+) -> Result<BTreeMap<Uuid, LetterMatches>> {
     tx.capabilities().require_dead_letters()?;
 
     let mut matches_by_id = BTreeMap::new();
-    let by_dead_letter = by_id(ids.to_vec(), LookupBy::DeadLetters);
+    let by_dead_letter = by_id_query(ids.to_vec(), LookupBy::DeadLetters);
     let rows = tx
-        .keyed("find the dead letters", ID_COLUMN, by_dead_letter)
+        .fetch_keyed("find the dead letters", ID_COLUMN, by_dead_letter)
         .await?;
     add_matches(&mut matches_by_id, rows);
 
@@ -200,9 +205,9 @@ pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, L
         .filter(|id| !matches_by_id.contains_key(id))
         .collect();
     if !messages.is_empty() {
-        let by_message = by_id(messages, LookupBy::Messages);
+        let by_message = by_id_query(messages, LookupBy::Messages);
         let rows = tx
-            .keyed("find the messages' dead letters", ID_COLUMN, by_message)
+            .fetch_keyed("find the messages' dead letters", ID_COLUMN, by_message)
             .await?;
         add_matches(&mut matches_by_id, rows);
     }
@@ -218,7 +223,7 @@ pub(super) enum LookupBy {
 }
 
 /// Builds the query for the dead letters with these ids, or of these messages.
-pub(super) fn by_id(ids: Vec<Uuid>, kind: LookupBy) -> Statement {
+pub(super) fn by_id_query(ids: Vec<Uuid>, kind: LookupBy) -> Statement {
     statement(BY_ID)
         .bind(ids)
         .bind(ERROR_TEXT_LENGTH)
@@ -232,7 +237,7 @@ fn add_matches(
     for (key, row) in rows {
         let matches = matches_by_id.entry(key.named).or_default();
         match row {
-            DecodedRow::Read(resolved) => matches.found.push(resolved),
+            DecodedRow::Read(resolved) => matches.resolved.push(resolved),
             DecodedRow::Unreadable(row) => matches
                 .unreadable
                 .push(UnreadableLetter::new(key.source, row)),
@@ -249,7 +254,7 @@ struct RequestedSource {
 
 /// Finds all dead letters of the messages that these dead letter or message ids refer to, without
 /// error texts. Unreadable ones are returned separately.
-pub async fn of_same_messages(
+pub async fn fetch_all_of_messages(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<(Vec<DeadLetter>, Vec<UnreadableLetter>)> {
@@ -257,7 +262,10 @@ pub async fn of_same_messages(
     let find = same_messages_query(tx, ids);
     let mut letters = Vec::new();
     let mut unreadable = Vec::new();
-    for (source, row) in tx.keyed("find the dead letters", ID_COLUMN, find).await? {
+    for (source, row) in tx
+        .fetch_keyed("find the dead letters", ID_COLUMN, find)
+        .await?
+    {
         match row {
             DecodedRow::Read(letter) => letters.push(letter),
             DecodedRow::Unreadable(row) => unreadable.push(UnreadableLetter::new(source, row)),
@@ -270,12 +278,12 @@ pub async fn of_same_messages(
 fn same_messages_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     statement(CANDIDATES)
         .bind(ids)
-        .bind(tx.capabilities().dead_letter_source_index())
+        .bind(tx.capabilities().has_dead_letter_source_index())
 }
 
-/// The queries behind [`of_same_messages`] and [`requeued_before`], for prefetching.
+/// The queries behind [`fetch_all_of_messages`] and [`find_requeued_before`], for prefetching.
 pub fn history_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> Vec<Statement> {
-    let requeued = if tx.capabilities().recovery().follows_message {
+    let requeued = if tx.capabilities().recovery_rules().follows_message {
         REQUEUED
     } else {
         NOTHING
@@ -283,10 +291,10 @@ pub fn history_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> Vec<Statement> {
     vec![same_messages_query(tx, ids), statement(requeued).bind(ids)]
 }
 
-/// The queries behind [`named`] and [`back_in_work`], for prefetching.
+/// The queries behind [`resolve_ids`] and [`find_back_in_work`], for prefetching.
 pub fn state_queries(ids: &[Uuid]) -> [Statement; 2] {
     [
-        by_id(ids.to_vec(), LookupBy::DeadLetters),
+        by_id_query(ids.to_vec(), LookupBy::DeadLetters),
         statement(BACK_IN_WORK).bind(ids),
     ]
 }
@@ -300,14 +308,17 @@ pub enum RowInWork {
 }
 
 /// Finds the dead letters whose message is already in the table that they would return to.
-pub async fn back_in_work(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, RowInWork>> {
+pub async fn find_back_in_work(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+) -> Result<BTreeMap<Uuid, RowInWork>> {
     if ids.is_empty() {
         return Ok(BTreeMap::new());
     }
 
     let find = statement(BACK_IN_WORK).bind(ids.to_vec());
     let rows: Vec<(Uuid, bool)> = tx
-        .rows("check whether the messages were requeued", find)
+        .fetch_all("check whether the messages were requeued", find)
         .await?;
 
     let mut in_work = BTreeMap::new();
@@ -331,12 +342,15 @@ struct RequeuedLetterRow {
 /// Finds the dead letters that the service has requeued before, each with whether its message is
 /// still waiting or running. Otherwise the message has probably run. This only works in schemas
 /// that link the work row to its dead letter.
-pub async fn requeued_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, bool>> {
-    if ids.is_empty() || !tx.capabilities().recovery().follows_message {
+pub async fn find_requeued_before(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+) -> Result<BTreeMap<Uuid, bool>> {
+    if ids.is_empty() || !tx.capabilities().recovery_rules().follows_message {
         return Ok(BTreeMap::new());
     }
     let find = statement(REQUEUED).bind(ids.to_vec());
-    let rows: Vec<RequeuedLetterRow> = tx.rows("check the messages' outcomes", find).await?;
+    let rows: Vec<RequeuedLetterRow> = tx.fetch_all("check the messages' outcomes", find).await?;
     Ok(rows.into_iter().map(|row| (row.id, row.in_work)).collect())
 }
 
@@ -351,18 +365,18 @@ impl FromRow<'_, PgRow> for ResolvedLetter {
         let schedule = row
             .try_get::<Option<DeepJson>, _>("schedule")?
             .map(|json| json.0);
-        let at_most_once = schedule.as_ref().and_then(message::at_most_once);
+        let at_most_once = schedule.as_ref().and_then(message::at_most_once_schedule);
 
         Ok(Self {
             letter: DeadLetter::from_row(row)?,
             at_most_once,
-            parked: row.try_get("parked")?,
+            was_parked: row.try_get("parked")?,
         })
     }
 }
 
 /// Finds the dead letters that maintenance marked as recovered without running them.
-pub async fn never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Vec<Uuid>> {
+pub async fn find_never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Vec<Uuid>> {
     let ids: Vec<Uuid> = letters
         .iter()
         .filter(|letter| letter.recovered_at.is_some())
@@ -373,7 +387,7 @@ pub async fn never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Ve
     }
 
     let query = statement(NEVER_RAN).bind(ids);
-    tx.ids("read the dead letters' notes", query).await
+    tx.fetch_ids("read the dead letters' notes", query).await
 }
 
 impl FromRow<'_, PgRow> for DeadLetter {

@@ -92,7 +92,7 @@ struct DetailsRow {
     held_notes: Option<String>,
 }
 
-/// The query behind [`details`], for prefetching.
+/// The query behind [`fetch_details`], for prefetching.
 pub fn details_query(tx: &ReadTx<'_>, candidates: &ReplayCandidates, ids: &[Uuid]) -> Statement {
     let (operations, ordinals): (Vec<Option<Uuid>>, Vec<Option<i32>>) = ids
         .iter()
@@ -116,14 +116,14 @@ fn event_ids(candidates: &ReplayCandidates, ids: &[Uuid]) -> Vec<Option<Uuid>> {
 
 /// Reads the details of these dead letters and related rows. Returns the details, and the decoding
 /// error of each unreadable row, both by dead letter id.
-pub async fn details(
+pub async fn fetch_details(
     tx: &mut ReadTx<'_>,
     candidates: &ReplayCandidates,
     ids: &[Uuid],
 ) -> Result<(BTreeMap<Uuid, ReplayDetails>, BTreeMap<Uuid, String>)> {
     let query = details_query(tx, candidates, ids);
     let rows = tx
-        .decoded::<DetailsRow>("read the dead letters", "dead_letter_id", query)
+        .fetch_lenient::<DetailsRow>("read the dead letters", "dead_letter_id", query)
         .await?;
     let (rows, unreadable) = DecodedRow::split(rows);
 
@@ -135,7 +135,7 @@ pub async fn details(
 
     let unreadable = unreadable
         .into_iter()
-        .map(|row| (row.id, row.why))
+        .map(|row| (row.id, row.reason))
         .collect();
     Ok((details, unreadable))
 }
@@ -164,9 +164,9 @@ impl DetailsRow {
             .zip(self.event_created_at)
             .map(|(version, created_at)| EventFacts {
                 version,
-                stamped: self.event_stamped.unwrap_or_default(),
+                is_stamped: self.event_stamped.unwrap_or_default(),
                 scope_is_json_null: self.event_scope_is_json_null.unwrap_or_default(),
-                flags: self.event_flagged.unwrap_or_default(),
+                has_flags: self.event_flagged.unwrap_or_default(),
                 created_at,
             });
 
@@ -176,18 +176,18 @@ impl DetailsRow {
                 "null" => DeadLetterBody::Null,
                 _ => DeadLetterBody::Missing,
             },
-            at_most_once: message::at_most_once(&self.schedule),
-            too_long: self.too_long,
+            at_most_once_schedule: message::at_most_once_schedule(&self.schedule),
+            overlong_column: self.too_long,
             event_id,
-            held: self.held_notes.as_deref().and_then(from_notes),
-            present: self.present,
+            holder: self.held_notes.as_deref().and_then(from_notes),
+            is_in_work_table: self.present,
             refused_row_remains: self.refused_row_remains,
-            unique_holder: self.unique_holder,
-            before,
+            conflicting_item: self.unique_holder,
+            before_image: before,
             scheduled_for: self.before_scheduled_for,
-            coalescing: self.before_coalescing,
+            was_coalescing: self.before_coalescing,
             event,
-            observations: self.observation_count,
+            observation_count: self.observation_count,
             saved_is_event: self.saved_is_event,
             has_hops: self.has_hops,
             recovery_was_tried: self.tried,
@@ -223,7 +223,7 @@ async fn find_missing_bodies(
     }
 
     let query = statement(EVENT_BODY).bind(bodiless_by_message.keys().copied().collect::<Vec<_>>());
-    for event in tx.ids::<Vec<_>>("look for the bodies", query).await? {
+    for event in tx.fetch_ids::<Vec<_>>("look for the bodies", query).await? {
         if let Some(details) = bodiless_by_message
             .get(&event)
             .and_then(|id| details.get_mut(id))
@@ -258,22 +258,22 @@ impl NeighboursRow {
         WaitingNeighbours {
             latest_before: self.latest_before,
             earliest_after: self.earliest_after,
-            last: self.last,
-            unordered: self.unordered,
+            latest: self.last,
+            has_unordered_id: self.unordered,
             position_before: self.position_before,
             position_after: self.position_after,
-            dead_after: self.dead_after,
+            dead_letters_after: self.dead_after,
             ties_by_id: self.ties_by_id,
         }
     }
 
     fn later_messages(&self) -> LaterMessages {
         LaterMessages {
-            leased: self.leased,
-            held: self.held,
-            mixed: self.mixed,
-            waits: self.waits,
-            version_gone: self.version_gone,
+            has_live_lease: self.leased,
+            has_doubtful_lease: self.held,
+            has_non_events: self.mixed,
+            has_waiting_row: self.waits,
+            later_version_ran: self.version_gone,
             ..LaterMessages::default()
         }
     }
@@ -299,7 +299,7 @@ impl StreamNeighbours {
     /// Combines the facts about the messages that follow this dead letter's message.
     pub fn later_messages(&self, dead_letter: Uuid, details: &ReplayDetails) -> LaterMessages {
         LaterMessages {
-            version: details.event.map(|event| event.version),
+            own_version: details.event.map(|event| event.version),
             cursor: details.cursor,
             follower_ran: details.follower_ran,
             ..self.later.get(&dead_letter).copied().unwrap_or_default()
@@ -308,13 +308,13 @@ impl StreamNeighbours {
 }
 
 /// Reads the messages that wait before and behind these dead letters in their streams.
-pub async fn surroundings(
+pub async fn fetch_neighbours(
     tx: &mut ReadTx<'_>,
     candidates: &ReplayCandidates,
     ids: &[Uuid],
 ) -> Result<StreamNeighbours> {
     let error_context = "read the streams";
-    let live_instances: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
+    let live_instances: Vec<Uuid> = instances::fetch_live_ids(tx).await?.into_iter().collect();
     let requested: BTreeSet<Uuid> = ids.iter().copied().collect();
     let mut neighbours = StreamNeighbours::default();
 
@@ -324,14 +324,14 @@ pub async fn surroundings(
             .iter()
             .filter_map(|letter| letter.stream_id)
             .collect();
-        let needs_scan = !tx.capabilities().outbox_stream_index();
+        let needs_scan = !tx.capabilities().has_outbox_stream_index();
         let query = statement(OUTBOX_NEIGHBOURS)
             .bind(dead_letter_ids(&outbox))
             .bind(live_instances.clone())
             .bind(needs_scan)
             .bind(Vec::from_iter(streams));
 
-        for row in tx.rows::<NeighboursRow>(error_context, query).await? {
+        for row in tx.fetch_all::<NeighboursRow>(error_context, query).await? {
             neighbours
                 .neighbours
                 .insert(row.dead_letter_id, row.neighbours());
@@ -354,10 +354,10 @@ pub async fn surroundings(
             .bind(live_instances)
             .bind(tx.capabilities().orders_by_version());
 
-        for row in tx.rows::<LaterRow>(error_context, query).await? {
+        for row in tx.fetch_all::<LaterRow>(error_context, query).await? {
             let later = LaterMessages {
-                leased: row.leased,
-                waits: row.waits,
+                has_live_lease: row.leased,
+                has_waiting_row: row.waits,
                 ..LaterMessages::default()
             };
             neighbours.later.insert(row.dead_letter_id, later);
@@ -393,7 +393,7 @@ struct TypicalColumnsRow {
 }
 
 /// Infers the typical column values of each of these inbox message types from existing rows.
-pub async fn habits(
+pub async fn infer_typical_columns(
     tx: &mut ReadTx<'_>,
     types: &BTreeSet<String>,
 ) -> Result<BTreeMap<String, TypicalColumns>> {
@@ -404,18 +404,20 @@ pub async fn habits(
     let query = statement(TYPICAL_COLUMNS)
         .bind(types.iter().cloned().collect::<Vec<_>>())
         .bind(SAMPLE_ROWS);
-    let mut rows: Vec<TypicalColumnsRow> =
-        tx.rows("read existing rows of this type", query).await?;
+    let mut rows: Vec<TypicalColumnsRow> = tx
+        .fetch_all("read existing rows of this type", query)
+        .await?;
 
-    if rows.len() < types.len() && tx.capabilities().table("wh_message_associations") {
+    if rows.len() < types.len() && tx.capabilities().has_table("wh_message_associations") {
         let unsampled: Vec<String> = types
             .iter()
             .filter(|name| rows.iter().all(|row| row.message_type != **name))
             .cloned()
             .collect();
         let query = statement(PROJECTED).bind(unsampled);
-        let projected: Vec<TypicalColumnsRow> =
-            tx.rows("determine which types are events", query).await?;
+        let projected: Vec<TypicalColumnsRow> = tx
+            .fetch_all("determine which types are events", query)
+            .await?;
         rows.extend(projected);
     }
 
@@ -441,7 +443,7 @@ struct DeletedDeadLetterRow {
 /// Counts, for each of these dead letters, how often its message was dead-lettered with the same
 /// source table, signature and generation. This includes dead letters that we replayed and the
 /// service has since deleted.
-pub async fn deaths(
+pub async fn count_identical_failures(
     tx: &mut ReadTx<'_>,
     candidates: &ReplayCandidates,
     ids: &[Uuid],
@@ -485,7 +487,7 @@ async fn fetch_deleted_dead_letters(
     messages: Vec<Uuid>,
 ) -> Result<BTreeMap<Uuid, Vec<DeletedDeadLetterRow>>> {
     let mut by_message: BTreeMap<Uuid, Vec<DeletedDeadLetterRow>> = BTreeMap::new();
-    if !tx.capabilities().operator_schema {
+    if !tx.capabilities().has_operator_schema {
         return Ok(by_message);
     }
 
@@ -493,7 +495,9 @@ async fn fetch_deleted_dead_letters(
         .bind(messages)
         .bind(tx.service())
         .bind(ERROR_TEXT_LENGTH);
-    let rows: Vec<DeletedDeadLetterRow> = tx.rows("check for earlier dead letters", query).await?;
+    let rows: Vec<DeletedDeadLetterRow> = tx
+        .fetch_all("check for earlier dead letters", query)
+        .await?;
     for row in rows {
         by_message.entry(row.message_id).or_default().push(row);
     }
@@ -534,9 +538,12 @@ struct LetterErrorRow {
 }
 
 /// Reads the start of each dead letter's error text, omitting those without one.
-pub async fn error_texts(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<BTreeMap<Uuid, String>> {
+pub async fn fetch_error_texts(
+    tx: &mut ReadTx<'_>,
+    ids: Vec<Uuid>,
+) -> Result<BTreeMap<Uuid, String>> {
     let query = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT_LENGTH);
-    let rows: Vec<LetterErrorRow> = tx.rows("read the errors", query).await?;
+    let rows: Vec<LetterErrorRow> = tx.fetch_all("read the errors", query).await?;
     Ok(rows
         .into_iter()
         .filter_map(|row| Some((row.id, row.text?)))
@@ -554,7 +561,7 @@ async fn fetch_error_signatures(
     }
 
     let query = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT_LENGTH);
-    tx.each("compare the errors", query, |row: LetterErrorRow| {
+    tx.for_each_row("compare the errors", query, |row: LetterErrorRow| {
         if let Some(signature) = row.text.as_deref().and_then(signature) {
             signatures.insert(row.id, signature);
         }

@@ -11,7 +11,7 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::replay::choice::replay_table;
-use crate::domain::replay::earlier::{LetterQueue, StreamLetter};
+use crate::domain::replay::earlier::{DeadLetterLane, StreamDeadLetter};
 use crate::domain::replay::order::LaterEvents;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
@@ -46,17 +46,17 @@ struct StreamLetterRow {
 
 impl StreamLetterRow {
     /// Returns `None` for a dead letter that has no place in a stream.
-    fn into_letter(self) -> Option<StreamLetter> {
+    fn into_letter(self) -> Option<StreamDeadLetter> {
         let table = SourceTable::from_wh_name(&self.source_table)?.replay_table();
         let step = next_step(
             FailureReason::from_i32(self.failure_reason),
             self.recovery_attempts,
         );
 
-        Some(StreamLetter {
+        Some(StreamDeadLetter {
             dead_letter_id: self.dead_letter_id,
             message_id: self.source_id,
-            queue: LetterQueue {
+            queue: DeadLetterLane {
                 table,
                 stream_id: self.stream_id?,
                 perspective: self.perspective_name,
@@ -74,7 +74,7 @@ impl StreamLetterRow {
     }
 }
 
-/// The query behind [`stream_letters`], for prefetching. Returns `None` if no dead letter has a
+/// The query behind [`fetch_stream_letters`], for prefetching. Returns `None` if no dead letter has a
 /// stream.
 pub fn stream_letters_query(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<Statement> {
     let streams: BTreeSet<Uuid> = letters
@@ -93,22 +93,22 @@ pub fn stream_letters_query(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<
         .bind(ids)
         .bind(Vec::from_iter(streams))
         .bind(any_for_inbox)
-        .bind(tx.capabilities().recovery().follows_message);
+        .bind(tx.capabilities().recovery_rules().follows_message);
     Some(query)
 }
 
 /// Reads these dead letters as members of their streams, together with the other open dead letters
 /// there.
-pub async fn stream_letters(
+pub async fn fetch_stream_letters(
     tx: &mut ReadTx<'_>,
     letters: &[&DeadLetter],
-) -> Result<Vec<StreamLetter>> {
+) -> Result<Vec<StreamDeadLetter>> {
     let Some(query) = stream_letters_query(tx, letters) else {
         return Ok(Vec::new());
     };
 
     let rows: Vec<StreamLetterRow> = tx
-        .rows("look for earlier dead letters in the streams", query)
+        .fetch_all("look for earlier dead letters in the streams", query)
         .await?;
     Ok(rows
         .into_iter()
@@ -127,7 +127,7 @@ struct LaterEventsRow {
 
 /// Finds the events that follow received events which are not stored yet. `letters` pairs each dead
 /// letter id with the time at which its message was received, if that is known.
-pub async fn later_events(
+pub async fn fetch_later_events(
     tx: &mut ReadTx<'_>,
     letters: Vec<(Uuid, Option<Instant>)>,
 ) -> Result<BTreeMap<Uuid, LaterEvents>> {
@@ -138,15 +138,15 @@ pub async fn later_events(
     let (ids, received_at): (Vec<Uuid>, Vec<Option<Instant>>) = letters.into_iter().unzip();
     let query = statement(LATER_EVENTS).bind(ids).bind(received_at);
     let rows: Vec<LaterEventsRow> = tx
-        .rows("look for later events in the streams", query)
+        .fetch_all("look for later events in the streams", query)
         .await?;
 
     let mut by_dead_letter = BTreeMap::new();
     for row in rows {
         let later = LaterEvents {
             is_stored: row.is_stored,
-            waits: row.waits,
-            waits_unsequenced: row.waits_unsequenced,
+            is_waiting: row.waits,
+            is_waiting_unsequenced: row.waits_unsequenced,
             follows_requeued: row.follows_requeued,
         };
         by_dead_letter.insert(row.dead_letter_id, later);

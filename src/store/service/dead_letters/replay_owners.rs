@@ -15,7 +15,7 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::query::NOTHING;
-use crate::store::postgres::read::{ReadTx, read, read_ids};
+use crate::store::postgres::read::{ReadTx, decode_ids, read};
 use crate::store::postgres::statement::{Statement, statement, statement_if};
 use crate::store::service::dead_letters;
 
@@ -111,7 +111,7 @@ impl OwnershipRow {
 
         OwnershipEvidence {
             promoted_in: self.promoted_in,
-            mover_here: self.mover_here,
+            is_moved_by_own_instance: self.mover_here,
             traces_here,
             ..OwnershipEvidence::default()
         }
@@ -120,7 +120,7 @@ impl OwnershipRow {
 
 /// Finds dead letters by dead letter id or message id, and determines who owns them.
 pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates> {
-    let (letters, unreadable) = dead_letters::of_same_messages(tx, ids).await?;
+    let (letters, unreadable) = dead_letters::fetch_all_of_messages(tx, ids).await?;
     let mut result = ReplayCandidates {
         unreadable,
         ..ReplayCandidates::default()
@@ -134,7 +134,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
     gather_foreign_evidence(tx, &other_schemas, &letters, &result.events, &mut evidence).await?;
 
     let service = tx.capabilities().service.clone();
-    let has_trigger = tx.capabilities().recovery().follows_message;
+    let has_trigger = tx.capabilities().recovery_rules().follows_message;
     let newest = newest_by_work_row(&letters);
     for letter in letters {
         // A trigger holds a dead letter once a newer one of the same message supersedes it
@@ -154,9 +154,9 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
         result.candidates.push(DeadLetterCandidate {
             letter: letter.into(),
             owner,
-            evidence: reason,
-            copies: evidence.copies,
-            superseded,
+            owner_evidence: reason,
+            schemas_with_copy: evidence.schemas_with_copy,
+            is_superseded: superseded,
         });
     }
 
@@ -204,14 +204,14 @@ async fn gather_local_evidence(
         .collect();
 
     let capabilities = tx.capabilities();
-    let has_evictions = capabilities.table("wh_instance_evictions");
-    let has_type_registry =
-        capabilities.table("wh_message_associations") && capabilities.table("wh_service_config");
+    let has_evictions = capabilities.has_table("wh_instance_evictions");
+    let has_type_registry = capabilities.has_table("wh_message_associations")
+        && capabilities.has_table("wh_service_config");
     let queries = [
         statement(EVIDENCE).bind(&ids),
         statement_if(has_evictions, EVICTED).bind(Vec::from_iter(dead_lettering_instances)),
         statement_if(has_type_registry, ASSOCIATED).bind(&ids),
-        other_schemas_query(tx).doing(OTHER_SCHEMAS_CONTEXT),
+        other_schemas_query(tx).with_error_context(OTHER_SCHEMAS_CONTEXT),
     ];
     let error_context = "determine which service owns the dead letters";
     let [rows, evicted, associated, other_schemas] = tx.batch(error_context, queries).await?;
@@ -230,7 +230,7 @@ async fn gather_local_evidence(
         evidence.insert(row.dead_letter_id, row.into_evidence());
     }
 
-    let evicted: BTreeSet<Uuid> = read_ids(error_context, &evicted)?;
+    let evicted: BTreeSet<Uuid> = decode_ids(error_context, &evicted)?;
     for letter in letters {
         if letter
             .dead_lettered_by
@@ -239,11 +239,11 @@ async fn gather_local_evidence(
             evidence
                 .entry(letter.dead_letter_id)
                 .or_default()
-                .mover_here = true;
+                .is_moved_by_own_instance = true;
         }
     }
 
-    for letter in read_ids::<Vec<_>>(error_context, &associated)? {
+    for letter in decode_ids::<Vec<_>>(error_context, &associated)? {
         evidence
             .entry(letter)
             .or_default()
@@ -312,10 +312,10 @@ async fn gather_foreign_evidence(
         }
 
         let query = statement(ENTER_SCHEMA).bind(schema.schema.clone());
-        let previous: SearchPathRow = tx.row("read another service", query).await?;
+        let previous: SearchPathRow = tx.fetch_one("read another service", query).await?;
         gather_evidence_in_schema(tx, schema, letters, events, evidence).await?;
         let query = statement(RESTORE_SEARCH_PATH).bind(previous.path);
-        let _: SearchPathRow = tx.row("switch back to the service", query).await?;
+        let _: SearchPathRow = tx.fetch_one("switch back to the service", query).await?;
     }
     Ok(())
 }
@@ -350,24 +350,27 @@ async fn gather_evidence_in_schema(
             .bind(letters.iter().map(inbox_message_id).collect::<Vec<_>>())
             .bind(letters.iter().map(event_id).collect::<Vec<_>>());
 
-        for row in tx.rows::<ForeignTracesRow>(error_context, query).await? {
+        for row in tx
+            .fetch_all::<ForeignTracesRow>(error_context, query)
+            .await?
+        {
             let evidence = evidence.entry(row.dead_letter_id).or_default();
             if row.mover {
-                evidence.mover_in = Some(schema.schema.clone());
+                evidence.mover_service = Some(schema.schema.clone());
             }
             if row.traces {
-                evidence.traces_in.push(schema.schema.clone());
+                evidence.services_with_traces.push(schema.schema.clone());
             }
         }
     }
 
     if schema.dead_letters {
         let query = statement(COPIES_ELSEWHERE).bind(ids);
-        for letter in tx.ids::<Vec<_>>(error_context, query).await? {
+        for letter in tx.fetch_ids::<Vec<_>>(error_context, query).await? {
             evidence
                 .entry(letter)
                 .or_default()
-                .copies
+                .schemas_with_copy
                 .push(schema.schema.clone());
         }
     }

@@ -67,7 +67,7 @@ pub async fn count(
     let [rows] = tx
         .batch(ERROR_CONTEXT, [count_query(tx, within, by_hour)])
         .await?;
-    let rules = tx.capabilities().recovery();
+    let rules = tx.capabilities().recovery_rules();
     let buckets = read::<TotalsBucketRow>(ERROR_CONTEXT, &rows)?
         .into_iter()
         .map(|row| row.into_bucket(rules))
@@ -78,7 +78,7 @@ pub async fn count(
 
 /// The query behind [`count`], for batching.
 pub fn count_query(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Statement {
-    if !tx.capabilities().dead_letters() {
+    if !tx.capabilities().has_dead_letters() {
         return statement(NOTHING);
     }
 
@@ -90,7 +90,7 @@ pub fn count_query(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> 
     statement(TOTALS)
         .bind(within)
         .bind(by_hour)
-        .up_to(partial_reads::cut(tx, TablePart::DeadLetters))
+        .with_scan_cutoff(partial_reads::scan_cutoff(tx, TablePart::DeadLetters))
 }
 
 impl DeadLetterTotals {
@@ -115,7 +115,7 @@ impl DeadLetterTotals {
     /// or back in their queues.
     pub fn unrecovered_by_reason(&self) -> Vec<(FailureReason, i64)> {
         let mut counts: BTreeMap<FailureReason, i64> = BTreeMap::new();
-        let statuses = unrecovered(self.rules);
+        let statuses = unrecovered_statuses(self.rules);
         for bucket in &self.buckets {
             if statuses.contains(&bucket.status) {
                 *counts.entry(bucket.reason).or_default() += bucket.count;
@@ -128,7 +128,7 @@ impl DeadLetterTotals {
     }
 
     /// Counts the dead letters that `--status undecided` matches.
-    pub fn undecided(&self) -> i64 {
+    pub fn undecided_count(&self) -> i64 {
         self.sum(|bucket| is_undecided(bucket.next))
     }
 
@@ -138,8 +138,8 @@ impl DeadLetterTotals {
     }
 
     /// Counts the dead letters that `--status needs-decision` matches.
-    pub fn needing_decision(&self) -> i64 {
-        self.undecided() - self.retried_automatically()
+    pub fn needs_decision_count(&self) -> i64 {
+        self.undecided_count() - self.retried_automatically()
     }
 
     /// Returns how many dead letters `--status held-by-operator` matches, and when the oldest of
@@ -170,7 +170,7 @@ impl DeadLetterTotals {
     }
 
     /// When the newest dead letter was created.
-    pub fn last(&self) -> Option<Instant> {
+    pub fn newest_at(&self) -> Option<Instant> {
         self.buckets.iter().map(|bucket| bucket.newest).max()
     }
 
@@ -184,7 +184,7 @@ impl DeadLetterTotals {
 }
 
 /// The statuses of dead letters that are not recovered, given up or back in their queues.
-pub fn unrecovered(rules: RecoveryRules) -> Vec<RecoveryStatus> {
+pub fn unrecovered_statuses(rules: RecoveryRules) -> Vec<RecoveryStatus> {
     let mut statuses = vec![RecoveryStatus::PENDING, RecoveryStatus::HELD];
     if !rules.follows_message {
         statuses.push(RecoveryStatus::RECOVERING);

@@ -34,15 +34,15 @@ impl FilterContext {
     pub(in crate::store) fn from_tx(tx: &ReadTx<'_>) -> Self {
         Self {
             now: tx.now(),
-            recovery: tx.capabilities().recovery(),
-            cutoff: partial_reads::cut(tx, TablePart::DeadLetters),
+            recovery: tx.capabilities().recovery_rules(),
+            cutoff: partial_reads::scan_cutoff(tx, TablePart::DeadLetters),
         }
     }
 }
 
 /// Binds the filter to a statement on dead letters. `admitted` is the result of the conditions that
 /// SQL cannot evaluate.
-pub(in crate::store) fn dead_letters(
+pub(in crate::store) fn bind_dead_letter_filter(
     query: Query,
     filter: &DeadLetterFilter,
     admitted: &AdmittedCases,
@@ -64,9 +64,9 @@ pub(in crate::store) fn dead_letters(
         .bind(max_attempts_by_reason())
 }
 
-/// Like [`dead_letters`], with a filter that every dead letter passes.
-pub(super) fn unfiltered(query: Query, tx: &ReadTx<'_>) -> Statement {
-    dead_letters(
+/// Like [`bind_dead_letter_filter`], with a filter that every dead letter passes.
+pub(super) fn bind_empty_filter(query: Query, tx: &ReadTx<'_>) -> Statement {
+    bind_dead_letter_filter(
         query,
         &DeadLetterFilter::default(),
         &AdmittedCases::ANY,
@@ -74,18 +74,18 @@ pub(super) fn unfiltered(query: Query, tx: &ReadTx<'_>) -> Statement {
     )
 }
 
-/// Like [`dead_letters`], for work rows. `now` is the server's clock.
-pub(in crate::store) fn work_rows(
+/// Like [`bind_dead_letter_filter`], for work rows. `now` is the server's clock.
+pub(in crate::store) fn bind_work_filter(
     query: Query,
     filter: &WorkFilter,
     admitted: &AdmittedCases,
     now: Instant,
 ) -> Statement {
-    work_rows_up_to(query, filter, admitted, now, None)
+    bind_work_filter_with_cutoff(query, filter, admitted, now, None)
 }
 
-/// Like [`work_rows`], but the scan of the outbox stops at `cutoff`.
-pub(super) fn work_rows_up_to(
+/// Like [`bind_work_filter`], but the scan of the outbox stops at `cutoff`.
+pub(super) fn bind_work_filter_with_cutoff(
     query: Query,
     filter: &WorkFilter,
     admitted: &AdmittedCases,
@@ -120,7 +120,7 @@ fn bind_message_filter(
         .collect();
 
     statement(query)
-        .up_to(cutoff)
+        .with_scan_cutoff(cutoff)
         .bind(non_empty(reasons))
         .bind(like_patterns(&filter.message_types))
         .bind(like_patterns(&filter.destinations))
@@ -128,12 +128,12 @@ fn bind_message_filter(
         .bind(non_empty(filter.stream_ids.clone()))
         .bind(non_empty(error_patterns))
         .bind(non_empty(filter.error_matches.clone()))
-        .bind(filter.attempts.least)
-        .bind(filter.attempts.most)
+        .bind(filter.attempts.min)
+        .bind(filter.attempts.max)
         .bind(filter.never_attempted)
         .bind(filter.older_than.as_ref().map(|bound| bound.resolve(now)))
         .bind(filter.newer_than.as_ref().map(|bound| bound.resolve(now)))
-        .bind(conditions(&filter.conditions))
+        .bind(where_clauses_to_json(&filter.conditions))
 }
 
 /// Turns an empty list into `None`, which means no condition.
@@ -159,7 +159,7 @@ pub(super) fn substring_pattern(text: &str) -> String {
 }
 
 /// Converts the conditions of `--where` to the input of `jsonb_to_recordset`.
-pub(in crate::store) fn conditions(clauses: &[WhereClause]) -> Option<Json<Value>> {
+pub(in crate::store) fn where_clauses_to_json(clauses: &[WhereClause]) -> Option<Json<Value>> {
     let clauses: Vec<Value> = clauses
         .iter()
         .map(|clause| json!({"path": clause.stored_path(), "value": clause.value}))

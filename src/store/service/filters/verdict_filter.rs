@@ -16,8 +16,8 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::judgement::{FailureCase, Judge, Judgement, Verdict, VerdictProspects};
-use crate::domain::message::at_most_once;
-use crate::domain::signature::{ErrorSignature, ShapeCache, signature};
+use crate::domain::message::at_most_once_schedule;
+use crate::domain::signature::{ErrorSignature, ErrorTemplateCache, signature};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::lenient::{DeepJson, LossyText};
@@ -27,16 +27,16 @@ use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::dead_letters::ERROR_TEXT_LENGTH;
 use crate::store::service::dead_letters::replay_facts::FORMER_DEATHS;
 use crate::store::service::filters;
-use crate::store::service::fragments::{PASSING, on_work_rows};
+use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, on_work_rows};
 use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
-    DEAD_LETTERS = [PASSING, include_str!("verdict_filter/dead_letters.sql")],
+    DEAD_LETTERS = [FILTERED_DEAD_LETTERS, include_str!("verdict_filter/dead_letters.sql")],
         needs: ["wh_dead_letters"];
 
     // Lists the dead letters of the given cases, with their case keys, so that each can be judged
     // by its message's history.
-    WHICH_DEAD_LETTERS = [PASSING, "
+    WHICH_DEAD_LETTERS = [FILTERED_DEAD_LETTERS, "
         SELECT concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ',
                       d.attempts_when_dlq, ' ',
                       coalesce(d.perspective_name, d.message_type)) AS key,
@@ -46,7 +46,7 @@ queries! {
 
     // Lists dead letters that belong to a schedule, with their case keys. The caller checks their
     // metadata for an at-most-once guarantee. Occurrences only go through the outbox.
-    ONCE_DEAD_LETTERS = [PASSING, "
+    ONCE_DEAD_LETTERS = [FILTERED_DEAD_LETTERS, "
         SELECT concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ',
                       d.attempts_when_dlq, ' ',
                       coalesce(d.perspective_name, d.message_type)) AS key,
@@ -190,7 +190,7 @@ struct OccurrenceRow {
 
 impl OccurrenceRow {
     fn runs_once(&self) -> bool {
-        at_most_once(&self.metadata.0).is_some()
+        at_most_once_schedule(&self.metadata.0).is_some()
     }
 }
 
@@ -299,13 +299,14 @@ impl JudgingOptions<'_> {
 
 /// Judges the dead letters that pass the rest of the filter. With `count_verdicts`, it also counts
 /// the verdicts.
-pub(in crate::store) async fn dead_letters(
+pub(in crate::store) async fn judge_dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     count_verdicts: bool,
 ) -> Result<(AdmittedCases, VerdictCounts)> {
     let context = FilterContext::from_tx(tx);
-    let query = |sql, keys: AdmittedCases| filters::dead_letters(sql, filter, &keys, context);
+    let query =
+        |sql, keys: AdmittedCases| filters::bind_dead_letter_filter(sql, filter, &keys, context);
     let options = JudgingOptions {
         filter: &filter.messages,
         count_verdicts,
@@ -325,19 +326,20 @@ pub(in crate::store) async fn admitted_dead_letters(
     filter: &DeadLetterFilter,
 ) -> Result<AdmittedCases> {
     let count_verdicts = false;
-    let (admitted, _) = dead_letters(tx, filter, count_verdicts).await?;
+    let (admitted, _) = judge_dead_letters(tx, filter, count_verdicts).await?;
     Ok(admitted)
 }
 
 /// Judges the work rows that pass the rest of the filter.
-pub(in crate::store) async fn work_rows(
+pub(in crate::store) async fn admitted_work_rows(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,
 ) -> Result<AdmittedCases> {
     let now = tx.now();
-    let cutoff = partial_reads::cut(tx, TablePart::Outbox);
-    let query =
-        |sql, keys: AdmittedCases| filters::work_rows_up_to(sql, filter, &keys, now, cutoff);
+    let cutoff = partial_reads::scan_cutoff(tx, TablePart::Outbox);
+    let query = |sql, keys: AdmittedCases| {
+        filters::bind_work_filter_with_cutoff(sql, filter, &keys, now, cutoff)
+    };
     let options = JudgingOptions {
         filter: &filter.messages,
         count_verdicts: false,
@@ -390,18 +392,18 @@ async fn judge_cases(
 ) -> Result<JudgedCases> {
     let now = tx.now();
     let judge = &options.filter.judge;
-    let mut cache = ShapeCache::default();
+    let mut cache = ErrorTemplateCache::default();
     let mut judged = JudgedCases::default();
 
-    tx.each("read the errors", cases, |row: CaseRow| {
+    tx.for_each_row("read the errors", cases, |row: CaseRow| {
         let error = row.error.as_deref().unwrap_or_default();
         let context = (
             row.failure_reason,
             row.attempts,
             row.message_type.clone(),
-            judge.text_conditions(error),
+            judge.evaluate_text_conditions(error),
         );
-        let prospects = cache.get(error, context, || {
+        let prospects = cache.get_or_insert_with(error, context, || {
             if options.needs_verdicts() {
                 judge.prospects(&row.case(options.is_dead_lettered, now))
             } else {
@@ -426,11 +428,11 @@ async fn apply_repeat_exceptions(
     judged: &mut JudgedCases,
 ) -> Result<()> {
     let rows: Vec<CaseMember> = tx
-        .rows("find the rows with repeated errors", members)
+        .fetch_all("find the rows with repeated errors", members)
         .await?;
     for batch in rows.chunks(BATCH_SIZE) {
         let messages: Vec<Uuid> = batch.iter().map(|row| row.message_id).collect();
-        let past_failures = deaths(tx, &messages).await?;
+        let past_failures = fetch_past_failures(tx, &messages).await?;
 
         for row in batch {
             let Some(&exception) = judged.repeated.get(&row.key) else {
@@ -463,7 +465,7 @@ async fn apply_once_exceptions(
     // Few rows belong to a schedule, whereas there may be as many cases as rows. So the keys are
     // compared here.
     let rows: Vec<ScheduledCaseRow> = tx
-        .rows("check for messages that must run only once", scheduled)
+        .fetch_all("check for messages that must run only once", scheduled)
         .await?;
     for row in rows {
         if row.occurrence.runs_once()
@@ -489,7 +491,7 @@ struct PastFailureRow {
 /// The known earlier dead-letterings of messages. They come from dead letters, and from the audit
 /// log of replayed dead letters that the service has since deleted.
 #[derive(Debug, Default)]
-pub struct PastDeaths(HashMap<Uuid, Vec<PastFailure>>);
+pub struct PastFailures(HashMap<Uuid, Vec<PastFailure>>);
 
 #[derive(Debug)]
 struct PastFailure {
@@ -499,7 +501,7 @@ struct PastFailure {
     tries: i64,
 }
 
-impl PastDeaths {
+impl PastFailures {
     /// Counts a message's tries in incarnations from the same table that ended with this signature,
     /// excluding the dead letter `excluded`.
     pub fn earlier_tries(
@@ -523,9 +525,9 @@ impl PastDeaths {
 }
 
 /// Reads the existing and deleted dead letters of these messages.
-pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<PastDeaths> {
-    let mut past_failures = PastDeaths::default();
-    if messages.is_empty() || !tx.capabilities().dead_letters() {
+pub async fn fetch_past_failures(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<PastFailures> {
+    let mut past_failures = PastFailures::default();
+    if messages.is_empty() || !tx.capabilities().has_dead_letters() {
         return Ok(past_failures);
     }
 
@@ -598,7 +600,7 @@ impl<'r> JudgedRow<'r> {
                     .or(row.perspective_name.as_deref()),
                 reason: row.failure_reason,
                 attempts: Some(row.tries()),
-                at_most_once: row.at_most_once.is_some() && row.is_parked(),
+                is_at_most_once: row.at_most_once_schedule.is_some() && row.is_parked(),
                 ..FailureCase::from_error(row.error.as_deref(), tx.now())
             },
             table: row.table.wh_name(),
@@ -609,14 +611,14 @@ impl<'r> JudgedRow<'r> {
 }
 
 /// Marks at-most-once dead letters, checking only those whose judgement it would change.
-pub async fn note_guarantees(
+pub async fn mark_at_most_once(
     tx: &mut ReadTx<'_>,
     judge: &Judge,
     rows: &mut [JudgedRow<'_>],
 ) -> Result<()> {
     let guarantee_matters = |case: &FailureCase<'_>| {
         let if_once = FailureCase {
-            at_most_once: true,
+            is_at_most_once: true,
             ..case.clone()
         };
         judge.judge(case) != judge.judge(&if_once)
@@ -632,7 +634,7 @@ pub async fn note_guarantees(
 
     let query = statement(SCHEDULES).bind(ids);
     let occurrences: Vec<OccurrenceRow> = tx
-        .rows("check for messages that must run only once", query)
+        .fetch_all("check for messages that must run only once", query)
         .await?;
     let once: BTreeSet<Uuid> = occurrences
         .iter()
@@ -642,7 +644,7 @@ pub async fn note_guarantees(
 
     for row in rows {
         if row.dead_letter_id.is_some_and(|id| once.contains(&id)) {
-            row.case.at_most_once = true;
+            row.case.is_at_most_once = true;
         }
     }
 
@@ -655,14 +657,14 @@ pub async fn judge(
     judge: &Judge,
     rows: &mut [JudgedRow<'_>],
 ) -> Result<Vec<Option<Judgement>>> {
-    note_guarantees(tx, judge, rows).await?;
+    mark_at_most_once(tx, judge, rows).await?;
 
     let messages: Vec<Uuid> = rows
         .iter()
         .filter(|row| judge.repeats_to_change_verdict(&row.case).is_some())
         .map(|row| row.message_id)
         .collect();
-    let past_failures = deaths(tx, &messages).await?;
+    let past_failures = fetch_past_failures(tx, &messages).await?;
 
     let mut judgements = Vec::new();
     for row in rows {

@@ -75,8 +75,9 @@ pub struct ServerInfo {
     pub clock: Instant,
 }
 
-pub async fn server(tx: &mut ReadTx<'_>) -> Result<ServerInfo> {
-    tx.row("read the server settings", statement(SERVER)).await
+pub async fn fetch_server_info(tx: &mut ReadTx<'_>) -> Result<ServerInfo> {
+    tx.fetch_one("read the server settings", statement(SERVER))
+        .await
 }
 
 /// A function of the service with the arguments of each overload.
@@ -114,14 +115,15 @@ pub const REQUIRED_FUNCTIONS: [&str; 5] = [
 ];
 
 /// Lists the service's existing functions with their overloads.
-pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<ServiceFunction>> {
+pub async fn fetch_functions(tx: &mut ReadTx<'_>) -> Result<Vec<ServiceFunction>> {
     let service = tx.capabilities().service.clone();
     let dead_letters_are_shared = tx.capabilities().dead_letters_in_public;
     let functions = statement(FUNCTIONS)
         .bind(CALLED_FUNCTIONS.map(str::to_owned).to_vec())
         .bind(service)
         .bind(dead_letters_are_shared);
-    tx.rows("read the service's functions", functions).await
+    tx.fetch_all("read the service's functions", functions)
+        .await
 }
 
 /// The problems with the service's indexes.
@@ -146,7 +148,7 @@ struct IndexRow {
 impl IndexRow {
     fn serves(&self, wanted: &RecommendedIndex) -> bool {
         self.valid
-            && wanted.served_by(&ExistingIndex {
+            && wanted.is_covered_by(&ExistingIndex {
                 table: self.table.clone(),
                 columns: self.columns.clone(),
                 predicate: self.predicate.clone(),
@@ -155,7 +157,7 @@ impl IndexRow {
 }
 
 /// Compares the existing indexes with those that our queries need.
-pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<IndexReport> {
+pub async fn check_indexes(tx: &mut ReadTx<'_>) -> Result<IndexReport> {
     let wanted: Vec<RecommendedIndex> = RECOMMENDED_INDEXES
         .into_iter()
         .filter(|wanted| is_applicable(tx, wanted))
@@ -163,7 +165,7 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<IndexReport> {
     let tables: BTreeSet<&str> = wanted.iter().map(|wanted| wanted.table).collect();
     let tables: Vec<String> = tables.into_iter().map(str::to_owned).collect();
     let rows: Vec<IndexRow> = tx
-        .rows("read the indexes", statement(INDEXES).bind(tables))
+        .fetch_all("read the indexes", statement(INDEXES).bind(tables))
         .await?;
 
     let mut missing = Vec::new();
@@ -185,7 +187,7 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<IndexReport> {
 /// Whether the index applies to this schema. The table must have its columns, and an index on
 /// `attempts` is not needed if projections count `failures` (facts §1.4).
 fn is_applicable(tx: &ReadTx<'_>, wanted: &RecommendedIndex) -> bool {
-    let has_column = |column| tx.capabilities().column(wanted.table, column);
+    let has_column = |column| tx.capabilities().has_column(wanted.table, column);
     let is_superseded = wanted.columns == ["attempts"] && has_column("failures");
     wanted.columns.iter().all(|column| has_column(column))
         && !is_superseded
@@ -202,13 +204,13 @@ pub struct TwinDeadLetters {
 
 /// Counts the dead letters that are in both schemas. Returns `None` if dead letters are stored in
 /// only one schema.
-pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<TwinDeadLetters>> {
-    if !tx.capabilities().dead_letters() || !tx.capabilities().dead_letters_left_in_public {
+pub async fn count_twins(tx: &mut ReadTx<'_>) -> Result<Option<TwinDeadLetters>> {
+    if !tx.capabilities().has_dead_letters() || !tx.capabilities().dead_letters_left_in_public {
         return Ok(None);
     }
 
     let error_context = "compare the service's dead letters with those in public";
-    tx.row(error_context, statement(TWIN_DEAD_LETTERS))
+    tx.fetch_one(error_context, statement(TWIN_DEAD_LETTERS))
         .await
         .map(Some)
 }
@@ -221,27 +223,31 @@ pub struct InconsistentRows {
 }
 
 /// Finds inbox rows without a state row. Returns `None` if the inbox is a single table.
-pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<InconsistentRows>> {
-    if !tx.capabilities().split_inbox() {
+pub async fn find_stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<InconsistentRows>> {
+    if !tx.capabilities().has_split_inbox() {
         return Ok(None);
     }
     let find = statement(STATELESS_INBOX);
-    tx.row("look for inbox rows without a state row", find)
+    tx.fetch_one("look for inbox rows without a state row", find)
         .await
         .map(Some)
 }
 
 /// Finds waiting outbox rows without an emission position. Returns `None` if the schema has no
 /// positions, or if only a part of the table was read and no such row was in it.
-pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<InconsistentRows>> {
-    if !tx.capabilities().column("wh_outbox", "emission_position") {
+pub async fn find_unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<InconsistentRows>> {
+    if !tx
+        .capabilities()
+        .has_column("wh_outbox", "emission_position")
+    {
         return Ok(None);
     }
 
     let is_partial = partial_reads::narrow(tx, TablePart::Outbox).await;
-    let find = statement(UNPLACED_OUTBOX).up_to(partial_reads::cut(tx, TablePart::Outbox));
+    let find = statement(UNPLACED_OUTBOX)
+        .with_scan_cutoff(partial_reads::scan_cutoff(tx, TablePart::Outbox));
     let rows: InconsistentRows = tx
-        .row("look for outbox rows without a position", find)
+        .fetch_one("look for outbox rows without a position", find)
         .await?;
     if rows.count == 0 && is_partial {
         return Ok(None);

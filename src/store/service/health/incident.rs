@@ -13,14 +13,14 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::filters::verdict_filter::AdmittedCases;
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::{
-    PASSING, SCOPED, UNPROCESSED_INBOX, UNPROCESSED_OUTBOX, UNPROCESSED_PERSPECTIVE,
+    FILTERED_DEAD_LETTERS, SCOPED, UNPROCESSED_INBOX, UNPROCESSED_OUTBOX, UNPROCESSED_PERSPECTIVE,
 };
 
 queries! {
     DEAD_LETTERS_BY_PERIOD = [include_str!("incident/deaths.sql")], needs: ["wh_dead_letters"];
-    AFFECTED = [PASSING, SCOPED, include_str!("incident/affected.sql")],
+    AFFECTED = [FILTERED_DEAD_LETTERS, SCOPED, include_str!("incident/affected.sql")],
         needs: ["wh_dead_letters"];
-    HELD = [PASSING, include_str!("incident/held.sql")], needs: ["wh_dead_letters"];
+    HELD = [FILTERED_DEAD_LETTERS, include_str!("incident/held.sql")], needs: ["wh_dead_letters"];
     AMOUNTS = [include_str!("incident/money.sql")], needs: ["wh_dead_letters"];
     BACKLOG_OUTBOX = [UNPROCESSED_OUTBOX, BY_PERIOD];
     BACKLOG_INBOX = [UNPROCESSED_INBOX, BY_PERIOD];
@@ -67,13 +67,16 @@ pub struct BodySum {
 }
 
 /// Counts the dead letters in each period of the window.
-pub async fn deaths(tx: &mut ReadTx<'_>, window: &TimeWindow) -> Result<DeadLetterSeries> {
+pub async fn count_dead_letters(
+    tx: &mut ReadTx<'_>,
+    window: &TimeWindow,
+) -> Result<DeadLetterSeries> {
     tx.capabilities().require_dead_letters()?;
     let count = statement(DEAD_LETTERS_BY_PERIOD)
         .bind(window.since)
         .bind(window.until)
         .bind(period_edges(window));
-    let rows: Vec<IncidentPeriodRow> = tx.rows("count the dead letters", count).await?;
+    let rows: Vec<IncidentPeriodRow> = tx.fetch_all("count the dead letters", count).await?;
 
     Ok(DeadLetterSeries {
         recovered: to_period_counts(window, &rows, |row| row.recovered),
@@ -82,7 +85,7 @@ pub async fn deaths(tx: &mut ReadTx<'_>, window: &TimeWindow) -> Result<DeadLett
 }
 
 /// Counts the rows of a table that are unprocessed now, by the period in which they were stored.
-pub async fn backlog(
+pub async fn count_backlog(
     tx: &mut ReadTx<'_>,
     window: &TimeWindow,
     table: WorkTable,
@@ -94,7 +97,7 @@ pub async fn backlog(
     };
 
     let rows: Vec<IncidentPeriodRow> = tx
-        .rows(
+        .fetch_all(
             "count the backlog",
             statement(query).bind(period_edges(window)),
         )
@@ -103,39 +106,40 @@ pub async fn backlog(
 }
 
 /// Lists up to `limit` tenants and as many customers, those with the most dead letters first.
-pub async fn affected(
+pub async fn list_affected_customers(
     tx: &mut ReadTx<'_>,
     window: &TimeWindow,
     limit: i64,
 ) -> Result<Vec<AffectedCustomer>> {
     tx.capabilities().require_dead_letters()?;
-    let count = filters::unfiltered(AFFECTED, tx)
+    let count = filters::bind_empty_filter(AFFECTED, tx)
         .bind(window.since)
         .bind(window.until)
         .bind(limit);
-    tx.rows("count the dead letters by customer", count).await
+    tx.fetch_all("count the dead letters by customer", count)
+        .await
 }
 
 /// Counts the dead letters that operators hold, grouped by the note of that decision. Returns each
 /// note with its count, the latest decision first.
-pub async fn held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, i64)>> {
+pub async fn count_held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, i64)>> {
     tx.capabilities().require_dead_letters()?;
     let filter = DeadLetterFilter {
         statuses: vec![RecoveryStatus::HELD_BY_OPERATOR],
         ..DeadLetterFilter::default()
     };
-    let count = filters::dead_letters(
+    let count = filters::bind_dead_letter_filter(
         HELD,
         &filter,
         &AdmittedCases::ANY,
         FilterContext::from_tx(tx),
     );
-    tx.rows("count the held dead letters", count.bind(limit))
+    tx.fetch_all("count the held dead letters", count.bind(limit))
         .await
 }
 
 /// Sums amounts by currency. Both JSON paths are relative to the envelope.
-pub async fn money(
+pub async fn sum_amounts(
     tx: &mut ReadTx<'_>,
     window: &TimeWindow,
     amount_path: Vec<String>,
@@ -147,7 +151,7 @@ pub async fn money(
         .bind(window.until)
         .bind(amount_path)
         .bind(currency_path);
-    tx.rows("sum the amounts", sum).await
+    tx.fetch_all("sum the amounts", sum).await
 }
 
 fn period_edges(window: &TimeWindow) -> Vec<String> {
@@ -159,7 +163,7 @@ fn to_period_counts(
     rows: &[IncidentPeriodRow],
     count: fn(&IncidentPeriodRow) -> i64,
 ) -> PeriodCounts {
-    window.series(
+    window.sum_by_period(
         rows.iter()
             .map(|row| (usize::try_from(row.period).unwrap_or(0), count(row))),
     )

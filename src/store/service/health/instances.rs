@@ -39,7 +39,7 @@ pub(in crate::store) const ERROR_CONTEXT: &str = "list the instances";
 /// The query behind [`list`], for batching. If the service has a liveness function, that function
 /// alone decides.
 pub fn list_query(tx: &ReadTx<'_>) -> Statement {
-    if tx.capabilities().function(LIVENESS_FUNCTION) {
+    if tx.capabilities().has_function(LIVENESS_FUNCTION) {
         statement(ALIVE_BY_RULE)
     } else {
         statement(ALIVE_BY_SIGNS)
@@ -47,11 +47,11 @@ pub fn list_query(tx: &ReadTx<'_>) -> Statement {
 }
 
 /// Fetches the ids of the instances that are alive.
-pub async fn live(tx: &mut ReadTx<'_>) -> Result<BTreeSet<Uuid>> {
-    Ok(live_among(list(tx).await?).collect())
+pub async fn fetch_live_ids(tx: &mut ReadTx<'_>) -> Result<BTreeSet<Uuid>> {
+    Ok(live_ids(list(tx).await?).collect())
 }
 
-pub(in crate::store) fn live_among(instances: Vec<InstanceFacts>) -> impl Iterator<Item = Uuid> {
+pub(in crate::store) fn live_ids(instances: Vec<InstanceFacts>) -> impl Iterator<Item = Uuid> {
     instances
         .into_iter()
         .filter(|instance| instance.live)
@@ -68,7 +68,7 @@ struct OthersWorkRow {
 pub async fn others_are_active(tx: &mut ReadTx<'_>, period: Duration) -> Result<bool> {
     let query = statement(OTHERS_WORK).bind(period.as_secs_f64() * 1000.0);
     let row: OthersWorkRow = tx
-        .row("check whether other instances are working", query)
+        .fetch_one("check whether other instances are working", query)
         .await?;
     Ok(row.others_work)
 }

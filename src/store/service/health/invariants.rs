@@ -11,7 +11,7 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::invariant::{
-    self, BuiltInInvariant, Invariant, Violation, merge_by_key, violations,
+    self, BuiltInInvariant, Invariant, Violation, merge_by_key, violations_from_rows,
 };
 use crate::domain::message;
 use crate::error::{Error, ExitStatus, Result};
@@ -94,9 +94,9 @@ pub struct InvariantOutcome {
     /// One violation per key.
     pub violations: Vec<Violation>,
     /// Whether all violations were read.
-    pub complete: bool,
+    pub is_complete: bool,
     /// The server's time of the snapshot.
-    pub at: Instant,
+    pub checked_at: Instant,
 }
 
 /// Checks an invariant, or returns `None` if it does not apply to this schema.
@@ -119,9 +119,9 @@ pub async fn check(
                 limit: MAX_ROWS,
                 timeout: Some(timeout),
             };
-            let rows = configured::rows(tx, "run its query", query).await?;
+            let rows = configured::fetch_rows(tx, "run its query", query).await?;
             let count = rows.len();
-            (violations(rows), count)
+            (violations_from_rows(rows), count)
         }
         invariant::InvariantQuery::BuiltIn(built_in) => {
             if !applies(*built_in, tx.capabilities()) {
@@ -138,7 +138,7 @@ pub async fn check(
 
     let violations =
         violations_or_error.map_err(|reason| Error::new(ExitStatus::Failed, reason))?;
-    let partial_view = tx.capabilities().partial_view;
+    let partial_view = tx.capabilities().has_partial_view;
     if partial_view && violations.is_empty() {
         return Err(Error::new(
             ExitStatus::Forbidden,
@@ -148,25 +148,25 @@ pub async fn check(
 
     Ok(Some(InvariantOutcome {
         violations,
-        complete: !partial_view && (row_count as i64) < MAX_ROWS,
-        at,
+        is_complete: !partial_view && (row_count as i64) < MAX_ROWS,
+        checked_at: at,
     }))
 }
 
 /// Whether the schema has the objects that the invariant checks.
 pub fn applies(built_in: BuiltInInvariant, capabilities: &Capabilities) -> bool {
     match built_in {
-        BuiltInInvariant::InboxWithoutState => capabilities.split_inbox(),
+        BuiltInInvariant::InboxWithoutState => capabilities.has_split_inbox(),
         BuiltInInvariant::RecoveredButNowhere | BuiltInInvariant::TwoUnrecoveredIncarnations => {
-            capabilities.dead_letters()
+            capabilities.has_dead_letters()
         }
         BuiltInInvariant::DeadLetterInTwoPlaces => {
-            capabilities.dead_letters()
+            capabilities.has_dead_letters()
                 && !capabilities.dead_letters_in_public
                 && capabilities.service != "public"
                 && capabilities.dead_letters_left_in_public
         }
-        BuiltInInvariant::ParkedPastUntil => capabilities.operator_schema,
+        BuiltInInvariant::ParkedPastUntil => capabilities.has_operator_schema,
         BuiltInInvariant::LeaseOfGoneInstance
         | BuiltInInvariant::PerspectiveEventWithoutEvent
         | BuiltInInvariant::PastCapWithoutError
@@ -207,7 +207,7 @@ async fn scan_built_in(tx: &mut ReadTx<'_>, built_in: BuiltInInvariant) -> Resul
         BuiltInInvariant::RecoveredButNowhere => scan_recovered_but_lost(tx).await,
         BuiltInInvariant::DeadLetterInTwoPlaces => scan(tx, limited(IN_TWO_PLACES)).await,
         BuiltInInvariant::LeaseOfGoneInstance => {
-            let excused_instances = streams::circumstances(tx)
+            let excused_instances = streams::fetch_circumstances(tx)
                 .await?
                 .instances_needing_no_operator();
             scan(tx, limited(LEASES).bind(excused_instances)).await
@@ -225,7 +225,7 @@ async fn scan_built_in(tx: &mut ReadTx<'_>, built_in: BuiltInInvariant) -> Resul
         }
         BuiltInInvariant::StreamBlockedForEver => scan_blocked_indefinitely(tx).await,
         BuiltInInvariant::InboxAboutToBeDeleted => {
-            let retention = service_settings::stuck_inbox_retention(tx).await?;
+            let retention = service_settings::fetch_inbox_retention(tx).await?;
             let margin = DELETION_MARGIN.min(retention / 4);
             let before = tx.now().saturating_sub(retention.saturating_sub(margin));
             scan(
@@ -238,7 +238,7 @@ async fn scan_built_in(tx: &mut ReadTx<'_>, built_in: BuiltInInvariant) -> Resul
 }
 
 async fn scan(tx: &mut ReadTx<'_>, statement: Statement) -> Result<ViolationScan> {
-    let rows: Vec<ViolationRow> = tx.rows(ERROR_CONTEXT, statement).await?;
+    let rows: Vec<ViolationRow> = tx.fetch_all(ERROR_CONTEXT, statement).await?;
     Ok(ViolationScan {
         row_count: rows.len(),
         violations: rows.into_iter().map(Violation::from).collect(),
@@ -259,11 +259,11 @@ async fn scan_blocked_indefinitely(tx: &mut ReadTx<'_>) -> Result<ViolationScan>
     let find = statement(BLOCKED_FOR_EVER)
         .bind(MAX_ROWS)
         .bind(grouped_rows_block);
-    let parked: Vec<ParkedViolationRow> = tx.rows(ERROR_CONTEXT, find).await?;
+    let parked: Vec<ParkedViolationRow> = tx.fetch_all(ERROR_CONTEXT, find).await?;
     let row_count = parked.len();
     let violations = parked
         .into_iter()
-        .filter(|row| message::at_most_once(&row.metadata.0).is_some())
+        .filter(|row| message::at_most_once_schedule(&row.metadata.0).is_some())
         .map(|row| row.violation.into())
         .collect();
     Ok(ViolationScan {
@@ -292,18 +292,18 @@ struct HandledTypeRow {
 /// (facts §6.11).
 async fn scan_recovered_but_lost(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let capabilities = tx.capabilities();
-    let has_associations = capabilities.table("wh_message_associations");
-    let has_receptors = capabilities.column("wh_receptor_processing", "event_id");
+    let has_associations = capabilities.has_table("wh_message_associations");
+    let has_receptors = capabilities.has_column("wh_receptor_processing", "event_id");
 
     let mut lost = ViolationScan::default();
-    if capabilities.table("wh_perspective_cursors") {
+    if capabilities.has_table("wh_perspective_cursors") {
         lost = scan(tx, statement(RECOVERED_PROJECTION).bind(MAX_ROWS)).await?;
     }
     if !has_associations {
         return Ok(lost);
     }
 
-    let handled: Vec<HandledTypeRow> = tx.rows(ERROR_CONTEXT, statement(HANDLED)).await?;
+    let handled: Vec<HandledTypeRow> = tx.fetch_all(ERROR_CONTEXT, statement(HANDLED)).await?;
     let handled: Vec<String> = handled.into_iter().map(|row| row.text).collect();
 
     // An empty registry proves nothing about any type.
@@ -312,14 +312,14 @@ async fn scan_recovered_but_lost(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     }
 
     let find = statement(RECOVERED_INBOX).bind(MAX_ROWS).bind(handled);
-    let missing: Vec<RecoveredViolationRow> = tx.rows(ERROR_CONTEXT, find).await?;
+    let missing: Vec<RecoveredViolationRow> = tx.fetch_all(ERROR_CONTEXT, find).await?;
     lost.row_count = lost.row_count.max(missing.len());
 
     let mut handled_ids = BTreeSet::<Uuid>::new();
     if has_receptors && let Some(since) = missing.iter().map(|row| row.recovered_at).min() {
         let ids: Vec<Uuid> = missing.iter().map(|row| row.message_id).collect();
         let find = statement(RECEPTORS).bind(ids).bind(since);
-        handled_ids = tx.ids(ERROR_CONTEXT, find).await?;
+        handled_ids = tx.fetch_ids(ERROR_CONTEXT, find).await?;
     }
 
     for row in missing {

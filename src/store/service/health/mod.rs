@@ -27,7 +27,11 @@ queries! {
 
 pub(super) const ROLE_IS_HELD: &str = "wh_role_is_held";
 /// The functions of the service that the diagnosis calls.
-pub(super) const FUNCTIONS: [&str; 3] = [ROLE_IS_HELD, delays::MAY_CLAIM, delays::MAP_IS_VALID];
+pub(super) const FUNCTIONS: [&str; 3] = [
+    ROLE_IS_HELD,
+    delays::MAY_CLAIM_FUNCTION,
+    delays::MAP_IS_VALID_FUNCTION,
+];
 
 /// How many rows a quick search reads of a table that has no suitable index.
 const QUICK_SEARCH_ROWS: i32 = 20_000;
@@ -51,7 +55,7 @@ pub enum CheckupExtent {
     Stream(Uuid),
 }
 
-/// The query behind [`symptoms`], for prefetching.
+/// The query behind [`fetch_symptoms`], for prefetching.
 pub fn symptoms_query(
     tx: &ReadTx<'_>,
     topic: HealthTopic,
@@ -87,7 +91,7 @@ pub fn symptoms_query(
     }
 }
 
-/// The queries behind [`checkup`], for prefetching.
+/// The queries behind [`run_checkup`], for prefetching.
 pub fn checkup_queries(tx: &ReadTx<'_>, extent: CheckupExtent) -> Vec<Statement> {
     HealthTopic::ALL
         .into_iter()
@@ -96,7 +100,7 @@ pub fn checkup_queries(tx: &ReadTx<'_>, extent: CheckupExtent) -> Vec<Statement>
 }
 
 /// Reads the symptoms of one topic. Returns `None` if the topic is skipped.
-pub async fn symptoms(
+pub async fn fetch_symptoms(
     tx: &mut ReadTx<'_>,
     topic: HealthTopic,
     extent: CheckupExtent,
@@ -122,27 +126,27 @@ pub async fn symptoms(
 
 /// Checks all topics. Prefetch [`checkup_queries`] first, which saves round trips and keeps a
 /// failing topic from affecting the rest.
-pub async fn checkup(
+pub async fn run_checkup(
     tx: &mut ReadTx<'_>,
     extent: CheckupExtent,
     circumstances: &ServiceCircumstances,
 ) -> Result<ServiceCheckup> {
     let mut checkup = ServiceCheckup::default();
-    if let Some(problem) = circumstances.all_instances_idle() {
+    if let Some(problem) = circumstances.diagnose_idle_instances() {
         checkup.notes.push(problem.to_string());
     }
 
     for topic in HealthTopic::ALL {
-        match symptoms(tx, topic, extent, circumstances).await {
+        match fetch_symptoms(tx, topic, extent, circumstances).await {
             Ok(None) => {}
             Ok(Some(symptoms)) => {
                 if let Some(problem) = topic.diagnose(&symptoms, circumstances) {
                     checkup.notes.push(problem.to_string());
-                    checkup.affected.push(topic);
+                    checkup.affected_topics.push(topic);
                 }
             }
-            Err(error) if tx.is_broken() => return Err(error),
-            Err(error) => checkup.notes.push(error.with_causes()),
+            Err(error) if tx.is_aborted() => return Err(error),
+            Err(error) => checkup.notes.push(error.message_with_causes()),
         }
     }
 
@@ -155,5 +159,5 @@ pub struct ServiceCheckup {
     /// be checked.
     pub notes: Vec<String>,
     /// The topics that have a problem.
-    pub affected: Vec<HealthTopic>,
+    pub affected_topics: Vec<HealthTopic>,
 }

@@ -19,9 +19,9 @@ pub struct TableCounter {
 }
 
 /// Reads the server's statistics for the work tables and dead letters.
-pub async fn counters(tx: &mut ReadTx<'_>) -> Result<Vec<TableCounter>> {
+pub async fn fetch_counters(tx: &mut ReadTx<'_>) -> Result<Vec<TableCounter>> {
     let service = tx.capabilities().service.clone();
-    let home = tx.capabilities().dead_letter_home().to_owned();
+    let home = tx.capabilities().dead_letter_schema().to_owned();
     let count = statement(COUNTERS).bind(service).bind(home);
-    tx.rows("read the server's counters", count).await
+    tx.fetch_all("read the server's counters", count).await
 }

@@ -34,7 +34,7 @@ columns!(StandbyLag {
 ///
 /// It is not part of each transaction's probe, because some managed servers refuse its functions.
 pub fn standby_queries(tx: &ReadTx<'_>) -> Vec<Statement> {
-    if tx.capabilities().standby {
+    if tx.capabilities().is_standby {
         vec![statement(STANDBY)]
     } else {
         Vec::new()
@@ -42,38 +42,43 @@ pub fn standby_queries(tx: &ReadTx<'_>) -> Vec<Statement> {
 }
 
 /// Measures the replication lag. Returns `None` on a primary.
-pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Option<StandbyLag>> {
-    if !tx.capabilities().standby {
+pub async fn fetch_standby_lag(tx: &mut ReadTx<'_>) -> Result<Option<StandbyLag>> {
+    if !tx.capabilities().is_standby {
         return Ok(None);
     }
-    tx.optional("measure the standby's lag", statement(STANDBY))
+    tx.fetch_optional("measure the standby's lag", statement(STANDBY))
         .await
 }
 
 /// Lists the tables in which row-level security applies to this role.
-pub async fn filtered_tables(tx: &mut ReadTx<'_>) -> Result<Vec<String>> {
+pub async fn list_row_secured_tables(tx: &mut ReadTx<'_>) -> Result<Vec<String>> {
     let query = statement(FILTERED_TABLES)
         .bind(tx.service())
         .bind(tx.capabilities().dead_letters_in_public);
-    let tables: Vec<(String,)> = tx.rows("look for row-level security", query).await?;
+    let tables: Vec<(String,)> = tx.fetch_all("look for row-level security", query).await?;
     Ok(tables.into_iter().map(|(name,)| name).collect())
 }
 
 /// Whether the database accepts any bytes as text.
 pub async fn is_sql_ascii(tx: &mut ReadTx<'_>) -> Result<bool> {
-    let (is_sql_ascii,) = tx.row("read the encoding", statement(SQL_ASCII)).await?;
+    let (is_sql_ascii,) = tx
+        .fetch_one("read the encoding", statement(SQL_ASCII))
+        .await?;
     Ok(is_sql_ascii)
 }
 
 /// Identifies some rows of a SQL_ASCII database that are not valid UTF-8. Returns `None` if the
 /// search timed out or the service has no dead letters.
-pub async fn invalid_text(tx: &mut ReadTx<'_>, timeout: Duration) -> Result<Option<Vec<String>>> {
-    if !tx.capabilities().dead_letters() {
+pub async fn find_invalid_text(
+    tx: &mut ReadTx<'_>,
+    timeout: Duration,
+) -> Result<Option<Vec<String>>> {
+    if !tx.capabilities().has_dead_letters() {
         return Ok(None);
     }
 
     let rows: Option<Vec<(String,)>> = tx
-        .rows_within(
+        .fetch_with_timeout(
             Some(timeout),
             "look for invalid text",
             statement(INVALID_TEXT),
@@ -92,7 +97,7 @@ impl Store {
             return error;
         }
 
-        let search = async |tx: &mut ReadTx<'_>| invalid_text(tx, SEARCH_TIMEOUT).await;
+        let search = async |tx: &mut ReadTx<'_>| find_invalid_text(tx, SEARCH_TIMEOUT).await;
         let rows_by_service = self.read_each(search).await.unwrap_or_default();
         let rows: Vec<String> = rows_by_service.into_iter().flatten().flatten().collect();
         if rows.is_empty() {

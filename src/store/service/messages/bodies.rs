@@ -41,13 +41,13 @@ pub struct StoredBody {
 }
 
 /// Reads a message's body from the outbox and the inbox. The message may be in both.
-pub async fn from_work_rows(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<StoredBody>> {
+pub async fn fetch_from_work_rows(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<StoredBody>> {
     let find = statement(WORK_BODIES).bind(id);
-    tx.rows("read the body", find).await
+    tx.fetch_all("read the body", find).await
 }
 
 /// Reads the body of a stored event. The text is missing if the body was reaped (facts §1.8).
-pub async fn from_event(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<StoredBody>> {
-    tx.optional("read the event body", statement(EVENT_BODY).bind(id))
+pub async fn fetch_from_event(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<StoredBody>> {
+    tx.fetch_optional("read the event body", statement(EVENT_BODY).bind(id))
         .await
 }

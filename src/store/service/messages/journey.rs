@@ -66,7 +66,7 @@ pub enum CorrelationSource {
 pub struct RelatedMessages {
     pub ids: BTreeSet<Uuid>,
     /// The widest of [`SEARCH_RANGES`] that was searched in full, or 0.
-    pub reach: u64,
+    pub searched_seconds: u64,
 }
 
 fn headers_query(source: CorrelationSource, [first, last]: [Uuid; 2], text: &str) -> Statement {
@@ -85,19 +85,26 @@ fn headers_query(source: CorrelationSource, [first, last]: [Uuid; 2], text: &str
 }
 
 /// Reads the correlations of a message. A projection item has those of its event.
-pub async fn correlations(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Correlation>> {
+pub async fn fetch_correlations(
+    tx: &mut ReadTx<'_>,
+    trace: &MessageTrace,
+) -> Result<Vec<Correlation>> {
     let id = trace.event_id().unwrap_or(trace.message_id);
     let mut sources = vec![(CorrelationSource::Messages, id)];
-    if let Some(dead) = trace.dead.iter().find(|row| row.letter.source_id == id) {
+    if let Some(dead) = trace
+        .dead_letters
+        .iter()
+        .find(|row| row.letter.source_id == id)
+    {
         sources.push((CorrelationSource::DeadLetters, dead.letter.dead_letter_id));
     }
 
     let mut correlations = Vec::new();
     for (source, id) in sources {
         let query = headers_query(source, [id, id], "");
-        let rows: Vec<Headers> = tx.rows("read the correlation", query).await?;
+        let rows: Vec<Headers> = tx.fetch_all("read the correlation", query).await?;
         for (_, headers) in rows {
-            correlations.extend(Correlation::all_in(&headers.0));
+            correlations.extend(Correlation::find_all(&headers.0));
         }
     }
     Ok(correlations)
@@ -108,7 +115,7 @@ pub async fn correlations(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<V
 ///
 /// No index finds a correlation, but ids begin with their time, so a range of the primary key
 /// bounds the search.
-pub async fn related(
+pub async fn find_related(
     tx: &mut ReadTx<'_>,
     source: CorrelationSource,
     correlation: &Correlation,
@@ -126,14 +133,14 @@ pub async fn related(
         let id_range = [around_millis - millis, around_millis + millis + 1].map(first_id_at);
         let query = headers_query(source, id_range, &correlation.id);
         let rows: Option<Vec<Headers>> = tx
-            .rows_within(Some(remaining), "search for the correlation", query)
+            .fetch_with_timeout(Some(remaining), "search for the correlation", query)
             .await?;
         let Some(rows) = rows else {
             break;
         };
 
         for (id, headers) in &rows {
-            if Correlation::all_in(&headers.0).contains(correlation) {
+            if Correlation::find_all(&headers.0).contains(correlation) {
                 related.ids.insert(*id);
             }
         }
@@ -141,7 +148,7 @@ pub async fn related(
         if rows.len() == MAX_ROWS {
             break;
         }
-        related.reach = range_seconds;
+        related.searched_seconds = range_seconds;
     }
 
     Ok(related)
@@ -153,13 +160,13 @@ fn first_id_at(millis: i64) -> Uuid {
 }
 
 /// Reads the rows of these messages and of their projections.
-pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<JourneyEvidence> {
+pub async fn fetch_evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<JourneyEvidence> {
     let error_context = "follow the messages";
     let query = |sql: Query| statement(sql).bind(messages.to_vec());
-    let events: Vec<JourneyEvent> = tx.rows(error_context, query(EVENTS)).await?;
+    let events: Vec<JourneyEvent> = tx.fetch_all(error_context, query(EVENTS)).await?;
     let mut receipts: Option<Vec<(Uuid, Instant)>> = None;
-    if tx.capabilities().table("wh_message_deduplication") {
-        receipts = Some(tx.rows(error_context, query(RECEIPTS)).await?);
+    if tx.capabilities().has_table("wh_message_deduplication") {
+        receipts = Some(tx.fetch_all(error_context, query(RECEIPTS)).await?);
     }
 
     let mut ids = messages.to_vec();
@@ -170,26 +177,26 @@ pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<JourneyE
     );
 
     let mut dead = Vec::new();
-    if tx.capabilities().dead_letters() {
-        let projections: Vec<Uuid> = tx.ids(error_context, query(DEAD_PROJECTIONS)).await?;
+    if tx.capabilities().has_dead_letters() {
+        let projections: Vec<Uuid> = tx.fetch_ids(error_context, query(DEAD_PROJECTIONS)).await?;
         ids.extend(projections);
         let whole_errors = false;
-        dead = incarnations::for_messages(tx, &ids, whole_errors).await?;
+        dead = incarnations::fetch_for_messages(tx, &ids, whole_errors).await?;
     }
 
     let (dead, unreadable_dead) = DecodedRow::split(dead);
-    let work = work_rows::by_id(tx, &ids).await?;
+    let work = work_rows::fetch_by_id(tx, &ids).await?;
     let (work, unreadable_work) = DecodedRow::split(work.into_iter().map(|(_, row)| row).collect());
 
     Ok(JourneyEvidence {
         service: tx.capabilities().service.clone(),
-        dead_letter_home: tx.capabilities().dead_letter_home().to_owned(),
+        dead_letter_schema: tx.capabilities().dead_letter_schema().to_owned(),
         now: tx.now(),
         events,
         receipts,
-        work,
-        dead,
-        unread: unreadable_work
+        work_rows: work,
+        dead_letters: dead,
+        read_errors: unreadable_work
             .iter()
             .chain(&unreadable_dead)
             .map(ToString::to_string)

@@ -22,7 +22,7 @@ use crate::domain::incarnation::Incarnation;
 use crate::domain::trace::{MessageTrace, TracedCursor, TracedSchedule};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::read::{DecodedRow, ReadTx, columns, read_each};
+use crate::store::postgres::read::{DecodedRow, ReadTx, columns, decode_each};
 use crate::store::postgres::statement::statement;
 
 queries! {
@@ -81,19 +81,19 @@ queries! {
 pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     let mut trace = MessageTrace {
         message_id: id,
-        work: Vec::new(),
-        dead: Vec::new(),
+        work_rows: Vec::new(),
+        dead_letters: Vec::new(),
         event: None,
         deduplication: None,
-        runs: Vec::new(),
+        schedule_runs: Vec::new(),
         schedule: None,
         receptors: Vec::new(),
         cursors: Vec::new(),
         operations: Vec::new(),
         live_instances: BTreeSet::new(),
-        recovery: tx.capabilities().recovery(),
-        unread_work: Vec::new(),
-        unread_dead: Vec::new(),
+        recovery_rules: tx.capabilities().recovery_rules(),
+        work_row_errors: Vec::new(),
+        dead_letter_errors: Vec::new(),
         not_searched: Vec::new(),
     };
 
@@ -112,20 +112,23 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     ];
     let [dead, work, changed, other_rows @ ..] = tx.batch("find the message", queries).await?;
 
-    let dead = read_each(incarnations::FIND, "dead_letter_id", &dead)?;
+    let dead = decode_each(incarnations::FIND_CONTEXT, "dead_letter_id", &dead)?;
     let unreadable = add_dead_letters(&mut trace, dead);
     let message_id = resolve_message_id(tx, id, &trace, &unreadable).await?;
     trace.message_id = message_id;
 
     if message_id == id {
-        add_work(&mut trace, read_each(work_rows::FIND, "message_id", &work)?);
+        add_work(
+            &mut trace,
+            decode_each(work_rows::FIND_CONTEXT, "message_id", &work)?,
+        );
     } else {
         load_work_rows(tx, &mut trace, &[message_id]).await?;
     }
 
     // Operations on dead letters and the event of a projection have other ids, so they need another
     // query.
-    if trace.dead.is_empty() && trace.event_id().unwrap_or(message_id) == id {
+    if trace.dead_letters.is_empty() && trace.event_id().unwrap_or(message_id) == id {
         other_tables::add_results(tx, &mut trace, &other_rows, &changed).await?;
     } else {
         other_tables::search(tx, &mut trace, id).await?;
@@ -141,8 +144,8 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
 
     load_cursors(tx, &mut trace).await?;
     load_schedule(tx, &mut trace).await?;
-    if trace.work.iter().any(|row| row.instance_id.is_some()) {
-        trace.live_instances = instances::live(tx).await?;
+    if trace.work_rows.iter().any(|row| row.instance_id.is_some()) {
+        trace.live_instances = instances::fetch_live_ids(tx).await?;
     }
 
     Ok(trace)
@@ -156,7 +159,7 @@ async fn resolve_message_id(
     unreadable: &[Uuid],
 ) -> Result<Uuid> {
     if let Some(dead) = trace
-        .dead
+        .dead_letters
         .iter()
         .find(|row| row.letter.dead_letter_id == id)
     {
@@ -168,21 +171,21 @@ async fn resolve_message_id(
     }
 
     let find = statement(RESOLVE).bind(id);
-    let message: Vec<Uuid> = tx.ids("find the dead letter", find).await?;
+    let message: Vec<Uuid> = tx.fetch_ids("find the dead letter", find).await?;
     Ok(message.first().copied().unwrap_or(id))
 }
 
 async fn load_work_rows(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, ids: &[Uuid]) -> Result<()> {
-    let decoded = work_rows::by_id(tx, ids).await?;
+    let decoded = work_rows::fetch_by_id(tx, ids).await?;
     add_work(trace, decoded.into_iter().map(|(_, row)| row).collect());
     Ok(())
 }
 
 fn add_work(trace: &mut MessageTrace, decoded: Vec<DecodedRow<WorkRow>>) {
     let (rows, unreadable) = DecodedRow::split(decoded);
-    trace.work.extend(rows);
+    trace.work_rows.extend(rows);
     for row in unreadable {
-        trace.unread_work.push(format!("work {row}"));
+        trace.work_row_errors.push(format!("work {row}"));
     }
 }
 
@@ -191,9 +194,9 @@ async fn load_dead_letters(
     trace: &mut MessageTrace,
     ids: &[Uuid],
 ) -> Result<()> {
-    if tx.capabilities().dead_letters() {
+    if tx.capabilities().has_dead_letters() {
         let whole_errors = false;
-        let decoded = incarnations::for_messages(tx, ids, whole_errors).await?;
+        let decoded = incarnations::fetch_for_messages(tx, ids, whole_errors).await?;
         add_dead_letters(trace, decoded);
     }
     Ok(())
@@ -202,14 +205,14 @@ async fn load_dead_letters(
 /// Adds the dead letters and returns the ids of unreadable ones.
 fn add_dead_letters(trace: &mut MessageTrace, decoded: Vec<DecodedRow<Incarnation>>) -> Vec<Uuid> {
     let (rows, unreadable) = DecodedRow::split(decoded);
-    trace.dead.extend(rows);
+    trace.dead_letters.extend(rows);
     trace
-        .dead
+        .dead_letters
         .sort_by_key(|row| std::cmp::Reverse(row.letter.chronological_key()));
 
     for row in &unreadable {
-        let note = format!("dead letter {} could not be read: {}", row.id, row.why);
-        trace.unread_dead.push(note);
+        let note = format!("dead letter {} could not be read: {}", row.id, row.reason);
+        trace.dead_letter_errors.push(note);
     }
     unreadable.iter().map(|row| row.id).collect()
 }
@@ -228,10 +231,10 @@ async fn find_projection_ids(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Resul
     let stream = event.stream_id;
     let id = event.event_id;
     let find = statement(PROJECTIONS).bind(stream).bind(id);
-    let mut ids: BTreeSet<Uuid> = tx.ids(error_context, find).await?;
-    if tx.capabilities().dead_letters() {
+    let mut ids: BTreeSet<Uuid> = tx.fetch_ids(error_context, find).await?;
+    if tx.capabilities().has_dead_letters() {
         let find = statement(PROJECTION_DEAD_LETTERS).bind(stream).bind(id);
-        ids.extend(tx.ids::<Vec<_>>(error_context, find).await?);
+        ids.extend(tx.fetch_ids::<Vec<_>>(error_context, find).await?);
     }
 
     Ok(ids.into_iter().collect())
@@ -241,7 +244,7 @@ async fn load_cursors(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<(
     let (Some(stream), Some(_)) = (trace.stream_id(), trace.event_id()) else {
         return Ok(());
     };
-    if !tx.capabilities().table("wh_perspective_cursors") {
+    if !tx.capabilities().has_table("wh_perspective_cursors") {
         return Ok(());
     }
 
@@ -250,11 +253,11 @@ async fn load_cursors(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<(
         .as_ref()
         .is_some_and(|event| event.event_id == trace.message_id);
     let work = trace
-        .work
+        .work_rows
         .iter()
         .filter_map(|row| row.perspective_name.clone());
     let dead = trace
-        .dead
+        .dead_letters
         .iter()
         .filter_map(|row| row.letter.perspective_name.clone());
     let perspectives: Option<Vec<String>> = if is_event {
@@ -264,16 +267,16 @@ async fn load_cursors(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<(
     };
 
     let find = statement(CURSORS).bind(stream).bind(perspectives);
-    trace.cursors = tx.rows("find the projections' cursors", find).await?;
+    trace.cursors = tx.fetch_all("find the projections' cursors", find).await?;
     Ok(())
 }
 
 async fn load_schedule(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
-    if tx.capabilities().table("wh_schedules")
+    if tx.capabilities().has_table("wh_schedules")
         && let Some(id) = schedule_id(trace)
     {
         trace.schedule = tx
-            .optional("find the schedule", statement(SCHEDULE).bind(id))
+            .fetch_optional("find the schedule", statement(SCHEDULE).bind(id))
             .await?;
     }
     Ok(())
@@ -281,29 +284,29 @@ async fn load_schedule(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<
 
 /// The schedule that fired the message, or else the one that its at-most-once guarantee names.
 fn schedule_id(trace: &MessageTrace) -> Option<Uuid> {
-    if let Some(run) = trace.runs.first() {
+    if let Some(run) = trace.schedule_runs.first() {
         return Some(run.schedule_id);
     }
 
     let in_work = trace
-        .work
+        .work_rows
         .iter()
-        .find_map(|row| row.at_most_once.as_deref());
+        .find_map(|row| row.at_most_once_schedule.as_deref());
     let in_dead_letters = trace
-        .dead
+        .dead_letters
         .iter()
-        .find_map(|row| row.at_most_once.as_deref());
+        .find_map(|row| row.at_most_once_schedule.as_deref());
     parse_uuid(in_work.or(in_dead_letters)?).ok()
 }
 
 /// Finds up to `limit` messages in the audit log by operation id or dead letter id. Other ids yield
 /// nothing.
-pub async fn ids_in_audit_log(tx: &mut ReadTx<'_>, id: Uuid, limit: i64) -> Result<Vec<Uuid>> {
+pub async fn find_ids_in_audit_log(tx: &mut ReadTx<'_>, id: Uuid, limit: i64) -> Result<Vec<Uuid>> {
     if !tx.capabilities().operations_readable {
         return Ok(Vec::new());
     }
     let find = statement(MESSAGES_OF).bind(id).bind(limit);
-    tx.ids("find the operation's messages", find).await
+    tx.fetch_ids("find the operation's messages", find).await
 }
 
 /// A message's body, and where it was found.
@@ -315,8 +318,8 @@ pub struct FoundBody {
 
 /// Reads a message's body from the first place that has it: its work row, the event store, or its
 /// newest dead letter.
-pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<FoundBody>> {
-    let in_work = bodies::from_work_rows(tx, trace.message_id).await?;
+pub async fn fetch_body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<FoundBody>> {
+    let in_work = bodies::fetch_from_work_rows(tx, trace.message_id).await?;
     if let Some(stored) = in_work.into_iter().next() {
         return Ok(Some(FoundBody {
             place: "work row",
@@ -325,7 +328,7 @@ pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<Fo
     }
 
     if let Some(event) = trace.event.as_ref().filter(|event| event.has_body) {
-        let stored = bodies::from_event(tx, event.event_id).await?;
+        let stored = bodies::fetch_from_event(tx, event.event_id).await?;
         return Ok(stored.map(|stored| FoundBody {
             place: "event store",
             stored,
@@ -333,7 +336,7 @@ pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<Fo
     }
 
     let newest = trace
-        .dead
+        .dead_letters
         .iter()
         .find(|row| row.letter.source_id == trace.message_id)
         .map(|row| row.letter.dead_letter_id);
@@ -341,7 +344,7 @@ pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<Fo
         return Ok(None);
     };
 
-    let mut envelopes = incarnations::envelopes(tx, &[newest]).await?;
+    let mut envelopes = incarnations::fetch_envelopes(tx, &[newest]).await?;
     Ok(envelopes.remove(&newest).map(|stored| FoundBody {
         place: "dead letter",
         stored,

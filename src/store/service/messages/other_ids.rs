@@ -160,9 +160,9 @@ fn lookup_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 8] {
         statement(MESSAGES).bind(ids),
         statement(EVENTS).bind(ids),
         statement(STREAMS).bind(ids),
-        query_if(capabilities.dead_letters(), DEAD_LETTER_STREAMS),
+        query_if(capabilities.has_dead_letters(), DEAD_LETTER_STREAMS),
         query_if(capabilities.operations_readable, OPERATIONS),
-        query_if(capabilities.table("wh_schedules"), SCHEDULES),
+        query_if(capabilities.has_table("wh_schedules"), SCHEDULES),
         instances::list_query(tx),
         query_if(capabilities.operations_readable, RECORDED).bind(tx.service()),
     ]

@@ -62,7 +62,7 @@ struct TraceRow {
 /// others.
 pub(super) fn search_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 5] {
     let query_on = |table, sql| {
-        let has_table = tx.capabilities().table(table);
+        let has_table = tx.capabilities().has_table(table);
         statement_if(has_table, sql).bind(ids)
     };
 
@@ -124,7 +124,7 @@ fn add_rows(trace: &mut MessageTrace, results: &[Vec<PgRow>]) -> Result<()> {
 
 /// Sorts the results and notes what could not be searched.
 fn finish(tx: &ReadTx<'_>, trace: &mut MessageTrace) {
-    if !tx.capabilities().operations_readable && tx.capabilities().operator_schema {
+    if !tx.capabilities().operations_readable && tx.capabilities().has_operator_schema {
         let note =
             "whizbang operations are not shown because this role is not allowed to read them";
         trace.not_searched.push(note.to_owned());
@@ -133,7 +133,7 @@ fn finish(tx: &ReadTx<'_>, trace: &mut MessageTrace) {
     trace
         .receptors
         .sort_by_key(|run| (run.started_at.is_none(), run.started_at));
-    trace.runs.sort_by_key(|run| run.run_id);
+    trace.schedule_runs.sort_by_key(|run| run.run_id);
 }
 
 /// Adds our operations on these messages and on the trace's dead letters, if this role may read
@@ -148,7 +148,7 @@ pub(super) async fn load_operations(
     }
 
     let dead: Vec<Uuid> = trace
-        .dead
+        .dead_letters
         .iter()
         .map(|row| row.letter.dead_letter_id)
         .collect();
@@ -156,7 +156,7 @@ pub(super) async fn load_operations(
         .bind(ids)
         .bind(dead)
         .bind(tx.service());
-    for row in tx.rows(ERROR_CONTEXT, find).await? {
+    for row in tx.fetch_all(ERROR_CONTEXT, find).await? {
         add_row(trace, row);
     }
 
@@ -223,10 +223,10 @@ fn add_row(trace: &mut MessageTrace, row: TraceRow) {
                 message: row.error,
                 started_at,
                 dead_letter_id: row.dead_letter_id,
-                only_named: row.flags == Some(1),
+                was_only_requested: row.flags == Some(1),
             });
         }
-        ("run", Some(schedule_id), Some(fired_at)) => trace.runs.push(ScheduleRun {
+        ("run", Some(schedule_id), Some(fired_at)) => trace.schedule_runs.push(ScheduleRun {
             run_id: row.number.unwrap_or_default(),
             schedule_id,
             fired_at,

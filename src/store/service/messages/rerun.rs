@@ -55,24 +55,24 @@ pub type EvidenceById = BTreeMap<Uuid, RerunEvidence>;
 /// Follows a query that selects the messages.
 const EVIDENCE: &str = include_str!("rerun/evidence.sql");
 
-pub async fn for_dead_letters(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<EvidenceById> {
+pub async fn fetch_for_dead_letters(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<EvidenceById> {
     if ids.is_empty() {
         return Ok(EvidenceById::new());
     }
     read_evidence(tx, dead_letters_query(&ids)).await
 }
 
-/// The query behind [`for_dead_letters`], for prefetching.
+/// The query behind [`fetch_for_dead_letters`], for prefetching.
 pub fn dead_letters_query(ids: &[Uuid]) -> Statement {
     statement(OF_DEAD_LETTERS).bind(ids)
 }
 
 /// Reads the evidence for exported dead letters. Each line must be JSON that the table can store.
-pub async fn for_exported(tx: &mut ReadTx<'_>, lines: Vec<String>) -> Result<EvidenceById> {
+pub async fn fetch_for_exported(tx: &mut ReadTx<'_>, lines: Vec<String>) -> Result<EvidenceById> {
     read_evidence(tx, statement(OF_EXPORTED).bind(lines)).await
 }
 
-pub async fn for_work_rows(
+pub async fn fetch_for_work_rows(
     tx: &mut ReadTx<'_>,
     rows: &[(WorkTable, Uuid)],
 ) -> Result<EvidenceById> {
@@ -88,13 +88,16 @@ pub async fn for_work_rows(
 }
 
 /// Reads when each of these streams was purged, omitting those that were not.
-pub async fn purged(tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<BTreeMap<Uuid, Instant>> {
+pub async fn fetch_purge_times(
+    tx: &mut ReadTx<'_>,
+    streams: Vec<Uuid>,
+) -> Result<BTreeMap<Uuid, Instant>> {
     if !tx.can_check(PURGE_MARKERS) {
         return Ok(BTreeMap::new());
     }
 
     let query = statement(PURGED).bind(streams);
-    let rows: Vec<(Uuid, Instant)> = tx.rows("look for purged streams", query).await?;
+    let rows: Vec<(Uuid, Instant)> = tx.fetch_all("look for purged streams", query).await?;
     Ok(rows.into_iter().collect())
 }
 
@@ -116,7 +119,7 @@ async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<Evidence
     let knows_archive =
         tx.can_check("wh_stream_lifecycle") && tx.can_check("wh_archive_restore_requests");
     let rows: Vec<RerunEvidenceRow> = tx
-        .rows("check whether the messages may run again", query)
+        .fetch_all("check whether the messages may run again", query)
         .await?;
 
     Ok(rows
@@ -171,8 +174,11 @@ impl RerunEvidenceRow {
             successor: self
                 .successor
                 .zip(self.successor_waits)
-                .map(|(event_id, waits)| SupersedingEvent { event_id, waits }),
-            body_gone: self.body_gone,
+                .map(|(event_id, waits)| SupersedingEvent {
+                    event_id,
+                    is_waiting: waits,
+                }),
+            is_body_missing: self.body_gone,
             awaits_restore: self.failure_reason == Some(FailureReason::AWAITING_RESTORE.as_i32()),
         }
     }

@@ -106,13 +106,13 @@ pub struct SearchHit {
     pub message_type: Option<String>,
     pub tenant: Option<String>,
     /// When it was dead-lettered or stored.
-    pub at: Instant,
+    pub created_at: Instant,
     /// Whether the search text is the row's id.
     pub by_id: bool,
     /// Where the text occurs in the message, or `None` if the hit is by error or by id.
     pub inside: Option<TextMatch>,
     /// Whether the words were found separately, in which case `inside` locates the first word.
-    pub scattered: bool,
+    pub is_scattered: bool,
     /// The start of the error text.
     pub error: Option<String>,
 }
@@ -129,10 +129,10 @@ impl SearchHit {
             stream_id,
             message_type: message_type.map(str::to_owned),
             tenant: None,
-            at,
+            created_at: at,
             by_id: true,
             inside: None,
-            scattered: false,
+            is_scattered: false,
             error: None,
         }
     }
@@ -142,11 +142,11 @@ impl SearchHit {
 pub struct SearchOutcome {
     /// The newest first.
     pub hits: Vec<SearchHit>,
-    pub rows: i64,
+    pub searched_rows: i64,
     /// Whether all rows were searched.
-    pub complete: bool,
+    pub is_complete: bool,
     /// Whether the search stopped because it had [`MAX_HITS`] hits.
-    pub enough: bool,
+    pub reached_max_hits: bool,
 }
 
 #[derive(FromRow)]
@@ -169,7 +169,7 @@ impl SearchRow {
     fn into_hit(self, search: &ContentSearch, place: SearchPlace) -> Option<SearchHit> {
         let [body, scope, metadata] =
             [self.body, self.scope, self.metadata].map(|value| value.map(|value| value.0));
-        let tenant = text_search::tenant(scope.as_ref(), body.as_ref());
+        let tenant = text_search::find_tenant(scope.as_ref(), body.as_ref());
         let kind = if place == SearchPlace::Events {
             MessageDocument::Payload
         } else {
@@ -216,10 +216,10 @@ impl SearchRow {
             stream_id: self.stream_id,
             message_type: self.message_type,
             tenant,
-            at: self.at?,
+            created_at: self.at?,
             by_id: false,
             inside,
-            scattered,
+            is_scattered: scattered,
             error: self.error,
         })
     }
@@ -234,9 +234,9 @@ pub async fn search(
     deadline: std::time::Instant,
 ) -> Result<SearchOutcome> {
     let (sql, is_scheduled) = match place {
-        SearchPlace::DeadLetters if !tx.capabilities().dead_letters() => {
+        SearchPlace::DeadLetters if !tx.capabilities().has_dead_letters() => {
             return Ok(SearchOutcome {
-                complete: true,
+                is_complete: true,
                 ..SearchOutcome::default()
             });
         }
@@ -255,7 +255,7 @@ pub async fn search(
         .words
         .iter()
         .chain(&tenant)
-        .map(|word| substring_pattern(&word.plain_part()))
+        .map(|word| substring_pattern(&word.longest_plain_part()))
         .collect();
 
     let mut outcome = SearchOutcome::default();
@@ -278,14 +278,14 @@ pub async fn search(
             query = query.bind(is_scheduled);
         }
         let rows: Option<Vec<SearchRow>> = tx
-            .rows_within(Some(remaining), "search for the text", query)
+            .fetch_with_timeout(Some(remaining), "search for the text", query)
             .await?;
         let Some(rows) = rows else {
             return Ok(outcome);
         };
 
         let (seen, last) = rows.first().map_or((0, None), |row| (row.seen, row.last));
-        outcome.rows += seen;
+        outcome.searched_rows += seen;
         outcome.hits.extend(
             rows.into_iter()
                 .filter_map(|row| row.into_hit(search, place)),
@@ -294,14 +294,14 @@ pub async fn search(
         match last {
             Some(last) if seen == batch_size => before = last,
             _ => {
-                outcome.complete = true;
+                outcome.is_complete = true;
                 return Ok(outcome);
             }
         }
         batch_size = next_batch_size(batch_size, started.elapsed());
     }
 
-    outcome.enough = true;
+    outcome.reached_max_hits = true;
     Ok(outcome)
 }
 

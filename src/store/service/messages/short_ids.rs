@@ -46,7 +46,7 @@ pub struct ShortIdCandidate {
 
 /// Finds the ids that match `short`. No index supports this search, so it returns `None` if it
 /// takes longer than `timeout`.
-pub async fn candidates(
+pub async fn find_candidates(
     tx: &mut ReadTx<'_>,
     space: IdSpace,
     short: &ShortId,
@@ -55,13 +55,13 @@ pub async fn candidates(
     let query = match space {
         IdSpace::Messages => MESSAGES,
         IdSpace::Operations if tx.capabilities().operations_readable => OPERATIONS,
-        IdSpace::Findings if tx.capabilities().findings => FINDINGS,
+        IdSpace::Findings if tx.capabilities().has_findings => FINDINGS,
         IdSpace::Operations | IdSpace::Findings => return Ok(Some(Vec::new())),
     };
 
     let search = statement(query)
-        .bind(short.patterns().to_vec())
+        .bind(short.like_patterns().to_vec())
         .bind(MAX_CANDIDATES as i64);
-    tx.rows_within(Some(timeout), "search for the short id", search)
+    tx.fetch_with_timeout(Some(timeout), "search for the short id", search)
         .await
 }

@@ -12,14 +12,14 @@ use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::filters::{self, FilterContext, verdict_filter};
-use crate::store::service::fragments::{PASSING, SCOPED};
+use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, SCOPED};
 use crate::store::service::partial_reads;
 
 queries! {
     // Counts dead letters by tenant, or returns the tenant of each given one. A message without a
     // scope has no tenant.
     // $20 ids to return individually (null: count all)
-    TENANTS = [PASSING, SCOPED, "
+    TENANTS = [FILTERED_DEAD_LETTERS, SCOPED, "
         SELECT CASE WHEN $20::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id,
                d.scope ->> 't' AS tenant, count(*) AS count,
                min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
@@ -57,10 +57,11 @@ pub async fn count(
     tx.capabilities().require_dead_letters()?;
     partial_reads::narrow_dead_letters(tx, filter).await?;
     let admitted = verdict_filter::admitted_dead_letters(tx, filter).await?;
-    let count = filters::dead_letters(TENANTS, filter, &admitted, FilterContext::from_tx(tx))
-        .bind(None::<Vec<Uuid>>);
+    let count =
+        filters::bind_dead_letter_filter(TENANTS, filter, &admitted, FilterContext::from_tx(tx))
+            .bind(None::<Vec<Uuid>>);
 
-    tx.each(
+    tx.for_each_row(
         "count the dead letters by tenant",
         count,
         |row: TenantRow| {
@@ -77,7 +78,7 @@ pub async fn count(
 }
 
 /// Reads the tenants of these dead letters, omitting dead letters that have no tenant.
-pub async fn by_dead_letter(
+pub async fn fetch_by_dead_letter(
     tx: &mut ReadTx<'_>,
     letters: &[Uuid],
 ) -> Result<BTreeMap<Uuid, String>> {
@@ -85,8 +86,10 @@ pub async fn by_dead_letter(
         return Ok(BTreeMap::new());
     }
 
-    let query = filters::unfiltered(TENANTS, tx).up_to(None).bind(letters);
-    let rows: Vec<TenantRow> = tx.rows("look for the tenants", query).await?;
+    let query = filters::bind_empty_filter(TENANTS, tx)
+        .with_scan_cutoff(None)
+        .bind(letters);
+    let rows: Vec<TenantRow> = tx.fetch_all("look for the tenants", query).await?;
     Ok(rows
         .into_iter()
         .filter_map(|row| row.id.zip(row.tenant))
@@ -94,9 +97,9 @@ pub async fn by_dead_letter(
 }
 
 /// Reads the tenant of a work row. A projection item has the tenant of its event.
-pub async fn for_work_row(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<String>> {
+pub async fn fetch_for_work_row(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<String>> {
     let rows: Vec<(Option<String>,)> = tx
-        .rows("look for the tenant", statement(OF_WORK_ROW).bind(id))
+        .fetch_all("look for the tenant", statement(OF_WORK_ROW).bind(id))
         .await?;
     Ok(rows.into_iter().find_map(|(tenant,)| tenant))
 }

@@ -14,7 +14,7 @@ use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::query::Query;
-use crate::store::postgres::quoting::quoted;
+use crate::store::postgres::quoting::quote_identifier;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 
@@ -85,14 +85,14 @@ pub struct OwningSaga {
     pub state: Option<String>,
 }
 
-/// The query behind [`read_models`], for prefetching.
+/// The query behind [`list_read_models`], for prefetching.
 pub fn read_models_query(tx: &ReadTx<'_>) -> Statement {
     statement(TABLES).bind(tx.service())
 }
 
-pub async fn read_models(tx: &mut ReadTx<'_>) -> Result<Vec<ReadModel>> {
+pub async fn list_read_models(tx: &mut ReadTx<'_>) -> Result<Vec<ReadModel>> {
     let query = read_models_query(tx);
-    tx.rows("list the read models", query).await
+    tx.fetch_all("list the read models", query).await
 }
 
 /// Finds the saga tables and passes them to `work`. Returns the default value instead if no table
@@ -105,7 +105,7 @@ pub async fn with_tables<T: Default>(
     timeout: Option<Duration>,
     work: impl AsyncFnOnce(&mut ReadTx<'_>, SagaTables) -> Result<T>,
 ) -> Result<Result<T>> {
-    let models = read_models(tx).await?;
+    let models = list_read_models(tx).await?;
     if models.is_empty() {
         return Ok(Ok(T::default()));
     }
@@ -126,18 +126,18 @@ pub async fn with_tables<T: Default>(
 
 /// Returns a definition for each saga name, except those that are `configured`. Unreadable tables
 /// are noted.
-pub async fn definitions(
+pub async fn discover_definitions(
     tx: &mut ReadTx<'_>,
     configured: &[SagaDefinition],
     timeout: Option<Duration>,
 ) -> Result<Result<LibrarySagas>> {
     with_tables(tx, timeout, async |tx, tables| {
         for table in &tables.unreadable {
-            tx.denied.insert(table.clone());
+            tx.denied_objects.insert(table.clone());
         }
 
         let names: Vec<(String,)> = tx
-            .rows("list the library's sagas", tables.statement(tx, NAMES))
+            .fetch_all("list the library's sagas", tables.statement(tx, NAMES))
             .await?;
         let definitions = names
             .into_iter()
@@ -161,8 +161,8 @@ pub async fn definitions(
 impl SagaTables {
     /// Finds the tables for a saga that is known to be one of the library's. Fails with forbidden
     /// (9) if they may be among the unreadable tables.
-    pub async fn required(tx: &mut ReadTx<'_>) -> Result<Self> {
-        let models = read_models(tx).await?;
+    pub async fn require(tx: &mut ReadTx<'_>) -> Result<Self> {
+        let models = list_read_models(tx).await?;
         let tables = Self::from_read_models(tx, models).await?;
 
         if tables.sagas.is_empty()
@@ -177,7 +177,7 @@ impl SagaTables {
     }
 
     async fn from_read_models(tx: &mut ReadTx<'_>, models: Vec<ReadModel>) -> Result<Self> {
-        let partial_view = tx.capabilities().partial_view;
+        let partial_view = tx.capabilities().has_partial_view;
         let (readable, unreadable): (Vec<_>, Vec<_>) = models
             .into_iter()
             .partition(|model| model.granted && (partial_view || !model.filtered));
@@ -190,9 +190,9 @@ impl SagaTables {
         }
 
         let samples: Vec<String> = readable.iter().map(sample_sql).collect();
-        let query = Statement::configured(samples.join(" UNION ALL "));
+        let query = Statement::from_configured_sql(samples.join(" UNION ALL "));
         let sampled: Vec<(String, Option<bool>, Option<bool>)> =
-            tx.rows("look for the library's sagas", query).await?;
+            tx.fetch_all("look for the library's sagas", query).await?;
         for (name, holds_sagas, holds_items) in sampled {
             if holds_sagas == Some(true) {
                 tables.sagas.push(name.clone());
@@ -205,7 +205,7 @@ impl SagaTables {
         // Treat the sagas as unreadable if a part of their state is. Without the claims, an
         // abandoned saga would seem to be running. Without the items, a busy one would seem stuck.
         let lacks_claims =
-            tx.capabilities().table(CLAIMS_TABLE) && !tx.capabilities().reads(CLAIMS_TABLE);
+            tx.capabilities().has_table(CLAIMS_TABLE) && !tx.capabilities().can_read(CLAIMS_TABLE);
         let lacks_items = tables.items.is_empty() && !tables.unreadable.is_empty();
         if !tables.sagas.is_empty() && (lacks_claims || lacks_items) {
             tables.sagas.clear();
@@ -233,7 +233,7 @@ impl SagaTables {
             let selects = tables.iter().map(|table| {
                 format!(
                     " UNION ALL SELECT id, data, created_at, updated_at FROM {}",
-                    quoted(table)
+                    quote_identifier(table)
                 )
             });
             sql = sql.replacen(
@@ -246,7 +246,7 @@ impl SagaTables {
     }
 
     fn statement(&self, tx: &ReadTx<'_>, query: Query) -> Statement {
-        Statement::configured(self.sql(tx, query))
+        Statement::from_configured_sql(self.sql(tx, query))
     }
 
     /// Reads up to `limit` of a saga's items in each state.
@@ -260,7 +260,7 @@ impl SagaTables {
             .statement(tx, ITEMS)
             .bind(saga_id.to_owned())
             .bind(limit);
-        tx.rows("read the saga's items", query).await
+        tx.fetch_all("read the saga's items", query).await
     }
 
     /// Finds the streams of a saga's items that still have messages. With `only_in_trouble`, only
@@ -277,13 +277,18 @@ impl SagaTables {
             .bind(saga_id.to_owned())
             .bind(limit)
             .bind(only_in_trouble);
-        tx.ids("find messages for the saga's items", find).await
+        tx.fetch_ids("find messages for the saga's items", find)
+            .await
     }
 
     /// Finds the sagas that these streams belong to.
-    pub async fn owners(&self, tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<Vec<OwningSaga>> {
+    pub async fn fetch_owners(
+        &self,
+        tx: &mut ReadTx<'_>,
+        streams: Vec<Uuid>,
+    ) -> Result<Vec<OwningSaga>> {
         let query = self.statement(tx, OWNERS).bind(streams);
-        tx.rows("find the messages' sagas", query).await
+        tx.fetch_all("find the messages' sagas", query).await
     }
 }
 
@@ -293,7 +298,10 @@ fn sample_sql(model: &ReadModel) -> String {
     SAMPLE
         .text()
         .replace("'table'", &quote_string(&model.name))
-        .replace("(SELECT NULL::jsonb AS data)", &quoted(&model.name))
+        .replace(
+            "(SELECT NULL::jsonb AS data)",
+            &quote_identifier(&model.name),
+        )
 }
 
 /// Quotes `text` as a string constant. Every transaction turns `standard_conforming_strings` on.

@@ -46,14 +46,14 @@ pub struct SagaMessages {
     /// Whether `entries` is complete.
     pub is_complete: bool,
     /// One sentence for each thing that was not searched.
-    pub left_out: Vec<String>,
+    pub omissions: Vec<String>,
 }
 
 impl SagaMessages {
     /// Notes that `entries` lacks something.
     fn mark_incomplete(&mut self, left_out: String) {
         self.is_complete = false;
-        self.left_out.push(left_out);
+        self.omissions.push(left_out);
     }
 }
 
@@ -77,7 +77,7 @@ pub enum SagaItemScope {
 const MAX_STREAMS_IN_TROUBLE: i64 = 10;
 
 /// Reads the work rows, dead letters and events of a saga.
-pub async fn for_saga(
+pub async fn fetch_for_saga(
     tx: &mut ReadTx<'_>,
     messages: &SagaMessageMatch,
     saga: &Saga,
@@ -99,7 +99,7 @@ pub async fn for_saga(
     }
 
     let ids = scope.message_ids.as_deref();
-    result.entries = streams::timeline(tx, &all_streams, ids, None, MAX_ROWS + 1).await?;
+    result.entries = streams::fetch_timeline(tx, &all_streams, ids, None, MAX_ROWS + 1).await?;
     if result.entries.len() as i64 > MAX_ROWS {
         result.entries.truncate(MAX_ROWS as usize);
         result.mark_incomplete(format!(
@@ -107,13 +107,13 @@ pub async fn for_saga(
         ));
     }
 
-    if tx.capabilities().table("wh_event_store") {
+    if tx.capabilities().has_table("wh_event_store") {
         let query = events_query(scope.streams, messages, saga);
-        result.events = tx.rows("read the saga's events", query).await?;
+        result.events = tx.fetch_all("read the saga's events", query).await?;
         if result.events.len() as i64 > MAX_ROWS {
             result.events.truncate(MAX_ROWS as usize);
             result
-                .left_out
+                .omissions
                 .push(format!("events older than the newest {MAX_ROWS}"));
         }
     }
@@ -154,12 +154,12 @@ async fn find_search_scope(
                     .collect(),
                 value: saga.saga_id.clone(),
             };
-            let matches = streams::matching(tx, &[clause], None, MAX_ROWS).await?;
-            if matches.more {
+            let matches = streams::find_matching(tx, &[clause], None, MAX_ROWS).await?;
+            if matches.is_truncated {
                 result.mark_incomplete(format!("messages beyond the first {MAX_ROWS}"));
             }
             result
-                .left_out
+                .omissions
                 .push("events in streams that no longer have a matching message".to_owned());
 
             let (ids, mut streams): (Vec<Uuid>, Vec<Uuid>) = matches.messages.into_iter().unzip();
@@ -187,7 +187,7 @@ async fn find_item_streams(
         MAX_ROWS
     };
 
-    let tables = SagaTables::required(tx).await?;
+    let tables = SagaTables::require(tx).await?;
     let mut streams = tables
         .streams(tx, &saga.saga_id, limit + 1, only_in_trouble)
         .await?;

@@ -16,7 +16,7 @@ use crate::domain::saga::row::parse_flag;
 use crate::domain::saga::steps::SagaStep;
 use crate::domain::saga::{Saga, SagaDefinition, SagaQueryRow};
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::postgres::prefetch::LEAVE_SAVEPOINT;
+use crate::store::postgres::prefetch::ROLL_BACK_SAVEPOINT;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::Statement;
@@ -60,7 +60,7 @@ queries! {
 
 /// Streams every saga of a definition to `on_saga`, in query order. A missing `saga_id` column is a
 /// configuration error.
-pub async fn each(
+pub async fn for_each(
     tx: &mut ReadTx<'_>,
     definition: &SagaDefinition,
     mut on_saga: impl FnMut(Saga),
@@ -73,7 +73,7 @@ pub async fn each(
         timeout: definition.timeout,
     };
 
-    configured::each(
+    configured::for_each_row(
         tx,
         &error_context_for(definition),
         query,
@@ -109,7 +109,7 @@ pub async fn find(
         limit: i64::MAX,
         timeout: definition.timeout,
     };
-    let rows = configured::rows(tx, &error_context, query).await?;
+    let rows = configured::fetch_rows(tx, &error_context, query).await?;
 
     rows.into_iter()
         .map(|row| parse_saga(definition, row))
@@ -122,7 +122,7 @@ async fn definition_sql(tx: &mut ReadTx<'_>, definition: &SagaDefinition) -> Res
     if !definition.query.is_empty() {
         return Ok(definition.query.clone());
     }
-    let tables = library::SagaTables::required(tx).await?;
+    let tables = library::SagaTables::require(tx).await?;
     Ok(tables.query(tx, &definition.name))
 }
 
@@ -138,12 +138,12 @@ pub async fn find_in_savepoint(
 }
 
 /// Like [`find_in_savepoint`], for every saga of a definition.
-pub async fn each_in_savepoint(
+pub async fn for_each_in_savepoint(
     tx: &mut ReadTx<'_>,
     definition: &SagaDefinition,
     on_saga: impl FnMut(Saga),
 ) -> Result<Result<()>> {
-    in_savepoint(tx, async |tx| each(tx, definition, on_saga).await).await
+    in_savepoint(tx, async |tx| for_each(tx, definition, on_saga).await).await
 }
 
 async fn in_savepoint<T>(
@@ -154,12 +154,12 @@ async fn in_savepoint<T>(
     // The savepoint is always rolled back, so the query can neither change anything nor abort our
     // transaction.
     let begin = "SAVEPOINT within; SET LOCAL transaction_read_only = on";
-    tx.control(error_context, begin).await?;
+    tx.run_control(error_context, begin).await?;
 
     match query(tx).await {
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
         result => {
-            tx.control(error_context, LEAVE_SAVEPOINT).await?;
+            tx.run_control(error_context, ROLL_BACK_SAVEPOINT).await?;
             Ok(result)
         }
     }
@@ -167,12 +167,12 @@ async fn in_savepoint<T>(
 
 /// Reads a saga's steps in query order, or returns `None` if no steps query is configured. A row
 /// without a step name is a configuration error.
-pub async fn steps(
+pub async fn fetch_steps(
     tx: &mut ReadTx<'_>,
     definition: &SagaDefinition,
     saga_id: &str,
 ) -> Result<Option<Vec<SagaStep>>> {
-    let Some(sql) = &definition.steps else {
+    let Some(sql) = &definition.steps_query else {
         return Ok(None);
     };
 
@@ -183,7 +183,7 @@ pub async fn steps(
         timeout: definition.timeout,
     };
     let error_context = format!("read the steps of {}", definition.name);
-    let rows = configured::rows(tx, &error_context, query).await?;
+    let rows = configured::fetch_rows(tx, &error_context, query).await?;
 
     let missing_step = || {
         Error::config(format!(
@@ -219,7 +219,7 @@ pub async fn run_probe(
         limit: 2,
         timeout: Some(timeout),
     };
-    let mut rows = configured::rows(tx, &format!("run the probe {probe}"), query).await?;
+    let mut rows = configured::fetch_rows(tx, &format!("run the probe {probe}"), query).await?;
 
     let unknown = |reason: String| Ok((ProbeAnswer::Unknown(reason), None));
     let row = match rows.len() {
@@ -248,7 +248,9 @@ pub async fn run_probe(
 /// Finds the type of `saga_id`, so that ids can be compared without bypassing its index.
 async fn fetch_id_type(tx: &mut ReadTx<'_>, error_context: &str, query: &str) -> Result<String> {
     let sql = wrap_query(ID_TYPE, query);
-    let (name,) = tx.row(error_context, Statement::configured(sql)).await?;
+    let (name,) = tx
+        .fetch_one(error_context, Statement::from_configured_sql(sql))
+        .await?;
     Ok(name)
 }
 
@@ -266,7 +268,7 @@ fn id_filter(id_type: &str) -> (Query, fn(&str) -> bool) {
 fn parse_saga(definition: &SagaDefinition, row: SagaQueryRow) -> Result<Saga> {
     let progress = definition
         .is_library_saga()
-        .then(|| SagaItemCounts::from_row(&row).sentence(None));
+        .then(|| SagaItemCounts::from_row(&row).summary(None));
     let saga = Saga::from_row(row).map(|saga| Saga {
         progress: progress.or(saga.progress),
         ..saga

@@ -54,12 +54,12 @@ const REQUEUE_COLUMNS: [(&str, &[&str]); 3] = [
 ];
 
 impl Capabilities {
-    pub fn table(&self, table: &str) -> bool {
+    pub fn has_table(&self, table: &str) -> bool {
         assert_probed(table);
         self.tables.contains_key(table)
     }
 
-    pub fn column(&self, table: &str, column: &str) -> bool {
+    pub fn has_column(&self, table: &str, column: &str) -> bool {
         debug_assert!(
             has_probed_columns(table),
             "the probe does not ask for the columns of {table}"
@@ -71,8 +71,8 @@ impl Capabilities {
 
     /// Whether a recently added table exists and this role may read it. Optional parts of a report
     /// check this, so that outdated grants do not fail the whole report.
-    pub fn reads(&self, table: &str) -> bool {
-        self.table(table) && self.granted.contains(table)
+    pub fn can_read(&self, table: &str) -> bool {
+        self.has_table(table) && self.granted_objects.contains(table)
     }
 
     pub(in crate::store) fn columns(&self, table: &str) -> impl Iterator<Item = &str> {
@@ -84,25 +84,25 @@ impl Capabilities {
     }
 
     /// Whether the service has this function. The probe lists functions among the tables.
-    pub fn function(&self, name: &str) -> bool {
+    pub fn has_function(&self, name: &str) -> bool {
         assert_probed(name);
         self.tables.contains_key(&format!("{name}()"))
     }
 
     /// Whether the inbox keeps its work state in wh_inbox_state (facts §0, era D).
-    pub fn split_inbox(&self) -> bool {
-        self.table("wh_inbox_state")
+    pub fn has_split_inbox(&self) -> bool {
+        self.has_table("wh_inbox_state")
     }
 
     /// Whether the bodies of events are in wh_event_body (facts §1.8).
-    pub fn event_bodies(&self) -> bool {
-        self.table("wh_event_body")
+    pub fn has_event_body_table(&self) -> bool {
+        self.has_table("wh_event_body")
     }
 
     /// Whether an outbox row waiting to be grouped blocks later rows of its stream, as it did until
     /// September 2026 (facts §6.16).
     pub fn grouped_rows_block(&self) -> bool {
-        self.column("wh_outbox", "coalesce_group") && !self.split_inbox()
+        self.has_column("wh_outbox", "coalesce_group") && !self.has_split_inbox()
     }
 
     /// Whether a received event that is not stored yet holds back the later events of its stream
@@ -111,35 +111,36 @@ impl Capabilities {
     /// No schema object identifies this behavior, so we infer it from era E's recovery, which was
     /// released shortly after it.
     pub fn has_inbox_chain(&self) -> bool {
-        self.recovery().follows_message && self.column("wh_inbox_state", "chain_emitted_at")
+        self.recovery_rules().follows_message
+            && self.has_column("wh_inbox_state", "chain_emitted_at")
     }
 
     /// Whether an index covers all waiting outbox rows of a stream. The probe lists this index
     /// among the tables.
-    pub fn outbox_stream_index(&self) -> bool {
-        self.table("idx_outbox_stream_run")
+    pub fn has_outbox_stream_index(&self) -> bool {
+        self.has_table("idx_outbox_stream_run")
     }
 
     /// Whether an index finds the dead letters of a message.
-    pub fn dead_letter_source_index(&self) -> bool {
-        self.table("wh_dead_letters_source_lookup_idx")
+    pub fn has_dead_letter_source_index(&self) -> bool {
+        self.has_table("wh_dead_letters_source_lookup_idx")
     }
 
     /// Whether a projection item counts as late by its event's version rather than its id
     /// (facts §1.5). That change left no trace in the catalog, so we check for positions, which the
     /// next migration added.
     pub fn orders_by_version(&self) -> bool {
-        self.column("wh_outbox", "emission_position")
+        self.has_column("wh_outbox", "emission_position")
     }
 
     /// Whether dead letters exist at all (facts §0: era A has none).
-    pub fn dead_letters(&self) -> bool {
-        self.table("wh_dead_letters")
+    pub fn has_dead_letters(&self) -> bool {
+        self.has_table("wh_dead_letters")
     }
 
     /// The schema that holds the dead letters: the service's, or in era B `public`, which services
     /// share.
-    pub fn dead_letter_home(&self) -> &str {
+    pub fn dead_letter_schema(&self) -> &str {
         if self.dead_letters_in_public {
             "public"
         } else {
@@ -149,27 +150,27 @@ impl Capabilities {
 
     /// The rules of the service's automatic recovery. We cannot inspect the sweep itself, but it
     /// changed when campaigns were added (facts §3.1), so we check for their table.
-    pub fn recovery(&self) -> RecoveryRules {
+    pub fn recovery_rules(&self) -> RecoveryRules {
         RecoveryRules {
-            sweep_keeps_held: self.table("wh_dlq_probe_campaigns"),
-            follows_message: self.column("wh_outbox", "recovered_from_dead_letter_id"),
+            sweep_keeps_held: self.has_table("wh_dlq_probe_campaigns"),
+            follows_message: self.has_column("wh_outbox", "recovered_from_dead_letter_id"),
         }
     }
 
     /// The era's letter, for display only (facts §0).
     pub fn era(&self) -> &'static str {
-        if !self.dead_letters() {
+        if !self.has_dead_letters() {
             "A"
-        } else if self.column("wh_outbox", "emission_position") {
+        } else if self.has_column("wh_outbox", "emission_position") {
             "E+"
-        } else if self.recovery().follows_message {
+        } else if self.recovery_rules().follows_message {
             "E"
-        } else if self.split_inbox() {
+        } else if self.has_split_inbox() {
             "D"
         } else if self.dead_letters_in_public {
             "B"
-        } else if self.column("wh_perspective_events", "failures")
-            || self.column("wh_outbox", "priority")
+        } else if self.has_column("wh_perspective_events", "failures")
+            || self.has_column("wh_outbox", "priority")
         {
             "C+"
         } else {
@@ -178,7 +179,7 @@ impl Capabilities {
     }
 
     pub fn require_dead_letters(&self) -> Result<()> {
-        if self.dead_letters() {
+        if self.has_dead_letters() {
             return Ok(());
         }
 
@@ -202,7 +203,10 @@ impl Capabilities {
     /// column name, so a renamed column would silently lose data.
     pub fn require_work_columns(&self) -> Result<()> {
         for (table, columns) in REQUEUE_COLUMNS {
-            if let Some(column) = columns.iter().find(|column| !self.column(table, column)) {
+            if let Some(column) = columns
+                .iter()
+                .find(|column| !self.has_column(table, column))
+            {
                 return Err(Error::schema(format!(
                     "{table} in service '{}' has no column {column}",
                     self.service
@@ -220,47 +224,47 @@ impl Capabilities {
     /// their record need.
     pub fn require_approvals(&self) -> Result<()> {
         self.require_operator_schema()?;
-        if self.approvals {
+        if self.has_approvals {
             return Ok(());
         }
-        Err(older_schema())
+        Err(older_schema_error())
     }
 
     pub fn require_findings(&self) -> Result<()> {
         self.require_operator_schema()?;
-        if self.findings && self.approvals {
+        if self.has_findings && self.has_approvals {
             return Ok(());
         }
 
         Err(
             Error::schema("schema 'whizbang_operator' has no findings table yet")
-                .hint(run_migrations()),
+                .hint(migration_hint()),
         )
     }
 
     pub fn require_repairs(&self) -> Result<()> {
         self.require_approvals()?;
-        if self.repairs {
+        if self.has_repairs {
             return Ok(());
         }
-        Err(older_schema())
+        Err(older_schema_error())
     }
 
     pub fn require_erasure(&self) -> Result<()> {
         self.require_operator_schema()?;
-        if self.operator_erasure {
+        if self.has_operator_erasure {
             return Ok(());
         }
-        Err(older_schema())
+        Err(older_schema_error())
     }
 
     pub fn require_operator_schema(&self) -> Result<()> {
-        if self.operator_schema {
+        if self.has_operator_schema {
             return Ok(());
         }
         Err(
             Error::schema("schema 'whizbang_operator', which stores the audit log, is missing")
-                .hint(run_migrations()),
+                .hint(migration_hint()),
         )
     }
 }
@@ -269,26 +273,26 @@ impl ReadTx<'_> {
     /// Whether an optional check can read `table`. If the table exists but the role has no grant
     /// for it, the check is noted as skipped, and the command ends with one warning.
     pub fn can_check(&self, table: &str) -> bool {
-        self.capabilities.table(table) && self.check_grant(table)
+        self.capabilities.has_table(table) && self.check_grant(table)
     }
 
     /// Like [`can_check`](Self::can_check), for a check that calls a function of the service.
     pub fn can_call(&self, function: &str) -> bool {
-        self.capabilities.function(function) && self.check_grant(&format!("{function}()"))
+        self.capabilities.has_function(function) && self.check_grant(&format!("{function}()"))
     }
 
     /// Whether the role may use `object`. If not, records it for the final warning.
     fn check_grant(&self, object: &str) -> bool {
-        let granted = self.capabilities.granted.contains(object);
+        let granted = self.capabilities.granted_objects.contains(object);
         if !granted {
-            self.denied.insert(object.to_owned());
+            self.denied_objects.insert(object.to_owned());
         }
         granted
     }
 }
 
 /// The hint that explains how to create or upgrade our schema.
-pub fn run_migrations() -> String {
+pub fn migration_hint() -> String {
     format!(
         "run {}, or give a DBA the output of {}",
         command!("migrate run"),
@@ -296,9 +300,9 @@ pub fn run_migrations() -> String {
     )
 }
 
-pub(in crate::store) fn older_schema() -> Error {
+pub(in crate::store) fn older_schema_error() -> Error {
     Error::schema("schema 'whizbang_operator' is from an older version of whizbang")
-        .hint(run_migrations())
+        .hint(migration_hint())
 }
 
 /// Catches names that the probe does not list, because they would always appear to be missing.

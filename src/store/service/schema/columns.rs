@@ -10,7 +10,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::error::Result;
-use crate::store::postgres::quoting::quoted;
+use crate::store::postgres::quoting::quote_identifier;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 
@@ -19,7 +19,7 @@ queries! {
 }
 
 /// The tables we insert into, with their known columns across all eras (facts §1.1 to §1.9).
-pub const KNOWN: [(&str, &[&str]); 5] = [
+pub const KNOWN_COLUMNS: [(&str, &[&str]); 5] = [
     (
         "wh_outbox",
         &[
@@ -161,7 +161,7 @@ pub const KNOWN: [(&str, &[&str]); 5] = [
 ];
 
 /// The known triggers on those tables (facts §1.16).
-pub const TRIGGERS: [&str; 7] = [
+pub const KNOWN_TRIGGERS: [&str; 7] = [
     "trg_wh_collective_progress_abandon",
     "trg_wh_collective_progress_forget",
     "trg_wh_collective_progress_recovered",
@@ -171,9 +171,9 @@ pub const TRIGGERS: [&str; 7] = [
     "trg_wh_dead_letters_settle_superseded_recovery",
 ];
 
-/// Whether this program knows the column. Always true for tables that are not in [`KNOWN`].
+/// Whether this program knows the column. Always true for tables that are not in [`KNOWN_COLUMNS`].
 pub(in crate::store) fn is_known(table: &str, column: &str) -> bool {
-    KNOWN
+    KNOWN_COLUMNS
         .iter()
         .find(|(name, _)| *name == table)
         .is_none_or(|(_, columns)| columns.contains(&column))
@@ -205,18 +205,18 @@ impl Statement {
             self.is_declared_for(table),
             "the query is not declared for {table}"
         );
-        self.fill("{table}", table)
-            .fill("{key}", key_column(table))
-            .fill("{order}", lock_order(table))
+        self.fill_placeholder("{table}", table)
+            .fill_placeholder("{key}", key_column(table))
+            .fill_placeholder("{order}", lock_order(table))
     }
 
     /// Chooses whether to wait for locked rows or skip them.
     pub(in crate::store) fn wait_for_locks(self, wait: bool) -> Self {
-        self.fill("{held}", if wait { "" } else { "SKIP LOCKED" })
+        self.fill_placeholder("{held}", if wait { "" } else { "SKIP LOCKED" })
     }
 
     /// Fills in the column placeholders whose names start with `prefix`.
-    pub(in crate::store) fn columns<'c>(
+    pub(in crate::store) fn with_columns<'c>(
         self,
         prefix: &str,
         columns: impl Iterator<Item = &'c str>,
@@ -231,12 +231,15 @@ impl Statement {
                 .join(", ")
         };
 
-        self.fill(&format!("{{{prefix}columns}}"), &join_columns(quoted))
-            .fill(&format!("{{{prefix}values}}"), &join_columns(value_sql))
-            .fill(
-                &format!("{{{prefix}changes}}"),
-                &join_columns(assignment_sql),
-            )
+        self.fill_placeholder(
+            &format!("{{{prefix}columns}}"),
+            &join_columns(quote_identifier),
+        )
+        .fill_placeholder(&format!("{{{prefix}values}}"), &join_columns(value_sql))
+        .fill_placeholder(
+            &format!("{{{prefix}changes}}"),
+            &join_columns(assignment_sql),
+        )
     }
 }
 
@@ -245,7 +248,7 @@ impl Statement {
 /// Reading JSON as a record turns JSON null into SQL NULL. NOT NULL columns get their JSON null
 /// back. For `scope`, the image records which of the two it was.
 fn value_sql(column: &str) -> String {
-    let name = quoted(column);
+    let name = quote_identifier(column);
     match column {
         "event_data" | "metadata" | "envelope" => format!("coalesce(new.{name}, 'null')"),
         "scope" => format!(
@@ -258,7 +261,7 @@ fn value_sql(column: &str) -> String {
 /// The SQL assignment for a column. It keeps the current value if the image lacks the column, and
 /// does not rewrite an unchanged body.
 fn assignment_sql(column: &str) -> String {
-    let name = quoted(column);
+    let name = quote_identifier(column);
     let value = value_sql(column);
     let in_image = format!("given.image ? '{}'", column.replace('\'', "''"));
     let differs = match column {
@@ -277,13 +280,13 @@ struct ImageKeyRow {
 }
 
 /// Finds the columns common to the before-images of these items.
-pub(in crate::store) async fn image_columns(
+pub(in crate::store) async fn fetch_image_columns(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<BTreeSet<String>> {
     let keys: Vec<ImageKeyRow> = tx
-        .rows(
+        .fetch_all(
             "read the saved rows",
             image_columns_query(operation, ordinals),
         )
@@ -291,7 +294,7 @@ pub(in crate::store) async fn image_columns(
     Ok(keys.into_iter().map(|row| row.key).collect())
 }
 
-/// The query behind [`image_columns`], for prefetching.
+/// The query behind [`fetch_image_columns`], for prefetching.
 pub(in crate::store) fn image_columns_query(operation: Uuid, ordinals: &[i32]) -> Statement {
     statement(IMAGE_COLUMNS).bind(operation).bind(ordinals)
 }

@@ -10,10 +10,10 @@ use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::call::{SagaCall, SagaCallee};
 use crate::error::Result;
 use crate::store::postgres::failure::LIVENESS_FUNCTION;
-use crate::store::postgres::quoting::quoted;
+use crate::store::postgres::quoting::quote_identifier;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::dead_letters::campaigns::RELEASE;
+use crate::store::service::dead_letters::campaigns::RELEASE_FUNCTION;
 use crate::store::service::health;
 use crate::store::service::sagas::library;
 
@@ -172,7 +172,7 @@ impl RequiredPrivileges {
         required.add_operator_tables();
         required.add_operator_functions();
 
-        if !capabilities.dead_letters() {
+        if !capabilities.has_dead_letters() {
             required
                 .0
                 .retain(|required| works_without_dead_letters(required.verb));
@@ -264,7 +264,7 @@ impl RequiredPrivileges {
         self.add_functions("give-up", &[GIVE_UP]);
         self.add_functions("unhold", &[SCHEDULE]);
         self.add_functions("retry-by-service", &[SCHEDULE]);
-        self.add_functions("release-cohort", &[RELEASE]);
+        self.add_functions("release-cohort", &[RELEASE_FUNCTION]);
     }
 
     fn add_operator_tables(&mut self) {
@@ -392,7 +392,7 @@ pub fn configured_sql<'a>(
     let mut statements = Vec::new();
     for saga in sagas {
         statements.push((READ, saga.query.as_str()));
-        if let Some(sql) = saga.steps.as_deref() {
+        if let Some(sql) = saga.steps_query.as_deref() {
             statements.push((READ, sql));
         }
         for sql in saga.probes.iter().filter_map(|probe| sql_of(&probe.call)) {
@@ -421,7 +421,7 @@ pub fn configured_sql<'a>(
 ///
 /// This clears the search path, so the service's tables can't be read in this transaction
 /// afterwards.
-pub async fn needed(
+pub async fn fetch_required(
     tx: &mut ReadTx<'_>,
     configured: &[ConfiguredSql<'_>],
 ) -> Result<Vec<Privilege>> {
@@ -429,14 +429,18 @@ pub async fn needed(
     let service = tx.capabilities().service.clone();
 
     // NEEDED lists the tables with the library's prefix, but a read model may have any name.
-    let models: Vec<Privilege> = library::read_models(tx)
+    let models: Vec<Privilege> = library::list_read_models(tx)
         .await?
         .into_iter()
         .filter(|model| !model.name.starts_with("wh_"))
         .map(|model| Privilege {
             verb: READ.to_owned(),
             kind: "table".to_owned(),
-            object: format!("{}.{}", quoted(&service), quoted(&model.name)),
+            object: format!(
+                "{}.{}",
+                quote_identifier(&service),
+                quote_identifier(&model.name)
+            ),
             schema: service.clone(),
             privilege: "SELECT".to_owned(),
             held: model.granted,
@@ -444,7 +448,7 @@ pub async fn needed(
         .collect();
 
     // With an empty search path, the catalog prints every name with its schema (facts §6.36).
-    tx.control(error_context, "SET LOCAL search_path = pg_catalog")
+    tx.run_control(error_context, "SET LOCAL search_path = pg_catalog")
         .await?;
 
     let required = RequiredPrivileges::for_schema(tx.capabilities());
@@ -455,7 +459,7 @@ pub async fn needed(
         .bind(required.column(|row| row.kind))
         .bind(required.column(|row| row.name))
         .bind(required.column(|row| row.privilege));
-    let mut privileges: Vec<Privilege> = tx.rows(error_context, needed).await?;
+    let mut privileges: Vec<Privilege> = tx.fetch_all(error_context, needed).await?;
     privileges.extend(models);
 
     if !configured.is_empty() {
@@ -464,22 +468,22 @@ pub async fn needed(
             .map(|&(verb, sql)| (verb.to_owned(), sql.to_owned()))
             .unzip();
         let needed = statement(CONFIGURED).bind(service).bind(verbs).bind(sql);
-        privileges.extend(tx.rows::<Privilege>(error_context, needed).await?);
+        privileges.extend(tx.fetch_all::<Privilege>(error_context, needed).await?);
     }
 
     Ok(privileges)
 }
 
 /// Whether any of the privileges are on our own schema.
-pub fn cover_our_schema(privileges: &[Privilege]) -> bool {
+pub fn include_operator_schema(privileges: &[Privilege]) -> bool {
     privileges
         .iter()
         .any(|privilege| privilege.schema == "whizbang_operator")
 }
 
 /// Builds the GRANT statements that a role needs for a purpose.
-pub fn grants(privileges: &[Privilege], role: &str, purpose: RolePurpose) -> String {
-    let role = quoted(role);
+pub fn format_grants(privileges: &[Privilege], role: &str, purpose: RolePurpose) -> String {
+    let role = quote_identifier(role);
     let needed = privileges
         .iter()
         .filter(|privilege| purpose.covers(&privilege.verb));
@@ -498,24 +502,29 @@ struct CurrentRoleRow {
 }
 
 /// Reads the role that the session acts as.
-pub async fn role(tx: &mut ReadTx<'_>) -> Result<String> {
-    let row: CurrentRoleRow = tx.row("read the current role", statement(ROLE)).await?;
+pub async fn fetch_current_role(tx: &mut ReadTx<'_>) -> Result<String> {
+    let row: CurrentRoleRow = tx
+        .fetch_one("read the current role", statement(ROLE))
+        .await?;
     Ok(row.role)
 }
 
 /// Returns the GRANT statements that the session's role still needs for a verb.
-pub async fn missing_for(tx: &mut ReadTx<'_>, verb: &str) -> Result<Vec<String>> {
-    let role = role(tx).await?;
-    let needed = needed(tx, &[]).await?;
+pub async fn fetch_missing_grants(tx: &mut ReadTx<'_>, verb: &str) -> Result<Vec<String>> {
+    let role = fetch_current_role(tx).await?;
+    let needed = fetch_required(tx, &[]).await?;
     let for_verb = needed
         .iter()
         .filter(|privilege| [verb, READ, "audit"].contains(&privilege.verb.as_str()));
-    Ok(missing(for_verb, &role))
+    Ok(format_missing_grants(for_verb, &role))
 }
 
 /// Returns the GRANT statements for those of the privileges that the role lacks, in as few
 /// statements as possible.
-pub fn missing<'a>(privileges: impl Iterator<Item = &'a Privilege>, role: &str) -> Vec<String> {
+pub fn format_missing_grants<'a>(
+    privileges: impl Iterator<Item = &'a Privilege>,
+    role: &str,
+) -> Vec<String> {
     let mut merged: Vec<GrantStatement<'_>> = Vec::new();
     for grant in grants_by_object(privileges.filter(|privilege| !privilege.held)) {
         let similar = merged
@@ -527,7 +536,7 @@ pub fn missing<'a>(privileges: impl Iterator<Item = &'a Privilege>, role: &str) 
         }
     }
 
-    let role = quoted(role);
+    let role = quote_identifier(role);
     merged.iter().map(|grant| grant.to_sql(&role)).collect()
 }
 

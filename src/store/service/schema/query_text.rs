@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use super::capabilities::Capabilities;
-use super::shapes::fit;
+use super::shapes::rewrite;
 use crate::store::postgres::depth::ScanCutoff;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::statement::{Statement, statement};
@@ -13,7 +13,7 @@ impl Query {
     /// its columns.
     pub fn sql_for(self, schema: &Capabilities, table: Option<&str>) -> String {
         self.statement_with_all_columns(schema, table)
-            .fitted(fit, schema)
+            .rewritten_sql(rewrite, schema)
     }
 
     /// Like [`sql_for`](Self::sql_for), for a scan that reads only a part of a very large table.
@@ -25,8 +25,8 @@ impl Query {
         };
 
         self.statement_with_all_columns(schema, table)
-            .up_to(Some(cutoff))
-            .fitted(fit, schema)
+            .with_scan_cutoff(Some(cutoff))
+            .rewritten_sql(rewrite, schema)
     }
 
     fn statement_with_all_columns(self, schema: &Capabilities, table: Option<&str>) -> Statement {
@@ -37,7 +37,7 @@ impl Query {
         statement(self)
             .for_table(table)
             .wait_for_locks(wait)
-            .columns("state_", schema.columns("wh_inbox_state"))
-            .columns("", schema.columns(table))
+            .with_columns("state_", schema.columns("wh_inbox_state"))
+            .with_columns("", schema.columns(table))
     }
 }

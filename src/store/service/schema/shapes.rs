@@ -1,13 +1,13 @@
 //! Relations that present any schema of the service in the shape of the newest.
 //!
-//! A statement names a shape like a table, with an alias, and [`fit`] substitutes its definition
+//! A statement names a shape like a table, with an alias, and [`rewrite`] substitutes its definition
 //! just before the statement is sent. The definition is a subquery and not a CTE, because
 //! PostgreSQL reads all of a CTE if a row-level security policy of its table calls a volatile
 //! function.
 
 use super::capabilities::Capabilities;
 use crate::store::postgres::depth::ScanCutoff;
-use crate::store::postgres::quoting::quoted;
+use crate::store::postgres::quoting::quote_identifier;
 
 /// The definition of a shape on this schema, or `None` if `name` is not a shape.
 fn shape_definition(
@@ -17,7 +17,7 @@ fn shape_definition(
     cutoff: Option<ScanCutoff>,
 ) -> Option<String> {
     let table = |table| with_stand_ins(table, statement, schema);
-    let subquery = |file| format!("({})", fit(&to_one_line(file), schema, None));
+    let subquery = |file| format!("({})", rewrite(&to_one_line(file), schema, None));
     let up_to_cutoff = |name| match cutoff {
         Some(ScanCutoff {
             column,
@@ -49,29 +49,31 @@ fn shape_definition(
         "outbox_part" => up_to_cutoff("wh_outbox"),
         "dead_letters_part" => up_to_cutoff("wh_dead_letters"),
         "perspective_rows" => table("wh_perspective_events"),
-        "inbox_rows" if schema.split_inbox() => {
+        "inbox_rows" if schema.has_split_inbox() => {
             with_is_unstored(subquery(include_str!("shapes/inbox_split.sql")))
         }
-        "inbox_states" if schema.split_inbox() => with_is_unstored(table("wh_inbox_state")),
-        "stateful_inbox" if schema.split_inbox() => {
+        "inbox_states" if schema.has_split_inbox() => with_is_unstored(table("wh_inbox_state")),
+        "stateful_inbox" if schema.has_split_inbox() => {
             subquery(include_str!("shapes/stateful_inbox.sql"))
         }
-        "stateless_inbox" if schema.split_inbox() => {
+        "stateless_inbox" if schema.has_split_inbox() => {
             subquery(include_str!("shapes/stateless_inbox.sql"))
         }
         "inbox_rows" | "inbox_states" => with_is_unstored(table("wh_inbox")),
         "stateful_inbox" => table("wh_inbox"),
         "stateless_inbox" => format!("(SELECT * FROM {} AS t WHERE false)", table("wh_inbox")),
         "work" => subquery(include_str!("shapes/work.sql")),
-        "events" if schema.event_bodies() => subquery(include_str!("shapes/events_apart.sql")),
+        "events" if schema.has_event_body_table() => {
+            subquery(include_str!("shapes/events_apart.sql"))
+        }
         "events" | "event_rows" => table("wh_event_store"),
-        "any_dead_letters" if schema.dead_letters() => table("wh_dead_letters"),
+        "any_dead_letters" if schema.has_dead_letters() => table("wh_dead_letters"),
         "any_dead_letters" => subquery(include_str!("shapes/no_dead_letters.sql")),
         "dead_letters_as_sent" => subquery(include_str!("shapes/dead_letters_as_sent.sql")),
         "streamless_letters" => subquery(include_str!("shapes/streamless_letters.sql")),
-        "recorded_items" if schema.operator_schema => "whizbang_operator.items".to_owned(),
+        "recorded_items" if schema.has_operator_schema => "whizbang_operator.items".to_owned(),
         "recorded_items" => subquery(NO_ITEMS),
-        "recorded_operations" if schema.operator_schema => {
+        "recorded_operations" if schema.has_operator_schema => {
             "whizbang_operator.operations".to_owned()
         }
         "recorded_operations" => subquery(NO_OPERATIONS),
@@ -83,7 +85,7 @@ fn shape_definition(
 
 fn optional_shape(name: &str, schema: &Capabilities) -> Option<String> {
     let (_, table, columns) = OPTIONAL_SHAPES.iter().find(|(shape, ..)| *shape == name)?;
-    if schema.reads(table) {
+    if schema.can_read(table) {
         Some((*table).to_owned())
     } else {
         Some(format!("(SELECT {columns} WHERE false)"))
@@ -154,7 +156,7 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
         "wh_inbox" => vec![("state_missing", "false"), ("flags", "NULL::int")],
         "wh_perspective_events" => {
             // The count that decides dead-lettering (facts §1.4).
-            let tries = if schema.column(table, "failures") {
+            let tries = if schema.has_column(table, "failures") {
                 "coalesce(failures, attempts)"
             } else {
                 "attempts"
@@ -180,7 +182,7 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
 }
 
 /// Replaces the shapes that a statement names after `FROM` or `JOIN` by their definitions.
-pub(in crate::store) fn fit(
+pub(in crate::store) fn rewrite(
     statement: &str,
     schema: &Capabilities,
     cutoff: Option<ScanCutoff>,
@@ -209,7 +211,7 @@ pub(in crate::store) fn fit(
 fn with_stand_ins(table: &str, statement: &str, schema: &Capabilities) -> String {
     let missing: Vec<String> = stand_ins(table, schema)
         .iter()
-        .filter(|(column, _)| !schema.column(table, column) && statement.contains(column))
+        .filter(|(column, _)| !schema.has_column(table, column) && statement.contains(column))
         .map(|(column, value)| format!("{value} AS {column}"))
         .collect();
     if missing.is_empty() {
@@ -220,7 +222,7 @@ fn with_stand_ins(table: &str, statement: &str, schema: &Capabilities) -> String
     let columns: Vec<String> = schema
         .columns(table)
         .filter(|column| statement.contains(column))
-        .map(quoted)
+        .map(quote_identifier)
         .chain(missing)
         .collect();
     format!("(SELECT {} FROM {table})", columns.join(", "))
@@ -254,16 +256,16 @@ mod tests {
         let new = outbox_with(&["status", "coalesce_group"]);
         let grouped = "SELECT w.status, w.coalesce_group FROM outbox_rows AS w";
         assert_eq!(
-            fit(grouped, &new, None),
+            rewrite(grouped, &new, None),
             "SELECT w.status, w.coalesce_group FROM wh_outbox AS w"
         );
         assert_eq!(
-            fit(grouped, &old, None),
+            rewrite(grouped, &old, None),
             "SELECT w.status, w.coalesce_group \
              FROM (SELECT \"status\", NULL::text AS coalesce_group FROM wh_outbox) AS w"
         );
         assert_eq!(
-            fit("SELECT w.status FROM outbox_rows AS w", &old, None),
+            rewrite("SELECT w.status FROM outbox_rows AS w", &old, None),
             "SELECT w.status FROM wh_outbox AS w"
         );
     }
@@ -272,6 +274,6 @@ mod tests {
     fn only_relations_are_replaced() {
         let statement =
             "SELECT count(*) AS events, work FROM outbox_rows_2 AS w JOIN\nworkers AS x ON work ";
-        assert_eq!(fit(statement, &outbox_with(&[]), None), statement);
+        assert_eq!(rewrite(statement, &outbox_with(&[]), None), statement);
     }
 }

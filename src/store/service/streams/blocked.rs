@@ -9,10 +9,10 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::rows::{self, rows_with_context};
+use super::rows::{self, fetch_rows_with_context};
 use crate::base::instant::Instant;
 use crate::domain::diagnosis::{
-    HeldBackMessages, LaneSurvey, RowFacts, ServiceCircumstances, SurveyedStreams, blocks,
+    HeldBackMessages, LaneSurvey, RowFacts, ServiceCircumstances, SurveyedStreams, is_blocking,
 };
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -47,16 +47,16 @@ pub struct BlockedFilter {
     /// The streams to search; `None` means all.
     pub streams: Option<Vec<Uuid>>,
     /// Only lanes that will never move without an operator.
-    pub stalled: bool,
+    pub stalled_only: bool,
     /// Include projection items that are being processed, or whose instance has only just stopped.
-    pub working: bool,
+    pub include_working: bool,
     /// Count the rows behind the heads even where no index finds them.
     pub count_followers: bool,
     /// The timeout for each unindexed search. If set, large tables are scanned too.
     pub scan_limit: Option<Duration>,
     /// The tables that have rows no index finds, if already known. A large table is then scanned
     /// only if it is listed.
-    pub hidden_in: Option<Vec<WorkTable>>,
+    pub tables_with_unindexed_rows: Option<Vec<WorkTable>>,
 }
 
 impl BlockedFilter {
@@ -72,7 +72,7 @@ pub struct BlockedLaneHead {
     pub head: DecodedRow<RowFacts>,
     pub position: LanePosition,
     /// The number of rows behind the head, if it blocks and they were counted.
-    pub followers: Option<i64>,
+    pub follower_count: Option<i64>,
     /// When the oldest follower was created.
     pub oldest_follower_at: Option<Instant>,
 }
@@ -112,7 +112,7 @@ pub struct BlockedLanes {
     /// Distinct streams across all tables.
     pub streams: SurveyedStreams,
     /// Outbox messages that should have been grouped with others and sent by now.
-    pub grouped: HeldBackMessages,
+    pub overdue_for_grouping: HeldBackMessages,
     /// Sentences that describe what was not searched.
     pub gaps: Vec<String>,
 }
@@ -150,15 +150,15 @@ struct HeadRow {
 impl HeadRow {
     fn survey(&self, partial: bool) -> LaneSurvey {
         LaneSurvey {
-            lanes: self.lanes,
+            total: self.lanes,
             blocked: self.blocked,
             stalled: self.stalled,
             streams: SurveyedStreams {
-                all: self.streams,
+                total: self.streams,
                 stuck: self.stuck,
-                more: false,
+                is_lower_bound: false,
             },
-            partial,
+            is_incomplete: partial,
         }
     }
 
@@ -189,7 +189,7 @@ async fn fetch_large_tables(tx: &mut ReadTx<'_>) -> Result<LargeTables> {
         .ok_or_else(|| Error::bug("a query that should return one row returned none"))
 }
 
-/// The query for which tables are too large for [`blocked`] to scan by default.
+/// The query for which tables are too large for [`find_blocked`] to scan by default.
 pub fn large_tables_query() -> Statement {
     statement(LARGE_TABLES)
 }
@@ -199,7 +199,7 @@ pub fn large_tables_query() -> Statement {
 ///
 /// `after` is the position at which the previous page ended, and whether a lane at that position is
 /// included.
-pub async fn blocked(
+pub async fn find_blocked(
     tx: &mut ReadTx<'_>,
     filter: &BlockedFilter,
     after: Option<(&LanePosition, bool)>,
@@ -222,7 +222,7 @@ pub async fn blocked(
             circumstances,
             limit,
             cut: match table {
-                WorkTable::Outbox => partial_reads::cut(tx, TablePart::Scheduled),
+                WorkTable::Outbox => partial_reads::scan_cutoff(tx, TablePart::Scheduled),
                 WorkTable::Inbox | WorkTable::Perspective => None,
             },
         })
@@ -233,7 +233,7 @@ pub async fn blocked(
     positions.sort_unstable();
     positions.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
 
-    let count_outbox = tx.capabilities().outbox_stream_index() || filter.count_followers;
+    let count_outbox = tx.capabilities().has_outbox_stream_index() || filter.count_followers;
     result.lanes = fetch_heads(tx, positions, count_outbox).await?;
     count_followers(tx, &mut result.lanes, count_outbox, circumstances).await?;
     Ok(result)
@@ -286,7 +286,7 @@ async fn run_searches(
         if let Some(row) = rows.first()
             && row.grouped > 0
         {
-            result.grouped = HeldBackMessages {
+            result.overdue_for_grouping = HeldBackMessages {
                 count: row.grouped,
                 first: row.first_grouped,
             };
@@ -294,7 +294,7 @@ async fn run_searches(
 
         let stream_ids = rows.iter_mut().find_map(|row| row.stream_ids.take());
         let stuck_ids = rows.iter_mut().find_map(|row| row.stuck_ids.take());
-        streams.push((survey.streams.all, stream_ids.unwrap_or_default()));
+        streams.push((survey.streams.total, stream_ids.unwrap_or_default()));
         stuck.push((survey.streams.stuck, stuck_ids.unwrap_or_default()));
         positions.extend(
             rows.into_iter()
@@ -305,9 +305,9 @@ async fn run_searches(
     let all = distinct_streams(&streams);
     let stuck = distinct_streams(&stuck);
     result.streams = SurveyedStreams {
-        all: all.count.max(stuck.count),
+        total: all.count.max(stuck.count),
         stuck: stuck.count,
-        more: all.is_lower_bound || stuck.is_lower_bound,
+        is_lower_bound: all.is_lower_bound || stuck.is_lower_bound,
     };
     Ok((result, positions))
 }
@@ -364,7 +364,7 @@ impl TableSearch<'_> {
     fn is_thorough(&self, large: &LargeTables) -> bool {
         let large = match self.table {
             WorkTable::Outbox => large.outbox,
-            WorkTable::Inbox => large.inbox && !self.circumstances.split_inbox,
+            WorkTable::Inbox => large.inbox && !self.circumstances.has_split_inbox,
             WorkTable::Perspective => false,
         };
         // Finding unindexed rows takes a full scan.
@@ -374,7 +374,7 @@ impl TableSearch<'_> {
     /// Whether the table has rows that no index finds, or `None` if that is unknown.
     fn has_unindexed_rows(&self) -> Option<bool> {
         self.filter
-            .hidden_in
+            .tables_with_unindexed_rows
             .as_ref()
             .map(|tables| tables.contains(&self.table))
     }
@@ -389,7 +389,7 @@ impl TableSearch<'_> {
         let gap_reason = if self.is_thorough(large) {
             let query = self.query(SearchMode::Thorough);
             if let [Some(rows)] = tx
-                .batch_within(SEARCH_CONTEXT, self.filter.scan_limit, [query])
+                .batch_with_timeout(SEARCH_CONTEXT, self.filter.scan_limit, [query])
                 .await?
             {
                 return Ok((read(SEARCH_CONTEXT, &rows)?, None));
@@ -421,7 +421,7 @@ impl TableSearch<'_> {
             WorkTable::Outbox => {
                 "outbox rows that have a lease with no expiry or are overdue for grouping"
             }
-            WorkTable::Inbox if self.circumstances.split_inbox => {
+            WorkTable::Inbox if self.circumstances.has_split_inbox => {
                 "inbox rows that are parked, leased with no expiry or missing a wh_inbox_state row"
             }
             WorkTable::Inbox => "inbox rows leased with no expiry",
@@ -448,11 +448,11 @@ impl TableSearch<'_> {
             .bind(self.after.is_some_and(|(_, included)| included))
             .bind(self.filter.streams.clone())
             .bind(mode == SearchMode::Thorough)
-            .up_to(self.cut);
+            .with_scan_cutoff(self.cut);
 
         match self.table {
             WorkTable::Outbox => find
-                .bind(self.filter.stalled)
+                .bind(self.filter.stalled_only)
                 .bind(self.circumstances.grouped_rows_block),
             WorkTable::Inbox => {
                 let streamless_claim_limit = self.circumstances.streamless_claim_limit();
@@ -462,15 +462,15 @@ impl TableSearch<'_> {
                 find.bind(streamless_claim_limit.is_some())
                     .bind(rank)
                     .bind(self.circumstances.claimer_count())
-                    .bind(!self.circumstances.split_inbox)
-                    .bind(self.filter.stalled)
+                    .bind(!self.circumstances.has_split_inbox)
+                    .bind(self.filter.stalled_only)
             }
             WorkTable::Perspective => find
-                .bind(self.filter.stalled)
+                .bind(self.filter.stalled_only)
                 .bind(self.circumstances.instances_needing_no_operator())
-                .bind(self.filter.working)
-                .bind(self.circumstances.any_instance_alive())
-                .bind(self.circumstances.perspective_partitions),
+                .bind(self.filter.include_working)
+                .bind(self.circumstances.has_live_instance())
+                .bind(self.circumstances.has_projection_partitions),
         }
     }
 }
@@ -494,7 +494,7 @@ async fn fetch_heads(
         tx.prefetch(queries).await;
     }
 
-    let mut rows: BTreeMap<RowKey, DecodedRow<RowFacts>> = rows_with_context(tx, &ids, table)
+    let mut rows: BTreeMap<RowKey, DecodedRow<RowFacts>> = fetch_rows_with_context(tx, &ids, table)
         .await?
         .into_iter()
         .collect();
@@ -507,7 +507,7 @@ async fn fetch_heads(
         Some(BlockedLaneHead {
             head: rows.remove(&key)?,
             position,
-            followers: None,
+            follower_count: None,
             oldest_follower_at: None,
         })
     };
@@ -557,7 +557,7 @@ async fn count_followers(
     for table in WorkTable::ALL {
         let is_blocking = |lane: &BlockedLaneHead| {
             lane.row()
-                .is_some_and(|row| row.table == table && blocks(row, circumstances))
+                .is_some_and(|row| row.table == table && is_blocking(row, circumstances))
         };
         if !lanes.iter().any(is_blocking) || (table == WorkTable::Outbox && !count_outbox) {
             continue;
@@ -573,7 +573,7 @@ async fn count_followers(
             .collect();
         for lane in lanes.iter_mut().filter(|lane| is_blocking(lane)) {
             let followers_row = by_head.get(&lane.position.head);
-            lane.followers = Some(followers_row.map_or(0, |row| row.followers));
+            lane.follower_count = Some(followers_row.map_or(0, |row| row.followers));
             lane.oldest_follower_at = followers_row.and_then(|row| row.oldest_follower_at);
         }
     }

@@ -66,8 +66,8 @@ queries! {
 
 pub(super) const ERROR_CONTEXT: &str = "check why messages are waiting";
 
-pub(in crate::store) const MAY_CLAIM: &str = "wh_instance_may_claim";
-pub(in crate::store) const MAP_IS_VALID: &str = "wh_partition_map_is_valid";
+pub(in crate::store) const MAY_CLAIM_FUNCTION: &str = "wh_instance_may_claim";
+pub(in crate::store) const MAP_IS_VALID_FUNCTION: &str = "wh_partition_map_is_valid";
 
 columns!(IdleInstance {
     instance_id,
@@ -84,15 +84,15 @@ columns!(OwnedPartitions {
 
 fn has_commit_sequences(tx: &ReadTx<'_>) -> bool {
     let capabilities = tx.capabilities();
-    capabilities.column("wh_outbox", "sequence_hold_until")
-        && capabilities.column("wh_event_store", "commit_sequence")
+    capabilities.has_column("wh_outbox", "sequence_hold_until")
+        && capabilities.has_column("wh_event_store", "commit_sequence")
 }
 
 fn has_partition_owners(tx: &ReadTx<'_>) -> bool {
     let capabilities = tx.capabilities();
-    capabilities.reads("wh_partition_ownership")
-        && capabilities.table("wh_settings")
-        && capabilities.split_inbox()
+    capabilities.can_read("wh_partition_ownership")
+        && capabilities.has_table("wh_settings")
+        && capabilities.has_split_inbox()
 }
 
 /// Whether any message of the service waits for its commit sequence, or the schema has a map of
@@ -122,13 +122,13 @@ pub(super) fn partitions_query(tx: &ReadTx<'_>) -> Statement {
     statement_if(has_partition_owners(tx), PARTITIONS)
 }
 
-/// The queries for conditions that keep live instances from claiming work. See [`add_claims`].
+/// The queries for conditions that keep live instances from claiming work. See [`add_claim_results`].
 pub(super) fn claim_queries(tx: &ReadTx<'_>) -> [Statement; 2] {
-    let has_map = tx.can_call(MAP_IS_VALID)
+    let has_map = tx.can_call(MAP_IS_VALID_FUNCTION)
         && tx.can_check("wh_published_partition_assignment")
         && tx.can_check("wh_settings");
     [
-        statement_if(tx.can_call(MAY_CLAIM), IDLE),
+        statement_if(tx.can_call(MAY_CLAIM_FUNCTION), IDLE),
         statement_if(has_map, STREAMS_MAP_IS_VALID),
     ]
 }
@@ -139,7 +139,7 @@ struct MapRow {
 }
 
 /// Adds the results of [`claim_queries`] to the circumstances.
-pub(super) fn add_claims(
+pub(super) fn add_claim_results(
     circumstances: &mut ServiceCircumstances,
     idle: &[PgRow],
     map: &[PgRow],
@@ -151,12 +151,12 @@ pub(super) fn add_claims(
     Ok(())
 }
 
-/// The query for how long outbox messages wait for their events' commit sequence. See [`add`].
+/// The query for how long outbox messages wait for their events' commit sequence. See [`add_to_rows`].
 pub(super) fn held_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     statement_if(has_commit_sequences(tx), HELD).bind(ids)
 }
 
-/// The query for the owners of these rows' partitions. See [`add`].
+/// The query for the owners of these rows' partitions. See [`add_to_rows`].
 pub(super) fn owners_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     statement_if(has_partition_owners(tx), PARTITION_OWNERS).bind(ids)
 }
@@ -175,7 +175,7 @@ struct PartitionOwnerRow {
 }
 
 /// Adds the results of [`held_query`] and [`owners_query`] to the rows.
-pub(super) fn add(
+pub(super) fn add_to_rows(
     rows: &mut [(RowKey, DecodedRow<RowFacts>)],
     held: &[PgRow],
     owners: &[PgRow],
@@ -196,7 +196,7 @@ pub(super) fn add(
 
     for (key, row) in rows {
         if let DecodedRow::Read(facts) = row {
-            facts.held_until = held.get(&key.message_id).copied();
+            facts.stamp_deadline = held.get(&key.message_id).copied();
             facts.partition = owner_by_message.get(&key.message_id).copied();
         }
     }

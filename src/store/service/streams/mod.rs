@@ -12,12 +12,12 @@ mod rows;
 mod timeline;
 
 pub use blocked::{
-    BlockedFilter, BlockedLaneHead, BlockedLanes, LanePosition, blocked, large_tables_query,
+    BlockedFilter, BlockedLaneHead, BlockedLanes, LanePosition, find_blocked, large_tables_query,
 };
-pub use oldest::oldest;
+pub use oldest::find_oldest;
 pub use resolve::{DiagnosisSubject, ResolvedStream, resolve};
-pub use rows::rows_with_context;
-pub use timeline::{EntryContent, EntryKey, StreamTimelineEntry, matching, timeline};
+pub use rows::fetch_rows_with_context;
+pub use timeline::{EntryContent, EntryKey, StreamTimelineEntry, fetch_timeline, find_matching};
 
 use std::time::Duration;
 
@@ -34,7 +34,7 @@ use crate::domain::diagnosis::{
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::query::Query;
-use crate::store::postgres::read::{DecodedRow, ReadTx, columns, read, read_ids};
+use crate::store::postgres::read::{DecodedRow, ReadTx, columns, decode_ids, read};
 use crate::store::postgres::statement::{Statement, statement, statement_if};
 
 queries! {
@@ -136,7 +136,7 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> R
     let mut first_batch = FirstBatch::fetch(tx, id).await?;
     let [instances, idle, map] = tx.batch(STREAM_CONTEXT, instance_queries(tx)).await?;
     let resolved = if first_batch.summary.is_stream || !first_batch.lanes.is_empty() {
-        ResolvedStream::stream(first_batch.summary.dead_letters)
+        ResolvedStream::for_stream(first_batch.summary.dead_letters)
     } else {
         resolve(tx, id).await?
     };
@@ -154,8 +154,8 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> R
     }
 
     let mut circumstances = base_circumstances(tx, read(instances::ERROR_CONTEXT, &instances)?);
-    delays::add_claims(&mut circumstances, &idle, &map)?;
-    let checkup = health::checkup(tx, extent, &circumstances).await?;
+    delays::add_claim_results(&mut circumstances, &idle, &map)?;
+    let checkup = health::run_checkup(tx, extent, &circumstances).await?;
     circumstances.promotion =
         check_promotion_support(tx, first_batch.summary.any_dead_letter).await?;
     let mut stream_facts = StreamFacts {
@@ -175,10 +175,10 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> R
             let requested = if stream == id {
                 Vec::new()
             } else {
-                rows_with_context(tx, &[id], None).await?
+                fetch_rows_with_context(tx, &[id], None).await?
             };
             examine_stream(tx, stream, first_batch, limit, &mut stream_facts).await?;
-            for row in requested.into_iter().filter_map(|(_, row)| row.read()) {
+            for row in requested.into_iter().filter_map(|(_, row)| row.into_read()) {
                 add_requested_row(&mut stream_facts.lanes, row);
             }
         }
@@ -211,14 +211,14 @@ fn first_batch_queries(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
     let capabilities = tx.capabilities();
     let full_scan = false;
     let grouped_rows_block = capabilities.grouped_rows_block();
-    let outbox = if capabilities.outbox_stream_index() {
+    let outbox = if capabilities.has_outbox_stream_index() {
         stream_query(OUTBOX_LANE, stream)
             .bind(full_scan)
             .bind(grouped_rows_block)
     } else {
         stream_query(OUTBOX_SCHEDULED, stream).bind(grouped_rows_block)
     };
-    let inbox = if capabilities.split_inbox() {
+    let inbox = if capabilities.has_split_inbox() {
         INBOX_LANE
     } else {
         INBOX_SCHEDULED
@@ -256,12 +256,12 @@ async fn check_promotion_support(
     any_dead_letter: bool,
 ) -> Result<PromotionSupport> {
     let capabilities = tx.capabilities();
-    if !capabilities.dead_letters() {
+    if !capabilities.has_dead_letters() {
         return Ok(PromotionSupport::Impossible);
     }
 
     let has_own_dead_letter = any_dead_letter && capabilities.services.len() == 1;
-    if has_own_dead_letter || promotion::generation(tx).await?.is_some() {
+    if has_own_dead_letter || promotion::find_generation(tx).await?.is_some() {
         Ok(PromotionSupport::Ready)
     } else {
         Ok(PromotionSupport::NeedsGeneration)
@@ -269,7 +269,7 @@ async fn check_promotion_support(
 }
 
 /// Reads the service-wide facts: instances, rules and stream owners.
-pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<ServiceCircumstances> {
+pub async fn fetch_circumstances(tx: &mut ReadTx<'_>) -> Result<ServiceCircumstances> {
     let queries = circumstances_queries(tx);
     let [
         instances,
@@ -282,30 +282,32 @@ pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<ServiceCircumstances> 
     ] = tx.batch(instances::ERROR_CONTEXT, queries).await?;
 
     let mut circumstances = base_circumstances(tx, read(instances::ERROR_CONTEXT, &instances)?);
-    let holders: Vec<Uuid> = read_ids(HOLDERS_CONTEXT, &holders)?;
+    let holders: Vec<Uuid> = decode_ids(HOLDERS_CONTEXT, &holders)?;
     circumstances.stream_holders = holders
         .into_iter()
         .filter(|holder| circumstances.is_live(*holder))
         .collect();
-    circumstances.starving_rows = read_ids(STARVING_ROWS_CONTEXT, &starving_rows)?;
+    circumstances.starving_rows = decode_ids(STARVING_ROWS_CONTEXT, &starving_rows)?;
     circumstances.unstamped = read(delays::ERROR_CONTEXT, &unstamped)?
         .pop()
         .unwrap_or_default();
     circumstances.partitions = read(delays::ERROR_CONTEXT, &partitions)?;
-    delays::add_claims(&mut circumstances, &idle, &map)?;
+    delays::add_claim_results(&mut circumstances, &idle, &map)?;
     Ok(circumstances)
 }
 
-/// Like [`circumstances`], and prefetches a quick search for [`health::checkup`] in the same round
+/// Like [`fetch_circumstances`], and prefetches a quick search for [`health::run_checkup`] in the same round
 /// trip.
-pub async fn circumstances_and_health(tx: &mut ReadTx<'_>) -> Result<ServiceCircumstances> {
+pub async fn fetch_circumstances_and_prefetch_health(
+    tx: &mut ReadTx<'_>,
+) -> Result<ServiceCircumstances> {
     let mut queries = Vec::from(circumstances_queries(tx));
     queries.extend(health::checkup_queries(tx, CheckupExtent::Quick));
     tx.prefetch(queries).await;
-    circumstances(tx).await
+    fetch_circumstances(tx).await
 }
 
-/// The queries behind [`circumstances`], for batching.
+/// The queries behind [`fetch_circumstances`], for batching.
 pub fn circumstances_queries(tx: &ReadTx<'_>) -> [Statement; 7] {
     let [idle, map] = delays::claim_queries(tx);
     [
@@ -324,7 +326,7 @@ const HOLDERS_CONTEXT: &str = "read the stream owners";
 /// The query for which instances own streams. In a split inbox, this affects rows without a stream
 /// (facts §4).
 fn holders_query(tx: &ReadTx<'_>) -> Statement {
-    statement_if(tx.capabilities().split_inbox(), STREAM_HOLDERS)
+    statement_if(tx.capabilities().has_split_inbox(), STREAM_HOLDERS)
 }
 
 const STARVING_ROWS_CONTEXT: &str = "check why the inbox is not being claimed";
@@ -332,7 +334,7 @@ const STARVING_ROWS_CONTEXT: &str = "check why the inbox is not being claimed";
 /// The query for inbox rows that keep others from being claimed. This only happens in a split inbox
 /// (facts §4).
 fn starving_rows_query(tx: &ReadTx<'_>) -> Statement {
-    statement_if(tx.capabilities().split_inbox(), STARVING_INBOX)
+    statement_if(tx.capabilities().has_split_inbox(), STARVING_INBOX)
 }
 
 fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> ServiceCircumstances {
@@ -340,11 +342,11 @@ fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Service
         now: Some(tx.now()),
         instances,
         grouped_rows_block: tx.capabilities().grouped_rows_block(),
-        split_inbox: tx.capabilities().split_inbox(),
+        has_split_inbox: tx.capabilities().has_split_inbox(),
         promotion: PromotionSupport::default(),
-        perspective_partitions: tx
+        has_projection_partitions: tx
             .capabilities()
-            .column("wh_perspective_events", "partition_number"),
+            .has_column("wh_perspective_events", "partition_number"),
         ..ServiceCircumstances::default()
     }
 }
@@ -355,7 +357,7 @@ async fn examine_message(
     message: Uuid,
     stream_facts: &mut StreamFacts,
 ) -> Result<()> {
-    stream_facts.circumstances.stream_holders = circumstances(tx).await?.stream_holders;
+    stream_facts.circumstances.stream_holders = fetch_circumstances(tx).await?.stream_holders;
     for row in fetch_readable_rows(tx, &[message], None, &mut stream_facts.gaps).await? {
         let counts = LaneCounts {
             waiting: Some(1),
@@ -384,7 +386,7 @@ async fn examine_stream(
     let capabilities = tx.capabilities();
     let full_scan = true;
     let mut scans = Vec::new();
-    if !capabilities.outbox_stream_index() {
+    if !capabilities.has_outbox_stream_index() {
         let scan = stream_query(OUTBOX_LANE, stream)
             .bind(full_scan)
             .bind(capabilities.grouped_rows_block());
@@ -392,7 +394,7 @@ async fn examine_stream(
     }
 
     let is_large_inbox = first_batch.summary.large_inbox;
-    if !capabilities.split_inbox() || (is_large_inbox && limit.is_explicit) {
+    if !capabilities.has_split_inbox() || (is_large_inbox && limit.is_explicit) {
         let scan = stream_query(INBOX_LANE, stream).bind(full_scan);
         scans.push((WorkTable::Inbox, scan));
     } else if is_large_inbox {
@@ -523,7 +525,7 @@ async fn fetch_readable_rows(
     table: Option<WorkTable>,
     gaps: &mut Vec<String>,
 ) -> Result<Vec<RowFacts>> {
-    let rows = rows_with_context(tx, ids, table)
+    let rows = fetch_rows_with_context(tx, ids, table)
         .await?
         .into_iter()
         .map(|(_, row)| row)

@@ -26,7 +26,7 @@ fn first_occurrence(lanes: &mut [LaneFacts]) -> Option<&mut RowFacts> {
     outbox
         .rows
         .iter_mut()
-        .filter(|facts| facts.row.at_most_once.is_some() && facts.row.is_parked())
+        .filter(|facts| facts.row.at_most_once_schedule.is_some() && facts.row.is_parked())
         .min_by_key(|facts| (facts.row.created_at, facts.row.message_id))
 }
 
@@ -43,7 +43,9 @@ pub(super) async fn add_schedule_details(
     tx: &mut ReadTx<'_>,
     lanes: &mut [LaneFacts],
 ) -> Result<()> {
-    if !(tx.capabilities().table("wh_schedules") && tx.capabilities().table("wh_schedule_runs")) {
+    if !(tx.capabilities().has_table("wh_schedules")
+        && tx.capabilities().has_table("wh_schedule_runs"))
+    {
         return Ok(());
     }
     let Some(facts) = first_occurrence(lanes) else {
@@ -51,9 +53,9 @@ pub(super) async fn add_schedule_details(
     };
 
     let find = statement(OCCURRENCE)
-        .bind(facts.row.at_most_once.clone())
+        .bind(facts.row.at_most_once_schedule.clone())
         .bind(facts.row.message_id);
-    let details: ScheduleDetailsRow = tx.row("read the schedule", find).await?;
+    let details: ScheduleDetailsRow = tx.fetch_one("read the schedule", find).await?;
     facts.occurrence = Some(ScheduleOccurrence {
         schedule_key: details.schedule_key,
         next_fire_at: details.next_fire_at,
@@ -83,10 +85,10 @@ pub(super) async fn count_later(
 
     let count = statement(LATER_OCCURRENCES)
         .bind(stream)
-        .bind(facts.row.at_most_once.clone())
+        .bind(facts.row.at_most_once_schedule.clone())
         .bind(facts.row.created_at);
     let result = tx
-        .row::<LaterCount>("count the later occurrences", count)
+        .fetch_one::<LaterCount>("count the later occurrences", count)
         .await;
     if let Some(row) = ignore_timeout(result)? {
         let occurrence = facts.occurrence.get_or_insert_default();

@@ -22,7 +22,10 @@ pub struct OldestWaiting {
 }
 
 /// Finds the oldest waiting message in these tables, or in all of them if `tables` is empty.
-pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<OldestWaiting>> {
+pub async fn find_oldest(
+    tx: &mut ReadTx<'_>,
+    tables: &[WorkTable],
+) -> Result<Option<OldestWaiting>> {
     let mut oldest_by_table: Vec<OldestWaiting> = Vec::new();
     for table in WorkTable::ALL {
         if !tables.is_empty() && !tables.contains(&table) {
@@ -35,7 +38,7 @@ pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<
             WorkTable::Perspective => OLDEST_PERSPECTIVE,
         };
         let rows: Vec<OldestWaiting> = tx
-            .rows("find the oldest waiting message", statement(sql))
+            .fetch_all("find the oldest waiting message", statement(sql))
             .await?;
         oldest_by_table.extend(rows);
     }

@@ -47,11 +47,13 @@ struct DeadSourceRow {
 /// that exist only as dead letters.
 pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<ResolvedStream> {
     let error_context = "find the stream";
-    let mut resolved: ResolvedStream = tx.row(error_context, statement(RESOLVE).bind(id)).await?;
+    let mut resolved: ResolvedStream = tx
+        .fetch_one(error_context, statement(RESOLVE).bind(id))
+        .await?;
 
-    if tx.capabilities().dead_letters() && !resolved.is_found() {
+    if tx.capabilities().has_dead_letters() && !resolved.is_found() {
         let dead_letter: Option<DeadSourceRow> = tx
-            .optional(error_context, statement(BY_SOURCE).bind(id))
+            .fetch_optional(error_context, statement(BY_SOURCE).bind(id))
             .await?;
         if let Some(dead_letter) = dead_letter {
             resolved.source_table = Some(dead_letter.source_table);
@@ -67,7 +69,7 @@ pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<ResolvedStream> {
 
 impl ResolvedStream {
     /// The result for a stream id, with its number of unrecovered dead letters.
-    pub(super) fn stream(dead_letters: i64) -> Self {
+    pub(super) fn for_stream(dead_letters: i64) -> Self {
         Self {
             is_stream: true,
             dead_letters,

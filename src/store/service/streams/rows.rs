@@ -13,7 +13,7 @@ use crate::domain::diagnosis::{
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::read::{DecodedRow, ReadTx, read_ids, read_keyed};
+use crate::store::postgres::read::{DecodedRow, ReadTx, decode_ids, decode_keyed};
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::work_rows::{RowKey, parks};
 
@@ -45,7 +45,7 @@ queries! {
 ///
 /// A row's key is returned even if the row cannot be decoded. Pass `table` if all rows are known to
 /// be in it; otherwise all three are searched.
-pub async fn rows_with_context(
+pub async fn fetch_rows_with_context(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     table: Option<WorkTable>,
@@ -60,25 +60,25 @@ pub async fn rows_with_context(
         .batch(ERROR_CONTEXT, rows_with_context_queries(tx, ids, table))
         .await?;
     let mut rows: Vec<(RowKey, DecodedRow<RowFacts>)> =
-        read_keyed(ERROR_CONTEXT, "message_id", &rows)?;
+        decode_keyed(ERROR_CONTEXT, "message_id", &rows)?;
 
     // Looking up parks is the most expensive query, and we have changed few rows, so it is usually
     // skipped.
     let parks = if changed.is_empty() {
         Vec::new()
     } else {
-        parks::latest(tx, ids).await?
+        parks::fetch_latest(tx, ids).await?
     };
 
-    let in_several_tables: Vec<Uuid> = read_ids(ERROR_CONTEXT, &in_several_tables)?;
+    let in_several_tables: Vec<Uuid> = decode_ids(ERROR_CONTEXT, &in_several_tables)?;
     for (_, row) in &mut rows {
         let DecodedRow::Read(facts) = row else {
             continue;
         };
-        facts.in_several_tables = in_several_tables.contains(&facts.row.message_id);
+        facts.is_in_several_tables = in_several_tables.contains(&facts.row.message_id);
 
         if facts.row.scheduled_for.is_some() {
-            let park = parks.iter().find(|park| park.holds(&facts.row));
+            let park = parks.iter().find(|park| park.is_in_effect(&facts.row));
             facts.parked_by = park.map(|park| ParkedBy {
                 operation_id: park.operation_id,
                 actor: park.actor.clone(),
@@ -87,12 +87,12 @@ pub async fn rows_with_context(
             });
         }
     }
-    delays::add(&mut rows, &held, &owners)?;
+    delays::add_to_rows(&mut rows, &held, &owners)?;
 
     Ok(rows)
 }
 
-/// The queries behind [`rows_with_context`], for batching.
+/// The queries behind [`fetch_rows_with_context`], for batching.
 pub(super) fn rows_with_context_queries(
     tx: &ReadTx<'_>,
     ids: &[Uuid],
@@ -145,7 +145,7 @@ impl FromRow<'_, PgRow> for RowFacts {
             Some(instance_id) => Some(StreamOwner {
                 instance_id,
                 lease_expiry: row.try_get("owner_lease_expiry")?,
-                connected: row.try_get("owner_connected")?,
+                is_connected: row.try_get("owner_connected")?,
             }),
             None => None,
         };
@@ -154,7 +154,7 @@ impl FromRow<'_, PgRow> for RowFacts {
             lock_instance_id: row.try_get("lock_instance_id")?,
             lock_expiry: row.try_get("lock_expiry")?,
             lock_reason: row.try_get("lock_reason")?,
-            rewinding: row
+            is_rewinding: row
                 .try_get::<Option<bool>, _>("rewinding")?
                 .unwrap_or(false),
             rewind_flagged_at: row.try_get("rewind_flagged_at")?,
@@ -162,11 +162,11 @@ impl FromRow<'_, PgRow> for RowFacts {
 
         Ok(Self {
             row: work,
-            in_several_tables: false,
+            is_in_several_tables: false,
             claimed_at: row.try_get("claimed_at")?,
             owner,
             partition: None,
-            held_until: None,
+            stamp_deadline: None,
             event,
             cursor: Some(cursor),
             occurrence: None,

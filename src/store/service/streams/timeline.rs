@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::rows::rows_with_context;
+use super::rows::fetch_rows_with_context;
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::domain::dead_letter::DeadLetter;
@@ -19,7 +19,7 @@ use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::dead_letters::{self, LookupBy};
 use crate::store::service::filters::verdict_filter::AdmittedCases;
 use crate::store::service::filters::{self, FilterContext};
-use crate::store::service::fragments::PASSING;
+use crate::store::service::fragments::FILTERED_DEAD_LETTERS;
 use crate::store::service::partial_reads::{self, TablePart};
 use crate::store::service::work_rows::RowKey;
 
@@ -34,7 +34,7 @@ queries! {
 
     // The messages of dead letters, with their streams.
     // $20 limit
-    MATCHING_DEAD_LETTERS = [PASSING, "
+    MATCHING_DEAD_LETTERS = [FILTERED_DEAD_LETTERS, "
         SELECT d.source_id AS message_id, d.stream_id
         FROM passing AS d
         WHERE d.stream_id IS NOT NULL
@@ -51,7 +51,7 @@ pub struct EntryKey {
     pub perspective: String,
     pub at: Instant,
     /// The id that orders entries of the same time.
-    pub tie: Uuid,
+    pub tiebreaker: Uuid,
     /// Nil for a work row.
     pub dead_letter_id: Uuid,
 }
@@ -64,7 +64,7 @@ pub struct StreamTimelineEntry {
     /// The 1-based position among the lane's waiting rows, or `None` if it is not waiting.
     pub position: Option<i64>,
     /// The number of blocking rows before this entry.
-    pub before: i64,
+    pub earlier_blocker_count: i64,
     /// `None` if the row disappeared between two statements.
     pub content: Option<DecodedRow<EntryContent>>,
 }
@@ -95,7 +95,7 @@ impl PositionRow {
             table_number: self.place,
             perspective: self.perspective.clone(),
             at: self.at,
-            tie: self.tie,
+            tiebreaker: self.tie,
             dead_letter_id: self.dead_letter_id,
         }
     }
@@ -118,7 +118,7 @@ impl PositionRow {
 ///
 /// `after` is the key at which the previous page ended, and whether an entry with that key is
 /// included.
-pub async fn timeline(
+pub async fn fetch_timeline(
     tx: &mut ReadTx<'_>,
     streams: &[Uuid],
     messages: Option<&[Uuid]>,
@@ -134,15 +134,15 @@ pub async fn timeline(
             .bind(after.map(|(key, _)| key.table_number))
             .bind(after.map(|(key, _)| key.perspective.clone()))
             .bind(after.map(|(key, _)| key.at))
-            .bind(after.map(|(key, _)| key.tie))
+            .bind(after.map(|(key, _)| key.tiebreaker))
             .bind(after.map(|(key, _)| key.dead_letter_id))
             .bind(after.is_some_and(|(_, inclusive)| inclusive))
     };
 
-    let only_indexed = tx.capabilities().outbox_stream_index()
-        && partial_reads::bound(tx, TablePart::Outbox).is_some();
+    let only_indexed = tx.capabilities().has_outbox_stream_index()
+        && partial_reads::row_limit(tx, TablePart::Outbox).is_some();
     if only_indexed {
-        partial_reads::leave_out(
+        partial_reads::note_omission(
             tx,
             "outbox messages that are published or waiting to be grouped",
         );
@@ -153,13 +153,16 @@ pub async fn timeline(
         query(TIMELINE_INBOX),
         query(TIMELINE_PERSPECTIVE),
     ];
-    if tx.capabilities().dead_letters() {
+    if tx.capabilities().has_dead_letters() {
         statements.push(query(TIMELINE_DEAD_LETTERS));
     }
 
     let mut positions: Vec<PositionRow> = Vec::new();
     for statement in statements {
-        positions.extend(tx.rows::<PositionRow>("read the stream", statement).await?);
+        positions.extend(
+            tx.fetch_all::<PositionRow>("read the stream", statement)
+                .await?,
+        );
     }
 
     positions.sort_by_cached_key(PositionRow::key);
@@ -182,10 +185,11 @@ async fn fetch_entries(
         }
     }
 
-    let mut rows: BTreeMap<RowKey, DecodedRow<RowFacts>> = rows_with_context(tx, &work_ids, None)
-        .await?
-        .into_iter()
-        .collect();
+    let mut rows: BTreeMap<RowKey, DecodedRow<RowFacts>> =
+        fetch_rows_with_context(tx, &work_ids, None)
+            .await?
+            .into_iter()
+            .collect();
     let mut letters = fetch_dead_letters(tx, dead_letter_ids).await?;
 
     let mut entries = Vec::new();
@@ -201,7 +205,7 @@ async fn fetch_entries(
             key: position.key(),
             message_id: position.message_id,
             position: position.position,
-            before: position.before,
+            earlier_blocker_count: position.before,
             content,
         });
     }
@@ -216,9 +220,9 @@ async fn fetch_dead_letters(
         return Ok(BTreeMap::new());
     }
 
-    let query = dead_letters::by_id(ids, LookupBy::DeadLetters);
+    let query = dead_letters::by_id_query(ids, LookupBy::DeadLetters);
     let rows: Vec<(LetterKey, _)> = tx
-        .keyed("read the dead letters", "dead_letter_id", query)
+        .fetch_keyed("read the dead letters", "dead_letter_id", query)
         .await?;
     Ok(rows
         .into_iter()
@@ -236,7 +240,7 @@ pub struct MatchingMessages {
     /// Pairs of message id and stream id. The limit applies to each search separately.
     pub messages: Vec<(Uuid, Uuid)>,
     /// Whether more messages match than the limit allows.
-    pub more: bool,
+    pub is_truncated: bool,
 }
 
 #[derive(FromRow)]
@@ -247,7 +251,7 @@ struct MatchingMessageRow {
 
 /// Finds waiting rows, projection items (by their event) and dead letters whose metadata, scope or
 /// body match the clauses. This is a scan, because documents are not indexed.
-pub async fn matching(
+pub async fn find_matching(
     tx: &mut ReadTx<'_>,
     clauses: &[WhereClause],
     stream: Option<Uuid>,
@@ -256,16 +260,16 @@ pub async fn matching(
     // Fetch one extra row to learn whether there are more.
     let search = |sql| {
         statement(sql)
-            .bind(filters::conditions(clauses))
+            .bind(filters::where_clauses_to_json(clauses))
             .bind(limit + 1)
             .bind(stream)
     };
     let mut searches = vec![search(MATCHING_MESSAGES)];
-    if tx.capabilities().table("wh_event_store") {
+    if tx.capabilities().has_table("wh_event_store") {
         searches.push(search(MATCHING_EVENTS));
     }
 
-    if tx.capabilities().dead_letters() {
+    if tx.capabilities().has_dead_letters() {
         let messages = MessageFilter {
             conditions: clauses.to_vec(),
             stream_ids: stream.into_iter().collect(),
@@ -276,17 +280,21 @@ pub async fn matching(
             ..DeadLetterFilter::default()
         };
         let context = FilterContext::from_tx(tx);
-        let search =
-            filters::dead_letters(MATCHING_DEAD_LETTERS, &filter, &AdmittedCases::ANY, context)
-                .bind(limit + 1);
+        let search = filters::bind_dead_letter_filter(
+            MATCHING_DEAD_LETTERS,
+            &filter,
+            &AdmittedCases::ANY,
+            context,
+        )
+        .bind(limit + 1);
         searches.push(search);
     }
 
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
     let mut matches = MatchingMessages::default();
     for search in searches {
-        let rows: Vec<MatchingMessageRow> = tx.rows("search the documents", search).await?;
-        matches.more |= rows.len() > limit;
+        let rows: Vec<MatchingMessageRow> = tx.fetch_all("search the documents", search).await?;
+        matches.is_truncated |= rows.len() > limit;
         for row in rows.into_iter().take(limit) {
             matches.messages.push((row.message_id, row.stream_id));
         }

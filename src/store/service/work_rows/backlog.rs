@@ -5,7 +5,7 @@ use sqlx::{FromRow, Row};
 
 use crate::base::instant::Instant;
 use crate::domain::backoff;
-use crate::domain::histogram::ahead_bounds;
+use crate::domain::histogram::future_bounds;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
@@ -33,21 +33,21 @@ pub enum WaitReason {
 #[derive(Clone, Debug)]
 pub struct ScheduledGroup {
     pub table: WorkTable,
-    pub waits: WaitReason,
+    pub wait_reason: WaitReason,
     /// Tries so far, capped at the number where the delay stops growing.
     pub tries: i32,
-    /// The index of the interval of [`ahead_bounds`] that contains the scheduled time, or `None`
+    /// The index of the interval of [`future_bounds`] that contains the scheduled time, or `None`
     /// when parked.
     pub bucket: Option<usize>,
     pub count: i64,
-    pub next: Instant,
-    pub latest: Instant,
+    pub earliest_at: Instant,
+    pub latest_at: Instant,
 }
 
 /// Counts the unprocessed rows that are scheduled for later. A wait counts as back-off by the same
 /// rule as in [`backoff::explain`].
-pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<ScheduledGroup>> {
-    let delays: Vec<i64> = (0..=backoff::SETTLED_AT)
+pub async fn count_scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<ScheduledGroup>> {
+    let delays: Vec<i64> = (0..=backoff::ATTEMPTS_AT_MAX_DELAY)
         .filter_map(|tries| {
             i64::try_from(backoff::delay(i32::try_from(tries).ok()?).as_secs()).ok()
         })
@@ -55,10 +55,10 @@ pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<ScheduledGroup>> {
     partial_reads::narrow(tx, TablePart::Scheduled).await;
 
     let scheduled = statement(SCHEDULED)
-        .up_to(partial_reads::cut(tx, TablePart::Scheduled))
+        .with_scan_cutoff(partial_reads::scan_cutoff(tx, TablePart::Scheduled))
         .bind(delays)
-        .bind(ahead_bounds(tx.now()));
-    tx.rows("count the scheduled rows", scheduled).await
+        .bind(future_bounds(tx.now()));
+    tx.fetch_all("count the scheduled rows", scheduled).await
 }
 
 impl FromRow<'_, PgRow> for ScheduledGroup {
@@ -72,7 +72,7 @@ impl FromRow<'_, PgRow> for ScheduledGroup {
 
         Ok(Self {
             table: WorkTable::from_wh_name(&table).ok_or_else(|| unknown("source_table"))?,
-            waits: match waits.as_str() {
+            wait_reason: match waits.as_str() {
                 "back-off" => WaitReason::BackOff,
                 "planned" => WaitReason::Planned,
                 "parked" => WaitReason::Parked,
@@ -84,8 +84,8 @@ impl FromRow<'_, PgRow> for ScheduledGroup {
                 .try_get::<Option<i32>, _>("bucket")?
                 .and_then(|bucket| usize::try_from(bucket).ok()),
             count: row.try_get("count")?,
-            next: row.try_get("next")?,
-            latest: row.try_get("latest")?,
+            earliest_at: row.try_get("next")?,
+            latest_at: row.try_get("latest")?,
         })
     }
 }

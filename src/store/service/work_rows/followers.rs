@@ -22,7 +22,7 @@ const MAX_ROWS: i64 = 10_000;
 ///
 /// Returns `None` if there are too many, or if the query takes over half a second. It can be slow
 /// because era C has no index on all rows of an outbox stream.
-pub async fn queued_rows(
+pub async fn fetch_queued_rows(
     tx: &mut ReadTx<'_>,
     table: WorkTable,
     streams: &[Uuid],
@@ -44,7 +44,7 @@ pub async fn queued_rows(
     };
 
     let rows: Option<Vec<QueuedRow>> = tx
-        .rows_in_time("check for messages waiting behind the rows", find)
+        .fetch_if_quick("check for messages waiting behind the rows", find)
         .await?;
     Ok(rows.filter(|rows| (rows.len() as i64) < MAX_ROWS))
 }

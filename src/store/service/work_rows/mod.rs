@@ -32,11 +32,12 @@ queries! {
 /// Reads work rows by id from all three tables. An id may be in two of them (facts §6.24).
 ///
 /// Unreadable rows become placeholders, so that one bad row does not prevent changes to the others.
-pub async fn by_id(
+pub async fn fetch_by_id(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<Vec<(RowKey, DecodedRow<WorkRow>)>> {
-    tx.keyed(FIND, "message_id", by_id_query(ids)).await
+    tx.fetch_keyed(FIND_CONTEXT, "message_id", by_id_query(ids))
+        .await
 }
 
 /// Identifies a work row. The id alone is not enough, because it may be in two tables
@@ -50,16 +51,16 @@ pub struct RowKey {
 impl FromRow<'_, PgRow> for RowKey {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         Ok(Self {
-            table: table(row)?,
+            table: decode_table(row)?,
             message_id: row.try_get("message_id")?,
         })
     }
 }
 
 /// The error context of [`by_id_query`].
-pub(super) const FIND: &str = "find the work rows";
+pub(super) const FIND_CONTEXT: &str = "find the work rows";
 
-/// The query behind [`by_id`], for batching.
+/// The query behind [`fetch_by_id`], for batching.
 pub fn by_id_query(ids: &[Uuid]) -> Statement {
     statement(BY_ID).bind(ids)
 }
@@ -76,7 +77,7 @@ pub async fn lock(
 }
 
 /// Decodes the `source_table` column.
-pub(in crate::store) fn table(row: &PgRow) -> Result<WorkTable, sqlx::Error> {
+pub(in crate::store) fn decode_table(row: &PgRow) -> Result<WorkTable, sqlx::Error> {
     let table: String = row.try_get("source_table")?;
     WorkTable::from_wh_name(&table).ok_or_else(|| sqlx::Error::ColumnDecode {
         index: "source_table".into(),
@@ -87,7 +88,7 @@ pub(in crate::store) fn table(row: &PgRow) -> Result<WorkTable, sqlx::Error> {
 impl FromRow<'_, PgRow> for WorkRow {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         Ok(Self {
-            table: table(row)?,
+            table: decode_table(row)?,
             message_id: row.try_get("message_id")?,
             stream_id: row.try_get("stream_id")?,
             message_type: row.try_get("message_type")?,
@@ -109,11 +110,11 @@ impl FromRow<'_, PgRow> for WorkRow {
             processed_at: row.try_get("processed_at")?,
             partition_number: row.try_get("partition_number")?,
             coalesce_group: row.try_get("coalesce_group")?,
-            at_most_once: row
+            at_most_once_schedule: row
                 .try_get::<Option<Value>, _>("schedule")?
                 .as_ref()
-                .and_then(message::at_most_once),
-            state_missing: row.try_get("state_missing")?,
+                .and_then(message::at_most_once_schedule),
+            is_state_missing: row.try_get("state_missing")?,
             // Only some queries select this column.
             is_unstored: match row.try_get("is_unstored") {
                 Err(sqlx::Error::ColumnNotFound(_)) => false,

@@ -45,7 +45,7 @@ pub struct WorkCounts {
 }
 
 impl WorkCounts {
-    pub fn rows(&self, state: WorkState) -> i64 {
+    pub fn count_in(&self, state: WorkState) -> i64 {
         match state {
             WorkState::Done => 0,
             WorkState::Coalescing => self.coalescing,
@@ -62,10 +62,10 @@ pub type WorkCountsByTable = BTreeMap<WorkTable, WorkCounts>;
 
 /// Counts the unprocessed rows of each work table. Rows with at least `min_attempts` count as
 /// poison candidates.
-pub async fn states(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<WorkCountsByTable> {
+pub async fn count_by_state(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<WorkCountsByTable> {
     const ERROR_CONTEXT: &str = "count the work rows";
     let results = tx
-        .batch(ERROR_CONTEXT, states_queries(tx, min_attempts))
+        .batch(ERROR_CONTEXT, count_queries(tx, min_attempts))
         .await?;
 
     let mut states = WorkCountsByTable::new();
@@ -75,14 +75,17 @@ pub async fn states(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<WorkCounts
     Ok(states)
 }
 
-/// The queries behind [`states`], for batching.
-pub fn states_queries(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 3] {
+/// The queries behind [`count_by_state`], for batching.
+pub fn count_queries(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 3] {
     WorkTable::ALL.map(|table| {
         let (query, cut) = match table {
-            WorkTable::Outbox => (COUNT_OUTBOX, partial_reads::cut(tx, TablePart::Outbox)),
+            WorkTable::Outbox => (
+                COUNT_OUTBOX,
+                partial_reads::scan_cutoff(tx, TablePart::Outbox),
+            ),
             WorkTable::Inbox => (COUNT_INBOX, None),
             WorkTable::Perspective => (COUNT_PERSPECTIVE, None),
         };
-        statement(query).bind(min_attempts).up_to(cut)
+        statement(query).bind(min_attempts).with_scan_cutoff(cut)
     })
 }

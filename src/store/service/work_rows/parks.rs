@@ -40,7 +40,7 @@ impl RecordedPark {
     ///
     /// A different schedule means that someone else changed it. So does a different attempt count,
     /// even with the same schedule, because parked rows are never claimed.
-    pub fn holds(&self, row: &WorkRow) -> bool {
+    pub fn is_in_effect(&self, row: &WorkRow) -> bool {
         self.message_id == row.message_id
             && self.source_table == row.table.name()
             && self.parked_for == row.scheduled_for
@@ -50,7 +50,7 @@ impl RecordedPark {
 
 /// Finds the parks of these messages that no later operation ended. Empty if the audit log is not
 /// readable.
-pub async fn latest(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Vec<RecordedPark>> {
+pub async fn fetch_latest(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Vec<RecordedPark>> {
     if message_ids.is_empty() {
         return Ok(Vec::new());
     }
@@ -62,12 +62,12 @@ pub async fn latest(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Vec<Rec
 
 const ERROR_CONTEXT: &str = "look up who parked the rows";
 
-/// The query behind [`latest`], for batching.
+/// The query behind [`fetch_latest`], for batching.
 pub(super) fn latest_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
     audit_log_query(tx, LATEST, message_ids)
 }
 
-/// A cheap check before [`latest`], for batching. It returns a row if we ever changed one of these
+/// A cheap check before [`fetch_latest`], for batching. It returns a row if we ever changed one of these
 /// messages.
 pub(in crate::store) fn changed_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
     audit_log_query(tx, CHANGED, message_ids)

@@ -35,7 +35,7 @@ pub struct PoisonSelection<'f> {
     pub filter: &'f WorkFilter,
     /// Whether to apply the signature and verdict conditions up front. That scans all rows, and
     /// pays off when few of many match. Otherwise the caller judges each page.
-    pub judged: bool,
+    pub judge_up_front: bool,
     pub order: CandidateOrder,
 }
 
@@ -59,7 +59,7 @@ pub struct PoisonPageStart {
     pub created_at: Instant,
     pub message_id: Uuid,
     /// Tables in which a row with the same tries, time and id has not been shown yet.
-    pub inclusive: Vec<WorkTable>,
+    pub inclusive_tables: Vec<WorkTable>,
 }
 
 /// Returns the first `limit` candidates after `after` from each table. The result is unsorted.
@@ -71,12 +71,12 @@ pub async fn list(
 ) -> Result<Vec<PoisonCandidate>> {
     let PoisonSelection {
         filter,
-        judged,
+        judge_up_front: judged,
         order,
     } = selection;
     let cut = narrow_for_list(tx, filter, order).await;
     let admitted = if judged {
-        verdict_filter::work_rows(tx, filter).await?
+        verdict_filter::admitted_work_rows(tx, filter).await?
     } else {
         AdmittedCases::ANY
     };
@@ -85,12 +85,12 @@ pub async fn list(
     let sql = if by_attempts { LIST } else { LIST_BY_TIME };
     let inclusive: Option<Vec<&str>> = after.map(|after| {
         after
-            .inclusive
+            .inclusive_tables
             .iter()
             .map(|table| table.wh_name())
             .collect()
     });
-    let mut query = filters::work_rows_up_to(sql, filter, &admitted, tx.now(), cut)
+    let mut query = filters::bind_work_filter_with_cutoff(sql, filter, &admitted, tx.now(), cut)
         .bind(after.map(|after| after.created_at))
         .bind(after.map(|after| after.message_id))
         .bind(inclusive)
@@ -102,7 +102,7 @@ pub async fn list(
         query.bind(order == CandidateOrder::Newest)
     };
 
-    tx.keyed("list the poison candidates", "message_id", query)
+    tx.fetch_keyed("list the poison candidates", "message_id", query)
         .await
 }
 
@@ -112,7 +112,7 @@ async fn narrow_for_list(
     filter: &WorkFilter,
     order: CandidateOrder,
 ) -> Option<ScanCutoff> {
-    let min_attempts = filter.messages.attempts.least;
+    let min_attempts = filter.messages.attempts.min;
     let is_indexed = min_attempts.is_some_and(|attempts| attempts > INDEXED_ABOVE);
     if is_indexed && !filter.messages.has_client_side_conditions() {
         return None;
@@ -142,13 +142,13 @@ async fn narrow(
     if has_outbox && filter.messages.stream_ids.is_empty() {
         partial_reads::narrow_from(tx, part, end).await;
     }
-    partial_reads::cut(tx, part)
+    partial_reads::scan_cutoff(tx, part)
 }
 
 impl FromRow<'_, PgRow> for CandidateKey {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         Ok(Self {
-            table: work_rows::table(row)?,
+            table: work_rows::decode_table(row)?,
             tries: row.try_get("tries")?,
             created_at: row.try_get("created_at")?,
             message_id: row.try_get("message_id")?,
@@ -195,12 +195,13 @@ pub async fn count(
     mut on_group: impl FnMut(FailedRowCount),
 ) -> Result<()> {
     let cut = narrow(tx, filter, TablePart::Failed, TimeOrder::Oldest).await;
-    let admitted = verdict_filter::work_rows(tx, filter).await?;
-    let count = filters::work_rows_up_to(HISTOGRAM, filter, &admitted, tx.now(), cut)
+    let admitted = verdict_filter::admitted_work_rows(tx, filter).await?;
+    let count = filters::bind_work_filter_with_cutoff(HISTOGRAM, filter, &admitted, tx.now(), cut)
         .bind(<&'static str>::from(by))
         .bind(age_bounds(tx.now()))
         .bind(by == FailedRowCountBy::Error)
         .bind(ERROR_TEXT_LENGTH);
 
-    tx.each("count the failed rows", count, &mut on_group).await
+    tx.for_each_row("count the failed rows", count, &mut on_group)
+        .await
 }

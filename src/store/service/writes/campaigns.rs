@@ -34,7 +34,7 @@ pub async fn release(
         .bind(fingerprint.to_owned())
         .bind(stagger_seconds);
     let ReleasedCount { released } = tx
-        .row("release the dead letters through the service", release)
+        .fetch_one("release the dead letters through the service", release)
         .await?;
     if usize::try_from(released).is_ok_and(|released| released == expected) {
         return Ok(());

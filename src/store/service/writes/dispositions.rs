@@ -11,7 +11,7 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::rows;
-use super::undo::DECIDED;
+use super::undo::DECISION_COLUMNS;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -105,9 +105,9 @@ pub async fn decide(
         }
     };
     let function = decision.function();
-    let called: Vec<Uuid> = tx.ids(&format!("call {function}"), call).await?;
+    let called: Vec<Uuid> = tx.fetch_ids(&format!("call {function}"), call).await?;
 
-    let follows_message = tx.capabilities().recovery().follows_message;
+    let follows_message = tx.capabilities().recovery_rules().follows_message;
     let decided = statement(DISPOSITIONS_DECIDED)
         .bind(called.clone())
         .bind(decision.status().as_i32())
@@ -150,7 +150,7 @@ fn bind_expected_state(sql: Query, letters: &[(&DeadLetter, Option<Instant>)]) -
 }
 
 /// Appends a line to the notes, and returns the new states.
-pub async fn note(
+pub async fn add_note(
     tx: &mut AuditedTx<'_>,
     ids: &[Uuid],
     note: OperatorNote<'_>,
@@ -166,7 +166,7 @@ pub async fn note(
 /// dead letters.
 pub(in crate::store) fn statuses_skipped_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
     let mut statuses = Vec::new();
-    if tx.capabilities().recovery().sweep_keeps_held {
+    if tx.capabilities().recovery_rules().sweep_keeps_held {
         statuses.push(RecoveryStatus::HELD.as_i32());
     }
     statuses.push(RecoveryStatus::GIVEN_UP.as_i32());
@@ -174,7 +174,7 @@ pub(in crate::store) fn statuses_skipped_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
 }
 
 /// Finds the dead letters among `ids` that the service's sweep for `generation` would retry.
-pub async fn sweepable(
+pub async fn find_sweepable(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     generation: &str,
@@ -183,7 +183,7 @@ pub async fn sweepable(
         .bind(ids.to_vec())
         .bind(generation.to_owned())
         .bind(statuses_skipped_by_sweep(tx));
-    tx.ids("preview the sweep", query).await
+    tx.fetch_ids("preview the sweep", query).await
 }
 
 /// Imitates the service's sweep for `generation` on these dead letters, and returns the new states
@@ -210,18 +210,18 @@ async fn update_dead_letters(
     images: Statement,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let changed = images
-        .update(tx, error_context, "wh_dead_letters", &DECIDED)
+        .update(tx, error_context, "wh_dead_letters", &DECISION_COLUMNS)
         .await?;
-    current_states(tx, &changed).await
+    fetch_current_states(tx, &changed).await
 }
 
 /// Reads the columns of dead letters that operators and recovery change.
-pub(super) async fn current_states(
+pub(super) async fn fetch_current_states(
     tx: &mut ReadTx<'_>,
     ids: &BTreeSet<Uuid>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let query = statement(STATE).bind(ids.iter().copied().collect::<Vec<_>>());
-    let rows: Vec<LetterStateRow> = tx.rows("read the dead letters", query).await?;
+    let rows: Vec<LetterStateRow> = tx.fetch_all("read the dead letters", query).await?;
 
     let mut states = BTreeMap::new();
     for row in rows {
@@ -236,17 +236,17 @@ pub(super) async fn current_states(
 
 /// Looks up when dead letters were due before one of our operations held them or gave them up.
 /// Other dead letters are omitted.
-pub async fn due_before_hold(
+pub async fn fetch_due_times_before_hold(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, Option<Instant>>> {
-    if !tx.capabilities().operator_schema {
+    if !tx.capabilities().has_operator_schema {
         return Ok(BTreeMap::new());
     }
 
     let service = tx.capabilities().service.clone();
     let query = statement(DUE_BEFORE_HOLD).bind(ids.to_vec()).bind(service);
-    let rows: Vec<PreviousSchedule> = tx.rows("look up when they were due", query).await?;
+    let rows: Vec<PreviousSchedule> = tx.fetch_all("look up when they were due", query).await?;
     Ok(rows
         .into_iter()
         .map(|row| (row.id, row.next_recovery_at))

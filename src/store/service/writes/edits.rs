@@ -47,9 +47,9 @@ pub struct BodyEdit {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EditOutcome {
     /// The new message is waiting in its work table.
-    Done,
+    Sent,
     /// The dead letter's body has changed meanwhile, or it was recovered.
-    Moved,
+    Outdated,
 }
 
 /// The status bits for a stored event and for publishing (facts §2).
@@ -61,9 +61,9 @@ struct OriginalColumns {
 }
 
 /// Reads the pretty-printed body of a dead letter, if its envelope has one.
-pub async fn body(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<Option<String>> {
+pub async fn fetch_body(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<Option<String>> {
     let query = statement(BODY).bind(dead_letter);
-    let stored: Option<StoredBody> = tx.optional("read the body", query).await?;
+    let stored: Option<StoredBody> = tx.fetch_optional("read the body", query).await?;
     Ok(stored.and_then(|stored| stored.body))
 }
 
@@ -91,17 +91,17 @@ pub async fn send(
         )
         .await?;
     if created.is_empty() {
-        return Ok(EditOutcome::Moved);
+        return Ok(EditOutcome::Outdated);
     }
 
     let edited = MessageToRequeue {
         dead_letter_id: draft_id,
         message_id: edit.message_id,
         image: None,
-        inferred: fetch_inherited_columns(tx, original, restore_priority).await?,
+        inferred_columns: fetch_inherited_columns(tx, original, restore_priority).await?,
         ..original.clone()
     };
-    if tx.capabilities().recovery().follows_message {
+    if tx.capabilities().recovery_rules().follows_message {
         recover_unlinked(tx, table, edited).await?;
     } else {
         let inserted = replay::requeue(tx, table, &[edited], restore_priority).await?;
@@ -116,7 +116,7 @@ pub async fn send(
         return Err(Error::bug("the edit's dead letter no longer exists"));
     }
 
-    Ok(EditOutcome::Done)
+    Ok(EditOutcome::Sent)
 }
 
 /// Reads the columns to copy from the original message, because neither the new body nor the event
@@ -128,7 +128,7 @@ async fn fetch_inherited_columns(
 ) -> Result<Value> {
     let query =
         bind_replays(statement(COLUMNS), std::slice::from_ref(original)).bind(restore_priority);
-    let row: OriginalColumns = tx.row("read the original message", query).await?;
+    let row: OriginalColumns = tx.fetch_one("read the original message", query).await?;
     let Json(mut columns) = row.columns;
 
     // A new message has no event and is unpublished, whatever the original's status.
@@ -147,10 +147,10 @@ async fn recover_unlinked(
     const LINK_COLUMN: &str = "recovered_from_dead_letter_id";
 
     let message_id = edited.message_id;
-    let partitions = recovery::partitions(tx).await?;
+    let partitions = recovery::infer_partition_count(tx).await?;
     recovery::recover(tx, table, &[edited], partitions).await?;
 
-    rows::named([(message_id, json!({LINK_COLUMN: null}))].into_iter())
+    rows::update_from_values([(message_id, json!({LINK_COLUMN: null}))].into_iter())
         .update(
             tx,
             "turn it into a new message",

@@ -13,7 +13,7 @@ use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::dead_letters::copies::{IMPORT_LOOK, ImportCandidate};
+use crate::store::service::dead_letters::copies::{CHECK_IMPORT, ImportCandidate};
 
 queries! {
     IMPORTED = [include_str!("imports/imported.sql"), rows::INSERT], tables: ["wh_dead_letters"];
@@ -67,9 +67,9 @@ pub async fn import(
     linked::restore(tx, linked_images).await?;
     progress_to_restore.write(tx).await?;
 
-    let states = dispositions::current_states(tx, &inserted).await?;
-    let query = statement(IMPORT_LOOK).bind(lines.to_vec());
-    let stored: Vec<ImportCandidate> = tx.rows("verify the result", query).await?;
+    let states = dispositions::fetch_current_states(tx, &inserted).await?;
+    let query = statement(CHECK_IMPORT).bind(lines.to_vec());
+    let stored: Vec<ImportCandidate> = tx.fetch_all("verify the result", query).await?;
 
     let mut records = BTreeMap::new();
     for candidate in stored {
@@ -81,7 +81,7 @@ pub async fn import(
         let must_be_held = hold && candidate.open;
         let is_held = state["recovery_status"] == json!(RecoveryStatus::HELD.as_i32());
         if !candidate.same || (must_be_held && !is_held) {
-            return Err(result_check::deviation(&format!(
+            return Err(result_check::deviation_error(&format!(
                 "dead letter {id} differs from its export"
             )));
         }

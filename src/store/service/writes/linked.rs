@@ -9,7 +9,7 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::rows;
-use super::undo::DECIDED;
+use super::undo::DECISION_COLUMNS;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
@@ -29,13 +29,13 @@ struct LinkedLetterRow {
 /// Reads the images of the dead letters that new ones for these messages would settle. Returns
 /// nothing if the service has no such trigger.
 pub async fn snapshot(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> {
-    if messages.is_empty() || !tx.capabilities().recovery().follows_message {
+    if messages.is_empty() || !tx.capabilities().recovery_rules().follows_message {
         return Ok(Vec::new());
     }
 
     let query = statement(LINKED).bind(messages.to_vec());
     let images: Vec<LinkedLetterRow> = tx
-        .rows("read the messages' other dead letters", query)
+        .fetch_all("read the messages' other dead letters", query)
         .await?;
     Ok(images.into_iter().map(|row| row.image.0).collect())
 }
@@ -57,7 +57,7 @@ pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<U
     let error_context = "restore the messages' other dead letters";
     let restored = statement(RELINKED)
         .bind(images)
-        .update(tx, error_context, "wh_dead_letters", &DECIDED)
+        .update(tx, error_context, "wh_dead_letters", &DECISION_COLUMNS)
         .await?;
     Ok(restored.into_iter().collect())
 }

@@ -54,7 +54,7 @@ pub fn collective_event(row: &WorkRow) -> Option<Uuid> {
 }
 
 /// Reads the collective event of each dead letter that has one.
-pub async fn events_by_dead_letter(
+pub async fn fetch_events_by_dead_letter(
     tx: &mut ReadTx<'_>,
     letters: Vec<Uuid>,
 ) -> Result<BTreeMap<Uuid, Uuid>> {
@@ -63,12 +63,12 @@ pub async fn events_by_dead_letter(
     }
 
     let query = statement(EVENTS).bind(letters);
-    let rows: Vec<(Uuid, Uuid)> = tx.rows("look for collective events", query).await?;
+    let rows: Vec<(Uuid, Uuid)> = tx.fetch_all("look for collective events", query).await?;
     Ok(rows.into_iter().collect())
 }
 
 fn has_progress_table(tx: &ReadTx<'_>) -> bool {
-    tx.capabilities().table("wh_collective_apply_progress")
+    tx.capabilities().has_table("wh_collective_apply_progress")
 }
 
 /// All progress rows of some events, as images.
@@ -89,7 +89,7 @@ impl CollectiveProgress {
 
         let query = statement(ROWS).bind(events);
         let rows: Vec<(Uuid, Json<Vec<Value>>)> = tx
-            .rows("read the progress of collective events", query)
+            .fetch_all("read the progress of collective events", query)
             .await?;
         self.0
             .extend(rows.into_iter().map(|(event, rows)| (event, rows.0)));
@@ -115,7 +115,7 @@ impl CollectiveProgress {
     ///
     /// `saved` has the rows from before the insert, unless an older version of whizbang made the
     /// record. Only their marks are used, because the event may have made progress since.
-    pub fn unmark(&mut self, event: Uuid, saved: Option<&[Value]>) {
+    pub fn clear_abandoned_marks(&mut self, event: Uuid, saved: Option<&[Value]>) {
         let Some(rows) = self.0.get_mut(&event) else {
             return;
         };

@@ -100,26 +100,28 @@ struct GenerationRow {
 
 /// Finds the generation for new dead letters: that of the service's newest dead letter, or else the
 /// application that last migrated the schema.
-pub async fn generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
+pub async fn find_generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let capabilities = tx.capabilities();
     let has_several_services = capabilities.services.len() > 1;
     let is_shared = capabilities.dead_letters_in_public && has_several_services;
-    let has_versions = capabilities.column("wh_schema_versions", "application_version");
+    let has_versions = capabilities.has_column("wh_schema_versions", "application_version");
 
     let error_context = "look up the generation";
     let mut latest: Option<GenerationRow> = None;
     if has_several_services {
         // The table may contain other services' dead letters, or copies of them (facts §0).
         latest = tx
-            .optional(error_context, statement(GENERATION_OF_OWN))
+            .fetch_optional(error_context, statement(GENERATION_OF_OWN))
             .await?;
     }
     if latest.is_none() && !is_shared {
-        latest = tx.optional(error_context, statement(GENERATION)).await?;
+        latest = tx
+            .fetch_optional(error_context, statement(GENERATION))
+            .await?;
     }
     if latest.is_none() && has_versions {
         latest = tx
-            .optional(error_context, statement(GENERATION_OF_SCHEMA))
+            .fetch_optional(error_context, statement(GENERATION_OF_SCHEMA))
             .await?;
     }
 
@@ -132,11 +134,11 @@ struct LibraryVersionRow {
 }
 
 /// Reads the Whizbang version of the live instances, if they all report the same one.
-pub async fn library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
-    let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
+pub async fn fetch_library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
+    let live: Vec<Uuid> = instances::fetch_live_ids(tx).await?.into_iter().collect();
     let find = statement(LIBRARY_VERSIONS).bind(live);
     let mut versions: Vec<LibraryVersionRow> = tx
-        .rows("check which Whizbang version the instances run", find)
+        .fetch_all("check which Whizbang version the instances run", find)
         .await?;
 
     if versions.len() != 1 {
@@ -146,12 +148,12 @@ pub async fn library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
 }
 
 /// Finds which of these events are missing from the event store.
-pub async fn events_gone(tx: &mut ReadTx<'_>, events: &[Uuid]) -> Result<BTreeSet<Uuid>> {
+pub async fn find_missing_events(tx: &mut ReadTx<'_>, events: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     if events.is_empty() {
         return Ok(BTreeSet::new());
     }
     let find = statement(EVENTS_GONE).bind(events.to_vec());
-    tx.ids("look for the events", find).await
+    tx.fetch_ids("look for the events", find).await
 }
 
 #[derive(FromRow)]
@@ -200,9 +202,9 @@ async fn try_move(
     rows: &RowsToMove,
     generation: &str,
 ) -> Result<Result<(), String>> {
-    let moved = tx.attempt(async |tx| {
+    let moved = tx.try_in_savepoint(async |tx| {
         let query = move_query(tx, table, rows, generation);
-        let moved: Vec<MovedRow> = tx.rows("dead-letter the row", query).await?;
+        let moved: Vec<MovedRow> = tx.fetch_all("dead-letter the row", query).await?;
 
         let expected: BTreeMap<_, _> = rows.ids.iter().zip(&rows.dead_letter_ids).collect();
         let as_expected = |row: &MovedRow| {
@@ -216,7 +218,7 @@ async fn try_move(
         Err(Error::new(ExitStatus::Failed, message))
     });
 
-    Ok(moved.await?.map_err(|error| error.with_causes()))
+    Ok(moved.await?.map_err(|error| error.message_with_causes()))
 }
 
 fn move_query(tx: &ReadTx<'_>, table: WorkTable, rows: &RowsToMove, generation: &str) -> Statement {
@@ -225,7 +227,7 @@ fn move_query(tx: &ReadTx<'_>, table: WorkTable, rows: &RowsToMove, generation: 
     // the error at about the time this column appeared (facts §0: 118 to 121). If that guess is
     // wrong, `correct_texts` corrects the result.
     let adds_error = table != WorkTable::Outbox
-        && capabilities.column("wh_message_deduplication", "observation_count");
+        && capabilities.has_column("wh_message_deduplication", "observation_count");
     statement(MOVE)
         .bind(rows.ids.clone())
         .bind(rows.dead_letter_ids.clone())
@@ -243,7 +245,7 @@ pub async fn correct_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> 
     let query = statement(OTHER_TEXTS)
         .bind(operation)
         .bind(dead_letter_ids.to_vec());
-    let ids: Vec<Uuid> = tx.ids("compare the errors", query).await?;
+    let ids: Vec<Uuid> = tx.fetch_ids("compare the errors", query).await?;
     if ids.is_empty() {
         return Ok(());
     }
@@ -270,10 +272,10 @@ const ERROR_COLUMNS: [&str; 3] = [
 
 /// Fails (1) unless the rows became these dead letters as planned and the service settled the older
 /// ones, from which it would otherwise recover the messages.
-pub async fn check(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
+pub async fn verify(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
     let query = statement(DEVIATIONS)
         .bind(tx.operation_id())
         .bind(dead_letter_ids.to_vec())
-        .bind(tx.capabilities().recovery().follows_message);
+        .bind(tx.capabilities().recovery_rules().follows_message);
     result_check::expect_no_deviations(tx, [query]).await
 }

@@ -67,7 +67,7 @@ pub struct PurgedLetter {
 pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     let query = statement(PURGEABLE).bind(ids.to_vec());
     let finished: Vec<Uuid> = tx
-        .ids("check which dead letters are finished", query)
+        .fetch_ids("check which dead letters are finished", query)
         .await?;
     rows::remove(tx, "delete the dead letters", "wh_dead_letters", finished).await
 }
@@ -75,12 +75,12 @@ pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
 /// Deletes all dead letters of these streams without saving them. Returns their number by stream.
 pub async fn erase(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<BTreeMap<Uuid, i64>> {
     let erase = statement(ERASE).bind(streams.to_vec());
-    let counts: Vec<(Uuid, i64)> = tx.rows("delete the dead letters", erase).await?;
+    let counts: Vec<(Uuid, i64)> = tx.fetch_all("delete the dead letters", erase).await?;
     Ok(counts.into_iter().collect())
 }
 
 /// Looks up these dead letters in the audit log of the operation `purge`.
-pub async fn purged(
+pub async fn fetch_purged(
     tx: &mut ReadTx<'_>,
     purge: Uuid,
     ids: &[Uuid],
@@ -93,7 +93,7 @@ pub async fn purged(
         .bind(purge)
         .bind(ids.to_vec())
         .bind(service);
-    let rows: Vec<PurgedLetter> = tx.rows("read the purged dead letters", query).await?;
+    let rows: Vec<PurgedLetter> = tx.fetch_all("read the purged dead letters", query).await?;
 
     Ok(rows
         .into_iter()
@@ -113,9 +113,10 @@ pub async fn restore(
     let progress = progress_to_restore(tx, purged).await?;
 
     let ordinals: Vec<i32> = purged.iter().map(|purged| purged.ordinal).collect();
-    let columns = InsertColumns::Recorded(columns::image_columns(tx, purge, &ordinals).await?);
+    let columns =
+        InsertColumns::Recorded(columns::fetch_image_columns(tx, purge, &ordinals).await?);
     let items = ordinals.iter().map(|&ordinal| (ordinal, json!({})));
-    let restored = rows::recorded_insert(tx.capabilities(), "wh_dead_letters", purge, items)
+    let restored = rows::insert_from_images(tx.capabilities(), "wh_dead_letters", purge, items)
         .insert(tx, "restore the dead letters", "wh_dead_letters", &columns)
         .await?;
     linked::restore(tx, linked_images).await?;

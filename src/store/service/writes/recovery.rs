@@ -21,7 +21,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::instant::image;
+use crate::store::postgres::instant::to_image_value;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{statement, statement_if};
 use crate::store::service::fragments::TO_REPLAY;
@@ -66,7 +66,7 @@ queries! {
     // Images of dead letters without their envelope and metadata. Used for those that a replay
     // gives up, and for the state after a recovery.
     // $1 dead letters
-    pub(in crate::store) SUPERSEDED = ["
+    pub(in crate::store) DEAD_LETTER_IMAGES = ["
         SELECT d.dead_letter_id AS id, to_jsonb(d) - 'envelope' - 'metadata' AS image
         FROM wh_dead_letters AS d
         WHERE d.dead_letter_id = ANY ($1)"],
@@ -87,9 +87,9 @@ struct StreamPartition {
 
 /// Infers the service's partition count from its current streams. Fails with schema (7) if they do
 /// not reveal it.
-pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
+pub async fn infer_partition_count(tx: &mut ReadTx<'_>) -> Result<i32> {
     let query = statement(PARTITIONS);
-    let samples: Vec<StreamPartition> = tx.rows("read the streams' partitions", query).await?;
+    let samples: Vec<StreamPartition> = tx.fetch_all("read the streams' partitions", query).await?;
     let samples: Vec<(i32, i32)> = samples
         .into_iter()
         .map(|sample| (sample.hash, sample.partition_number))
@@ -152,7 +152,7 @@ async fn call_recovery(
     let make_pending = statement(MAKE_PENDING)
         .bind(letters.clone())
         .bind(due_now)
-        .doing("mark the dead letters as pending");
+        .with_error_context("mark the dead letters as pending");
     let recover = if table == WorkTable::Inbox {
         let restore_priority = true;
         bind_replays(statement(STORE_INBOX), replays)
@@ -185,8 +185,10 @@ async fn verify(
     replays: &[MessageToRequeue],
 ) -> Result<()> {
     let letters = dead_letter_ids(replays);
-    let has_positions =
-        table == WorkTable::Outbox && tx.capabilities().column("wh_outbox", "emission_position");
+    let has_positions = table == WorkTable::Outbox
+        && tx
+            .capabilities()
+            .has_column("wh_outbox", "emission_position");
     let positions = statement_if(has_positions, POSITION_TAKEN).bind(&letters);
     let links = match table {
         WorkTable::Outbox => statement(LINK_DEVIATIONS_OUTBOX).bind(letters),
@@ -225,17 +227,17 @@ pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)])
         (id, columns)
     });
     let error_context = "hand the dead letters to the service";
-    let updated = rows::named(values)
+    let updated = rows::update_from_values(values)
         .update(tx, error_context, "wh_dead_letters", &handed_over_columns())
         .await?;
 
-    let due_count = dispositions::current_states(tx, &updated)
+    let due_count = dispositions::fetch_current_states(tx, &updated)
         .await?
         .values()
         .filter(|letter| letter.state["recovery_status"] == RecoveryStatus::PENDING.as_i32())
         .count();
     if due_count != letters.len() {
-        return Err(result_check::deviation(
+        return Err(result_check::deviation_error(
             "a dead letter handed to the service for recovery is not due",
         ));
     }
@@ -245,7 +247,7 @@ pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)])
 /// Moves recovered outbox rows to their planned positions in their streams.
 async fn set_positions(tx: &mut AuditedTx<'_>, replays: &[MessageToRequeue]) -> Result<()> {
     let values = replays.iter().map(|replay| {
-        let mut columns = json!({"created_at": image(replay.placed_at)});
+        let mut columns = json!({"created_at": to_image_value(replay.placed_at)});
         if let Some(position) = replay.position {
             columns["emission_position"] = json!(position);
         }
@@ -253,19 +255,19 @@ async fn set_positions(tx: &mut AuditedTx<'_>, replays: &[MessageToRequeue]) -> 
     });
 
     let columns = ["created_at", "emission_position"];
-    rows::named(values)
+    rows::update_from_values(values)
         .update(tx, "set the message order", "wh_outbox", &columns)
         .await?;
     Ok(())
 }
 
 /// Reads the images of dead letters after recovery, which an undo uses to detect later changes.
-pub async fn current_images(
+pub async fn fetch_current_images(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, serde_json::Value>> {
-    let query = statement(SUPERSEDED).bind(ids.to_vec());
-    let images: Vec<replay::LetterImageRow> = tx.rows("read the dead letters", query).await?;
+    let query = statement(DEAD_LETTER_IMAGES).bind(ids.to_vec());
+    let images: Vec<replay::LetterImageRow> = tx.fetch_all("read the dead letters", query).await?;
     Ok(images
         .into_iter()
         .map(|row| (row.id, row.image.0))

@@ -11,7 +11,7 @@ use uuid::Uuid;
 use super::dispositions;
 use super::result_check;
 use super::rows::{self, InsertColumns};
-use super::undo::{DECIDED, REPLAYED};
+use super::undo::{DECISION_COLUMNS, REPLAY_COLUMNS};
 use crate::base::instant::Instant;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
@@ -19,12 +19,12 @@ use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::fragments::{ASKED, TO_REPLAY};
-use crate::store::service::writes::recovery::SUPERSEDED;
+use crate::store::service::fragments::{REQUESTED_MESSAGES, TO_REPLAY};
+use crate::store::service::writes::recovery::DEAD_LETTER_IMAGES;
 
 queries! {
     LOCK_STREAMS = [include_str!("replay/lock_streams.sql")];
-    LOCK = [ASKED, include_str!("replay/lock.sql")], needs: ["wh_dead_letters"];
+    LOCK = [REQUESTED_MESSAGES, include_str!("replay/lock.sql")], needs: ["wh_dead_letters"];
     DEVIATIONS_OUTBOX = [include_str!("replay/check_outbox.sql")], needs: ["wh_dead_letters"];
     DEVIATIONS_INBOX = [include_str!("replay/check_inbox.sql")], needs: ["wh_dead_letters"];
     DEVIATIONS_PERSPECTIVE = [include_str!("replay/check_perspective.sql")],
@@ -87,7 +87,7 @@ pub struct MessageToRequeue {
     /// The operation id and item ordinal of the before-image.
     pub image: Option<(Uuid, i32)>,
     /// Inferred columns, by name.
-    pub inferred: Value,
+    pub inferred_columns: Value,
 }
 
 /// Keeps other replays from placing messages into these streams until this transaction ends.
@@ -106,8 +106,8 @@ pub async fn lock_streams(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<()
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     let lock = statement(LOCK)
         .bind(ids.to_vec())
-        .bind(tx.capabilities().dead_letter_source_index());
-    let locked: Vec<LockedLetterRow> = tx.rows("lock the dead letters", lock).await?;
+        .bind(tx.capabilities().has_dead_letter_source_index());
+    let locked: Vec<LockedLetterRow> = tx.fetch_all("lock the dead letters", lock).await?;
 
     let streams: BTreeSet<Uuid> = locked.iter().filter_map(|row| row.stream_id).collect();
     lock_streams(tx, &streams.into_iter().collect::<Vec<_>>()).await?;
@@ -183,7 +183,7 @@ pub(in crate::store) fn bind_replays(
         replays.iter().map(|replay| replay.image.unzip()).unzip();
     let inferred: Vec<Json<Value>> = replays
         .iter()
-        .map(|replay| Json(replay.inferred.clone()))
+        .map(|replay| Json(replay.inferred_columns.clone()))
         .collect();
 
     statement
@@ -199,10 +199,15 @@ pub(in crate::store) fn bind_replays(
 pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()> {
     let settled = statement(SETTLED)
         .bind(dead_letters.to_vec())
-        .update(tx, "settle the dead letters", "wh_dead_letters", &REPLAYED)
+        .update(
+            tx,
+            "settle the dead letters",
+            "wh_dead_letters",
+            &REPLAY_COLUMNS,
+        )
         .await?;
 
-    let recovered_count = dispositions::current_states(tx, &settled)
+    let recovered_count = dispositions::fetch_current_states(tx, &settled)
         .await?
         .values()
         .filter(|letter| {
@@ -211,7 +216,7 @@ pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()>
         })
         .count();
     if recovered_count != dead_letters.len() {
-        return Err(result_check::deviation(
+        return Err(result_check::deviation_error(
             "a message was requeued, but its dead letter is not marked as recovered",
         ));
     }
@@ -238,8 +243,8 @@ pub async fn supersede(
         return Ok(BTreeMap::new());
     }
 
-    let query = statement(SUPERSEDED).bind(given_up.to_vec());
-    let images: Vec<LetterImageRow> = tx.rows("read the older dead letters", query).await?;
+    let query = statement(DEAD_LETTER_IMAGES).bind(given_up.to_vec());
+    let images: Vec<LetterImageRow> = tx.fetch_all("read the older dead letters", query).await?;
     let give_up = statement(GIVE_UP).bind(given_up.to_vec());
     tx.execute("give up the older dead letters", give_up)
         .await?;
@@ -249,7 +254,7 @@ pub async fn supersede(
         .bind(given_up.to_vec())
         .bind(replayed.to_vec())
         .bind(tx.operation_id())
-        .update(tx, error_context, "wh_dead_letters", &DECIDED)
+        .update(tx, error_context, "wh_dead_letters", &DECISION_COLUMNS)
         .await?;
     if noted.len() != given_up.len() {
         return Err(Error::bug("an older dead letter could not be given up"));
@@ -271,14 +276,14 @@ pub struct ObservationChange {
 
 impl ObservationChange {
     /// The change as it is stored in the audit log.
-    pub fn recorded(self) -> Value {
+    pub fn to_json(self) -> Value {
         json!({"before": self.before, "after": self.after})
     }
 }
 
 /// Resets the observation counts of inbox messages, or increments them if the service's own
 /// recovery would.
-pub async fn observe(
+pub async fn update_observation_counts(
     tx: &mut AuditedTx<'_>,
     messages: &[Uuid],
     reset: bool,
@@ -288,20 +293,22 @@ pub async fn observe(
     }
 
     let query = statement(RECOVERY_OBSERVES);
-    let recovery_observes: RecoveryObserves = tx.row("read the service's functions", query).await?;
+    let recovery_observes: RecoveryObserves =
+        tx.fetch_one("read the service's functions", query).await?;
     if !reset && !recovery_observes.here {
         return Ok(BTreeMap::new());
     }
 
     lock_observations(tx, messages).await?;
     let observe = statement(OBSERVED).bind(messages.to_vec()).bind(reset);
-    let observed: Vec<ObservationChange> = tx.rows("read the observation counts", observe).await?;
+    let observed: Vec<ObservationChange> =
+        tx.fetch_all("read the observation counts", observe).await?;
 
     let counts = observed
         .iter()
         .map(|row| (row.id, json!({"observation_count": row.after})));
     let error_context = "count the observation";
-    rows::named(counts)
+    rows::update_from_values(counts)
         .update(
             tx,
             error_context,
@@ -331,5 +338,5 @@ pub(super) async fn lock_observations(tx: &mut AuditedTx<'_>, messages: &[Uuid])
 /// Whether the service counts how often it sees a message.
 pub(super) fn counts_observations(tx: &ReadTx<'_>) -> bool {
     tx.capabilities()
-        .column("wh_message_deduplication", "observation_count")
+        .has_column("wh_message_deduplication", "observation_count")
 }

@@ -7,9 +7,9 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::dispositions::OperatorNote;
-use super::result_check::deviation;
+use super::result_check::deviation_error;
 use super::rows;
-use super::undo::DECIDED;
+use super::undo::DECISION_COLUMNS;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
@@ -27,9 +27,9 @@ queries! {
 /// The result of reserving one batch of members.
 pub(in crate::store) struct ReservedBatch {
     /// The last ordinal, or `None` if no members were left.
-    pub last: Option<i32>,
+    pub last_ordinal: Option<i32>,
     /// The number of dead letters reserved.
-    pub held: usize,
+    pub held_count: usize,
 }
 
 #[derive(FromRow)]
@@ -56,11 +56,12 @@ pub(in crate::store) async fn reserve(
         .bind(tx.operation_id())
         .bind(first_ordinal)
         .bind(limit);
-    let members: Vec<MemberToReserve> = tx.rows("claim the next dead letters", members).await?;
+    let members: Vec<MemberToReserve> =
+        tx.fetch_all("claim the next dead letters", members).await?;
     let (Some(first), Some(last)) = (members.first(), members.last()) else {
         return Ok(ReservedBatch {
-            last: None,
-            held: 0,
+            last_ordinal: None,
+            held_count: 0,
         });
     };
 
@@ -81,7 +82,9 @@ pub(in crate::store) async fn reserve(
         .bind(locked.into_iter().collect::<Vec<_>>())
         .bind(note.actor.to_owned())
         .bind(note.text.to_owned());
-    let reserved: Vec<ReservedRow> = tx.rows("save the dead letters' state", reserve).await?;
+    let reserved: Vec<ReservedRow> = tx
+        .fetch_all("save the dead letters' state", reserve)
+        .await?;
 
     let hold = |letter: &ReservedRow| {
         let held = json!({
@@ -93,18 +96,23 @@ pub(in crate::store) async fn reserve(
         (letter.id, held)
     };
 
-    let held = rows::named(reserved.iter().map(hold))
-        .update(tx, "hold the dead letters", "wh_dead_letters", &DECIDED)
+    let held = rows::update_from_values(reserved.iter().map(hold))
+        .update(
+            tx,
+            "hold the dead letters",
+            "wh_dead_letters",
+            &DECISION_COLUMNS,
+        )
         .await?;
     if held.len() != reserved.len() {
-        return Err(deviation(
+        return Err(deviation_error(
             "a dead letter could not be held for the operation",
         ));
     }
 
     Ok(ReservedBatch {
-        last: Some(last.ordinal),
-        held: held.len(),
+        last_ordinal: Some(last.ordinal),
+        held_count: held.len(),
     })
 }
 
@@ -125,7 +133,7 @@ pub(in crate::store) async fn release(
         .bind(tx.operation_id())
         .bind(ordinals.map(<[i32]>::to_vec))
         .bind(limit);
-    let saved: Vec<SavedState> = tx.rows("read the reservations", unreserve).await?;
+    let saved: Vec<SavedState> = tx.fetch_all("read the reservations", unreserve).await?;
     if saved.is_empty() {
         return Ok((0, 0));
     }
@@ -139,7 +147,12 @@ pub(in crate::store) async fn release(
     let released = statement(GIVEN_BACK)
         .bind(ids)
         .bind(images)
-        .update(tx, "release the reservations", "wh_dead_letters", &DECIDED)
+        .update(
+            tx,
+            "release the reservations",
+            "wh_dead_letters",
+            &DECISION_COLUMNS,
+        )
         .await?;
     Ok((cleared, released.len()))
 }

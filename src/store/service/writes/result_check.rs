@@ -42,7 +42,7 @@ pub struct RowDifference {
 pub type ByOrdinal<T> = BTreeMap<i32, T>;
 
 /// Compares work rows with the state in which `operation` left them.
-pub async fn rows(
+pub async fn compare_rows(
     tx: &mut ReadTx<'_>,
     table: WorkTable,
     operation: Uuid,
@@ -59,7 +59,7 @@ pub async fn rows(
 }
 
 /// Compares dead letters with the state in which `operation` left them.
-pub async fn dead_letters(
+pub async fn compare_dead_letters(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     ordinals: &[i32],
@@ -74,7 +74,7 @@ pub async fn dead_letters(
     .await
 }
 
-/// The queries behind [`rows`] and [`dead_letters`], for prefetching. `table` is `None` for dead
+/// The queries behind [`rows`] and [`compare_dead_letters`], for prefetching. `table` is `None` for dead
 /// letters.
 pub fn compare_query(
     tx: &ReadTx<'_>,
@@ -92,7 +92,7 @@ fn dead_letters_statement() -> Statement {
 
 fn rows_statement(tx: &ReadTx<'_>, table: WorkTable) -> Statement {
     let sql = match table {
-        WorkTable::Inbox if tx.capabilities().split_inbox() => INBOX_SPLIT,
+        WorkTable::Inbox if tx.capabilities().has_split_inbox() => INBOX_SPLIT,
         _ => ROWS,
     };
     statement(sql).for_table(table.wh_name())
@@ -111,7 +111,7 @@ async fn compare(
 
     let compare = sql.bind(operation).bind(ordinals.to_vec()).bind(assigned);
     let rows: Vec<RowDifference> = tx
-        .rows("compare the rows with the saved rows", compare)
+        .fetch_all("compare the rows with the saved rows", compare)
         .await?;
     Ok(rows.into_iter().map(|row| (row.ordinal, row)).collect())
 }
@@ -128,7 +128,7 @@ pub struct AssignedValues {
 ///
 /// Fails (1) unless each row equals its before-image plus the assigned values, and its dead letters
 /// are unchanged.
-pub async fn change_rows(
+pub async fn change_and_verify(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     operation: Uuid,
@@ -142,7 +142,9 @@ pub async fn change_rows(
     check_rows(tx, table, operation, items).await?;
 
     if linked::snapshot(tx, &messages).await? != linked_images {
-        return Err(deviation("one of the message's dead letters also changed"));
+        return Err(deviation_error(
+            "one of the message's dead letters also changed",
+        ));
     }
     Ok(changed)
 }
@@ -191,7 +193,7 @@ async fn expect_no_differences(
     let table = tables[0];
     for row in differences.into_values() {
         if !row.here {
-            return Err(deviation(&format!("it is not in {table}")));
+            return Err(deviation_error(&format!("it is not in {table}")));
         }
 
         // Plans make no promise about columns that this program does not know.
@@ -199,7 +201,7 @@ async fn expect_no_differences(
         let columns: Vec<String> = row.columns.into_iter().filter(is_known_column).collect();
         if !columns.is_empty() {
             let columns = columns.join(", ");
-            return Err(deviation(&format!("unexpected {columns} in {table}")));
+            return Err(deviation_error(&format!("unexpected {columns} in {table}")));
         }
     }
     Ok(())
@@ -220,14 +222,14 @@ pub(super) async fn expect_no_deviations<const N: usize>(
     for rows in tx.batch(error_context, queries).await? {
         let deviations: Vec<DeviationRow> = read(error_context, &rows)?;
         if let Some(DeviationRow { id, wrong }) = deviations.iter().min_by_key(|row| row.id) {
-            return Err(deviation(&format!("dead letter {id}: {wrong}")));
+            return Err(deviation_error(&format!("dead letter {id}: {wrong}")));
         }
     }
     Ok(())
 }
 
 /// Builds the error for a change whose result differs from its plan.
-pub(in crate::store) fn deviation(detail: &str) -> Error {
+pub(in crate::store) fn deviation_error(detail: &str) -> Error {
     let message = format!("the result in the database differs from the plan: {detail}");
     Error::new(ExitStatus::Failed, message).hint(format!("run {}", command!("doctor")))
 }

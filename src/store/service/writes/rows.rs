@@ -61,19 +61,22 @@ const NAMED: &str = include_str!("rows/named.sql");
 const RECORDED: &str = include_str!("rows/recorded.sql");
 
 /// Builds an update from explicit keys and values.
-pub(super) fn named(rows: impl Iterator<Item = (Uuid, Value)>) -> Statement {
+pub(super) fn update_from_values(rows: impl Iterator<Item = (Uuid, Value)>) -> Statement {
     let (keys, values): (Vec<Uuid>, Vec<Value>) = rows.unzip();
     statement(UPDATE_NAMED).bind(keys).bind(values)
 }
 
 /// Builds an update from the before-images of an operation's items. Each ordinal is paired with
 /// values that override its image.
-pub(super) fn recorded(operation: Uuid, items: impl Iterator<Item = (i32, Value)>) -> Statement {
+pub(super) fn update_from_images(
+    operation: Uuid,
+    items: impl Iterator<Item = (i32, Value)>,
+) -> Statement {
     bind_before_images(UPDATE_RECORDED, operation, items)
 }
 
-/// Like [`recorded`], for an insert into `table`.
-pub(super) fn recorded_insert(
+/// Like [`update_from_images`], for an insert into `table`.
+pub(super) fn insert_from_images(
     schema: &Capabilities,
     table: &str,
     operation: Uuid,
@@ -101,7 +104,7 @@ fn bind_before_images(
 
 /// Whether the table's rows keep their work state in `wh_inbox_state`.
 pub(super) fn is_split(schema: &Capabilities, table: &str) -> bool {
-    table == "wh_inbox" && schema.split_inbox()
+    table == "wh_inbox" && schema.has_split_inbox()
 }
 
 impl Statement {
@@ -114,13 +117,13 @@ impl Statement {
         table: &str,
         columns: &[&str],
     ) -> Result<BTreeSet<Uuid>> {
-        debug_assert!(self.ends_in(UPDATE), "the query is not an update");
+        debug_assert!(self.ends_with(UPDATE), "the query is not an update");
         let existing_columns = tx
             .capabilities()
             .columns(table)
             .filter(|column| columns.contains(column));
-        let update = self.for_table(table).columns("", existing_columns);
-        tx.ids(error_context, update).await
+        let update = self.for_table(table).with_columns("", existing_columns);
+        tx.fetch_ids(error_context, update).await
     }
 
     /// Updates the work state columns, which a split inbox keeps in `wh_inbox_state`. Returns the
@@ -156,15 +159,15 @@ impl Statement {
             INSERT
         };
         debug_assert!(
-            self.ends_in(ending),
+            self.ends_with(ending),
             "the query is not an insert into {table}"
         );
 
         let insert = self
             .for_table(table)
-            .columns("state_", insert_columns.in_table(schema, "wh_inbox_state"))
-            .columns("", insert_columns.in_table(schema, table));
-        tx.ids(error_context, insert).await
+            .with_columns("state_", insert_columns.in_table(schema, "wh_inbox_state"))
+            .with_columns("", insert_columns.in_table(schema, table));
+        tx.fetch_ids(error_context, insert).await
     }
 }
 
@@ -210,7 +213,7 @@ pub(in crate::store) async fn lock(
         LOCK
     };
     tx.forget_prefetched();
-    tx.ids(
+    tx.fetch_ids(
         error_context,
         statement(sql)
             .for_table(table)
@@ -227,6 +230,6 @@ pub(in crate::store) async fn remove(
     table: &str,
     keys: Vec<Uuid>,
 ) -> Result<BTreeSet<Uuid>> {
-    tx.ids(error_context, statement(REMOVE).for_table(table).bind(keys))
+    tx.fetch_ids(error_context, statement(REMOVE).for_table(table).bind(keys))
         .await
 }

@@ -24,13 +24,13 @@ pub async fn reschedule(
     table: WorkTable,
     rows: impl Iterator<Item = (Uuid, Value)>,
 ) -> Result<BTreeSet<Uuid>> {
-    rows::named(rows)
-        .update_work(tx, "change the schedules", table, &SCHEDULE)
+    rows::update_from_values(rows)
+        .update_work(tx, "change the schedules", table, &SCHEDULE_COLUMNS)
         .await
 }
 
 /// The schedule, lease and counter columns.
-pub(super) const SCHEDULE: [&str; 5] = [
+pub(super) const SCHEDULE_COLUMNS: [&str; 5] = [
     "scheduled_for",
     "instance_id",
     "lease_expiry",
@@ -40,7 +40,7 @@ pub(super) const SCHEDULE: [&str; 5] = [
 
 /// Builds the column values that clear a row's lease and, with `reset_attempts`, its attempt and
 /// failure counts.
-pub(super) fn reset(reset_attempts: bool) -> Value {
+pub(super) fn cleared_lease_values(reset_attempts: bool) -> Value {
     let mut values = json!({"instance_id": null, "lease_expiry": null});
     if reset_attempts {
         values["attempts"] = json!(0);
@@ -50,15 +50,18 @@ pub(super) fn reset(reset_attempts: bool) -> Value {
 }
 
 /// Clears leases and returns the changed ids.
-pub async fn release(
+pub async fn release_leases(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     ids: &[Uuid],
 ) -> Result<BTreeSet<Uuid>> {
     let reset_attempts = false;
-    rows::named(ids.iter().map(|&id| (id, reset(reset_attempts))))
-        .update_work(tx, "clear the leases", table, &SCHEDULE)
-        .await
+    rows::update_from_values(
+        ids.iter()
+            .map(|&id| (id, cleared_lease_values(reset_attempts))),
+    )
+    .update_work(tx, "clear the leases", table, &SCHEDULE_COLUMNS)
+    .await
 }
 
 /// Gives inbox rows a new received_at, which restarts the retention period after which the service
@@ -67,12 +70,12 @@ pub async fn renew(tx: &mut AuditedTx<'_>, ids: &[Uuid], received_at: Instant) -
     let values = ids
         .iter()
         .map(|&id| (id, json!({"received_at": received_at})));
-    renew_from(tx, rows::named(values)).await
+    renew_from(tx, rows::update_from_values(values)).await
 }
 
 /// Sets `received_at` with `update`, in both tables of a split inbox.
 pub(super) async fn renew_from(tx: &mut AuditedTx<'_>, update: Statement) -> Result<()> {
-    let tables: &[&str] = if tx.capabilities().split_inbox() {
+    let tables: &[&str] = if tx.capabilities().has_split_inbox() {
         &["wh_inbox", "wh_inbox_state"]
     } else {
         &["wh_inbox"]

@@ -64,7 +64,7 @@ impl TableWrites {
     }
 
     /// The unexpected tables that were written since `earlier`, or `None` if that is unknown.
-    pub fn since(self, earlier: &Self) -> Option<Vec<String>> {
+    pub fn tables_written_since(self, earlier: &Self) -> Option<Vec<String>> {
         let now = self.0?;
         let earlier = earlier.0.as_ref()?;
         Some(

@@ -54,7 +54,7 @@ impl AuditedTx<'_> {
     /// changing the service's tables. Planning and approving don't, because the trial needs write
     /// privileges.
     pub async fn require_usable_schema(&mut self) -> Result<()> {
-        if self.trust.is_granted() || self.capabilities().unknown.is_empty() {
+        if self.trust.is_granted() || self.capabilities().unknown_objects.is_empty() {
             return Ok(());
         }
 
@@ -121,17 +121,18 @@ struct TrialState {
 /// Moves a dummy row to the dead letters, recovers it, moves it again and rolls back. Returns the
 /// first behaviour that matches no known era (facts §10).
 pub(in crate::store) async fn run(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
-    tx.control("set a savepoint", "SAVEPOINT trial").await?;
+    tx.run_control("set a savepoint", "SAVEPOINT trial").await?;
     let problem = match move_and_recover(tx).await {
         Ok(problem) => problem,
         Err(error) if matches!(error.status(), ExitStatus::Failed | ExitStatus::Schema) => {
-            Some(error.with_causes())
+            Some(error.message_with_causes())
         }
         Err(error) => return Err(error),
     };
 
     let rollback = "ROLLBACK TO SAVEPOINT trial; RELEASE SAVEPOINT trial";
-    tx.control("roll back to the savepoint", rollback).await?;
+    tx.run_control("roll back to the savepoint", rollback)
+        .await?;
     Ok(problem)
 }
 
@@ -139,11 +140,11 @@ async fn move_and_recover(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let message = Uuid::now_v7();
     let first_dead_letter = Uuid::now_v7();
     let second_dead_letter = Uuid::now_v7();
-    let follows_message = tx.capabilities().recovery().follows_message;
+    let follows_message = tx.capabilities().recovery_rules().follows_message;
     insert_dummy_row(tx, message).await?;
 
     let row = statement(ROW).bind(message);
-    let RowImage { image: before } = tx.row("read the row", row).await?;
+    let RowImage { image: before } = tx.fetch_one("read the row", row).await?;
     if !call_function(tx, move_query(first_dead_letter, message)).await? {
         return Ok(Some("a row was not dead-lettered".to_owned()));
     }
@@ -245,11 +246,11 @@ async fn insert_dummy_row(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
         .map(|(column, _)| column.as_str());
     let insert = statement(INSERT_NAMED)
         .for_table("wh_outbox")
-        .columns("", columns)
+        .with_columns("", columns)
         .bind(vec![message])
         .bind(vec![image.clone()]);
 
-    tx.ids::<Vec<_>>("insert a trial row", insert)
+    tx.fetch_ids::<Vec<_>>("insert a trial row", insert)
         .await
         .map(drop)
 }
@@ -259,11 +260,11 @@ fn move_query(dead_letter: Uuid, message: Uuid) -> Statement {
 }
 
 async fn call_function(tx: &mut ReadTx<'_>, change: Statement) -> Result<bool> {
-    let result: CallResult = tx.row("test the service's functions", change).await?;
+    let result: CallResult = tx.fetch_one("test the service's functions", change).await?;
     Ok(result.done)
 }
 
 async fn read_state(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<TrialState> {
-    tx.row("verify the result", statement(LOOK).bind(dead_letter))
+    tx.fetch_one("verify the result", statement(LOOK).bind(dead_letter))
         .await
 }

@@ -10,13 +10,13 @@ use uuid::Uuid;
 use super::progress::{self, CollectiveProgress};
 use super::result_check::{self, AssignedValues};
 use super::rows::{self, InsertColumns};
-use super::schedules::{self, SCHEDULE, reset};
+use super::schedules::{self, SCHEDULE_COLUMNS, cleared_lease_values};
 use super::{linked, replay};
 use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::instant::image;
+use crate::store::postgres::instant::to_image_value;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
@@ -45,12 +45,12 @@ struct OrdinalRow {
 }
 
 /// Runs `query` and collects its `ordinal` column.
-pub(in crate::store) async fn ordinals(
+pub(in crate::store) async fn fetch_ordinals(
     tx: &mut ReadTx<'_>,
     error_context: &str,
     query: Statement,
 ) -> Result<BTreeSet<i32>> {
-    let rows: Vec<OrdinalRow> = tx.rows(error_context, query).await?;
+    let rows: Vec<OrdinalRow> = tx.fetch_all(error_context, query).await?;
     Ok(rows.into_iter().map(|row| row.ordinal).collect())
 }
 
@@ -81,7 +81,7 @@ async fn fetch_touched(
     ordinals: &[i32],
 ) -> Result<Vec<TouchedRows>> {
     let query = items_query(TOUCHED, operation, ordinals);
-    tx.rows("read the operation's changes", query).await
+    tx.fetch_all("read the operation's changes", query).await
 }
 
 /// Pairs items with no overriding values, so that their before-images are used as they are.
@@ -148,7 +148,7 @@ pub async fn restore_rows(
         .collect();
     let restore = async |tx: &mut AuditedTx<'_>| {
         if !renewed.is_empty() {
-            let update = rows::recorded(operation, without_overrides(renewed));
+            let update = rows::update_from_images(operation, without_overrides(renewed));
             schedules::renew_from(tx, update).await?;
         }
 
@@ -156,11 +156,12 @@ pub async fn restore_rows(
             .iter()
             .filter(|ordinal| !stateless.contains_key(ordinal))
             .map(|&ordinal| (ordinal, overrides.clone()));
-        rows::recorded(operation, stateful)
-            .update_work(tx, error_context, table, &SCHEDULE)
+        rows::update_from_images(operation, stateful)
+            .update_work(tx, error_context, table, &SCHEDULE_COLUMNS)
             .await
     };
-    let mut restored = result_check::change_rows(tx, table, operation, assigned, restore).await?;
+    let mut restored =
+        result_check::change_and_verify(tx, table, operation, assigned, restore).await?;
 
     if !stateless.is_empty() {
         let keys = stateless.into_values().collect();
@@ -202,13 +203,15 @@ pub async fn requeue_promoted(
     ])
     .await;
 
-    let columns = InsertColumns::Recorded(columns::image_columns(tx, operation, &ordinals).await?);
+    let columns =
+        InsertColumns::Recorded(columns::fetch_image_columns(tx, operation, &ordinals).await?);
     let overrides = items.iter().map(|&(ordinal, _, placed_at)| {
         (ordinal, requeued_values(table, placed_at, reset_attempts))
     });
-    let inserted = rows::recorded_insert(tx.capabilities(), table.wh_name(), operation, overrides)
-        .insert(tx, "requeue the messages", table.wh_name(), &columns)
-        .await?;
+    let inserted =
+        rows::insert_from_images(tx.capabilities(), table.wh_name(), operation, overrides)
+            .insert(tx, "requeue the messages", table.wh_name(), &columns)
+            .await?;
 
     let mut letters = fetch_touched(tx, operation, &ordinals).await?;
     letters.retain(|item| inserted.contains(&item.message_id));
@@ -222,7 +225,7 @@ pub async fn requeue_promoted(
 
     let query = settled_letters_query(operation, &ordinals, &inserted);
     let settled: Vec<LinkedImage> = tx
-        .rows("find the dead letters that the change settled", query)
+        .fetch_all("find the dead letters that the change settled", query)
         .await?;
     linked::restore(tx, settled.into_iter().map(|row| row.image.0).collect()).await?;
 
@@ -237,7 +240,7 @@ pub async fn requeue_promoted(
         .collect();
     result_check::check_rows(tx, table, operation, assigned).await?;
 
-    if table == WorkTable::Perspective && tx.capabilities().recovery().follows_message {
+    if table == WorkTable::Perspective && tx.capabilities().recovery_rules().follows_message {
         flag_rewinds(tx, &inserted).await?;
     }
     Ok(inserted)
@@ -260,8 +263,8 @@ fn requeued_values(table: WorkTable, placed_at: Instant, reset_attempts: bool) -
     } else {
         "created_at"
     };
-    let mut values = reset(reset_attempts);
-    values[time_column] = image(placed_at);
+    let mut values = cleared_lease_values(reset_attempts);
+    values[time_column] = to_image_value(placed_at);
     values
 }
 
@@ -286,11 +289,14 @@ async fn remove_dead_letters(
         .collect();
     let mut progress = CollectiveProgress::default();
     if may_be_collective {
-        let events = progress::events_by_dead_letter(tx, letters.clone()).await?;
+        let events = progress::fetch_events_by_dead_letter(tx, letters.clone()).await?;
         progress.read(tx, events.values().copied()).await?;
         for item in items {
             if let Some(event) = item.dead_letter_id.and_then(|letter| events.get(&letter)) {
-                progress.unmark(*event, item.progress.as_ref().map(|saved| saved.as_slice()));
+                progress.clear_abandoned_marks(
+                    *event,
+                    item.progress.as_ref().map(|saved| saved.as_slice()),
+                );
             }
         }
     }
@@ -330,7 +336,11 @@ pub async fn revert_replay(
     }
 
     let ordinals: Vec<i32> = removed.iter().copied().collect();
-    let columns: &[&str] = if is_edit { &DECIDED } else { &REPLAYED };
+    let columns: &[&str] = if is_edit {
+        &DECISION_COLUMNS
+    } else {
+        &REPLAY_COLUMNS
+    };
     if restore_dead_letters(tx, operation, &ordinals, columns).await? != removed {
         return Err(Error::bug(
             "a row was removed, but its dead letter could not be restored",
@@ -366,9 +376,10 @@ async fn recreate_dead_letters(
         .collect();
     let linked_images = linked::snapshot(tx, &messages).await?;
 
-    let columns = InsertColumns::Recorded(columns::image_columns(tx, operation, ordinals).await?);
+    let columns =
+        InsertColumns::Recorded(columns::fetch_image_columns(tx, operation, ordinals).await?);
     let items = without_overrides(ordinals.iter().copied());
-    let letters = rows::recorded_insert(tx.capabilities(), "wh_dead_letters", operation, items)
+    let letters = rows::insert_from_images(tx.capabilities(), "wh_dead_letters", operation, items)
         .insert(tx, "recreate the dead letters", "wh_dead_letters", &columns)
         .await?;
 
@@ -413,7 +424,7 @@ async fn restore_superseded(
     let error_context = "restore the older dead letters";
     let ordinals: Vec<i32> = reverted.iter().copied().collect();
     items_query(NO_LONGER_SUPERSEDED, operation, &ordinals)
-        .update(tx, error_context, "wh_dead_letters", &DECIDED)
+        .update(tx, error_context, "wh_dead_letters", &DECISION_COLUMNS)
         .await?;
     Ok(())
 }
@@ -446,7 +457,7 @@ async fn restore_observations(
 }
 
 /// The dead letter columns that a decision or note changes.
-pub(super) const DECIDED: [&str; 8] = [
+pub(super) const DECISION_COLUMNS: [&str; 8] = [
     "recovery_status",
     "recovery_attempts",
     "recovered_at",
@@ -458,7 +469,7 @@ pub(super) const DECIDED: [&str; 8] = [
 ];
 
 /// The dead letter columns that a replay changes.
-pub(super) const REPLAYED: [&str; 8] = [
+pub(super) const REPLAY_COLUMNS: [&str; 8] = [
     "recovery_status",
     "recovery_attempts",
     "recovered_at",
@@ -475,12 +486,12 @@ pub async fn restore_decisions(
     operation: Uuid,
     items: &[i32],
 ) -> Result<BTreeSet<i32>> {
-    restore_dead_letters(tx, operation, items, &DECIDED).await
+    restore_dead_letters(tx, operation, items, &DECISION_COLUMNS).await
 }
 
 /// The columns that change when a replay hands a dead letter to the service.
 pub(super) fn handed_over_columns() -> Vec<&'static str> {
-    [&DECIDED[..], &["stream_id"]].concat()
+    [&DECISION_COLUMNS[..], &["stream_id"]].concat()
 }
 
 /// Restores `columns` of dead letters from their before-images, and verifies the result.
@@ -494,7 +505,7 @@ async fn restore_dead_letters(
         return Ok(BTreeSet::new());
     }
 
-    let letters = rows::recorded(operation, without_overrides(items.iter().copied()))
+    let letters = rows::update_from_images(operation, without_overrides(items.iter().copied()))
         .update(tx, "restore the dead letters", "wh_dead_letters", columns)
         .await?;
     let restored = ordinals_of_dead_letters(&fetch_touched(tx, operation, items).await?, &letters);

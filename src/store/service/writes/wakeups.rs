@@ -10,7 +10,7 @@ use uuid::Uuid;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{read, read_ids};
+use crate::store::postgres::read::{decode_ids, read};
 use crate::store::postgres::session::StoreTimeouts;
 use crate::store::postgres::statement::{statement, statement_if};
 use crate::store::service::health::instances;
@@ -41,7 +41,7 @@ queries! {
 }
 
 /// The notification payload that makes instances look for due dead letters.
-pub const DEAD_LETTER: &str = "deadletter";
+pub const DEAD_LETTER_PAYLOAD: &str = "deadletter";
 
 /// The instances that a change notifies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,7 +57,7 @@ pub enum WokenInstances {
 impl WokenInstances {
     /// Describes the notification for reports. The wording must also be true of a dry run, which
     /// sends none.
-    pub fn phrase(self) -> String {
+    pub fn describe(self) -> String {
         match self {
             Self::Owners => "the instance that owns the stream is notified".to_owned(),
             Self::Everyone(1) => "the live instance is notified".to_owned(),
@@ -71,7 +71,7 @@ impl WokenInstances {
 
 /// Wakes the owners of these streams. Wakes every live instance if a row has no stream (`None`), a
 /// stream has no live owner, or the service assigns partitions instead of streams.
-pub async fn work(
+pub async fn wake_for_work(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     streams: &[Option<Uuid>],
@@ -82,18 +82,18 @@ pub async fn work(
     let owners = statement(OWNERS).bind(table.name()).bind(&stream_ids);
 
     // With a partition map, a stream only records who claimed it last (facts §1.6).
-    let may_have_map = tx.capabilities().table("wh_partition_ownership");
+    let may_have_map = tx.capabilities().has_table("wh_partition_ownership");
     let by_map = statement_if(may_have_map, BY_MAP);
-    let instances = instances::list_query(tx).doing(instances::ERROR_CONTEXT);
+    let instances = instances::list_query(tx).with_error_context(instances::ERROR_CONTEXT);
     let [instances, owners, by_map] = tx.batch(error_context, [instances, owners, by_map]).await?;
 
     let live: Vec<Uuid> =
-        instances::live_among(read(instances::ERROR_CONTEXT, &instances)?).collect();
+        instances::live_ids(read(instances::ERROR_CONTEXT, &instances)?).collect();
     if live.is_empty() {
         return Ok(WokenInstances::Nobody);
     }
 
-    let owners: Vec<Uuid> = read_ids(error_context, &owners)?;
+    let owners: Vec<Uuid> = decode_ids(error_context, &owners)?;
     let all_owned =
         owners.len() == stream_ids.len() && owners.iter().all(|owner| live.contains(owner));
     if streams.iter().all(Option::is_some) && all_owned && by_map.is_empty() {
@@ -105,16 +105,16 @@ pub async fn work(
 }
 
 /// Wakes every live instance and returns how many there are.
-pub async fn everyone(tx: &mut AuditedTx<'_>, payload: &'static str) -> Result<usize> {
-    let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
+pub async fn wake_all(tx: &mut AuditedTx<'_>, payload: &'static str) -> Result<usize> {
+    let live: Vec<Uuid> = instances::fetch_live_ids(tx).await?.into_iter().collect();
     notify(tx, payload, &live).await?;
     Ok(live.len())
 }
 
 /// Sends the notifications that the service's functions queued in a committed transaction. Errors
 /// are ignored, because the change succeeded and the next call by any instance sends them.
-pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, timeouts: StoreTimeouts) {
-    if committed.capabilities().function("ring_doorbells") {
+pub(in crate::store) async fn send_queued(committed: &mut AuditedTx<'_>, timeouts: StoreTimeouts) {
+    if committed.capabilities().has_function("ring_doorbells") {
         committed.requeue_settings(timeouts);
         let _ = committed
             .batch("send the queued notifications", [statement(QUEUED)])

@@ -23,7 +23,7 @@ on_every_era!(
     ids_of_a_list_feed_a_change,
 );
 
-async fn waiting_row(db: &TestDatabase) -> String {
+async fn insert_waiting_row(db: &TestDatabase) -> String {
     db.insert(
         Row::outbox()
             .stream(Uuid::from_u128(7))
@@ -42,7 +42,7 @@ fn summary(output: &Output) -> Value {
     output.json()["summary"].clone()
 }
 
-async fn audit_records(db: &TestDatabase) -> i64 {
+async fn count_audit_records(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM whizbang_operator.audit")
         .await
 }
@@ -68,7 +68,7 @@ async fn usage_comes_before_approval_and_approval_before_refusals(db: TestDataba
         "nobody to ask"
     );
     assert_eq!(
-        audit_records(&db).await,
+        count_audit_records(&db).await,
         0,
         "usage and approval refusals leave no record"
     );
@@ -78,7 +78,11 @@ async fn usage_comes_before_approval_and_approval_before_refusals(db: TestDataba
         "no such row"
     );
 
-    assert_eq!(audit_records(&db).await, 1, "a refusal leaves one record");
+    assert_eq!(
+        count_audit_records(&db).await,
+        1,
+        "a refusal leaves one record"
+    );
     assert_eq!(
         db.checksum_wh_tables().await,
         before,
@@ -88,7 +92,7 @@ async fn usage_comes_before_approval_and_approval_before_refusals(db: TestDataba
 
 /// A mistake that only the server's clock or rows reveal is still a usage error.
 async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase) {
-    let id = waiting_row(&db).await;
+    let id = insert_waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
     let past = "2020-01-01T00:00:00Z";
     let mistakes: [&[&str]; 3] = [
@@ -125,12 +129,12 @@ async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase
         );
     }
 
-    assert_eq!(audit_records(&db).await, 0);
+    assert_eq!(count_audit_records(&db).await, 0);
 }
 
 async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDatabase) {
     let mut screens = Screens::new();
-    let good = waiting_row(&db).await;
+    let good = insert_waiting_row(&db).await;
     let unknown = Uuid::from_u128(1).to_string();
 
     let output = park(
@@ -167,7 +171,7 @@ async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDat
 
 async fn a_row_outcome_fits_the_terminal_width(db: TestDatabase) {
     let mut screens = Screens::new();
-    let id = waiting_row(&db).await;
+    let id = insert_waiting_row(&db).await;
 
     let output = park(&db, &[&id, "--reason", "r", "--yes"]).expect_status(0);
 
@@ -175,7 +179,7 @@ async fn a_row_outcome_fits_the_terminal_width(db: TestDatabase) {
 }
 
 async fn a_dry_run_changes_nothing_and_lists_the_flags_that_are_needed(db: TestDatabase) {
-    let id = waiting_row(&db).await;
+    let id = insert_waiting_row(&db).await;
     let before = db.checksum_wh_tables().await;
 
     let output = park(&db, &[&id, "--reason", "r", "--dry-run", "-o", "json"]).expect_status(0);
@@ -185,11 +189,11 @@ async fn a_dry_run_changes_nothing_and_lists_the_flags_that_are_needed(db: TestD
     assert_eq!(summary(&output)["done"], 0);
     assert!(output.stderr.contains("--yes"), "{}", output.stderr);
     assert_eq!(db.checksum_wh_tables().await, before);
-    assert_eq!(audit_records(&db).await, 0);
+    assert_eq!(count_audit_records(&db).await, 0);
 }
 
 async fn an_expectation_that_is_not_met_changes_nothing(db: TestDatabase) {
-    let id = waiting_row(&db).await;
+    let id = insert_waiting_row(&db).await;
     let before = db.checksum_wh_tables().await;
 
     let output = park(
@@ -200,13 +204,13 @@ async fn an_expectation_that_is_not_met_changes_nothing(db: TestDatabase) {
 
     assert_eq!(output.json()["data"][0]["code"], "expectation");
     assert_eq!(db.checksum_wh_tables().await, before);
-    assert_eq!(audit_records(&db).await, 1);
+    assert_eq!(count_audit_records(&db).await, 1);
 
     park(&db, &[&id, "--reason", "r", "--yes", "--expect", "1"]).expect_status(0);
 }
 
 async fn a_dry_run_checks_the_expectation(db: TestDatabase) {
-    let id = waiting_row(&db).await;
+    let id = insert_waiting_row(&db).await;
     let words = |expected| {
         [
             &id,
@@ -230,7 +234,7 @@ async fn a_dry_run_checks_the_expectation(db: TestDatabase) {
 }
 
 async fn reason_and_ticket_of_the_incident_come_from_the_environment(db: TestDatabase) {
-    let id = waiting_row(&db).await;
+    let id = insert_waiting_row(&db).await;
 
     let program = Whizbang::new(&db)
         .env("WHIZBANG_REASON", "outage 12")
@@ -250,7 +254,7 @@ async fn reason_and_ticket_of_the_incident_come_from_the_environment(db: TestDat
 async fn control_characters_and_nul_are_refused() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
-    let id = waiting_row(&db).await;
+    let id = insert_waiting_row(&db).await;
 
     assert_eq!(
         park(&db, &[&id, "--yes", "--reason", "a\u{1b}[2Jb"]).status,
@@ -278,8 +282,8 @@ async fn control_characters_and_nul_are_refused() {
 }
 
 async fn ids_of_a_list_feed_a_change(db: TestDatabase) {
-    let first = waiting_row(&db).await;
-    let second = waiting_row(&db).await;
+    let first = insert_waiting_row(&db).await;
+    let second = insert_waiting_row(&db).await;
     let input = format!("{first}\r\n{second}\n");
 
     let output = Whizbang::new(&db)

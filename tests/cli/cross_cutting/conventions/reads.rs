@@ -243,7 +243,7 @@ async fn utc_and_local_affect_only_tables(db: TestDatabase) {
     let show = |extra_args: &[&str]| {
         let program = Whizbang::new(&db)
             .env("TZ", "Asia/Kolkata")
-            .now("2026-01-02T04:04:05Z");
+            .with_clock("2026-01-02T04:04:05Z");
         program
             .args(["message", "show", &id])
             .args(extra_args)

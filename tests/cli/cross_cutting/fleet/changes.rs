@@ -13,7 +13,10 @@ use crate::support::services::{BILLING, add_billing_service};
 async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_to_change() {
     let mut screens = Screens::new();
     let shop = Shop::new().await;
-    let letter = shop.orders.insert(DeadLetter::alone().error(TIMEOUT)).await;
+    let letter = shop
+        .orders
+        .insert(DeadLetter::outbox_without_stream().error(TIMEOUT))
+        .await;
     let operations = "SELECT count(*) FROM whizbang_operator.operations";
     let state = async || {
         (
@@ -87,7 +90,10 @@ async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
          [fleet.shop]\nprofiles = ['billing', 'orders', 'payments']\n"
     );
 
-    let letter = shop.orders.insert(DeadLetter::alone()).await;
+    let letter = shop
+        .orders
+        .insert(DeadLetter::outbox_without_stream())
+        .await;
     shop.run(&format!("undo {} --fleet shop", Uuid::now_v7()))
         .expect_status(6);
 
@@ -106,7 +112,7 @@ async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
         (short.as_str(), &short),
         (long.as_str(), &long),
     ] {
-        let proposal = shop.proposal(typed, "").await;
+        let proposal = shop.fetch_proposal(typed, "").await;
         assert_eq!(
             proposal["command"],
             format!("whizbang {printed} --profile orders --reason r")
@@ -121,7 +127,9 @@ async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
 #[tokio::test]
 async fn a_change_of_an_operation_finds_the_service_that_has_it() {
     let shop = Shop::new().await;
-    shop.payments.insert(DeadLetter::alone()).await;
+    shop.payments
+        .insert(DeadLetter::outbox_without_stream())
+        .await;
     Whizbang::new(&shop.payments)
         .by_owner()
         .args("policy set replay --over 0 --reason r --yes".split(' '))
@@ -135,7 +143,7 @@ async fn a_change_of_an_operation_finds_the_service_that_has_it() {
 
     for verb in ["apply", "resume", "cancel", "approve", "reject"] {
         let change = format!("operation {verb} {} --yes", plan.trim());
-        let proposal = shop.proposal(&change, "").await;
+        let proposal = shop.fetch_proposal(&change, "").await;
         assert_eq!(
             proposal["command"],
             format!("whizbang {change} --profile payments --reason r")
@@ -148,7 +156,7 @@ async fn an_edit_opens_no_editor_shows_no_value_and_records_no_look() {
     let shop = Shop::new().await;
     let letter = shop
         .orders
-        .insert(DeadLetter::alone().body(json!({"city": "Lisbn"})))
+        .insert(DeadLetter::outbox_without_stream().body(json!({"city": "Lisbn"})))
         .await;
     Whizbang::new(&shop.orders)
         .by_owner()
@@ -158,12 +166,12 @@ async fn an_edit_opens_no_editor_shows_no_value_and_records_no_look() {
 
     let edit = format!("dlq edit {letter} --allow-lossy --yes");
     assert_eq!(
-        shop.proposal(&edit, "").await["command"],
+        shop.fetch_proposal(&edit, "").await["command"],
         format!("whizbang {edit} --profile orders --reason r")
     );
 
     let proposal = shop
-        .proposal(&format!("{edit} --body=-"), r#"{"city": "Lisbon"}"#)
+        .fetch_proposal(&format!("{edit} --body=-"), r#"{"city": "Lisbon"}"#)
         .await
         .to_string();
     assert!(
@@ -185,7 +193,7 @@ async fn a_repair_starts_no_program() {
     );
 
     assert_eq!(
-        shop.proposal("saga compensate a", "").await["profile"],
+        shop.fetch_proposal("saga compensate a", "").await["profile"],
         "payments"
     );
     assert!(!trace.exists());
@@ -194,7 +202,9 @@ async fn a_repair_starts_no_program() {
 #[tokio::test]
 async fn on_a_terminal_it_asks_nothing() {
     let shop = Shop::new().await;
-    shop.orders.insert(DeadLetter::alone()).await;
+    shop.orders
+        .insert(DeadLetter::outbox_without_stream())
+        .await;
 
     let replay = shop.command("replay --all --reason r --fleet shop");
     let mut terminal = replay.spawn_on_terminal();

@@ -62,7 +62,7 @@ impl Shop {
     }
 
     /// Returns a snapshot of the services' tables and of the operations in the audit log.
-    async fn state(&self) -> Vec<String> {
+    async fn snapshot_state(&self) -> Vec<String> {
         let operations = "SELECT coalesce(string_agg(o::text, ',' ORDER BY operation_id), '') \
                           FROM whizbang_operator.operations AS o";
         let mut state = Vec::new();
@@ -75,13 +75,13 @@ impl Shop {
 
     /// Returns the proposal for the only service with something to change, and asserts that nothing
     /// was changed or recorded.
-    async fn proposal(&self, change: &str, input: &str) -> Value {
-        let before = self.state().await;
+    async fn fetch_proposal(&self, change: &str, input: &str) -> Value {
+        let before = self.snapshot_state().await;
         let command = self
             .command(&format!("{change} --fleet shop --reason r -o json"))
             .stdin(input);
         let report = command.run().expect_status(5).json();
-        assert_eq!(self.state().await, before, "{change}");
+        assert_eq!(self.snapshot_state().await, before, "{change}");
         assert_eq!(
             report["data"].as_array().unwrap().len(),
             1,
@@ -92,7 +92,7 @@ impl Shop {
     }
 
     /// Follows the cursor to the end of a list, and returns two fields of each row.
-    fn pages(&self, list: &str, id: &str) -> Vec<Value> {
+    fn fetch_all_pages(&self, list: &str, id: &str) -> Vec<Value> {
         let mut rows = Vec::new();
         let mut after = String::new();
         loop {

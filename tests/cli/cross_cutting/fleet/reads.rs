@@ -36,7 +36,7 @@ async fn a_list_has_one_order_and_one_cursor_even_if_rows_tie() {
 
     for limit in [1, 2, 4, 50] {
         assert_eq!(
-            shop.pages(&format!("dlq list --limit {limit}"), "dead_letter_id"),
+            shop.fetch_all_pages(&format!("dlq list --limit {limit}"), "dead_letter_id"),
             expected,
             "{limit}"
         );
@@ -170,13 +170,13 @@ async fn sagas_are_listed_from_the_services_that_have_them() {
                     query = \"SELECT 'a' AS saga_id, 'PAID' AS state, \
                     timestamptz '2020-01-01' AS started_at\"\n";
     assert_eq!(
-        shop.pages("saga stuck --limit 1", "saga_id"),
+        shop.fetch_all_pages("saga stuck --limit 1", "saga_id"),
         [json!(["orders", "a"]), json!(["payments", "a"])]
     );
 
     shop.config += "profiles = ['payments']\n";
     assert_eq!(
-        shop.pages("saga stuck", "saga_id"),
+        shop.fetch_all_pages("saga stuck", "saga_id"),
         [json!(["payments", "a"])]
     );
 }
@@ -197,7 +197,7 @@ async fn databases_are_queried_concurrently() {
     let list = shop.command("dlq list --fleet shop --lock-timeout 10m --statement-timeout 10m");
     let running = list.spawn();
     for db in [&shop.orders, &shop.payments] {
-        db.until(
+        db.wait_until(
             "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() \
              AND wait_event_type = 'Lock')",
         )

@@ -65,7 +65,7 @@ async fn database() -> TestDatabase {
 async fn an_operator_can_check_replay_and_repair() {
     let db = database().await;
     let operator = Role::new(&db, CONFIG, OPERATOR).await;
-    assert_eq!(operator.complaints(), [] as [Value; 0]);
+    assert_eq!(operator.doctor_complaints(), [] as [Value; 0]);
 
     operator
         .run(&["invariant", "check", "charged-twice"])
@@ -73,7 +73,7 @@ async fn an_operator_can_check_replay_and_repair() {
 
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     operator
-        .change(&[
+        .run_change(&[
             "replay",
             "--assume-own",
             "--allow-lossy",
@@ -83,7 +83,7 @@ async fn an_operator_can_check_replay_and_repair() {
         .expect_status(0);
 
     operator
-        .change(&["saga", "compensate", SAGA])
+        .run_change(&["saga", "compensate", SAGA])
         .expect_status(0);
     let repaired = r#"SELECT state || ' ' || (SELECT count(*) FROM billing."Refunds") FROM trips"#;
     assert_eq!(db.scalar::<String>(repaired).await, "COMPENSATED 1");
@@ -119,9 +119,9 @@ async fn doctor_prints_the_grants_that_a_new_saga_needs() {
         config: CONFIG,
         ..Role::new(&db, "", OPERATOR).await
     };
-    operator.follow_doctor();
+    operator.apply_doctor_grants();
 
     operator
-        .change(&["saga", "compensate", SAGA])
+        .run_change(&["saga", "compensate", SAGA])
         .expect_status(0);
 }

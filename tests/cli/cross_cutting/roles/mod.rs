@@ -60,12 +60,12 @@ impl<'a> Role<'a> {
             .run()
     }
 
-    fn change(&self, args: &[&str]) -> Output {
+    fn run_change(&self, args: &[&str]) -> Output {
         self.run(&[args, &["--reason", "known cause", "--yes"]].concat())
     }
 
     /// The warnings and problems that `doctor` reports about the schema and the privileges.
-    fn complaints(&self) -> Vec<Value> {
+    fn doctor_complaints(&self) -> Vec<Value> {
         let report = self.run(&["doctor"]).expect_status(0).json();
         let findings = report["data"].as_array().unwrap();
         assert!(
@@ -93,8 +93,8 @@ impl<'a> Role<'a> {
     }
 
     /// Applies the GRANT statements that `doctor` prints, and checks that they are enough.
-    fn follow_doctor(&self) {
-        let complaints = self.complaints();
+    fn apply_doctor_grants(&self) {
+        let complaints = self.doctor_complaints();
         let remedies = complaints
             .iter()
             .flat_map(|finding| finding["remedies"].as_array().unwrap());
@@ -105,7 +105,7 @@ impl<'a> Role<'a> {
         assert!(!grants.is_empty(), "{complaints:#?}");
 
         self.db.psql(&grants.join("\n")).expect_status(0);
-        assert_eq!(self.complaints(), [] as [Value; 0]);
+        assert_eq!(self.doctor_complaints(), [] as [Value; 0]);
     }
 }
 
@@ -123,7 +123,7 @@ async fn doctor_accepts_the_printed_grants_of_every_kind_of_role() {
     db.insert(Row::live_instance()).await;
     for kind in [READER, OPERATOR, APPROVER] {
         let role = Role::new(&db, "", kind).await;
-        assert_eq!(role.complaints(), [] as [Value; 0], "{kind:?}");
+        assert_eq!(role.doctor_complaints(), [] as [Value; 0], "{kind:?}");
         assert_eq!(
             warnings(&role.run(&["dlq", "list"]).expect_status(0)),
             [""; 0],
@@ -144,7 +144,7 @@ async fn doctor_prints_the_grants_that_a_role_lacks_and_no_others() {
              REVOKE ALL ON FUNCTION whizbang_operator.is_approved FROM {name}"
         ))
         .await;
-        role.follow_doctor();
+        role.apply_doctor_grants();
 
         let writes = format!(
             "SELECT has_table_privilege('{name}', 'wh_dead_letters', 'INSERT, UPDATE, DELETE')"
@@ -170,7 +170,7 @@ async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
     db.insert(DeadLetter::outbox()).await;
     let operator = Role::new(&db, "", OPERATOR).await;
     let planned = operator
-        .change(&["dlq", "hold", "--all"])
+        .run_change(&["dlq", "hold", "--all"])
         .expect_status(5)
         .json();
     let operation = planned["summary"]["operation_id"].as_str().unwrap();
@@ -183,7 +183,7 @@ async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
 
     let approved = Role::new(&db, "", APPROVER)
         .await
-        .change(&["operation", "approve", operation])
+        .run_change(&["operation", "approve", operation])
         .expect_status(0);
 
     for output in [listed, approved] {
@@ -196,7 +196,7 @@ async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
 
     assert_eq!(
         operator
-            .change(&["operation", "apply", operation])
+            .run_change(&["operation", "apply", operation])
             .expect_status(0)
             .json()["summary"]["done"],
         1

@@ -14,7 +14,11 @@ use crate::support::release::Release;
 use crate::support::row::Row;
 use crate::support::template;
 
-async fn granted_by<'a>(db: &'a TestDatabase, release: Release, file: &str) -> Role<'a> {
+async fn role_with_release_grants<'a>(
+    db: &'a TestDatabase,
+    release: Release,
+    file: &str,
+) -> Role<'a> {
     let role = Role::without_grants(db, "").await;
     db.psql(&release.grants(file, &role.name)).expect_status(0);
 
@@ -79,7 +83,7 @@ async fn assert_changes_work(role: &Role<'_>, commands: &[&[&str]]) -> Vec<usize
 
     let id = id.to_string();
     let run = |command: &&[&str]| {
-        let output = role.change(&[*command, &[&*id]].concat());
+        let output = role.run_change(&[*command, &[&*id]].concat());
         assert_eq!(
             output.status, 0,
             "{command:?}: {}{}",
@@ -105,24 +109,24 @@ const CHANGES: [&[&str]; 6] = [
 async fn an_operator_of_130171d_keeps_working() {
     // This release knew no era after D, so the service was upgraded after the grants were made.
     let db = TestDatabase::new(Era::D).await;
-    let role = granted_by(&db, Release::FIRST, "grants-d.sql").await;
+    let role = role_with_release_grants(&db, Release::FIRST, "grants-d.sql").await;
     db.execute(&format!(
         "SET search_path = {SCHEMA}; {}",
-        template::upgrade(SchemaShape::D, SchemaShape::Complete)
+        template::upgrade_sql(SchemaShape::D, SchemaShape::Complete)
     ))
     .await;
     assert_reads_work(&role).await;
 
     // The upgraded service's own functions need more grants for a replay.
     assert_changes_work(&role, &CHANGES[..5]).await;
-    role.follow_doctor();
+    role.apply_doctor_grants();
     assert_eq!(assert_changes_work(&role, &CHANGES).await, [0; 6]);
 }
 
 #[tokio::test]
 async fn an_operator_of_1f0b279_keeps_working() {
     let db = TestDatabase::new(Era::EPlus).await;
-    let role = granted_by(&db, Release::SECOND, "grants-operator.sql").await;
+    let role = role_with_release_grants(&db, Release::SECOND, "grants-operator.sql").await;
 
     assert_reads_work(&role).await;
     assert_changes_work(&role, &CHANGES[..5]).await;
@@ -143,36 +147,36 @@ async fn an_operator_of_1f0b279_keeps_working() {
         "replay skips its new checks"
     );
 
-    role.follow_doctor();
+    role.apply_doctor_grants();
     assert_eq!(assert_changes_work(&role, &CHANGES).await, [0; 6]);
 }
 
 #[tokio::test]
 async fn an_operator_of_c641d06_keeps_working() {
     let db = TestDatabase::new(Era::EPlus).await;
-    let role = granted_by(&db, Release::THIRD, "grants-operator.sql").await;
+    let role = role_with_release_grants(&db, Release::THIRD, "grants-operator.sql").await;
 
     assert_reads_work(&role).await;
     assert_eq!(assert_changes_work(&role, &CHANGES).await, [0; 6]);
-    assert_eq!(role.complaints(), [] as [Value; 0]);
+    assert_eq!(role.doctor_complaints(), [] as [Value; 0]);
 }
 
 #[tokio::test]
 async fn a_reader_of_1f0b279_keeps_working() {
     let db = TestDatabase::new(Era::EPlus).await;
-    let role = granted_by(&db, Release::SECOND, "grants-reader.sql").await;
+    let role = role_with_release_grants(&db, Release::SECOND, "grants-reader.sql").await;
 
     assert_reads_work(&role).await;
-    role.follow_doctor();
+    role.apply_doctor_grants();
 }
 
 #[tokio::test]
 async fn a_reader_of_c641d06_keeps_working() {
     let db = TestDatabase::new(Era::EPlus).await;
-    let role = granted_by(&db, Release::THIRD, "grants-reader.sql").await;
+    let role = role_with_release_grants(&db, Release::THIRD, "grants-reader.sql").await;
 
     assert_reads_work(&role).await;
-    assert_eq!(role.complaints(), [] as [Value; 0]);
+    assert_eq!(role.doctor_complaints(), [] as [Value; 0]);
 }
 
 #[tokio::test]
@@ -191,20 +195,20 @@ async fn assert_approver_keeps_working(release: Release) {
         .await;
     db.insert(DeadLetter::outbox()).await;
 
-    let operator = granted_by(&db, release, "grants-operator.sql").await;
+    let operator = role_with_release_grants(&db, release, "grants-operator.sql").await;
     let planned = operator
-        .change(&["dlq", "hold", "--all"])
+        .run_change(&["dlq", "hold", "--all"])
         .expect_status(5)
         .json();
     let operation = planned["summary"]["operation_id"].as_str().unwrap();
-    let approver = granted_by(&db, release, "grants-approver.sql").await;
+    let approver = role_with_release_grants(&db, release, "grants-approver.sql").await;
 
     approver
-        .change(&["operation", "approve", operation])
+        .run_change(&["operation", "approve", operation])
         .expect_status(0);
     assert_eq!(
         operator
-            .change(&["operation", "apply", operation])
+            .run_change(&["operation", "apply", operation])
             .expect_status(0)
             .json()["summary"]["done"],
         1

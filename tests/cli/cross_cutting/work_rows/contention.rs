@@ -5,7 +5,7 @@ use serde_json::json;
 use sqlx::{Connection, Executor};
 use uuid::Uuid;
 
-use super::{change, codes, program, state, text};
+use super::{change_command, fetch_column, item_codes, run_change, text};
 use crate::on_every_era_and_e;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -21,8 +21,8 @@ on_every_era_and_e!(
     a_commit_that_the_server_refuses_is_recorded_as_failed,
 );
 
-async fn until_waiting(db: &TestDatabase, sessions: i64) {
-    db.until(&format!(
+async fn wait_for_blocked_sessions(db: &TestDatabase, sessions: i64) {
+    db.wait_until(&format!(
         "SELECT count(*) = {sessions} FROM pg_stat_activity
          WHERE datname = current_database() AND application_name = 'whizbang-cli'
            AND wait_event_type = 'Lock'"
@@ -38,7 +38,7 @@ async fn two_operators_at_one_row_move_it_once(db: TestDatabase) {
         let lock = format!(
             "SELECT FROM {} WHERE {} = '{id}' FOR UPDATE",
             table.name(),
-            table.key()
+            table.key_column()
         );
         held.execute(sqlx::AssertSqlSafe(lock.as_str()))
             .await
@@ -52,15 +52,15 @@ async fn two_operators_at_one_row_move_it_once(db: TestDatabase) {
             "--lock-timeout",
             "60s",
         ];
-        let program = program(&db, &promote);
+        let program = change_command(&db, &promote);
         let running = [program.spawn(), program.spawn()];
-        until_waiting(&db, 2).await;
+        wait_for_blocked_sessions(&db, 2).await;
         held.rollback().await.unwrap();
 
         let mut outputs = running.map(|running| running.wait());
         outputs.sort_by_key(|output| output.status);
         assert_eq!((outputs[0].status, outputs[1].status), (0, 6), "{table:?}");
-        assert_eq!(codes(&outputs[1]), [json!("gone")], "{table:?}");
+        assert_eq!(item_codes(&outputs[1]), [json!("gone")], "{table:?}");
 
         let letters: i64 = db
             .scalar(&format!(
@@ -82,16 +82,19 @@ async fn a_dead_letter_that_arrives_during_the_wait_is_left_alone(db: TestDataba
         .await
         .unwrap();
 
-    let running = program(
+    let running = change_command(
         &db,
         &["dlq", "give-up", &text(message), "--lock-timeout", "60s"],
     )
     .spawn();
-    until_waiting(&db, 1).await;
+    wait_for_blocked_sessions(&db, 1).await;
     letter().at("-1s").insert(&mut service).await;
     service.execute("COMMIT").await.unwrap();
 
-    assert_eq!(codes(&running.wait().expect_status(6)), [json!("gone")]);
+    assert_eq!(
+        item_codes(&running.wait().expect_status(6)),
+        [json!("gone")]
+    );
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 4")
             .await,
@@ -111,27 +114,27 @@ async fn a_row_that_a_worker_locks_is_waited_for_or_skipped(db: TestDatabase) {
         .await
         .unwrap();
 
-    let output = change(&db, 6, &["park", &text(held), "--lock-timeout", "100ms"]);
+    let output = run_change(&db, 6, &["park", &text(held), "--lock-timeout", "100ms"]);
     assert!(
         output.stderr.contains("--lock-timeout"),
         "{}",
         output.stderr
     );
 
-    let output = change(
+    let output = run_change(
         &db,
         3,
         &["park", &text(held), &text(free), "--lock-timeout", "100ms"],
     );
-    assert_eq!(codes(&output), [json!("locked"), json!(null)]);
+    assert_eq!(item_codes(&output), [json!("locked"), json!(null)]);
 
     transaction.rollback().await.unwrap();
     assert_eq!(
-        state(&db, WorkTable::Outbox, held, "scheduled_for").await,
+        fetch_column(&db, WorkTable::Outbox, held, "scheduled_for").await,
         None
     );
     assert_eq!(
-        state(&db, WorkTable::Outbox, free, "scheduled_for")
+        fetch_column(&db, WorkTable::Outbox, free, "scheduled_for")
             .await
             .as_deref(),
         Some("infinity")
@@ -162,8 +165,8 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
     for args in [&["promote", "--generation", "g"][..], &["park"], &["retry"]] {
         let mut gate = db.connect().await;
         gate.execute("SELECT pg_advisory_lock(4711)").await.unwrap();
-        let running = program(&db, &[args, &[&text(id)]].concat()).spawn();
-        until_waiting(&db, 1).await;
+        let running = change_command(&db, &[args, &[&text(id)]].concat()).spawn();
+        wait_for_blocked_sessions(&db, 1).await;
         running.signal(Signal::SIGKILL);
         assert_eq!(running.wait().status, -9);
 
@@ -171,7 +174,7 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
             .await
             .unwrap();
 
-        db.until(
+        db.wait_until(
             "SELECT count(*) = 0 FROM pg_stat_activity
              WHERE datname = current_database() AND application_name = 'whizbang-cli'",
         )
@@ -199,7 +202,7 @@ async fn a_dry_run_of_a_locked_row_shows_only_the_plan(db: TestDatabase) {
         .await
         .unwrap();
 
-    let output = change(
+    let output = run_change(
         &db,
         0,
         &["park", &text(held), "--dry-run", "--lock-timeout", "100ms"],
@@ -222,7 +225,7 @@ async fn a_commit_that_the_server_refuses_is_recorded_as_failed(db: TestDatabase
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
 
-    let output = change(&db, 1, &["park", &text(id)]);
+    let output = run_change(&db, 1, &["park", &text(id)]);
     assert!(output.stderr.contains("not today"), "{}", output.stderr);
 
     // A lost connection would have exit code 8, and the outcome would be unknown.

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::{change, item, state, text};
+use super::{fetch_column, first_item, run_change, text};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
@@ -32,13 +32,15 @@ async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
         let head = db.insert(table.row().stream(stream).at("-9m")).await;
         db.insert(table.row().stream(stream).at("-1m")).await;
 
-        let parked = change(&db, 0, &["park", &text(head)]);
-        assert_eq!(item(&parked)["result"], "done", "{parked:?}");
+        let parked = run_change(&db, 0, &["park", &text(head)]);
+        assert_eq!(first_item(&parked)["result"], "done", "{parked:?}");
         screens.add_field(&parked, "/data/0/warnings");
 
         // The timeout cancelled only the count, not the transaction.
         assert_eq!(
-            state(&db, table, head, "scheduled_for").await.as_deref(),
+            fetch_column(&db, table, head, "scheduled_for")
+                .await
+                .as_deref(),
             Some("infinity"),
             "{table:?}"
         );
@@ -53,10 +55,10 @@ async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
                     .scheduled_in("5m"),
             )
             .await;
-        let retried = change(&db, 0, &["retry", &text(last)]);
+        let retried = run_change(&db, 0, &["retry", &text(last)]);
         screens.add_field(&retried, "/data/0/warnings");
 
-        let promoted = change(&db, 0, &["promote", &text(head), "--generation", "g"]);
+        let promoted = run_change(&db, 0, &["promote", &text(head), "--generation", "g"]);
         screens.add_field(&promoted, "/data/0/message");
     }
 }
@@ -73,7 +75,7 @@ async fn a_count_that_is_too_large_is_unknown(db: TestDatabase) {
     ))
     .await;
 
-    let output = change(&db, 0, &["park", &text(head), "--dry-run"]);
+    let output = run_change(&db, 0, &["park", &text(head), "--dry-run"]);
     screens.add_field(&output, "/data/0/warnings");
 
     db.execute(
@@ -82,6 +84,6 @@ async fn a_count_that_is_too_large_is_unknown(db: TestDatabase) {
     )
     .await;
 
-    let output = change(&db, 0, &["park", &text(head), "--dry-run"]);
+    let output = run_change(&db, 0, &["park", &text(head), "--dry-run"]);
     screens.add_field(&output, "/data/0/warnings");
 }

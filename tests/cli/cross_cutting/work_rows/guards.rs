@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{change, codes, item, live_instance, state, text};
+use super::{fetch_column, first_item, item_codes, live_instance, run_change, text};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
@@ -45,12 +45,16 @@ async fn finished_rows_are_left_alone(db: TestDatabase) {
         let before = db.checksum_wh_tables().await;
 
         for verb in VERBS {
-            let output = change(
+            let output = run_change(
                 &db,
                 6,
                 &command_line(verb, &id, &["--steal", "--break-at-most-once"]),
             );
-            assert_eq!(codes(&output), [json!("processed")], "{verb:?} {table:?}");
+            assert_eq!(
+                item_codes(&output),
+                [json!("processed")],
+                "{verb:?} {table:?}"
+            );
         }
 
         assert_eq!(before, db.checksum_wh_tables().await);
@@ -74,11 +78,11 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
             let id = text(db.insert(row().leased_by(live, "5m")).await);
             let before = db.checksum_wh_tables().await;
 
-            let output = change(&db, 6, &command_line(verb, &id, &["--break-at-most-once"]));
-            assert_eq!(codes(&output), [json!("leased")], "{verb:?} {table:?}");
+            let output = run_change(&db, 6, &command_line(verb, &id, &["--break-at-most-once"]));
+            assert_eq!(item_codes(&output), [json!("leased")], "{verb:?} {table:?}");
             assert_eq!(before, db.checksum_wh_tables().await);
 
-            let output = change(&db, 0, &command_line(verb, &id, &["--steal"]));
+            let output = run_change(&db, 0, &command_line(verb, &id, &["--steal"]));
             assert!(output.stdout.contains(&text(live)), "{}", output.stdout);
             screens.add_field(&output, "/data/0/warnings");
         }
@@ -94,10 +98,10 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
             }
         };
         let endless = text(db.insert(row().column("instance_id", text(live))).await);
-        change(&db, 6, &command_line(verb, &endless, &[]));
+        run_change(&db, 6, &command_line(verb, &endless, &[]));
 
         let id = text(db.insert(row().leased_by(gone, "5m")).await);
-        change(&db, 0, &command_line(verb, &id, &[]));
+        run_change(&db, 0, &command_line(verb, &id, &[]));
     }
 }
 
@@ -120,16 +124,16 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
 
     for verb in verbs {
         let id = text(db.insert(row()).await);
-        let output = change(&db, 6, &command_line(verb, &id, &["--steal"]));
-        assert_eq!(codes(&output), [json!("at-most-once")], "{verb:?}");
+        let output = run_change(&db, 6, &command_line(verb, &id, &["--steal"]));
+        assert_eq!(item_codes(&output), [json!("at-most-once")], "{verb:?}");
         assert!(
-            item(&output)["message"]
+            first_item(&output)["message"]
                 .as_str()
                 .unwrap()
                 .contains(&text(schedule))
         );
 
-        change(&db, 0, &command_line(verb, &id, &["--break-at-most-once"]));
+        run_change(&db, 0, &command_line(verb, &id, &["--break-at-most-once"]));
     }
 
     // The service may also write these keys in PascalCase, with the guarantee as a name.
@@ -140,7 +144,7 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
                 .await,
         );
         assert_eq!(
-            codes(&change(&db, 6, &["retry", &id])),
+            item_codes(&run_change(&db, 6, &["retry", &id])),
             [json!("at-most-once")],
             "{table:?}"
         );
@@ -155,18 +159,18 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
     for row in [row(), leased] {
         let id = text(db.insert(row).await);
         assert_eq!(
-            codes(&change(&db, 6, &["park", &id, "--until", "+2h"])),
+            item_codes(&run_change(&db, 6, &["park", &id, "--until", "+2h"])),
             [json!("at-most-once")]
         );
     }
 
     let id = text(db.insert(row()).await);
-    change(&db, 0, &["promote", &id, "--generation", "g"]);
+    run_change(&db, 0, &["promote", &id, "--generation", "g"]);
     let at_least_once = text(
         db.insert(Row::outbox().occurrence_of(schedule, 0).parked())
             .await,
     );
-    change(&db, 0, &["retry", &at_least_once]);
+    run_change(&db, 0, &["retry", &at_least_once]);
 }
 
 async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
@@ -175,9 +179,9 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
     db.insert(Row::inbox().id(id).processed("-1m")).await;
 
     for verb in VERBS {
-        let output = change(&db, 6, &command_line(verb, &text(id), &[]));
-        let item = item(&output);
-        assert_eq!(codes(&output), [json!("ambiguous")]);
+        let output = run_change(&db, 6, &command_line(verb, &text(id), &[]));
+        let item = first_item(&output);
+        assert_eq!(item_codes(&output), [json!("ambiguous")]);
 
         // An objection to one of the two rows is attributed to neither.
         assert_eq!(
@@ -187,13 +191,13 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
         );
         screens.add_field(&output, "/data/0/message");
 
-        let output = change(&db, 6, &command_line(verb, &text(id), &["--expect", "1"]));
+        let output = run_change(&db, 6, &command_line(verb, &text(id), &["--expect", "1"]));
         screens.add_field(&output, "/data/0/message");
     }
 
     let id = db.insert(Row::outbox()).await;
     db.insert(Row::inbox().id(id)).await;
-    change(
+    run_change(
         &db,
         0,
         &[
@@ -207,7 +211,7 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
     );
 
     assert_eq!(
-        state(&db, WorkTable::Outbox, id, "message_id").await,
+        fetch_column(&db, WorkTable::Outbox, id, "message_id").await,
         Some(text(id))
     );
     assert_eq!(
@@ -228,9 +232,9 @@ async fn a_refusal_that_no_flag_helps_names_none(db: TestDatabase) {
                 .await,
         );
 
-        let output = change(&db, 6, &["unpark", &id]);
+        let output = run_change(&db, 6, &["unpark", &id]);
 
-        let item = item(&output);
+        let item = first_item(&output);
         assert_eq!(item["code"], "not-parked");
         assert!(
             !item["message"].as_str().unwrap().contains("--steal"),
@@ -242,7 +246,7 @@ async fn a_refusal_that_no_flag_helps_names_none(db: TestDatabase) {
     let recovered = DeadLetter::outbox()
         .status(3)
         .column("recovered_at", "2026-11-01T00:00:00Z");
-    let item = item(&change(
+    let item = first_item(&run_change(
         &db,
         6,
         &["replay", &text(db.insert(recovered).await)],
@@ -264,9 +268,9 @@ async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
         ("release", "whizbang replay"),
     ] {
         for id in [letter, message] {
-            let output = change(&db, 6, &[verb, &text(id)]);
-            assert_eq!(codes(&output), [json!("not-found")]);
-            let refusal = item(&output)["message"].as_str().unwrap().to_owned();
+            let output = run_change(&db, 6, &[verb, &text(id)]);
+            assert_eq!(item_codes(&output), [json!("not-found")]);
+            let refusal = first_item(&output)["message"].as_str().unwrap().to_owned();
             assert!(
                 refusal.contains(&format!("{command} {letter}")),
                 "{verb}: {refusal}"
@@ -276,7 +280,7 @@ async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
 
     db.execute("UPDATE wh_dead_letters SET recovered_at = now(), recovery_status = 3")
         .await;
-    let output = change(&db, 6, &["retry", &text(message)]);
+    let output = run_change(&db, 6, &["retry", &text(message)]);
     screens.add_field(&output, "/data/0/message");
 }
 
@@ -285,7 +289,7 @@ async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
 
     for verb in VERBS {
-        change(&db, 6, &command_line(verb, &text(id), &[]));
+        run_change(&db, 6, &command_line(verb, &text(id), &[]));
     }
 
     assert_eq!(before, db.checksum_wh_tables().await);
@@ -325,7 +329,7 @@ async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
             );
             screens.add_stderr(&output);
 
-            change(&db, 0, &command_line(verb, &id, &["--dry-run", "--steal"]));
+            run_change(&db, 0, &command_line(verb, &id, &["--dry-run", "--steal"]));
             assert_eq!(before, db.checksum_wh_tables().await, "{verb:?}");
         }
     }
@@ -342,13 +346,13 @@ async fn unknown_and_malformed_ids_do_not_stop_the_rest(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let unknown = Uuid::now_v7();
 
-    let output = change(
+    let output = run_change(
         &db,
         3,
         &["park", &text(unknown), "no-id", &text(id), &text(id)],
     );
     assert_eq!(
-        codes(&output),
+        item_codes(&output),
         [json!("not-found"), json!(null), json!("malformed-id")]
     );
     screens.add_stderr(&output);
@@ -438,14 +442,14 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
 
         for id in [&waits, &due] {
             for verb in schedules {
-                let output = change(&db, 6, &command_line(verb, id, &[]));
-                assert_eq!(codes(&output), [json!("coalescing")], "{verb:?}");
+                let output = run_change(&db, 6, &command_line(verb, id, &[]));
+                assert_eq!(item_codes(&output), [json!("coalescing")], "{verb:?}");
                 screens.add_field(&output, "/data/0/message");
             }
         }
 
         assert_eq!(
-            codes(&change(&db, 6, &["unpark", &parked])),
+            item_codes(&run_change(&db, 6, &["unpark", &parked])),
             [json!("coalescing")]
         );
         assert_eq!(before, db.checksum_wh_tables().await);
@@ -454,7 +458,7 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
         assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 
         for verb in [&["release"][..], &["promote", "--generation", "g"]] {
-            let output = change(&db, 0, &command_line(verb, &waits, &[]));
+            let output = run_change(&db, 0, &command_line(verb, &waits, &[]));
             screens.add_field(&output, "/data/0/warnings");
         }
     }

@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{change, codes, item, text};
+use super::{first_item, item_codes, run_change, text};
 use crate::on_every_era;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -50,7 +50,7 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
                 } else {
                     &[&id]
                 };
-                let output = change(&db, 0, &[verb, selection].concat());
+                let output = run_change(&db, 0, &[verb, selection].concat());
 
                 let items = output.json()["data"].as_array().unwrap().clone();
                 let mentions_renewal = items
@@ -75,7 +75,7 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
                     .as_str()
                     .unwrap()
                     .to_owned();
-                change(
+                run_change(
                     &db,
                     0,
                     &["operation", "undo", &operation, "--accept-deletion"],
@@ -99,7 +99,7 @@ async fn no_verb_silently_lets_a_row_wait_past_its_deletion(db: TestDatabase) {
             .message_type("Kept.Parked")
     };
     let parked = db.insert(row()).await;
-    change(&db, 0, &["park", &text(parked), "--accept-deletion"]);
+    run_change(&db, 0, &["park", &text(parked), "--accept-deletion"]);
 
     let leased = db
         .insert(row().message_type("Kept.Leased").leased_by(gone, "1h"))
@@ -116,8 +116,8 @@ async fn no_verb_silently_lets_a_row_wait_past_its_deletion(db: TestDatabase) {
     for (verb, id, kind) in steps {
         let before = db.checksum_wh_tables().await;
         for selection in [&[text(id).as_str()][..], &["--type", kind]] {
-            let output = change(&db, 6, &[verb, selection].concat());
-            assert_eq!(codes(&output), [json!("deletion")], "{verb:?}");
+            let output = run_change(&db, 6, &[verb, selection].concat());
+            assert_eq!(item_codes(&output), [json!("deletion")], "{verb:?}");
             assert!(
                 output.stdout.contains(&format!("whizbang promote {id}")),
                 "{}",
@@ -127,9 +127,9 @@ async fn no_verb_silently_lets_a_row_wait_past_its_deletion(db: TestDatabase) {
 
         assert_eq!(before, db.checksum_wh_tables().await);
 
-        let output = change(&db, 0, &[verb, &[&text(id), "--accept-deletion"]].concat());
+        let output = run_change(&db, 0, &[verb, &[&text(id), "--accept-deletion"]].concat());
         assert!(
-            !item(&output)["message"]
+            !first_item(&output)["message"]
                 .as_str()
                 .unwrap()
                 .contains("received_at"),

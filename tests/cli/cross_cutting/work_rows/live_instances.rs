@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{change, codes, text};
+use super::{item_codes, run_change, text};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
@@ -40,8 +40,8 @@ fn pooled_instance() -> Row {
 #[track_caller]
 fn assert_refused_as_leased(db: &TestDatabase, held: &str) {
     for verb in VERBS {
-        let output = change(db, 6, &[verb, &[held]].concat());
-        assert_eq!(codes(&output), [json!("leased")], "{verb:?}");
+        let output = run_change(db, 6, &[verb, &[held]].concat());
+        assert_eq!(item_codes(&output), [json!("leased")], "{verb:?}");
     }
 }
 
@@ -62,7 +62,7 @@ async fn a_row_of_an_instance_that_the_service_calls_alive_is_left_alone(db: Tes
         assert_eq!(overview["data"][0]["instances_live"], 1);
 
         define_liveness_function(&db, "false").await;
-        change(&db, 0, &["release", &held]);
+        run_change(&db, 0, &["release", &held]);
     }
 }
 
@@ -79,7 +79,7 @@ async fn without_the_function_the_window_of_the_instance_counts(db: TestDatabase
     let usual = db.insert(pooled_instance()).await;
     let row = |holder: Uuid| Row::outbox().leased_by(holder, "5m");
     assert_refused_as_leased(&db, &text(db.insert(row(patient)).await));
-    change(&db, 0, &["release", &text(db.insert(row(usual)).await)]);
+    run_change(&db, 0, &["release", &text(db.insert(row(usual)).await)]);
 }
 
 async fn liveness_is_not_guessed_if_the_function_fails(db: TestDatabase) {

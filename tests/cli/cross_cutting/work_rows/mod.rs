@@ -20,23 +20,23 @@ use crate::support::era::Era;
 use crate::support::row::{Row, time};
 
 /// Builds a change command with a reason, `--yes` and JSON output.
-fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
+fn change_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
     Whizbang::new(db)
         .args(args)
         .args(["--reason", "test", "--yes", "-o", "json"])
 }
 
 #[track_caller]
-pub fn change(db: &TestDatabase, status: i32, args: &[&str]) -> Output {
-    program(db, args).run().expect_status(status)
+pub fn run_change(db: &TestDatabase, status: i32, args: &[&str]) -> Output {
+    change_command(db, args).run().expect_status(status)
 }
 
-pub fn item(output: &Output) -> Value {
+pub fn first_item(output: &Output) -> Value {
     output.json()["data"][0].clone()
 }
 
 /// The items' codes, in the order of the ids.
-pub fn codes(output: &Output) -> Vec<Value> {
+pub fn item_codes(output: &Output) -> Vec<Value> {
     output.json()["data"]
         .as_array()
         .unwrap()
@@ -63,9 +63,14 @@ fn state_table(db: &TestDatabase, table: WorkTable) -> &'static str {
 }
 
 /// Fetches a column of a work row as text, or `None` if it is NULL.
-pub async fn state(db: &TestDatabase, table: WorkTable, id: Uuid, column: &str) -> Option<String> {
+pub async fn fetch_column(
+    db: &TestDatabase,
+    table: WorkTable,
+    id: Uuid,
+    column: &str,
+) -> Option<String> {
     let name = state_table(db, table);
-    let key = table.key();
+    let key = table.key_column();
     db.scalar(&format!(
         "SELECT {column}::text FROM {name} WHERE {key} = '{id}'"
     ))

@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{change, codes, live_instance, text};
+use super::{item_codes, live_instance, run_change, text};
 use crate::on_every_era_and_e;
 use crate::support::command::Output;
 use crate::support::data::WorkTable;
@@ -19,7 +19,11 @@ on_every_era_and_e!(
 );
 
 /// Inserts two heads and two followers into one stream.
-async fn stream(db: &TestDatabase, head: impl Fn() -> Row, follower: fn() -> Row) -> [String; 2] {
+async fn insert_stream(
+    db: &TestDatabase,
+    head: impl Fn() -> Row,
+    follower: fn() -> Row,
+) -> [String; 2] {
     let stream = Uuid::now_v7();
     let mut heads = Vec::new();
     for at in ["-4m", "-3m"] {
@@ -53,13 +57,13 @@ fn warnings(output: &Output) -> Vec<String> {
 async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDatabase) {
     let mut screens = Screens::new();
     for row in [Row::outbox as fn() -> Row, Row::perspective_event] {
-        let [first, second] = stream(&db, || row().parked(), row).await;
+        let [first, second] = insert_stream(&db, || row().parked(), row).await;
         let promote = ["promote", &first, &second, "--generation", "g"];
 
-        let dry_run = change(&db, 0, &[&promote[..], &["--dry-run"]].concat());
+        let dry_run = run_change(&db, 0, &[&promote[..], &["--dry-run"]].concat());
         screens.add_part(&dry_run, "messages", messages(&dry_run).join("\n"));
 
-        let output = change(&db, 0, &promote);
+        let output = run_change(&db, 0, &promote);
         screens.add_part(&output, "messages", messages(&output).join("\n"));
 
         let recorded: Vec<String> = db
@@ -76,16 +80,16 @@ async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDat
 async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(live_instance()).await;
-    let [first, second] = stream(&db, || Row::outbox().parked(), Row::outbox).await;
+    let [first, second] = insert_stream(&db, || Row::outbox().parked(), Row::outbox).await;
     db.execute(&format!(
         "UPDATE wh_outbox SET instance_id = '{live}', lease_expiry = now() + interval '5m' \
          WHERE message_id = '{second}'"
     ))
     .await;
 
-    let output = change(&db, 3, &["promote", &first, &second, "--generation", "g"]);
+    let output = run_change(&db, 3, &["promote", &first, &second, "--generation", "g"]);
 
-    assert_eq!(codes(&output), [json!(null), json!("leased")]);
+    assert_eq!(item_codes(&output), [json!(null), json!("leased")]);
     assert!(messages(&output)[0].contains(&second), "{output:?}");
     screens.add_field(&output, "/data/0/message");
 }
@@ -103,9 +107,9 @@ async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase)
             } else {
                 Row::perspective_event
             };
-            let ids = stream(&db, head, row).await;
+            let ids = insert_stream(&db, head, row).await;
 
-            let output = change(&db, 0, &[verb, &ids[0], &ids[1]]);
+            let output = run_change(&db, 0, &[verb, &ids[0], &ids[1]]);
             assert_eq!(warnings(&output), ["[]", "[]"], "{verb} {table:?}");
         }
     }
@@ -113,14 +117,14 @@ async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase)
 
 async fn a_row_that_goes_back_to_a_later_time_still_blocks(db: TestDatabase) {
     let mut screens = Screens::new();
-    let [first, second] = stream(&db, Row::outbox, Row::outbox).await;
+    let [first, second] = insert_stream(&db, Row::outbox, Row::outbox).await;
     db.execute(&format!(
         "UPDATE wh_outbox SET scheduled_for = now() + interval '1h' WHERE message_id = '{first}'"
     ))
     .await;
-    change(&db, 0, &["park", &first, &second]);
+    run_change(&db, 0, &["park", &first, &second]);
 
-    let output = change(&db, 0, &["unpark", &first, &second]);
+    let output = run_change(&db, 0, &["unpark", &first, &second]);
 
     screens.add_field(&output, "/data/0/message");
     screens.add_field(&output, "/data/1/warnings");

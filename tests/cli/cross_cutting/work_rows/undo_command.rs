@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{change, item, state, text};
+use super::{fetch_column, first_item, run_change, text};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
@@ -21,14 +21,14 @@ async fn undo_changes_only_the_original_table_if_an_id_is_in_two(db: TestDatabas
         let id = db.insert(Row::outbox().scheduled_in("1h")).await;
         db.insert(Row::inbox().id(id)).await;
         if verb == ["unpark"] {
-            change(&db, 0, &["park", &text(id), "--table", "outbox"]);
+            run_change(&db, 0, &["park", &text(id), "--table", "outbox"]);
         }
 
-        let before = state(&db, WorkTable::Outbox, id, "scheduled_for").await;
-        let output = change(&db, 0, &[verb, &[&text(id), "--table", "outbox"]].concat());
-        change(&db, 0, &output.undo_command());
+        let before = fetch_column(&db, WorkTable::Outbox, id, "scheduled_for").await;
+        let output = run_change(&db, 0, &[verb, &[&text(id), "--table", "outbox"]].concat());
+        run_change(&db, 0, &output.undo_command());
         assert_eq!(
-            state(&db, WorkTable::Outbox, id, "scheduled_for").await,
+            fetch_column(&db, WorkTable::Outbox, id, "scheduled_for").await,
             before,
             "{verb:?}"
         );
@@ -42,8 +42,8 @@ async fn undo_changes_only_the_original_table_if_an_id_is_in_two(db: TestDatabas
         "--allow-lossy",
         "--allow-out-of-order",
     ];
-    let output = change(&db, 0, &replay);
-    change(&db, 0, &output.undo_command());
+    let output = run_change(&db, 0, &replay);
+    run_change(&db, 0, &output.undo_command());
     assert_eq!(
         db.scalar::<i64>(&format!(
             "SELECT count(*) FROM wh_outbox WHERE message_id = '{id}'"
@@ -52,7 +52,7 @@ async fn undo_changes_only_the_original_table_if_an_id_is_in_two(db: TestDatabas
         0
     );
     assert_eq!(
-        state(&db, WorkTable::Inbox, id, "message_id").await,
+        fetch_column(&db, WorkTable::Inbox, id, "message_id").await,
         Some(text(id))
     );
 }
@@ -77,8 +77,8 @@ async fn the_result_has_the_previous_schedule_and_cap_and_can_be_undone(db: Test
 
     for (verb, row, scheduled_for, at_cap) in cases {
         let id = text(db.insert(row).await);
-        let output = change(&db, 0, &[verb, &[&id]].concat());
-        let after = &item(&output)["after"];
+        let output = run_change(&db, 0, &[verb, &[&id]].concat());
+        let after = &first_item(&output)["after"];
         assert_eq!(
             after.get("scheduled_for_before"),
             Some(&scheduled_for),
@@ -86,7 +86,7 @@ async fn the_result_has_the_previous_schedule_and_cap_and_can_be_undone(db: Test
         );
         assert_eq!(after["at_cap_before"], at_cap, "{verb:?}");
         assert_eq!(
-            item(&change(&db, 0, &output.undo_command()))["result"],
+            first_item(&run_change(&db, 0, &output.undo_command()))["result"],
             "done",
             "{verb:?}"
         );
@@ -99,7 +99,7 @@ async fn the_undo_command_names_the_service(db: TestDatabase) {
         db.insert(Row::outbox().parked()).await,
     ]
     .map(text);
-    let output = change(
+    let output = run_change(
         &db,
         0,
         &["retry", &ids[0], &ids[1], "--schema", "orders_svc"],
@@ -114,7 +114,7 @@ async fn the_undo_command_names_the_service(db: TestDatabase) {
 
 async fn the_undo_command_repeats_the_url_without_its_password(db: TestDatabase) {
     let id = text(db.insert(Row::outbox()).await);
-    change(&db, 0, &["park", &id]);
+    run_change(&db, 0, &["park", &id]);
     for (url, printed_url) in [
         (db.operator_url(), db.operator_url()),
         (db.operator_tcp_url(), "..".to_owned()),
@@ -132,9 +132,9 @@ async fn the_undo_command_repeats_the_url_without_its_password(db: TestDatabase)
         let output = Whizbang::new(&db).args(blocked).run().expect_status(0);
         assert!(output.stdout.contains(&printed_url), "{}", output.stdout);
 
-        let output = change(&db, 0, &["retry", &id, "--database-url", &url]);
+        let output = run_change(&db, 0, &["retry", &id, "--database-url", &url]);
         assert!(output.stderr.contains(&printed_url), "{}", output.stderr);
 
-        change(&db, 0, &["park", &id]);
+        run_change(&db, 0, &["park", &id]);
     }
 }

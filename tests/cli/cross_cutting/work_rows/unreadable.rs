@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{change, codes, item, text};
+use super::{first_item, item_codes, run_change, text};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
@@ -37,7 +37,7 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         } else {
             "status"
         };
-        set_to_null(&db, table.name(), column, table.key(), odd).await;
+        set_to_null(&db, table.name(), column, table.key_column(), odd).await;
 
         let verbs: [&[&str]; 4] = [
             &["park", "--accept-deletion"],
@@ -56,16 +56,16 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
 
             let named = [text(odd), text(good)];
             let words = [verb, &[&named[0], &named[1]]].concat();
-            let dry_run = change(&db, 0, &[&words[..], &["--dry-run"]].concat());
+            let dry_run = run_change(&db, 0, &[&words[..], &["--dry-run"]].concat());
             assert_eq!(
-                codes(&dry_run),
+                item_codes(&dry_run),
                 [json!("unreadable"), json!(null)],
                 "{table:?} {verb:?}"
             );
 
-            let done = change(&db, 3, &words);
+            let done = run_change(&db, 3, &words);
             assert_eq!(
-                codes(&done),
+                item_codes(&done),
                 [json!("unreadable"), json!(null)],
                 "{table:?} {verb:?}"
             );
@@ -75,7 +75,7 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
             .scalar(&format!(
                 "SELECT count(*) FROM {} WHERE {} = '{odd}'",
                 table.name(),
-                table.key()
+                table.key_column()
             ))
             .await;
         assert_eq!(left, 1);
@@ -118,16 +118,20 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
             let named = [text(named), text(good)];
             let words = [verb, &[&named[0], &named[1], "--dry-run"]].concat();
             assert_eq!(
-                codes(&change(&db, 0, &words)),
+                item_codes(&run_change(&db, 0, &words)),
                 [json!("unreadable"), json!(null)],
                 "{verb:?}"
             );
         }
 
-        let done = change(&db, 3, &[verb, &[&text(odd), &text(good)]].concat());
-        assert_eq!(codes(&done), [json!("unreadable"), json!(null)], "{verb:?}");
+        let done = run_change(&db, 3, &[verb, &[&text(odd), &text(good)]].concat());
+        assert_eq!(
+            item_codes(&done),
+            [json!("unreadable"), json!(null)],
+            "{verb:?}"
+        );
 
-        let item = item(&done);
+        let item = first_item(&done);
         assert_eq!(
             (&item["dead_letter_id"], &item["message_id"]),
             (&json!(odd), &json!(source))
@@ -139,8 +143,8 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         .await;
     }
 
-    let note = change(&db, 6, &["dlq", "note", &text(odd), "seen"]);
-    assert_eq!(codes(&note), [json!("unreadable")]);
+    let note = run_change(&db, 6, &["dlq", "note", &text(odd), "seen"]);
+    assert_eq!(item_codes(&note), [json!("unreadable")]);
 
     let unchanged: i64 = db
         .scalar(
@@ -173,7 +177,7 @@ async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
     .await;
 
     let args = ["dlq", "hold", "--table", "inbox", "--all", "--chunk", "2"];
-    let summary = change(&db, 3, &args).json()["summary"].clone();
+    let summary = run_change(&db, 3, &args).json()["summary"].clone();
     assert_eq!(
         (&summary["done"], &summary["skipped"]),
         (&json!(4), &json!(1)),
@@ -209,7 +213,7 @@ async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(d
         &["dlq", "unhold"],
         &["dlq", "retry-by-service"],
     ] {
-        let refused = item(&change(&db, 6, &[verb, &[&text(readable)]].concat()));
+        let refused = first_item(&run_change(&db, 6, &[verb, &[&text(readable)]].concat()));
         assert_eq!(refused["code"], "unreadable", "{verb:?}: {refused}");
         assert!(
             refused["message"].as_str().unwrap().contains(&text(odd)),
@@ -217,25 +221,25 @@ async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(d
         );
     }
 
-    let held = item(&change(&db, 0, &["dlq", "give-up", &text(readable)]));
+    let held = first_item(&run_change(&db, 0, &["dlq", "give-up", &text(readable)]));
     assert!(held["warnings"].to_string().contains(&text(odd)), "{held}");
 }
 
 async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
-    db.insert(Row::earlier_event_of_the_type()).await;
+    db.insert(Row::unrelated_stored_event()).await;
     for at in ["294276-12-31T23:59:59.999999Z", "-infinity", "infinity"] {
         for table in WorkTable::ALL {
             let row = table
                 .row()
                 .stream(Uuid::now_v7())
-                .column(created_at(table), at);
+                .column(creation_time_column(table), at);
             let id = text(db.insert(row).await);
             for words in [
                 &["park", &id, "--accept-deletion"][..],
                 &["unpark", &id],
                 &["promote", &id, "--generation", "g"],
             ] {
-                change(&db, 0, words);
+                run_change(&db, 0, words);
             }
         }
 
@@ -245,15 +249,15 @@ async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
                 .stream(Uuid::now_v7())
                 .column("dead_lettered_at", at);
             let letter = text(db.insert(letter.column("next_recovery_at", at)).await);
-            change(&db, 0, &["dlq", "hold", &letter]);
-            change(&db, 0, &["dlq", "unhold", &letter]);
-            change(&db, 0, &["replay", &letter, "--allow-out-of-order"]);
+            run_change(&db, 0, &["dlq", "hold", &letter]);
+            run_change(&db, 0, &["dlq", "unhold", &letter]);
+            run_change(&db, 0, &["replay", &letter, "--allow-out-of-order"]);
         }
     }
 }
 
 /// The column that says when a row was stored.
-fn created_at(table: WorkTable) -> &'static str {
+fn creation_time_column(table: WorkTable) -> &'static str {
     if table == WorkTable::Inbox {
         "received_at"
     } else {

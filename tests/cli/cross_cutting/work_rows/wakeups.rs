@@ -6,7 +6,7 @@ use serde_json::json;
 use sqlx::postgres::PgListener;
 use uuid::Uuid;
 
-use super::{change, live_instance, program, text};
+use super::{change_command, live_instance, run_change, text};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -99,14 +99,14 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
             };
             let id = text(db.insert(row).await);
 
-            change(&db, 0, &[verb, &["--dry-run", &id]].concat());
+            run_change(&db, 0, &[verb, &["--dry-run", &id]].concat());
             assert_eq!(
                 wakeups.received().await,
                 [],
                 "a dry run notifies nobody: {verb:?} {table:?}"
             );
 
-            let output = change(&db, 0, &[verb, &[&id]].concat());
+            let output = run_change(&db, 0, &[verb, &[&id]].concat());
             screens.add_field(&output, "/data/0/message");
 
             // The service's own trigger also notifies its recovery worker of the new dead letter.
@@ -128,7 +128,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
                 .scheduled_in("5m"),
         )
         .await;
-    let output = change(&db, 0, &["retry", &text(id)]);
+    let output = run_change(&db, 0, &["retry", &text(id)]);
     screens.add_field(&output, "/data/0/message");
 
     let mut both = [channel(owner), channel(other)].map(|channel| (channel, "outbox".to_owned()));
@@ -138,7 +138,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let id = db.insert(Row::outbox().scheduled_in("5m")).await;
     db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1h'")
         .await;
-    let output = change(&db, 0, &["retry", &text(id)]);
+    let output = run_change(&db, 0, &["retry", &text(id)]);
     screens.add_field(&output, "/data/0/message");
 }
 
@@ -148,7 +148,7 @@ async fn promoting_a_row_that_blocks_nothing_notifies_no_worker(db: TestDatabase
 
     for row in [Row::inbox(), Row::outbox().column("stream_id", json!(null))] {
         let id = text(db.insert(row).await);
-        change(&db, 0, &["promote", "--generation", "g", &id]);
+        run_change(&db, 0, &["promote", "--generation", "g", &id]);
 
         let mut received = wakeups.received().await;
         received.retain(|(_, payload)| payload != "deadletter");
@@ -184,7 +184,7 @@ async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
     let retry = |args: &[&str]| {
         let id = text(id);
         let args = [&["retry", "--allow-unknown-schema", &id], args].concat();
-        program(&db, &args)
+        change_command(&db, &args)
             .env("WHIZBANG_DATABASE_URL", &url)
             .run()
             .expect_status(0)

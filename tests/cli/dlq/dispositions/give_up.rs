@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{run, state};
+use super::{fetch_status_and_disposition, run};
 use crate::on_every_era;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -19,19 +19,19 @@ async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     let by_operator = db.insert(DeadLetter::outbox()).await;
     let by_service = db.insert(DeadLetter::outbox().status(4)).await;
     run(&db, &["give-up", &by_operator.to_string()]).expect_status(0);
-    assert_eq!(state(&db, by_operator).await, (4, 3));
+    assert_eq!(fetch_status_and_disposition(&db, by_operator).await, (4, 3));
 
     run(&db, &["give-up", &by_operator.to_string()]).expect_status(6);
     for verb in ["hold", "unhold", "retry-by-service"] {
         for id in [by_operator, by_service] {
-            let before = state(&db, id).await;
+            let before = fetch_status_and_disposition(&db, id).await;
             let output = run(&db, &[verb, &id.to_string()]).expect_status(6);
             assert!(
                 output.stdout.contains("--override-disposition"),
                 "{output:?}"
             );
             screens.add(&output);
-            assert_eq!(state(&db, id).await, before);
+            assert_eq!(fetch_status_and_disposition(&db, id).await, before);
 
             run(&db, &[verb, &id.to_string(), "--override-disposition"]).expect_status(0);
             run(&db, &["give-up", &id.to_string()]).expect_status(0);

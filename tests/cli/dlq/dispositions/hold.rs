@@ -4,7 +4,7 @@ use serde_json::json;
 use sqlx::{Connection, Executor};
 use uuid::Uuid;
 
-use super::{audit_records, dlq, is_due, run, state};
+use super::{count_audit_records, dlq, fetch_status_and_disposition, is_due, run};
 use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
@@ -28,11 +28,11 @@ async fn a_hold_outlasts_deploys(db: TestDatabase) {
         let id = db.insert(table.dead_letter()).await;
 
         run(&db, &["hold", &id.to_string()]).expect_status(0);
-        assert_eq!(state(&db, id).await, (2, 2));
+        assert_eq!(fetch_status_and_disposition(&db, id).await, (2, 2));
 
         db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
             .await;
-        assert_eq!(state(&db, id).await, (2, 2));
+        assert_eq!(fetch_status_and_disposition(&db, id).await, (2, 2));
         assert!(!is_due(&db, id).await);
 
         let notes: String = db
@@ -53,12 +53,15 @@ async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: Test
     let id = db.insert(DeadLetter::outbox()).await;
 
     let output = run(&db, &["hold", &id.to_string(), "--until-deploy"]).expect_status(0);
-    assert_eq!(state(&db, id).await, (2, 0));
+    assert_eq!(fetch_status_and_disposition(&db, id).await, (2, 0));
 
     db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
         .await;
     let stays = db.era() >= Era::D;
-    assert_eq!(state(&db, id).await, (if stays { 2 } else { 0 }, 0));
+    assert_eq!(
+        fetch_status_and_disposition(&db, id).await,
+        (if stays { 2 } else { 0 }, 0)
+    );
     screens.add(&output);
     assert_eq!(
         output
@@ -82,7 +85,7 @@ async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
     let first = start();
     let second = start();
     let running = [first.spawn(), second.spawn()];
-    db.until(
+    db.wait_until(
         "SELECT count(*) >= 2 FROM pg_stat_activity \
          WHERE datname = current_database() AND wait_event_type = 'Lock'",
     )
@@ -92,7 +95,7 @@ async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
     let mut statuses: Vec<i32> = running.map(|running| running.wait().status).to_vec();
     statuses.sort_unstable();
     assert_eq!(statuses, [0, 6]);
-    assert_eq!(audit_records(&db).await, 2);
+    assert_eq!(count_audit_records(&db).await, 2);
 
     Whizbang::new(&db)
         .args(["audit", "verify"])
@@ -132,7 +135,10 @@ async fn a_locked_dead_letter_is_a_conflict(db: TestDatabase) {
 
     lock.rollback().await.unwrap();
     assert_eq!(
-        (state(&db, first).await, state(&db, second).await),
+        (
+            fetch_status_and_disposition(&db, first).await,
+            fetch_status_and_disposition(&db, second).await
+        ),
         ((0, 0), (2, 2))
     );
 }

@@ -28,7 +28,7 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
     dlq(db, args).run()
 }
 
-async fn state(db: &TestDatabase, id: Uuid) -> (i32, i32) {
+async fn fetch_status_and_disposition(db: &TestDatabase, id: Uuid) -> (i32, i32) {
     sqlx::query_as(
         "SELECT recovery_status, operator_disposition FROM wh_dead_letters \
          WHERE dead_letter_id = $1",
@@ -47,7 +47,7 @@ pub async fn is_due(db: &TestDatabase, id: Uuid) -> bool {
     .await
 }
 
-async fn audit_records(db: &TestDatabase) -> i64 {
+async fn count_audit_records(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM whizbang_operator.audit")
         .await
 }

@@ -1,6 +1,6 @@
 //! `dlq note`.
 
-use super::{run, state};
+use super::{fetch_status_and_disposition, run};
 use crate::on_every_era;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -30,7 +30,7 @@ async fn notes_are_appended_with_time_and_actor(db: TestDatabase) {
         lines[2].ends_with("Z ana: they answered: größer"),
         "{notes}"
     );
-    assert_eq!(state(&db, id).await, (0, 0));
+    assert_eq!(fetch_status_and_disposition(&db, id).await, (0, 0));
 
     // The text is missing: the last argument is an id.
     let forgotten = run(&db, &["note", &id.to_string()]).expect_status(2);

@@ -1,7 +1,7 @@
 //! The audit record of a decision about a dead letter. A decision that cannot be recorded is not
 //! made.
 
-use super::{audit_records, dlq, run};
+use super::{count_audit_records, dlq, run};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -50,7 +50,7 @@ async fn a_refusal_leaves_one_record_and_changes_nothing(db: TestDatabase) {
     run(&db, &["unhold", &id.to_string()]).expect_status(6);
 
     assert_eq!(before, db.checksum_wh_tables().await);
-    assert_eq!(audit_records(&db).await, 1);
+    assert_eq!(count_audit_records(&db).await, 1);
 
     let recorded: String = db
         .scalar(
@@ -129,7 +129,7 @@ async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
     ))
     .await;
     hold.run().expect_status(0);
-    assert_eq!(audit_records(&db).await, 1);
+    assert_eq!(count_audit_records(&db).await, 1);
 }
 
 async fn a_broken_audit_stops_every_change(db: TestDatabase) {

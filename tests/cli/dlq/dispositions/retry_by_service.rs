@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use sqlx::postgres::PgListener;
 
-use super::{is_due, run, state};
+use super::{fetch_status_and_disposition, is_due, run};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -40,7 +40,7 @@ async fn retry_by_service_notifies_the_live_instances(db: TestDatabase) {
         .unwrap()
         .unwrap();
     assert_eq!(notification.payload(), "deadletter");
-    assert_eq!(state(&db, id).await, (0, 1));
+    assert_eq!(fetch_status_and_disposition(&db, id).await, (0, 1));
     assert!(is_due(&db, id).await);
 }
 
@@ -75,7 +75,7 @@ async fn retry_by_service_at_a_time_leaves_it_until_then(db: TestDatabase) {
 async fn retry_by_service_uses_the_server_clock(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
 
-    let late = Whizbang::new(&db).now("2020-01-01T00:00:00Z");
+    let late = Whizbang::new(&db).with_clock("2020-01-01T00:00:00Z");
     late.args([
         "dlq",
         "retry-by-service",

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{dlq, run, state};
+use super::{dlq, fetch_status_and_disposition, run};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -46,7 +46,7 @@ async fn a_message_id_names_its_only_unrecovered_dead_letter(db: TestDatabase) {
 
     let open = db.insert(DeadLetter::outbox().source(message)).await;
     run(&db, &["hold", &message.to_string()]).expect_status(0);
-    assert_eq!(state(&db, open).await, (2, 2));
+    assert_eq!(fetch_status_and_disposition(&db, open).await, (2, 2));
 
     let second = db.insert(DeadLetter::inbox().source(message)).await;
     let before = db.checksum_wh_tables().await;
@@ -114,7 +114,7 @@ async fn unknown_and_malformed_ids_are_named_and_the_rest_is_done(db: TestDataba
         [json!("not-found"), Value::Null, json!("malformed-id")]
     );
     assert_eq!(output.json()["summary"]["failed"], 2);
-    assert_eq!(state(&db, id).await, (2, 2));
+    assert_eq!(fetch_status_and_disposition(&db, id).await, (2, 2));
 
     run(&db, &["hold", &unknown.to_string()]).expect_status(6);
 }

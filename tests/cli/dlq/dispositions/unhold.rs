@@ -1,6 +1,6 @@
 //! `dlq unhold`.
 
-use super::{is_due, run, state};
+use super::{fetch_status_and_disposition, is_due, run};
 use crate::on_every_era;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -26,7 +26,7 @@ async fn unhold_warns_of_a_lossy_recovery_and_offers_replay(db: TestDatabase) {
     run(&db, &["hold", &id_text]).expect_status(0);
 
     let output = run(&db, &["unhold", &id_text]).expect_status(0);
-    assert_eq!(state(&db, id).await, (0, 0));
+    assert_eq!(fetch_status_and_disposition(&db, id).await, (0, 0));
     assert!(is_due(&db, id).await);
     screens.add(&output);
     assert!(

@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use whizbang::testing::{Column, ReportOutline, kinds};
+use whizbang::testing::{Column, ReportOutline, all_report_kinds};
 
 /// Field names by kind and version.
 type Record = BTreeMap<String, BTreeMap<u32, BTreeSet<String>>>;
 
-fn fields(prefix: &str, columns: &[Column], found: &mut BTreeSet<String>) {
+fn collect_fields(prefix: &str, columns: &[Column], found: &mut BTreeSet<String>) {
     for column in columns.iter().filter(|column| !column.table_only) {
         found.insert(format!("{prefix}{}", column.key));
-        fields(
+        collect_fields(
             &format!("{prefix}{}[].", column.key),
             &column.nested_columns(),
             found,
@@ -27,13 +27,13 @@ fn fields_of(kind: &ReportOutline) -> BTreeSet<String> {
         .iter()
         .map(|(key, _)| format!("summary.{key}"))
         .collect();
-    fields("", &kind.columns, &mut found);
+    collect_fields("", &kind.columns, &mut found);
     found
 }
 
 /// The current fields, with one version per kind.
-pub fn now() -> Record {
-    kinds()
+pub fn current_fields() -> Record {
+    all_report_kinds()
         .into_iter()
         .map(|kind| {
             (
@@ -45,7 +45,7 @@ pub fn now() -> Record {
 }
 
 /// Lists the ways in which `now` is incompatible with `record`.
-pub fn broken(record: &Record, now: &Record) -> Vec<String> {
+pub fn find_incompatibilities(record: &Record, now: &Record) -> Vec<String> {
     let mut broken = Vec::new();
     for (kind, versions) in record {
         let Some((version, fields)) = now.get(kind).and_then(BTreeMap::last_key_value) else {
@@ -74,9 +74,9 @@ fn no_field_is_removed_without_a_new_version() {
         Ok(text) => serde_json::from_str(&text).unwrap(),
         Err(error) => panic!("{}: {error}", path.display()),
     };
-    let now = now();
+    let now = current_fields();
     assert_eq!(
-        broken(&record, &now),
+        find_incompatibilities(&record, &now),
         Vec::<String>::new(),
         "raise `version` of the kind, and say so in CHANGELOG.md"
     );
@@ -98,30 +98,36 @@ fn no_field_is_removed_without_a_new_version() {
 
 #[test]
 fn a_removed_field_is_noticed_until_the_version_is_raised() {
-    let record = now();
+    let record = current_fields();
     let without = |version: u32| {
         let mut changed = record.clone();
         let mut fields = changed["change"][&1].clone();
         assert!(fields.remove("dead_letter_id"));
         changed.insert("change".to_owned(), BTreeMap::from([(version, fields)]));
-        broken(&record, &changed)
+        find_incompatibilities(&record, &changed)
     };
     assert_eq!(without(1), ["change lost dead_letter_id within version 1"]);
     assert!(without(2).is_empty());
 
     let mut gone = record.clone();
     gone.remove("preview");
-    assert_eq!(broken(&record, &gone), ["preview is gone"]);
+    assert_eq!(find_incompatibilities(&record, &gone), ["preview is gone"]);
 
     let mut raised = record.clone();
     raised.insert("change".to_owned(), BTreeMap::from([(2, BTreeSet::new())]));
-    assert_eq!(broken(&raised, &record), ["change is back at version 1"]);
+    assert_eq!(
+        find_incompatibilities(&raised, &record),
+        ["change is back at version 1"]
+    );
 }
 
 #[test]
 fn the_changelog_says_which_versions_were_raised() {
     let changelog = include_str!("../../../../CHANGELOG.md");
-    for kind in kinds().into_iter().filter(|kind| kind.version > 1) {
+    for kind in all_report_kinds()
+        .into_iter()
+        .filter(|kind| kind.version > 1)
+    {
         let entry = format!("`{}` is version {}", kind.name, kind.version);
         assert!(changelog.contains(&entry), "CHANGELOG.md lacks: {entry}");
     }

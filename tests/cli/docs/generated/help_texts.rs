@@ -10,9 +10,13 @@ use crate::support::command::Whizbang;
 /// A help heading also captures later flags unless something resets it.
 #[test]
 fn the_many_items_heading_has_only_the_shared_bulk_flags() {
-    fn flags(command: &clap::Command, path: &str, found: &mut BTreeMap<String, Vec<String>>) {
+    fn collect_flags(
+        command: &clap::Command,
+        path: &str,
+        found: &mut BTreeMap<String, Vec<String>>,
+    ) {
         for inner in command.get_subcommands() {
-            flags(inner, &format!("{path} {}", inner.get_name()), found);
+            collect_flags(inner, &format!("{path} {}", inner.get_name()), found);
         }
 
         for arg in command
@@ -27,7 +31,7 @@ fn the_many_items_heading_has_only_the_shared_bulk_flags() {
     }
 
     let mut found = BTreeMap::new();
-    flags(&Cli::full_command(), "whizbang", &mut found);
+    collect_flags(&Cli::full_command(), "whizbang", &mut found);
     let rare: Vec<_> = found
         .iter()
         .filter(|(_, commands)| commands.len() < 10)

@@ -14,7 +14,7 @@ fn every_command_has_its_page() {
     let mut paths = Vec::new();
     collect_paths(&root, &mut Vec::new(), &mut paths);
 
-    let pages: BTreeMap<String, String> = man::pages(Cli::full_command())
+    let pages: BTreeMap<String, String> = man::render_pages(Cli::full_command())
         .unwrap()
         .into_iter()
         .map(|page| (page.name, page.text))

@@ -10,26 +10,29 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use whizbang::testing::{Cli, completions, fields_markdown, kinds, man};
+use whizbang::testing::{Cli, all_report_kinds, completions, fields_markdown, man};
 
 use crate::support::command::Whizbang;
 
-fn generated() -> BTreeMap<PathBuf, String> {
-    let scripts = completions::FILES.map(|(name, shell)| {
+fn generate_files() -> BTreeMap<PathBuf, String> {
+    let scripts = completions::SCRIPT_FILES.map(|(name, shell)| {
         (
             Path::new("completions").join(name),
-            completions::script(shell, "whizbang"),
+            completions::render_script(shell, "whizbang"),
         )
     });
 
-    let fields = (PathBuf::from("docs/fields.md"), fields_markdown(&kinds()));
+    let fields = (
+        PathBuf::from("docs/fields.md"),
+        fields_markdown(&all_report_kinds()),
+    );
     scripts.into_iter().chain([fields]).collect()
 }
 
 #[test]
 fn generated_files_are_fresh() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let generated = generated();
+    let generated = generate_files();
     if std::env::var_os("WHIZBANG_BLESS").is_some() {
         for (path, text) in &generated {
             fs::write(root.join(path), text).unwrap();
@@ -55,7 +58,7 @@ fn completions_and_pages_are_printed_as_committed() {
         .expect_status(0);
     assert_eq!(
         bash.stdout,
-        completions::script(clap_complete::Shell::Bash, "whizbang")
+        completions::render_script(clap_complete::Shell::Bash, "whizbang")
     );
 
     let unknown = Whizbang::without_database()
@@ -72,7 +75,7 @@ fn completions_and_pages_are_printed_as_committed() {
 
     let program = Whizbang::without_database().args(["man", "--dir", "pages"]);
     program.run().expect_status(0);
-    for page in man::pages(Cli::full_command()).unwrap() {
+    for page in man::render_pages(Cli::full_command()).unwrap() {
         assert_eq!(
             fs::read_to_string(program.home().join("pages").join(page.name)).unwrap(),
             page.text

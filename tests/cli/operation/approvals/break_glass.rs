@@ -26,7 +26,7 @@ async fn a_skipped_approval_is_recorded_permanently() {
         )
         .expect_status(0);
 
-    assert_eq!((guarded.held().await, broken().await), (3, 1));
+    assert_eq!((guarded.count_held().await, broken().await), (3, 1));
 
     for action in ["unhold", "hold"] {
         guarded
@@ -45,11 +45,11 @@ async fn a_skipped_approval_is_recorded_permanently() {
             .expect_status(0);
     }
 
-    assert_eq!((guarded.held().await, broken().await), (3, 3));
+    assert_eq!((guarded.count_held().await, broken().await), (3, 3));
 
     let unbreak = "UPDATE whizbang_operator.operations SET glass_broken_at = NULL";
     assert_eq!(
-        guarded.sql(&guarded.maria, unbreak).await,
+        guarded.execute_as(&guarded.maria, unbreak).await,
         Err("42501".to_owned())
     );
 

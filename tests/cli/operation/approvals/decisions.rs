@@ -11,7 +11,10 @@ async fn a_guarded_change_waits_for_a_second_persons_approval() {
 
     let id = guarded.hold();
     assert_eq!(
-        (guarded.held().await, guarded.state(&id).await.as_str()),
+        (
+            guarded.count_held().await,
+            guarded.operation_state(&id).await.as_str()
+        ),
         (0, "awaiting-approval")
     );
 
@@ -41,11 +44,11 @@ async fn a_guarded_change_waits_for_a_second_persons_approval() {
 
     guarded.apply(&id).expect_status(5);
     guarded.approve(&id).expect_status(0);
-    assert_eq!(guarded.held().await, 0);
+    assert_eq!(guarded.count_held().await, 0);
 
     let done = guarded.apply(&id).expect_status(0).json();
     assert_eq!(
-        (&done["summary"]["done"], guarded.held().await),
+        (&done["summary"]["done"], guarded.count_held().await),
         (&Value::from(3), 3)
     );
     assert!(
@@ -79,13 +82,13 @@ async fn an_approval_expires_and_can_be_given_again() {
         "UPDATE whizbang_operator.operations SET done = 3, pending = 0 WHERE operation_id = '{id}'"
     );
     assert_eq!(
-        guarded.sql(&guarded.maria, &done).await,
+        guarded.execute_as(&guarded.maria, &done).await,
         Err("WB001".to_owned())
     );
 
     guarded.approve(&id).expect_status(0);
     guarded.apply(&id).expect_status(0);
-    assert_eq!(guarded.held().await, 3);
+    assert_eq!(guarded.count_held().await, 3);
 
     guarded.verify_audit();
 }
@@ -98,7 +101,7 @@ async fn rejection_ends_an_operation() {
     guarded
         .run(&guarded.omar, &["operation", "reject", &id])
         .expect_status(0);
-    assert_eq!(guarded.state(&id).await, "cancelled");
+    assert_eq!(guarded.operation_state(&id).await, "cancelled");
 
     guarded.apply(&id).expect_status(6);
     guarded.approve(&id).expect_status(6);
@@ -107,7 +110,7 @@ async fn rejection_ends_an_operation() {
         .db
         .scalar("SELECT count(*) FROM whizbang_operator.items WHERE code = 'rejected'")
         .await;
-    assert_eq!((skipped, guarded.held().await), (3, 0));
+    assert_eq!((skipped, guarded.count_held().await), (3, 0));
 
     guarded.verify_audit();
 }
@@ -135,7 +138,7 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
         guarded
             .run(&guarded.omar, &["operation", "reject", &id])
             .expect_status(0);
-        assert_eq!(guarded.state(&id).await, "cancelled");
+        assert_eq!(guarded.operation_state(&id).await, "cancelled");
 
         guarded.apply(&id).expect_status(6);
     }
@@ -150,7 +153,7 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
     guarded
         .run(&guarded.omar, &["operation", "reject", &id])
         .expect_status(6);
-    assert_eq!(guarded.held().await, 0);
+    assert_eq!(guarded.count_held().await, 0);
 
     guarded.verify_audit();
 }
@@ -163,6 +166,6 @@ async fn the_planner_may_cancel_a_waiting_operation() {
     guarded
         .run(&guarded.maria, &["operation", "cancel", &id])
         .expect_status(0);
-    assert_eq!(guarded.state(&id).await, "cancelled");
+    assert_eq!(guarded.operation_state(&id).await, "cancelled");
     guarded.verify_audit();
 }

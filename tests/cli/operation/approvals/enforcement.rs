@@ -19,7 +19,7 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
          FROM whizbang_operator.operations WHERE operation_id = '{id}'"
     );
     assert_eq!(
-        guarded.sql(&guarded.maria, &decide).await,
+        guarded.execute_as(&guarded.maria, &decide).await,
         Err("WB003".to_owned())
     );
 
@@ -34,7 +34,7 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
 
     let as_omar = format!("SET ROLE {}; {decide}", guarded.omar.role);
     assert_eq!(
-        guarded.sql(&guarded.maria, &as_omar).await,
+        guarded.execute_as(&guarded.maria, &as_omar).await,
         Err("WB003".to_owned())
     );
 
@@ -48,11 +48,11 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
 
     assert_eq!(
         guarded
-            .sql(&guarded.maria, &format!("SET ROLE {}", guarded.omar.role))
+            .execute_as(&guarded.maria, &format!("SET ROLE {}", guarded.omar.role))
             .await,
         Err("42501".to_owned())
     );
-    assert_eq!(guarded.sql(&guarded.omar, &decide).await, Ok(()));
+    assert_eq!(guarded.execute_as(&guarded.omar, &decide).await, Ok(()));
 }
 
 /// Statements that try to get around the approval of the operation `id`, and that the database
@@ -127,15 +127,15 @@ async fn no_operator_grant_bypasses_approval() {
         (forbidden_changes(&id, &guarded.omar.role), "42501"),
     ] {
         for sql in statements {
-            let result = guarded.sql(&guarded.maria, &sql).await;
+            let result = guarded.execute_as(&guarded.maria, &sql).await;
             assert_eq!(result, Err(code.to_owned()), "{sql}");
         }
     }
 
-    assert_eq!(guarded.state(&id).await, "awaiting-approval");
+    assert_eq!(guarded.operation_state(&id).await, "awaiting-approval");
 
     guarded.apply(&id).expect_status(5);
-    assert_eq!(guarded.held().await, 0);
+    assert_eq!(guarded.count_held().await, 0);
 }
 
 /// SQL that begins an operation as an operator may, except for one column.
@@ -159,7 +159,7 @@ async fn an_approval_covers_only_the_reviewed_plan() {
          '{{\"reason\": \"r\"}}')"
     );
     assert_eq!(
-        guarded.sql(&guarded.omar, &decide).await,
+        guarded.execute_as(&guarded.omar, &decide).await,
         Err("WB002".to_owned())
     );
 
@@ -176,5 +176,5 @@ async fn an_approval_covers_only_the_reviewed_plan() {
         .await;
 
     guarded.apply(&id).expect_status(5);
-    assert_eq!(guarded.held().await, 0);
+    assert_eq!(guarded.count_held().await, 0);
 }

@@ -20,7 +20,7 @@ async fn a_small_change_needs_no_approval() {
         )
         .expect_status(0);
 
-    assert_eq!(guarded.held().await, 2);
+    assert_eq!(guarded.count_held().await, 2);
 }
 
 async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
@@ -64,7 +64,7 @@ async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
             .as_str()
             .unwrap()
             .to_owned();
-        assert_eq!(guarded.held().await, 0);
+        assert_eq!(guarded.count_held().await, 0);
 
         guarded.approve(&id).expect_status(0);
 
@@ -105,14 +105,14 @@ async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
     assert_eq!(
         (
             waiting.json()["data"][0]["code"].clone(),
-            guarded.held().await
+            guarded.count_held().await
         ),
         ("awaiting-approval".into(), 0)
     );
 
     guarded.approve(&id).expect_status(0);
     guarded.apply(&id).expect_status(0);
-    assert_eq!(guarded.held().await, 3);
+    assert_eq!(guarded.count_held().await, 3);
 
     guarded.verify_audit();
 }
@@ -256,7 +256,7 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
         ids[1]
     );
     assert_eq!(
-        guarded.sql(&guarded.maria, &forged).await,
+        guarded.execute_as(&guarded.maria, &forged).await,
         Err("WB001".to_owned())
     );
 

@@ -91,7 +91,7 @@ impl GuardedDatabase {
     }
 
     /// Runs a statement directly as `operator`. On failure, returns the SQLSTATE.
-    async fn sql(&self, operator: &Operator, sql: &str) -> Result<(), String> {
+    async fn execute_as(&self, operator: &Operator, sql: &str) -> Result<(), String> {
         let mut connection = <sqlx::PgConnection as sqlx::Connection>::connect(&operator.url)
             .await
             .unwrap();
@@ -108,13 +108,13 @@ impl GuardedDatabase {
         })
     }
 
-    async fn held(&self) -> i64 {
+    async fn count_held(&self) -> i64 {
         self.db
             .scalar("SELECT count(*) FROM wh_dead_letters WHERE operator_disposition = 2")
             .await
     }
 
-    async fn state(&self, id: &str) -> String {
+    async fn operation_state(&self, id: &str) -> String {
         let state = "SELECT state FROM whizbang_operator.operations WHERE operation_id";
         self.db.scalar(&format!("{state} = '{id}'")).await
     }

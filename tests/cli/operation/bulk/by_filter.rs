@@ -4,7 +4,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{program, replay, summary, totals};
+use super::{change_command, replay_command, summary, totals};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -39,7 +39,7 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
     db.insert(recovered(outbox().source(settled).at("-3h"), "-2h"))
         .await;
 
-    let dry_run = replay(&db, &["--dry-run", "--max-items", "2"])
+    let dry_run = replay_command(&db, &["--dry-run", "--max-items", "2"])
         .run()
         .expect_status(0);
     assert_eq!(
@@ -59,7 +59,7 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
         "1",
     ];
     assert_eq!(
-        totals(&program(&db, &args).run().expect_status(0)),
+        totals(&change_command(&db, &args).run().expect_status(0)),
         [1, 1, 0, 0, 0]
     );
 
@@ -108,7 +108,7 @@ async fn again_replays_the_open_dead_letter_beside_a_settled_one(db: TestDatabas
         ]
         .concat();
         assert_eq!(
-            totals(&program(&db, &args).run().expect_status(0)),
+            totals(&change_command(&db, &args).run().expect_status(0)),
             [1, 1, 0, 0, 0]
         );
 
@@ -159,8 +159,8 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
         let name = if by_id { "Ids.Placed" } else { "Filter.Placed" };
         // Two are replayed, and two need a flag that confirming a batch does not replace.
         let letters = [
-            DeadLetter::alone(),
-            DeadLetter::alone(),
+            DeadLetter::outbox_without_stream(),
+            DeadLetter::outbox_without_stream(),
             DeadLetter::outbox(),
             DeadLetter::outbox(),
         ];
@@ -177,7 +177,7 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
             args.extend(["--type", name]);
         }
 
-        let dry_run = program(&db, &[&args[..], &["--dry-run"]].concat())
+        let dry_run = change_command(&db, &[&args[..], &["--dry-run"]].concat())
             .run()
             .expect_status(0);
         let ready = if by_id { "pending" } else { "ready" };
@@ -221,7 +221,7 @@ async fn warnings_are_reported_by_kind(db: TestDatabase) {
         db.insert(row.body(json!({"orderId": "4711"}))).await;
     }
 
-    let output = replay(&db, &["--yes"]).run().expect_status(0);
+    let output = replay_command(&db, &["--yes"]).run().expect_status(0);
     let warnings = summary(&output)["warnings"].clone();
     assert!(
         warnings
@@ -250,7 +250,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
         .await;
 
     // The tenant could only come from the dead letter, which has none.
-    let letter = DeadLetter::alone()
+    let letter = DeadLetter::outbox_without_stream()
         .message_type("Bulk.Lossy")
         .body(json!({"orderId": "4711"}));
     let lossy = db.insert(letter).await;
@@ -271,7 +271,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
         let id = id.to_string();
         for selection in [&[id.as_str()][..], &["--type", kind]] {
             let words = [verb, selection].concat();
-            let dry_run = program(&db, &[&words[..], &["--dry-run"]].concat())
+            let dry_run = change_command(&db, &[&words[..], &["--dry-run"]].concat())
                 .run()
                 .expect_status(0);
             assert!(
@@ -301,7 +301,7 @@ async fn a_preview_says_which_messages_it_is_about(db: TestDatabase) {
             "System.TimeoutException: order 17 took too long",
             "System.IO.IOException: full",
         ][nth % 2];
-        let letter = DeadLetter::alone()
+        let letter = DeadLetter::outbox_without_stream()
             .message_type("Shop.Told.Placed, Shop")
             .error(&format!("{error}\n at X()"));
 
@@ -341,13 +341,13 @@ async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
 
     let args = ["replay", "--type", "Bulk.Flags", "--allow-lossy"];
     let by_status = ["--status", "pending", "--status", "given-up", "--dry-run"];
-    let dry_run = program(&db, &[&args[..], &by_status].concat())
+    let dry_run = change_command(&db, &[&args[..], &by_status].concat())
         .run()
         .expect_status(0);
     assert!(dry_run.stderr.contains(needed), "{}", dry_run.stderr);
     screens.add_stderr(&dry_run);
 
-    let done = program(&db, &[&args[..3], &flags, &["--yes"]].concat())
+    let done = change_command(&db, &[&args[..3], &flags, &["--yes"]].concat())
         .run()
         .expect_status(0);
     assert_eq!(totals(&done), [2, 2, 0, 0, 0]);
@@ -363,13 +363,13 @@ async fn a_filter_that_excludes_nothing_counts_as_no_filter(db: TestDatabase) {
         ["park", "--attempts", ">=0"],
         ["retry", "--handler", "**"],
     ] {
-        let output = program(&db, &[&words[..], &["--yes"]].concat())
+        let output = change_command(&db, &[&words[..], &["--yes"]].concat())
             .run()
             .expect_status(2);
         assert!(output.stderr.contains("--all"), "{}", output.stderr);
     }
 
-    program(&db, &["park", "--type", "*", "--all", "--yes"])
+    change_command(&db, &["park", "--type", "*", "--all", "--yes"])
         .run()
         .expect_status(0);
 }

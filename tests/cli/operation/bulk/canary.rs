@@ -1,8 +1,8 @@
 //! `--canary`: a few messages go first, and the rest only if those succeed.
 
 use super::{
-    OVERRIDES, assert_audit_has_items, fill, lines_with, outcomes, program, replay, state, summary,
-    totals, work,
+    OVERRIDES, assert_audit_has_items, change_command, count_requeued, insert_dead_letters,
+    lines_with, outcomes, replay_command, run_with_worker, summary, totals,
 };
 use crate::on_every_era;
 use crate::support::command::Whizbang;
@@ -22,7 +22,7 @@ on_every_era!(
 );
 
 async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
-    fill(&db, 60).await;
+    insert_dead_letters(&db, 60).await;
     let args = [
         "--yes",
         "--chunk",
@@ -42,7 +42,8 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
             RowOutcome::Done
         }
     };
-    let (output, ran) = work(&db, replay(&db, &args).spawn(), fails_a_third).await;
+    let (output, ran) =
+        run_with_worker(&db, replay_command(&db, &args).spawn(), fails_a_third).await;
     let output = output.expect_status(3);
     assert_eq!((totals(&output), ran), ([60, 12, 0, 0, 48], 12));
     assert!(
@@ -55,7 +56,7 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
         .as_str()
         .unwrap()
         .to_owned();
-    let outcomes = outcomes(&db, &operation, &[]);
+    let outcomes = show_outcomes(&db, &operation, &[]);
     assert_eq!(summary(&outcomes)["failing"], 4);
     assert!(
         !output.stderr.contains("whizbang undo"),
@@ -65,16 +66,17 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
 
     // The operation remembers `--canary`. A resume therefore tests the fix with a new set of
     // messages.
-    let resume = || program(&db, &["operation", "resume", &operation, "--yes"]).spawn();
+    let resume = || change_command(&db, &["operation", "resume", &operation, "--yes"]).spawn();
     let time_passes = "DELETE FROM wh_service_instances; \
                        UPDATE wh_outbox SET scheduled_for = NULL, instance_id = NULL";
     db.execute(time_passes).await;
 
-    let (again, _) = work(&db, resume(), |_| RowOutcome::Failed("nor here".to_owned())).await;
+    let (again, _) =
+        run_with_worker(&db, resume(), |_| RowOutcome::Failed("nor here".to_owned())).await;
     assert_eq!(totals(&again.expect_status(3)), [60, 24, 0, 0, 36]);
 
     db.execute(time_passes).await;
-    let (rest, _) = work(&db, resume(), |_| RowOutcome::Done).await;
+    let (rest, _) = run_with_worker(&db, resume(), |_| RowOutcome::Done).await;
     assert_eq!(totals(&rest.expect_status(0)), [60, 60, 0, 0, 0]);
 
     assert_audit_has_items(&db, 60).await;
@@ -82,7 +84,7 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
 
 async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
     let mut screens = Screens::new();
-    fill(&db, 60).await;
+    insert_dead_letters(&db, 60).await;
     let args = [
         "--yes",
         "--chunk",
@@ -93,7 +95,10 @@ async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
         "30s",
     ];
 
-    let (output, _) = work(&db, replay(&db, &args).spawn(), |_| RowOutcome::Done).await;
+    let (output, _) = run_with_worker(&db, replay_command(&db, &args).spawn(), |_| {
+        RowOutcome::Done
+    })
+    .await;
     let output = output.expect_status(0);
 
     assert_eq!(totals(&output), [60, 60, 0, 0, 0]);
@@ -104,20 +109,20 @@ async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
 
 async fn a_canary_that_nobody_runs_stops_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
-    fill(&db, 30).await;
+    insert_dead_letters(&db, 30).await;
 
-    let output = replay(&db, &["--yes", "--canary", "5", "--canary-wait", "1s"])
+    let output = replay_command(&db, &["--yes", "--canary", "5", "--canary-wait", "1s"])
         .run()
         .expect_status(3);
     assert_eq!(
-        (totals(&output), state(&db).await),
+        (totals(&output), count_requeued(&db).await),
         ([30, 5, 0, 0, 25], (5, 5))
     );
     screens.add_part(&output, "canary", lines_with(&output.stderr, "canary"));
 }
 
 async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
-    fill(&db, 60).await;
+    insert_dead_letters(&db, 60).await;
     db.execute(
         "UPDATE wh_dead_letters SET error_text = 'System.IO.IOException: rare'
          WHERE dead_letter_id IN (SELECT DISTINCT ON (stream_id) dead_letter_id FROM wh_dead_letters
@@ -126,7 +131,7 @@ async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
     )
     .await;
 
-    replay(&db, &["--yes", "--canary", "6", "--canary-wait", "1s"])
+    replay_command(&db, &["--yes", "--canary", "6", "--canary-wait", "1s"])
         .run()
         .expect_status(3);
 
@@ -153,7 +158,7 @@ async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
 
 async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
     let mut screens = Screens::new();
-    fill(&db, 60).await;
+    insert_dead_letters(&db, 60).await;
 
     // Make the first dead letter of every stream impossible to replay.
     db.execute(
@@ -163,11 +168,11 @@ async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
     )
     .await;
 
-    let output = replay(&db, &["--yes", "--canary", "4", "--canary-wait", "1s"])
+    let output = replay_command(&db, &["--yes", "--canary", "4", "--canary-wait", "1s"])
         .run()
         .expect_status(3);
     screens.add_part(&output, "canary", lines_with(&output.stderr, "canary"));
-    assert_eq!((totals(&output)[1], state(&db).await), (4, (4, 4)));
+    assert_eq!((totals(&output)[1], count_requeued(&db).await), (4, (4, 4)));
 
     Whizbang::new(&db)
         .args(["audit", "verify"])
@@ -177,7 +182,7 @@ async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
 
 async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
     let mut screens = Screens::new();
-    fill(&db, 30).await;
+    insert_dead_letters(&db, 30).await;
     let ids: Vec<String> = db
         .scalar("SELECT array_agg(dead_letter_id::text ORDER BY source_id) FROM wh_dead_letters")
         .await;
@@ -190,7 +195,7 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
         } else {
             &["--type", "Bulk.*", "--status", "pending"]
         };
-        let planned = program(&db, &[&args[..], selection].concat())
+        let planned = change_command(&db, &[&args[..], selection].concat())
             .run()
             .expect_status(0);
         let operation = summary(&planned)["operation_id"]
@@ -211,7 +216,7 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
                 "1s",
             ];
 
-            program(&db, &args).run().expect_status(3)
+            change_command(&db, &args).run().expect_status(3)
         };
         assert_eq!(totals(&run_canary("apply")), [all, 5, 0, 0, all - 5]);
 
@@ -221,12 +226,12 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
         let hint = lines_with(&more.stderr, "whizbang operation resume");
         screens.add_part(&more, "how to continue", hint);
 
-        program(&db, &["operation", "cancel", &operation])
+        change_command(&db, &["operation", "cancel", &operation])
             .run()
             .expect_status(0);
     }
 
-    program(&db, &["dlq", "hold", "--all", "--canary", "5", "--yes"])
+    change_command(&db, &["dlq", "hold", "--all", "--canary", "5", "--yes"])
         .run()
         .expect_status(2);
 }
@@ -237,8 +242,8 @@ async fn all_ids(db: &TestDatabase) -> String {
 }
 
 async fn a_canary_also_applies_to_a_list_of_ids(db: TestDatabase) {
-    fill(&db, 30).await;
-    let replay = program(
+    insert_dead_letters(&db, 30).await;
+    let replay = change_command(
         &db,
         &[
             "replay",
@@ -257,13 +262,13 @@ async fn a_canary_also_applies_to_a_list_of_ids(db: TestDatabase) {
         .run()
         .expect_status(3);
     assert_eq!(
-        (totals(&output), state(&db).await),
+        (totals(&output), count_requeued(&db).await),
         ([30, 5, 0, 0, 25], (5, 5))
     );
 }
 
 async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
-    fill(&db, 1_001).await;
+    insert_dead_letters(&db, 1_001).await;
     let config = format!(
         "[profile.live]\nurl = '{}'\nschema = 'orders_svc'\nenvironment = 'production'\n",
         db.operator_url()
@@ -311,5 +316,5 @@ async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
     ])
     .expect_status(3);
 
-    assert_eq!(state(&db).await, (3, 3));
+    assert_eq!(count_requeued(&db).await, (3, 3));
 }

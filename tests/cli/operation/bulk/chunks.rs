@@ -3,7 +3,10 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{OVERRIDES, assert_audit_has_items, fill, program, replay, state, summary, totals};
+use super::{
+    OVERRIDES, assert_audit_has_items, change_command, count_requeued, insert_dead_letters,
+    replay_command, summary, totals,
+};
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -24,11 +27,11 @@ on_newer_eras!(the_printed_command_undoes_a_selection);
 on_newer_eras!(always: a_selection_is_replayed_chunk_by_chunk);
 
 async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
-    fill(&db, 130).await;
+    insert_dead_letters(&db, 130).await;
     db.insert(DeadLetter::outbox().message_type("Other.Placed"))
         .await;
 
-    let plan = replay(&db, &["--dry-run"]).run().expect_status(0);
+    let plan = replay_command(&db, &["--dry-run"]).run().expect_status(0);
     assert_eq!(
         (
             plan.json()["kind"].as_str(),
@@ -37,18 +40,22 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
         (Some("plan"), Some(130))
     );
     assert_eq!(summary(&plan)["ready"], 130);
-    assert_eq!(state(&db).await, (0, 0), "a dry run changes nothing");
+    assert_eq!(
+        count_requeued(&db).await,
+        (0, 0),
+        "a dry run changes nothing"
+    );
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
             .await,
         0
     );
 
-    let done = replay(&db, &["--yes", "--expect", "130", "--chunk", "50"])
+    let done = replay_command(&db, &["--yes", "--expect", "130", "--chunk", "50"])
         .run()
         .expect_status(0);
     assert_eq!(totals(&done), [130, 130, 0, 0, 0]);
-    assert_eq!(state(&db).await, (130, 130));
+    assert_eq!(count_requeued(&db).await, (130, 130));
 
     assert_audit_has_items(&db, 130).await;
     let operation: (String, i32) = (
@@ -82,7 +89,7 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
 }
 
 async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
-    fill(&db, 510).await;
+    insert_dead_letters(&db, 510).await;
     let chunks = async |operation: &Output| -> i32 {
         let id = summary(operation)["operation_id"]
             .as_str()
@@ -107,20 +114,20 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
         "510",
     ];
     assert_eq!(
-        chunks(&program(&db, &later).run().expect_status(0)).await,
+        chunks(&change_command(&db, &later).run().expect_status(0)).await,
         2
     );
 
     let indexed: bool = db
         .scalar("SELECT to_regclass('idx_outbox_stream_run') IS NOT NULL")
         .await;
-    let done = replay(&db, &["--yes", "--expect", "510"])
+    let done = replay_command(&db, &["--yes", "--expect", "510"])
         .run()
         .expect_status(0);
     assert_eq!(chunks(&done).await, if indexed { 2 } else { 1 });
 
     // A paced run keeps its chunks small, so that it can check the backlog often.
-    fill(&db, 510).await;
+    insert_dead_letters(&db, 510).await;
     let flags = [
         "--yes",
         "--expect",
@@ -130,12 +137,12 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
         "--max-waiting",
         "100000",
     ];
-    let paused = replay(&db, &flags).run().expect_status(0);
+    let paused = replay_command(&db, &flags).run().expect_status(0);
     assert_eq!(chunks(&paused).await, 2);
 }
 
 async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
-    fill(&db, 20).await;
+    insert_dead_letters(&db, 20).await;
 
     // One message is already in the outbox, and another has no body.
     let back: Uuid = db
@@ -148,7 +155,7 @@ async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
     )
     .await;
 
-    let done = replay(&db, &["--yes", "--chunk", "5"])
+    let done = replay_command(&db, &["--yes", "--chunk", "5"])
         .run()
         .expect_status(3);
     assert_eq!(totals(&done), [20, 18, 2, 0, 0]);
@@ -169,8 +176,8 @@ async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
 }
 
 async fn what_a_chunk_recorded_cannot_be_changed_unnoticed(db: TestDatabase) {
-    fill(&db, 30).await;
-    replay(&db, &["--yes", "--chunk", "10"])
+    insert_dead_letters(&db, 30).await;
+    replay_command(&db, &["--yes", "--chunk", "10"])
         .run()
         .expect_status(0);
 
@@ -203,7 +210,7 @@ async fn what_a_chunk_recorded_cannot_be_changed_unnoticed(db: TestDatabase) {
 }
 
 async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
-    fill(&db, 25).await;
+    insert_dead_letters(&db, 25).await;
     let ids: String = db
         .scalar(
             "SELECT string_agg(dead_letter_id::text, E'\n' ORDER BY source_id) \
@@ -212,13 +219,13 @@ async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
         .await;
 
     let args = [&["replay", "-", "--chunk", "10"], &OVERRIDES[..]].concat();
-    program(&db, &[&args[..], &["--yes", "--max-items", "24"]].concat())
+    change_command(&db, &[&args[..], &["--yes", "--max-items", "24"]].concat())
         .stdin(&*ids)
         .run()
         .expect_status(6);
-    assert_eq!(state(&db).await, (0, 0));
+    assert_eq!(count_requeued(&db).await, (0, 0));
 
-    let planned = program(&db, &[&args[..], &["--plan-only"]].concat())
+    let planned = change_command(&db, &[&args[..], &["--plan-only"]].concat())
         .stdin(&*ids)
         .run()
         .expect_status(0);
@@ -226,16 +233,16 @@ async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
         .as_str()
         .unwrap()
         .to_owned();
-    program(&db, &["operation", "cancel", &operation])
+    change_command(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(0);
 
-    let done = program(&db, &[&args[..], &["--yes"]].concat())
+    let done = change_command(&db, &[&args[..], &["--yes"]].concat())
         .stdin(ids)
         .run()
         .expect_status(0);
     assert_eq!(totals(&done), [25, 25, 0, 0, 0]);
-    assert_eq!(state(&db).await, (25, 25));
+    assert_eq!(count_requeued(&db).await, (25, 25));
 
     Whizbang::new(&db)
         .args(["audit", "verify"])
@@ -244,21 +251,26 @@ async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
 }
 
 async fn the_printed_command_undoes_a_selection(db: TestDatabase) {
-    fill(&db, 101).await;
-    let done = replay(&db, &["--yes", "--expect", "101", "--chunk", "40"])
+    insert_dead_letters(&db, 101).await;
+    let done = replay_command(&db, &["--yes", "--expect", "101", "--chunk", "40"])
         .run()
         .expect_status(0);
-    assert_eq!(state(&db).await, (101, 101));
+    assert_eq!(count_requeued(&db).await, (101, 101));
 
-    program(&db, &done.undo_command())
+    change_command(&db, &done.undo_command())
         .args(["--yes"])
         .run()
         .expect_status(0);
-    assert_eq!(state(&db).await, (0, 0), "{:?}", done.undo_command());
+    assert_eq!(
+        count_requeued(&db).await,
+        (0, 0),
+        "{:?}",
+        done.undo_command()
+    );
 }
 
 async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
-    fill(&db, 12).await;
+    insert_dead_letters(&db, 12).await;
     let decided = async |status: &str| -> i64 {
         db.scalar(&format!(
             "SELECT count(*) FROM wh_dead_letters WHERE {status}"
@@ -290,19 +302,19 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
 
     for (nth, (verb, after)) in decisions.into_iter().enumerate() {
         let args = [&["dlq"], verb, &["--type", "Bulk.*"]].concat();
-        program(&db, &[&args[..], &["--dry-run"]].concat())
+        change_command(&db, &[&args[..], &["--dry-run"]].concat())
             .run()
             .expect_status(0);
         assert_eq!(decided(after).await, 0, "{verb:?}");
 
         let done = if nth % 2 == 0 {
             // The plan's options apply regardless of who applies it.
-            let plan = program(&db, &[&args[..], &["--plan-only"]].concat())
+            let plan = change_command(&db, &[&args[..], &["--plan-only"]].concat())
                 .run()
                 .expect_status(0);
             let operation = summary(&plan)["operation_id"].as_str().unwrap().to_owned();
 
-            program(
+            change_command(
                 &db,
                 &[
                     "operation",
@@ -317,7 +329,7 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
             )
             .run()
         } else {
-            program(&db, &[&args[..], &["--yes", "--chunk", "5"]].concat()).run()
+            change_command(&db, &[&args[..], &["--yes", "--chunk", "5"]].concat()).run()
         };
         assert_eq!(
             totals(&done.expect_status(0)),
@@ -340,7 +352,7 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
 
 async fn a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it(db: TestDatabase) {
     let mut screens = Screens::new();
-    fill(&db, 4).await;
+    insert_dead_letters(&db, 4).await;
     db.execute(
         "CREATE FUNCTION public.full() RETURNS trigger LANGUAGE plpgsql AS $$
            BEGIN RAISE 'no room'; END $$;
@@ -350,10 +362,10 @@ async fn a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it(db: TestD
     .await;
 
     // A rate keeps the chunks on one connection, and so in their order.
-    let stopped = replay(&db, &["--yes", "--chunk", "2", "--rate", "1000/s"])
+    let stopped = replay_command(&db, &["--yes", "--chunk", "2", "--rate", "1000/s"])
         .run()
         .expect_status(11);
-    assert_eq!(state(&db).await, (2, 2));
+    assert_eq!(count_requeued(&db).await, (2, 2));
     screens.add_stderr(&stopped);
     assert!(
         stopped.stderr.contains("operation resume"),

@@ -3,7 +3,10 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{OVERRIDES, fill, lines_with, program, replay, state, totals};
+use super::{
+    OVERRIDES, change_command, count_requeued, insert_dead_letters, lines_with, replay_command,
+    totals,
+};
 use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
@@ -21,13 +24,13 @@ on_every_era!(always: a_plan_has_warnings_about_the_selection_as_a_whole);
 
 async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
     let mut screens = Screens::new();
-    fill(&db, 101).await;
+    insert_dead_letters(&db, 101).await;
 
-    let refused = replay(&db, &["--yes"]).run().expect_status(2);
+    let refused = replay_command(&db, &["--yes"]).run().expect_status(2);
     assert!(refused.stderr.contains("--expect N"), "{}", refused.stderr);
 
     for flags in [&[][..], &["--max-items", "101"]] {
-        let dry_run = replay(&db, &[&["--dry-run"], flags].concat())
+        let dry_run = replay_command(&db, &[&["--dry-run"], flags].concat())
             .run()
             .expect_status(0);
         let needed = lines_with(&dry_run.stderr, "--yes");
@@ -39,15 +42,17 @@ async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
         screens.add_part(&dry_run, "lines with --yes", needed);
     }
 
-    replay(&db, &["--yes", "--expect", "100"])
+    replay_command(&db, &["--yes", "--expect", "100"])
         .run()
         .expect_status(6);
-    replay(&db, &["--yes", "--max-items", "100"])
+    replay_command(&db, &["--yes", "--max-items", "100"])
         .run()
         .expect_status(6);
-    replay(&db, &[]).run().expect_status(5);
-    program(&db, &["replay", "--yes"]).run().expect_status(2);
-    assert_eq!(state(&db).await, (0, 0));
+    replay_command(&db, &[]).run().expect_status(5);
+    change_command(&db, &["replay", "--yes"])
+        .run()
+        .expect_status(2);
+    assert_eq!(count_requeued(&db).await, (0, 0));
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
             .await,
@@ -55,7 +60,7 @@ async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
     );
     assert_eq!(
         totals(
-            &replay(&db, &["--yes", "--max-items", "101"])
+            &replay_command(&db, &["--yes", "--max-items", "101"])
                 .run()
                 .expect_status(0)
         )[1],
@@ -65,14 +70,14 @@ async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
 
 async fn a_selection_that_finds_nothing_leaves_no_record(db: TestDatabase) {
     for mode in [&["--yes"][..], &["--plan-only"], &["--dry-run"]] {
-        let nothing = replay(&db, mode).run().expect_status(0);
+        let nothing = replay_command(&db, mode).run().expect_status(0);
         assert_eq!(
             nothing.json()["summary"]["operation_id"],
             Value::Null,
             "{mode:?}"
         );
 
-        replay(&db, &[mode, &["--fail-if-empty"]].concat())
+        replay_command(&db, &[mode, &["--fail-if-empty"]].concat())
             .run()
             .expect_status(4);
     }
@@ -85,7 +90,7 @@ async fn a_selection_that_finds_nothing_leaves_no_record(db: TestDatabase) {
 }
 
 async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
-    fill(&db, 3).await;
+    insert_dead_letters(&db, 3).await;
     let args = [
         &["replay", "--type", "Bulk.*", "--reason", "r"],
         &OVERRIDES[..],
@@ -100,7 +105,7 @@ async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
 
         let output = terminal.finish();
         assert_eq!(output.status, status, "{}", output.stdout);
-        assert_eq!(state(&db).await, (moved, moved));
+        assert_eq!(count_requeued(&db).await, (moved, moved));
     }
 
     Whizbang::new(&db)
@@ -118,7 +123,7 @@ async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
 
 async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::EPlus]);
-    fill(&db, 5).await;
+    insert_dead_letters(&db, 5).await;
     let instance = db.insert(Row::live_instance()).await;
     db.execute(&format!(
         "UPDATE wh_dead_letters AS d
@@ -159,13 +164,13 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
         db.insert(Row::deduplication(message, 4)).await;
     }
 
-    let plan = replay(&db, &["--dry-run"]).run().expect_status(0);
+    let plan = replay_command(&db, &["--dry-run"]).run().expect_status(0);
     add_warnings_and_objections(&mut screens, &plan);
 
     // Items that a flag allows are still counted.
     db.execute("UPDATE wh_dead_letters SET recovery_status = 4 WHERE generation = 'new'")
         .await;
-    let overridden = replay(&db, &["--dry-run", "--override-disposition"])
+    let overridden = replay_command(&db, &["--dry-run", "--override-disposition"])
         .run()
         .expect_status(0);
     add_warnings_and_objections(&mut screens, &overridden);

@@ -2,20 +2,23 @@
 
 use std::time::Duration;
 
-use super::{assert_audit_has_items, fill, plan, program, resume, state, totals};
+use super::{
+    assert_audit_has_items, change_command, count_requeued, insert_dead_letters, plan_replay,
+    resume_command, totals,
+};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::operator;
-use crate::support::template::upgrade;
+use crate::support::template::upgrade_sql;
 
 /// The script that upgrades the service, and gives the operator the grants for the new era.
-async fn deploy(from: Era, to: Era) -> String {
+async fn deploy_script(from: Era, to: Era) -> String {
     let upgraded = TestDatabase::new(to).await;
-    let grants = operator::print(upgraded.cluster(), upgraded.name(), "")
+    let grants = operator::print_grants(upgraded.cluster(), upgraded.name(), "")
         .expect_status(0)
         .stdout;
-    let upgrade = upgrade(from.shape(), to.shape());
+    let upgrade = upgrade_sql(from.shape(), to.shape());
 
     // If the deploy deadlocks with a chunk, the chunk is the one that gives way.
     let patience = "SET lock_timeout = '60s'; SET deadlock_timeout = '60s'";
@@ -39,16 +42,18 @@ async fn assert_bodies_match_dead_letters(db: &TestDatabase) {
 #[tokio::test]
 async fn the_next_era_arrives_in_the_middle_of_a_replay() {
     let db = TestDatabase::new(Era::C).await;
-    let deploy = deploy(Era::C, Era::D).await;
-    fill(&db, 50).await;
+    let deploy = deploy_script(Era::C, Era::D).await;
+    insert_dead_letters(&db, 50).await;
 
     for _ in 0..30 {
         db.insert(DeadLetter::inbox().message_type("Bulk.Placed"))
             .await;
     }
 
-    let operation = plan(&db);
-    let mut run = resume(&db, &operation).args(["--rate", "40/s"]).spawn();
+    let operation = plan_replay(&db);
+    let mut run = resume_command(&db, &operation)
+        .args(["--rate", "40/s"])
+        .spawn();
     while db
         .scalar::<i64>("SELECT count(*) FROM wh_dead_letters WHERE recovered_at IS NOT NULL")
         .await
@@ -74,12 +79,14 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay() {
 #[tokio::test]
 async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
     let db = TestDatabase::new(Era::D).await;
-    let deploy = deploy(Era::D, Era::EPlus).await;
-    fill(&db, 50).await;
+    let deploy = deploy_script(Era::D, Era::EPlus).await;
+    insert_dead_letters(&db, 50).await;
 
-    let operation = plan(&db);
-    let mut run = resume(&db, &operation).args(["--rate", "40/s"]).spawn();
-    while state(&db).await.1 < 20 {
+    let operation = plan_replay(&db);
+    let mut run = resume_command(&db, &operation)
+        .args(["--rate", "40/s"])
+        .spawn();
+    while count_requeued(&db).await.1 < 20 {
         assert!(run.is_running());
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
@@ -87,7 +94,7 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
     db.execute(&deploy).await;
     assert!(run.is_running(), "the deploy came too late to say anything");
     assert_eq!(totals(&run.wait().expect_status(0)), [50, 50, 0, 0, 0]);
-    assert_eq!(state(&db).await, (50, 50));
+    assert_eq!(count_requeued(&db).await, (50, 50));
 
     let linked = "SELECT count(*)
                     FROM wh_outbox JOIN wh_dead_letters
@@ -100,21 +107,21 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
     assert_audit_has_items(&db, 50).await;
 
     // One operation, whose items were requeued in two ways.
-    program(&db, &["operation", "undo", &operation, "--yes"])
+    change_command(&db, &["operation", "undo", &operation, "--yes"])
         .run()
         .expect_status(0);
-    assert_eq!(state(&db).await, (0, 0));
+    assert_eq!(count_requeued(&db).await, (0, 0));
 }
 
 #[tokio::test]
 async fn an_unmappable_schema_stops_the_run_between_chunks() {
     let db = TestDatabase::new(Era::C).await;
-    fill(&db, 40).await;
-    let operation = plan(&db);
+    insert_dead_letters(&db, 40).await;
+    let operation = plan_replay(&db);
     db.execute("ALTER TABLE wh_outbox RENAME COLUMN event_data TO payload")
         .await;
 
-    let stopped = resume(&db, &operation).run().expect_status(7);
+    let stopped = resume_command(&db, &operation).run().expect_status(7);
     assert!(
         stopped.stderr.contains("operation resume"),
         "{}",
@@ -125,13 +132,13 @@ async fn an_unmappable_schema_stops_the_run_between_chunks() {
     db.execute("ALTER TABLE wh_outbox RENAME COLUMN payload TO event_data")
         .await;
     assert_eq!(
-        totals(&resume(&db, &operation).run().expect_status(0)),
+        totals(&resume_command(&db, &operation).run().expect_status(0)),
         [40, 40, 0, 0, 0]
     );
 
     assert_bodies_match_dead_letters(&db).await;
     assert_audit_has_items(&db, 40).await;
-    program(&db, &["operation", "cancel", &operation])
+    change_command(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(6);
 }

@@ -5,8 +5,11 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 use uuid::Uuid;
 
-use super::{assert_audit_has_items, fill, plan, program, resume, show_operation, state, totals};
-use crate::cross_cutting::failures::{hold, until, until_it_waits};
+use super::{
+    assert_audit_has_items, change_command, count_requeued, insert_dead_letters, plan_replay,
+    resume_command, show_operation, totals,
+};
+use crate::cross_cutting::failures::{hold_lock, wait_for_sessions, wait_until_blocked};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
@@ -32,21 +35,21 @@ const LOCK_ALL_STREAMS: &str =
 const BOTH_CONNECTIONS_WAIT: &str = "count(*) FILTER (WHERE wait_event_type = 'Lock') = 2";
 
 async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabase) {
-    fill(&db, 200).await;
-    let operation = plan(&db);
-    let holder = hold(&db, LOCK_ALL_STREAMS).await;
+    insert_dead_letters(&db, 200).await;
+    let operation = plan_replay(&db);
+    let holder = hold_lock(&db, LOCK_ALL_STREAMS).await;
 
-    let applying = resume(&db, &operation)
+    let applying = resume_command(&db, &operation)
         .args(["--lock-timeout", "60s"])
         .spawn();
-    until(&db, BOTH_CONNECTIONS_WAIT).await;
+    wait_for_sessions(&db, BOTH_CONNECTIONS_WAIT).await;
 
-    let cancel = program(
+    let cancel = change_command(
         &db,
         &["operation", "cancel", &operation, "--lock-timeout", "60s"],
     )
     .spawn();
-    until(&db, "count(*) FILTER (WHERE wait_event_type = 'Lock') = 3").await;
+    wait_for_sessions(&db, "count(*) FILTER (WHERE wait_event_type = 'Lock') = 3").await;
     drop(holder);
 
     let cancelled = cancel.wait().expect_status(0);
@@ -69,21 +72,21 @@ async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabas
     );
 
     let done = i64::try_from(done).unwrap();
-    assert_eq!(state(&db).await, (done, done));
+    assert_eq!(count_requeued(&db).await, (done, done));
 
     assert_audit_has_items(&db, 200).await;
 }
 
 async fn ctrl_c_says_how_to_resume(db: TestDatabase) {
     let mut screens = Screens::new();
-    fill(&db, 30).await;
-    let operation = plan(&db);
-    let holder = hold(&db, LOCK_ALL_STREAMS).await;
+    insert_dead_letters(&db, 30).await;
+    let operation = plan_replay(&db);
+    let holder = hold_lock(&db, LOCK_ALL_STREAMS).await;
 
-    let applying = resume(&db, &operation)
+    let applying = resume_command(&db, &operation)
         .args(["--lock-timeout", "60s"])
         .spawn();
-    until_it_waits(&db).await;
+    wait_until_blocked(&db).await;
     applying.signal(Signal::SIGINT);
 
     let stopped = applying.wait().expect_status(130);
@@ -97,10 +100,10 @@ async fn ctrl_c_says_how_to_resume(db: TestDatabase) {
     screens.add_stderr(&stopped);
 
     drop(holder);
-    until(&db, "count(xact_start) = 0").await;
-    assert_eq!(state(&db).await, (0, 0));
+    wait_for_sessions(&db, "count(xact_start) = 0").await;
+    assert_eq!(count_requeued(&db).await, (0, 0));
     assert_eq!(
-        totals(&resume(&db, &operation).run().expect_status(0)),
+        totals(&resume_command(&db, &operation).run().expect_status(0)),
         [30, 30, 0, 0, 0]
     );
 
@@ -108,22 +111,22 @@ async fn ctrl_c_says_how_to_resume(db: TestDatabase) {
 }
 
 async fn ctrl_c_stops_both_connections_on_the_server(db: TestDatabase) {
-    fill(&db, 200).await;
-    let operation = plan(&db);
-    let _holder = hold(&db, LOCK_ALL_STREAMS).await;
+    insert_dead_letters(&db, 200).await;
+    let operation = plan_replay(&db);
+    let _holder = hold_lock(&db, LOCK_ALL_STREAMS).await;
 
-    let applying = resume(&db, &operation)
+    let applying = resume_command(&db, &operation)
         .args(["--lock-timeout", "1h"])
         .spawn();
-    until(&db, BOTH_CONNECTIONS_WAIT).await;
+    wait_for_sessions(&db, BOTH_CONNECTIONS_WAIT).await;
     applying.signal(Signal::SIGINT);
     applying.wait().expect_status(130);
 
-    until(&db, "count(xact_start) = 0").await;
+    wait_for_sessions(&db, "count(xact_start) = 0").await;
 }
 
 async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDatabase) {
-    fill(&db, 200).await;
+    insert_dead_letters(&db, 200).await;
     db.execute(
         "CREATE FUNCTION wait_at_commit() RETURNS trigger LANGUAGE plpgsql AS $$
          BEGIN PERFORM pg_advisory_xact_lock_shared(4711); RETURN NULL; END $$;
@@ -133,13 +136,13 @@ async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDa
     )
     .await;
 
-    let operation = plan(&db);
-    let holder = hold(&db, "SELECT pg_advisory_xact_lock(4711)").await;
+    let operation = plan_replay(&db);
+    let holder = hold_lock(&db, "SELECT pg_advisory_xact_lock(4711)").await;
 
-    let applying = resume(&db, &operation)
+    let applying = resume_command(&db, &operation)
         .args(["--lock-timeout", "60s", "--rate", "1000"])
         .spawn();
-    until_it_waits(&db).await;
+    wait_until_blocked(&db).await;
     applying.signal(Signal::SIGINT);
     tokio::time::sleep(Duration::from_millis(100)).await;
     drop(holder);
@@ -152,7 +155,7 @@ async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDa
         "{}",
         stopped.stderr
     );
-    assert_eq!(state(&db).await, (10, 10));
+    assert_eq!(count_requeued(&db).await, (10, 10));
     assert_eq!(
         totals(&show_operation(&db, &operation)),
         [200, 10, 0, 0, 190]
@@ -160,24 +163,24 @@ async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDa
 }
 
 async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
-    fill(&db, 60).await;
-    let operation = plan(&db);
+    insert_dead_letters(&db, 60).await;
+    let operation = plan_replay(&db);
 
     // Lock the first of a stream's three dead letters.
-    let holder = hold(
+    let holder = hold_lock(
         &db,
         "SELECT FROM wh_dead_letters WHERE dead_letter_id =
          (SELECT id FROM whizbang_operator.members WHERE ordinal = 0) FOR UPDATE",
     )
     .await;
 
-    let applying = resume(&db, &operation).spawn();
-    db.until("SELECT count(*) >= 57 FROM wh_outbox WHERE message_type = 'Bulk.Placed'")
+    let applying = resume_command(&db, &operation).spawn();
+    db.wait_until("SELECT count(*) >= 57 FROM wh_outbox WHERE message_type = 'Bulk.Placed'")
         .await;
 
     // The rest of that stream must keep waiting.
     tokio::time::sleep(Duration::from_millis(500)).await;
-    assert_eq!(state(&db).await, (57, 57));
+    assert_eq!(count_requeued(&db).await, (57, 57));
 
     drop(holder);
     assert_eq!(totals(&applying.wait().expect_status(0)), [60, 60, 0, 0, 0]);
@@ -187,7 +190,7 @@ async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
 
 async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     let mut screens = Screens::new();
-    fill(&db, 20).await;
+    insert_dead_letters(&db, 20).await;
     db.execute("UPDATE wh_dead_letters SET stream_id = gen_random_uuid()")
         .await;
 
@@ -198,24 +201,24 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     )
     .await;
 
-    let operation = plan(&db);
+    let operation = plan_replay(&db);
     // Simulate another process that has locked the first five of one stream's fifteen items.
-    let holder = hold(
+    let holder = hold_lock(
         &db,
         "SELECT FROM whizbang_operator.members WHERE ordinal < 5 FOR UPDATE",
     )
     .await;
-    let left = resume(&db, &operation).run().expect_status(6);
+    let left = resume_command(&db, &operation).run().expect_status(6);
 
     // The counts in the warnings depend on random ids.
     let error = &left.stderr[left.stderr.find("error: ").unwrap()..];
     screens.add_part(&left, "error", error);
-    assert_eq!(state(&db).await, (5, 5), "those of other streams");
+    assert_eq!(count_requeued(&db).await, (5, 5), "those of other streams");
     assert_eq!(totals(&show_operation(&db, &operation)), [20, 5, 0, 0, 15]);
 
     drop(holder);
     assert_eq!(
-        totals(&resume(&db, &operation).run().expect_status(0)),
+        totals(&resume_command(&db, &operation).run().expect_status(0)),
         [20, 20, 0, 0, 0]
     );
 
@@ -223,15 +226,15 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
 }
 
 async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: TestDatabase) {
-    fill(&db, 200).await;
-    let operation = plan(&db);
+    insert_dead_letters(&db, 200).await;
+    let operation = plan_replay(&db);
     for (pace, connections) in [(&["--rate", "50"][..], 1), (&[], 2)] {
-        let holder = hold(&db, LOCK_ALL_STREAMS).await;
-        let applying = resume(&db, &operation)
+        let holder = hold_lock(&db, LOCK_ALL_STREAMS).await;
+        let applying = resume_command(&db, &operation)
             .args(["--lock-timeout", "60s"])
             .args(pace)
             .spawn();
-        until(
+        wait_for_sessions(
             &db,
             &format!("count(*) FILTER (WHERE wait_event_type = 'Lock') = {connections}"),
         )
@@ -239,12 +242,12 @@ async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: Test
 
         // Wait a moment, to verify that no further connection is opened.
         tokio::time::sleep(Duration::from_millis(200)).await;
-        until(&db, &format!("count(*) = {connections}")).await;
+        wait_for_sessions(&db, &format!("count(*) = {connections}")).await;
         if connections == 1 {
             applying.signal(Signal::SIGINT);
             applying.wait().expect_status(130);
             drop(holder);
-            until(&db, "count(xact_start) = 0").await;
+            wait_for_sessions(&db, "count(xact_start) = 0").await;
         } else {
             drop(holder);
             assert_eq!(
@@ -269,8 +272,8 @@ async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: Test
 }
 
 async fn an_operator_is_not_held_up_by_a_large_operation(db: TestDatabase) {
-    fill(&db, 30).await;
-    let operation = plan(&db);
+    insert_dead_letters(&db, 30).await;
+    let operation = plan_replay(&db);
     let held: Uuid = db
         .scalar(
             "SELECT dead_letter_id FROM wh_dead_letters ORDER BY stream_id DESC, source_id DESC \
@@ -278,13 +281,13 @@ async fn an_operator_is_not_held_up_by_a_large_operation(db: TestDatabase) {
         )
         .await;
 
-    let holder = hold(&db, LOCK_ALL_STREAMS).await;
+    let holder = hold_lock(&db, LOCK_ALL_STREAMS).await;
 
-    let applying = resume(&db, &operation)
+    let applying = resume_command(&db, &operation)
         .args(["--lock-timeout", "60s"])
         .spawn();
-    until_it_waits(&db).await;
-    program(&db, &["dlq", "hold", &held.to_string(), "--yes"])
+    wait_until_blocked(&db).await;
+    change_command(&db, &["dlq", "hold", &held.to_string(), "--yes"])
         .run()
         .expect_status(0);
     drop(holder);

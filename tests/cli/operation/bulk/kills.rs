@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use nix::sys::signal::Signal;
 
-use super::{assert_audit_has_items, fill, plan, program, show_operation, state, totals};
+use super::{
+    assert_audit_has_items, change_command, count_requeued, insert_dead_letters, plan_replay,
+    show_operation, totals,
+};
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -16,14 +19,14 @@ const MESSAGES: i64 = 10_000;
 #[ignore = "full suite"]
 async fn ten_thousand_are_each_put_back_once_over_twenty_crashes() {
     let db = TestDatabase::new(Era::D).await;
-    fill(&db, usize::try_from(MESSAGES).unwrap()).await;
+    insert_dead_letters(&db, usize::try_from(MESSAGES).unwrap()).await;
     db.execute("UPDATE wh_dead_letters SET source_table = 'wh_inbox' WHERE source_id::text < '4'")
         .await;
     db.execute("DELETE FROM whizbang_operator.policy").await;
 
-    let operation = plan(&db);
+    let operation = plan_replay(&db);
     let resume = || {
-        program(
+        change_command(
             &db,
             &["operation", "resume", &operation, "--yes", "--chunk", "100"],
         )
@@ -69,7 +72,7 @@ async fn ten_thousand_are_each_put_back_once_over_twenty_crashes() {
     let inbox: i64 = db
         .scalar("SELECT count(*) FROM wh_inbox JOIN wh_inbox_state USING (message_id)")
         .await;
-    let (outbox, recovered) = state(&db).await;
+    let (outbox, recovered) = count_requeued(&db).await;
     assert_eq!((outbox + inbox, recovered), (MESSAGES, MESSAGES));
 
     assert_audit_has_items(&db, MESSAGES).await;

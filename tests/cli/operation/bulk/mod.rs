@@ -25,7 +25,7 @@ use crate::support::worker::{RowOutcome, Worker};
 
 /// Inserts `count` dead letters across 20 streams. Their messages are events, so their order is
 /// known.
-async fn fill(db: &TestDatabase, count: usize) {
+async fn insert_dead_letters(db: &TestDatabase, count: usize) {
     let template = db
         .insert(DeadLetter::outbox().message_type("Bulk.Placed"))
         .await;
@@ -47,14 +47,14 @@ const OVERRIDES: [&str; 4] = [
     "--again",
 ];
 
-fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
+fn change_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
     Whizbang::new(db)
         .args(args)
         .args(["--reason", "the broker is back", "-o", "json"])
 }
 
-fn replay(db: &TestDatabase, args: &[&str]) -> Whizbang {
-    program(
+fn replay_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
+    change_command(
         db,
         &[&["replay", "--type", "Bulk.*"], &OVERRIDES[..], args].concat(),
     )
@@ -80,16 +80,16 @@ fn lines_with(text: &str, name: &str) -> String {
 
 /// Matches a dead letter whose message was requeued. From era E on, it stays marked as recovering
 /// until the message is handled.
-const IS_BACK: &str = "(recovered_at IS NOT NULL OR recovery_status = 1)";
+const IS_REQUEUED: &str = "(recovered_at IS NOT NULL OR recovery_status = 1)";
 
 /// Counts the messages in the outbox, and the dead letters whose message was requeued.
-async fn state(db: &TestDatabase) -> (i64, i64) {
+async fn count_requeued(db: &TestDatabase) -> (i64, i64) {
     let waiting = db
         .scalar("SELECT count(*) FROM wh_outbox WHERE message_type = 'Bulk.Placed'")
         .await;
     let back = db
         .scalar(&format!(
-            "SELECT count(*) FROM wh_dead_letters WHERE {IS_BACK}"
+            "SELECT count(*) FROM wh_dead_letters WHERE {IS_REQUEUED}"
         ))
         .await;
     (waiting, back)
@@ -116,16 +116,16 @@ async fn assert_audit_has_items(db: &TestDatabase, items: i64) {
     );
 }
 
-fn plan(db: &TestDatabase) -> String {
-    let planned = replay(db, &["--plan-only"]).run().expect_status(0);
+fn plan_replay(db: &TestDatabase) -> String {
+    let planned = replay_command(db, &["--plan-only"]).run().expect_status(0);
     summary(&planned)["operation_id"]
         .as_str()
         .unwrap()
         .to_owned()
 }
 
-fn resume(db: &TestDatabase, operation: &str) -> Whizbang {
-    program(
+fn resume_command(db: &TestDatabase, operation: &str) -> Whizbang {
+    change_command(
         db,
         &["operation", "resume", operation, "--yes", "--chunk", "10"],
     )
@@ -138,13 +138,13 @@ fn show_operation(db: &TestDatabase, operation: &str) -> Output {
         .expect_status(0)
 }
 
-fn outcomes(db: &TestDatabase, operation: &str, args: &[&str]) -> Output {
+fn show_outcomes(db: &TestDatabase, operation: &str, args: &[&str]) -> Output {
     let show = Whizbang::new(db).args(["operation", "show", operation, "--outcomes", "-o", "json"]);
     show.args(args).run().expect_status(0)
 }
 
 /// Runs a worker alongside whizbang. Returns whizbang's output and what the worker ran.
-async fn work(
+async fn run_with_worker(
     db: &TestDatabase,
     mut run: Running,
     mut step: impl FnMut(usize) -> RowOutcome,
@@ -152,7 +152,7 @@ async fn work(
     let mut worker = Worker::start(db).await;
     let mut ran = 0;
     while run.is_running() {
-        let round = worker.round(WorkTable::Outbox, |_| {
+        let round = worker.process_batch(WorkTable::Outbox, |_| {
             ran += 1;
             step(ran)
         });

@@ -3,7 +3,10 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{OVERRIDES, fill, outcomes, plan, program, replay, summary, totals, work};
+use super::{
+    OVERRIDES, change_command, insert_dead_letters, outcomes, plan_replay, replay_command,
+    run_with_worker, summary, totals,
+};
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -76,7 +79,7 @@ async fn give_each_message_an_outcome(db: &TestDatabase, linked: bool) -> Vec<Uu
 }
 
 async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
-    fill(&db, 6).await;
+    insert_dead_letters(&db, 6).await;
 
     // In eras that link a dead letter to its message, only the service requeues inbox messages.
     let linked = db.era() == Era::EPlus;
@@ -86,13 +89,13 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
             .await;
     }
 
-    let done = replay(&db, &["--yes"]).run().expect_status(0);
+    let done = replay_command(&db, &["--yes"]).run().expect_status(0);
     assert_eq!(totals(&done)[1], count);
 
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
     let ids = give_each_message_an_outcome(&db, linked).await;
 
-    let show = |args: &[&str]| outcomes(&db, &operation, args);
+    let show = |args: &[&str]| show_outcomes(&db, &operation, args);
     let data = show(&[]).json()["data"].as_array().unwrap().clone();
     let outcomes: Vec<(&str, Option<&str>, u64)> = data
         .iter()
@@ -131,7 +134,7 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
 
     // After a second replay the message is waiting again, with another incarnation in between.
     let letter = data[0]["dead_letter_id"].as_str().unwrap();
-    program(&db, &["replay", letter, "--yes"])
+    change_command(&db, &["replay", letter, "--yes"])
         .args(OVERRIDES)
         .run()
         .expect_status(0);
@@ -150,8 +153,8 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
 
 async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: TestDatabase) {
     let mut screens = Screens::new();
-    fill(&db, 3).await;
-    let done = replay(&db, &["--yes"]).run().expect_status(0);
+    insert_dead_letters(&db, 3).await;
+    let done = replay_command(&db, &["--yes"]).run().expect_status(0);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
     let run = |verb: &str, status: i32| {
         Whizbang::new(&db)
@@ -170,7 +173,7 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
             RowOutcome::Done
         }
     };
-    worker.round(WorkTable::Outbox, handle).await;
+    worker.process_batch(WorkTable::Outbox, handle).await;
 
     let again = Some("System.IO.IOException: the disk is full");
     let letter = worker
@@ -192,8 +195,8 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
 }
 
 async fn operation_watch_waits_until_the_messages_are_processed(db: TestDatabase) {
-    fill(&db, 9).await;
-    let operation = plan(&db);
+    insert_dead_letters(&db, 9).await;
+    let operation = plan_replay(&db);
     let watch = Whizbang::new(&db).args([
         "operation",
         "watch",
@@ -207,11 +210,11 @@ async fn operation_watch_waits_until_the_messages_are_processed(db: TestDatabase
     short.run().expect_status(10);
 
     let watching = watch.spawn();
-    program(&db, &["operation", "apply", &operation, "--yes"])
+    change_command(&db, &["operation", "apply", &operation, "--yes"])
         .run()
         .expect_status(0);
 
-    let (output, ran) = work(&db, watching, |_| RowOutcome::Done).await;
+    let (output, ran) = run_with_worker(&db, watching, |_| RowOutcome::Done).await;
     assert_eq!(
         (ran, summary(&output.expect_status(0))["settled"].as_u64()),
         (9, Some(9))

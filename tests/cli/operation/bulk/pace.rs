@@ -2,7 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use super::{fill, plan, program, replay, state, totals};
+use super::{
+    change_command, count_requeued, insert_dead_letters, plan_replay, replay_command, totals,
+};
 use crate::on_every_era;
 use crate::support::database::TestDatabase;
 
@@ -13,10 +15,10 @@ on_every_era!(
 );
 
 async fn the_rate_is_not_exceeded(db: TestDatabase) {
-    fill(&db, 30).await;
+    insert_dead_letters(&db, 30).await;
 
     let start = Instant::now();
-    replay(&db, &["--yes", "--rate", "10/s"])
+    replay_command(&db, &["--yes", "--rate", "10/s"])
         .run()
         .expect_status(0);
 
@@ -25,21 +27,21 @@ async fn the_rate_is_not_exceeded(db: TestDatabase) {
         "{:?}",
         start.elapsed()
     );
-    assert_eq!(state(&db).await, (30, 30));
+    assert_eq!(count_requeued(&db).await, (30, 30));
 }
 
 async fn the_next_chunk_waits_while_the_backlog_is_too_large(db: TestDatabase) {
-    fill(&db, 30).await;
-    let mut run = replay(&db, &["--yes", "--chunk", "6", "--max-waiting", "10"]).spawn();
+    insert_dead_letters(&db, 30).await;
+    let mut run = replay_command(&db, &["--yes", "--chunk", "6", "--max-waiting", "10"]).spawn();
 
     // The replay applies two chunks, and then pauses until the backlog shrinks.
-    while state(&db).await.0 < 12 {
+    while count_requeued(&db).await.0 < 12 {
         assert!(run.is_running());
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 
     tokio::time::sleep(Duration::from_millis(1_200)).await;
-    assert_eq!(state(&db).await, (12, 12));
+    assert_eq!(count_requeued(&db).await, (12, 12));
 
     while run.is_running() {
         db.execute("DELETE FROM wh_outbox").await;
@@ -52,7 +54,7 @@ async fn the_next_chunk_waits_while_the_backlog_is_too_large(db: TestDatabase) {
 }
 
 async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
-    fill(&db, 40).await;
+    insert_dead_letters(&db, 40).await;
 
     // Items refused at planning time do not count as drift.
     db.execute(
@@ -62,8 +64,8 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
     )
     .await;
 
-    let operation = plan(&db);
-    let other = plan(&db);
+    let operation = plan_replay(&db);
+    let other = plan_replay(&db);
     db.execute(
         "UPDATE wh_dead_letters SET recovery_status = 4 WHERE dead_letter_id IN
          (SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id DESC LIMIT 20)",
@@ -71,7 +73,7 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
     .await;
 
     let apply = |operation: &str, max_drift: &str| {
-        program(
+        change_command(
             &db,
             &[
                 "operation",

@@ -5,7 +5,8 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 
 use super::{
-    assert_audit_has_items, fill, plan, program, resume, show_operation, state, summary, totals,
+    assert_audit_has_items, change_command, count_requeued, insert_dead_letters, plan_replay,
+    resume_command, show_operation, summary, totals,
 };
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -22,9 +23,9 @@ on_every_era!(
 on_newer_eras!(a_killed_replay_resumes_where_it_stopped);
 
 async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
-    fill(&db, 30).await;
-    let operation = plan(&db);
-    assert_eq!(state(&db).await, (0, 0));
+    insert_dead_letters(&db, 30).await;
+    let operation = plan_replay(&db);
+    assert_eq!(count_requeued(&db).await, (0, 0));
 
     // A message that is dead-lettered after planning is not included.
     db.insert(DeadLetter::outbox().message_type("Bulk.Placed"))
@@ -36,9 +37,9 @@ async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
     assert_eq!(listed.stdout, format!("{operation}\n"));
 
     let apply = ["operation", "apply", &operation, "--yes", "--actor", "bea"];
-    let applied = program(&db, &apply).run().expect_status(0);
+    let applied = change_command(&db, &apply).run().expect_status(0);
     assert_eq!(totals(&applied), [30, 30, 0, 0, 0]);
-    assert_eq!(state(&db).await, (30, 30));
+    assert_eq!(count_requeued(&db).await, (30, 30));
 
     let actor: String = db
         .scalar(
@@ -49,13 +50,13 @@ async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
     assert_eq!(actor, "bea");
 
     assert_audit_has_items(&db, 30).await;
-    program(&db, &apply).run().expect_status(6);
+    change_command(&db, &apply).run().expect_status(6);
 }
 
 async fn resuming_reuses_the_reason_of_the_operation(db: TestDatabase) {
-    fill(&db, 2).await;
+    insert_dead_letters(&db, 2).await;
     for (verb, done) in [("cancel", 0), ("apply", 2)] {
-        let operation = plan(&db);
+        let operation = plan_replay(&db);
         let whizbang =
             Whizbang::new(&db).args(["operation", verb, &operation, "--yes", "-o", "json"]);
         assert_eq!(totals(&whizbang.run().expect_status(0))[1], done);
@@ -71,28 +72,28 @@ async fn resuming_reuses_the_reason_of_the_operation(db: TestDatabase) {
 }
 
 async fn cancelled_items_are_not_applied(db: TestDatabase) {
-    fill(&db, 12).await;
-    let operation = plan(&db);
+    insert_dead_letters(&db, 12).await;
+    let operation = plan_replay(&db);
 
-    let cancelled = program(&db, &["operation", "cancel", &operation])
+    let cancelled = change_command(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(0);
     assert_eq!(totals(&cancelled), [12, 0, 12, 0, 0]);
 
-    program(&db, &["operation", "apply", &operation, "--yes"])
+    change_command(&db, &["operation", "apply", &operation, "--yes"])
         .run()
         .expect_status(6);
-    assert_eq!(state(&db).await, (0, 0));
+    assert_eq!(count_requeued(&db).await, (0, 0));
 
     assert_audit_has_items(&db, 12).await;
 
     // A cancelled work row must not be described as a dead letter.
     db.insert(Row::outbox().message_type("Bulk.Waits")).await;
-    let park = program(&db, &["park", "--type", "Bulk.Waits", "--plan-only"])
+    let park = change_command(&db, &["park", "--type", "Bulk.Waits", "--plan-only"])
         .run()
         .expect_status(0);
     let operation = summary(&park)["operation_id"].as_str().unwrap().to_owned();
-    program(&db, &["operation", "cancel", &operation])
+    change_command(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(0);
 
@@ -105,11 +106,11 @@ async fn cancelled_items_are_not_applied(db: TestDatabase) {
 }
 
 async fn a_killed_replay_resumes_where_it_stopped(db: TestDatabase) {
-    fill(&db, 200).await;
-    let operation = plan(&db);
+    insert_dead_letters(&db, 200).await;
+    let operation = plan_replay(&db);
     let mut killed = 0;
     for wait in [80, 140, 200, 260, 320] {
-        let running = resume(&db, &operation).spawn();
+        let running = resume_command(&db, &operation).spawn();
         tokio::time::sleep(Duration::from_millis(wait)).await;
         running.signal(Signal::SIGKILL);
 
@@ -118,7 +119,7 @@ async fn a_killed_replay_resumes_where_it_stopped(db: TestDatabase) {
         }
 
         // At any moment, the requeued messages match the recovered dead letters.
-        let (waiting, recovered) = state(&db).await;
+        let (waiting, recovered) = count_requeued(&db).await;
         assert_eq!(waiting, recovered);
     }
 
@@ -130,23 +131,23 @@ async fn a_killed_replay_resumes_where_it_stopped(db: TestDatabase) {
 
     if pending > 0 {
         assert_eq!(
-            totals(&resume(&db, &operation).run().expect_status(0)),
+            totals(&resume_command(&db, &operation).run().expect_status(0)),
             [200, 200, 0, 0, 0]
         );
     }
 
-    assert_eq!(state(&db).await, (200, 200));
+    assert_eq!(count_requeued(&db).await, (200, 200));
 
     assert_audit_has_items(&db, 200).await;
 }
 
 async fn two_processes_that_apply_the_same_operation_share_the_work(db: TestDatabase) {
-    fill(&db, 200).await;
-    let operation = plan(&db);
+    insert_dead_letters(&db, 200).await;
+    let operation = plan_replay(&db);
 
     let runs = [
-        resume(&db, &operation).spawn(),
-        resume(&db, &operation).spawn(),
+        resume_command(&db, &operation).spawn(),
+        resume_command(&db, &operation).spawn(),
     ];
 
     for run in runs {
@@ -159,7 +160,7 @@ async fn two_processes_that_apply_the_same_operation_share_the_work(db: TestData
         totals(&show_operation(&db, &operation)),
         [200, 200, 0, 0, 0]
     );
-    assert_eq!(state(&db).await, (200, 200));
+    assert_eq!(count_requeued(&db).await, (200, 200));
 
     assert_audit_has_items(&db, 200).await;
 }

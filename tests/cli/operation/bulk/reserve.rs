@@ -2,7 +2,10 @@
 
 use uuid::Uuid;
 
-use super::{assert_audit_has_items, fill, program, replay, resume, state, summary, totals};
+use super::{
+    assert_audit_has_items, change_command, count_requeued, insert_dead_letters, replay_command,
+    resume_command, summary, totals,
+};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::worker::Worker;
@@ -16,8 +19,8 @@ on_every_era!(
     a_skipped_item_loses_its_reservation,
 );
 
-async fn planned(db: &TestDatabase) -> String {
-    let planned = replay(db, &["--plan-only", "--reserve"])
+async fn plan_reserved_replay(db: &TestDatabase) -> String {
+    let planned = replay_command(db, &["--plan-only", "--reserve"])
         .run()
         .expect_status(0);
     let not_held = "SELECT count(*) FROM wh_dead_letters WHERE recovery_status <> 2";
@@ -38,17 +41,17 @@ async fn dead_letter_checksum(db: &TestDatabase) -> String {
 }
 
 async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabase) {
-    fill(&db, 40).await;
-    let operation = planned(&db).await;
+    insert_dead_letters(&db, 40).await;
+    let operation = plan_reserved_replay(&db).await;
     let mut worker = Worker::start(&db).await;
     db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
         .await;
     assert!(worker.recover_due(100).await.is_empty());
     assert!(worker.claim(WorkTable::Outbox).await.is_empty());
 
-    let done = resume(&db, &operation).run().expect_status(0);
+    let done = resume_command(&db, &operation).run().expect_status(0);
     assert_eq!(
-        (totals(&done), state(&db).await),
+        (totals(&done), count_requeued(&db).await),
         ([40, 40, 0, 0, 0], (40, 40))
     );
 
@@ -66,7 +69,7 @@ async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabas
 }
 
 async fn a_cancel_releases_what_was_reserved(db: TestDatabase) {
-    fill(&db, 40).await;
+    insert_dead_letters(&db, 40).await;
     db.execute(
         "UPDATE wh_dead_letters SET operator_notes = 'mine', \
          next_recovery_at = now() + interval '1 hour'",
@@ -74,10 +77,10 @@ async fn a_cancel_releases_what_was_reserved(db: TestDatabase) {
     .await;
 
     let before = dead_letter_checksum(&db).await;
-    let operation = planned(&db).await;
+    let operation = plan_reserved_replay(&db).await;
     assert_ne!(dead_letter_checksum(&db).await, before);
 
-    program(&db, &["operation", "cancel", &operation])
+    change_command(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(0);
     assert_eq!(dead_letter_checksum(&db).await, before);
@@ -86,15 +89,15 @@ async fn a_cancel_releases_what_was_reserved(db: TestDatabase) {
 }
 
 async fn a_later_decision_is_kept(db: TestDatabase) {
-    fill(&db, 4).await;
-    let operation = planned(&db).await;
+    insert_dead_letters(&db, 4).await;
+    let operation = plan_reserved_replay(&db).await;
     let other: Uuid = db
         .scalar("SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id LIMIT 1")
         .await;
-    program(&db, &["dlq", "give-up", &other.to_string(), "--yes"])
+    change_command(&db, &["dlq", "give-up", &other.to_string(), "--yes"])
         .run()
         .expect_status(0);
-    program(&db, &["operation", "cancel", &operation])
+    change_command(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(0);
 
@@ -106,25 +109,25 @@ async fn a_later_decision_is_kept(db: TestDatabase) {
         .await;
     assert_eq!((given_up, pending), (1, 3));
 
-    program(&db, &["dlq", "hold", "--all", "--reserve", "--plan-only"])
+    change_command(&db, &["dlq", "hold", "--all", "--reserve", "--plan-only"])
         .run()
         .expect_status(2);
 }
 
 async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
-    fill(&db, 3).await;
+    insert_dead_letters(&db, 3).await;
     db.execute("UPDATE wh_dead_letters SET operator_notes = 'mine'")
         .await;
 
-    let operation = planned(&db).await;
+    let operation = plan_reserved_replay(&db).await;
     let ids: Vec<Uuid> = db
         .scalar("SELECT array_agg(dead_letter_id ORDER BY source_id) FROM wh_dead_letters")
         .await;
-    program(&db, &["dlq", "hold", &ids[0].to_string(), "--yes"])
+    change_command(&db, &["dlq", "hold", &ids[0].to_string(), "--yes"])
         .run()
         .expect_status(0);
 
-    program(
+    change_command(
         &db,
         &[
             "dlq",
@@ -137,7 +140,7 @@ async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
     .run()
     .expect_status(0);
 
-    program(&db, &["operation", "cancel", &operation])
+    change_command(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(0);
 
@@ -156,9 +159,9 @@ async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
 }
 
 async fn a_skipped_item_loses_its_reservation(db: TestDatabase) {
-    fill(&db, 4).await;
+    insert_dead_letters(&db, 4).await;
     let before = dead_letter_checksum(&db).await;
-    let operation = planned(&db).await;
+    let operation = plan_reserved_replay(&db).await;
 
     // Requeue the messages outside of the operation.
     db.execute(
@@ -167,7 +170,7 @@ async fn a_skipped_item_loses_its_reservation(db: TestDatabase) {
     )
     .await;
 
-    let done = resume(&db, &operation).run().expect_status(6);
+    let done = resume_command(&db, &operation).run().expect_status(6);
     assert_eq!(totals(&done), [4, 0, 4, 0, 0]);
     assert_eq!(dead_letter_checksum(&db).await, before);
 }

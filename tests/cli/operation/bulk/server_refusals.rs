@@ -3,7 +3,10 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{OVERRIDES, assert_audit_has_items, fill, program, replay, state, totals};
+use super::{
+    OVERRIDES, assert_audit_has_items, change_command, count_requeued, insert_dead_letters,
+    replay_command, totals,
+};
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::{on_every_era, on_newer_eras};
@@ -15,7 +18,7 @@ on_every_era!(
 );
 
 /// Makes the server reject `event` on the rows of `table` that meet `condition`.
-async fn refuse(db: &TestDatabase, event: &str, table: &str, condition: &str) {
+async fn make_server_refuse(db: &TestDatabase, event: &str, table: &str, condition: &str) {
     db.execute(&format!(
         "CREATE FUNCTION refuse_{table}() RETURNS trigger LANGUAGE plpgsql AS $$
          BEGIN RAISE EXCEPTION 'not this one'; END $$;
@@ -55,9 +58,9 @@ fn server_refused(output: &Output) -> u64 {
 }
 
 async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDatabase) {
-    fill(&db, 12).await;
+    insert_dead_letters(&db, 12).await;
     let (letter, _) = middle_item(&db).await;
-    refuse(
+    make_server_refuse(
         &db,
         "UPDATE",
         "wh_dead_letters",
@@ -79,7 +82,7 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
             &["--type", "Bulk.*", "--yes", "--chunk", "5"],
         ]
         .concat();
-        let done = program(&db, &args).run();
+        let done = change_command(&db, &args).run();
 
         if verb[0] == "unhold" {
             // It was never held, so `unhold` ignores it.
@@ -103,9 +106,9 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
 }
 
 async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDatabase) {
-    fill(&db, 15).await;
+    insert_dead_letters(&db, 15).await;
     let (_, message) = middle_item(&db).await;
-    refuse(
+    make_server_refuse(
         &db,
         "INSERT",
         "wh_outbox",
@@ -114,7 +117,10 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
     .await;
 
     // A dry run makes the change and rolls it back, so it sees the refusal too.
-    let dry_run = replay(&db, &["--dry-run"]).run().expect_status(0).json();
+    let dry_run = replay_command(&db, &["--dry-run"])
+        .run()
+        .expect_status(0)
+        .json();
     assert_eq!(dry_run["summary"]["ready"], 14, "{dry_run}");
 
     let objection = dry_run["data"]
@@ -130,18 +136,18 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
             .starts_with("server-refused: ")
             && objection["count"] == 1
     );
-    assert_eq!(state(&db).await, (0, 0));
+    assert_eq!(count_requeued(&db).await, (0, 0));
 
-    let done = replay(&db, &["--yes", "--chunk", "5"])
+    let done = replay_command(&db, &["--yes", "--chunk", "5"])
         .run()
         .expect_status(3);
     assert_eq!(totals(&done), [15, 14, 0, 1, 0]);
     assert_eq!(server_refused(&done), 1);
-    assert_eq!(state(&db).await, (14, 14));
+    assert_eq!(count_requeued(&db).await, (14, 14));
 
     assert_audit_has_items(&db, 15).await;
     db.execute("DROP TRIGGER refuse ON wh_outbox").await;
-    let rest = program(
+    let rest = change_command(
         &db,
         &[
             &["replay", "--type", "Bulk.*", "--status", "pending", "--yes"],
@@ -153,9 +159,9 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
 }
 
 async fn an_item_that_the_server_refuses_halfway_is_rolled_back_completely(db: TestDatabase) {
-    fill(&db, 15).await;
+    insert_dead_letters(&db, 15).await;
     let (letter, _) = middle_item(&db).await;
-    refuse(
+    make_server_refuse(
         &db,
         "UPDATE",
         "wh_dead_letters",
@@ -163,12 +169,12 @@ async fn an_item_that_the_server_refuses_halfway_is_rolled_back_completely(db: T
     )
     .await;
 
-    let done = replay(&db, &["--yes", "--chunk", "5"])
+    let done = replay_command(&db, &["--yes", "--chunk", "5"])
         .run()
         .expect_status(3);
     assert_eq!(totals(&done), [15, 14, 0, 1, 0]);
     assert_eq!(server_refused(&done), 1);
-    assert_eq!(state(&db).await, (14, 14));
+    assert_eq!(count_requeued(&db).await, (14, 14));
 
     assert_audit_has_items(&db, 15).await;
     let before_images: i64 = db

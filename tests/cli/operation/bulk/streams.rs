@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{OVERRIDES, program, summary, totals};
+use super::{OVERRIDES, change_command, summary, totals};
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, PERSPECTIVE, WorkTable};
 use crate::support::database::TestDatabase;
@@ -30,7 +30,7 @@ on_every_era!(
 
 /// Inserts a stream with six outbox rows (the third is stuck), six projection rows and two inbox
 /// rows, and an unrelated second stream.
-async fn fill(db: &TestDatabase) -> (Uuid, Vec<Uuid>, Vec<Uuid>) {
+async fn insert_streams(db: &TestDatabase) -> (Uuid, Vec<Uuid>, Vec<Uuid>) {
     let stream = Uuid::now_v7();
     let mut outbox = Vec::new();
     let mut perspective = Vec::new();
@@ -58,7 +58,7 @@ async fn fill(db: &TestDatabase) -> (Uuid, Vec<Uuid>, Vec<Uuid>) {
     (stream, outbox, perspective)
 }
 
-async fn parked(db: &TestDatabase) -> i64 {
+async fn count_parked(db: &TestDatabase) -> i64 {
     let inbox = if db.era() >= Era::D {
         "wh_inbox_state"
     } else {
@@ -72,7 +72,7 @@ async fn parked(db: &TestDatabase) -> i64 {
 }
 
 async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
-    let (_, outbox, perspective) = fill(&db).await;
+    let (_, outbox, perspective) = insert_streams(&db).await;
     let head = outbox[2].to_string();
     let work = perspective[4].to_string();
     let args = [
@@ -84,12 +84,12 @@ async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
         "g",
     ];
 
-    let plan = program(&db, &[&args[..], &["--dry-run"]].concat())
+    let plan = change_command(&db, &[&args[..], &["--dry-run"]].concat())
         .run()
         .expect_status(0);
     assert_eq!(summary(&plan)["matched"], 6);
 
-    let done = program(&db, &[&args[..], &["--yes", "--chunk", "3"]].concat())
+    let done = change_command(&db, &[&args[..], &["--yes", "--chunk", "3"]].concat())
         .run()
         .expect_status(0);
     assert_eq!(totals(&done), [6, 6, 0, 0, 0]);
@@ -102,7 +102,7 @@ async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
     dead.sort_unstable();
     assert_eq!(dead, expected);
 
-    program(
+    change_command(
         &db,
         &["promote", "--with-followers", "--type", "X", "--yes"],
     )
@@ -114,10 +114,16 @@ async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
 async fn claimed_during(db: &TestDatabase, args: &[&str], stdin: &str) -> (Output, Vec<Uuid>) {
     let mut worker = Worker::start(db).await;
     let slowly = ["--yes", "--chunk", "1", "--rate", "8/s"];
-    let mut run = program(db, &[args, &slowly].concat()).stdin(stdin).spawn();
+    let mut run = change_command(db, &[args, &slowly].concat())
+        .stdin(stdin)
+        .spawn();
     let mut claimed = Vec::new();
     while run.is_running() {
-        claimed.extend(worker.round(WorkTable::Outbox, |_| RowOutcome::Done).await);
+        claimed.extend(
+            worker
+                .process_batch(WorkTable::Outbox, |_| RowOutcome::Done)
+                .await,
+        );
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 
@@ -125,7 +131,7 @@ async fn claimed_during(db: &TestDatabase, args: &[&str], stdin: &str) -> (Outpu
 }
 
 async fn nothing_behind_a_head_runs_while_its_tail_is_promoted(db: TestDatabase) {
-    let (_, outbox, _) = fill(&db).await;
+    let (_, outbox, _) = insert_streams(&db).await;
     let head = outbox[2].to_string();
     let args = ["promote", &head, "--with-followers", "--generation", "g"];
 
@@ -139,7 +145,7 @@ async fn nothing_behind_a_head_runs_while_its_tail_is_promoted(db: TestDatabase)
 }
 
 async fn nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way(db: TestDatabase) {
-    let (stream, outbox, _) = fill(&db).await;
+    let (stream, outbox, _) = insert_streams(&db).await;
     db.execute("DELETE FROM wh_inbox; DELETE FROM wh_perspective_events")
         .await;
     db.execute(&format!(
@@ -165,14 +171,14 @@ async fn nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way(db: Tes
         );
 
         let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
-        program(&db, &["operation", "undo", &operation, "--yes"])
+        change_command(&db, &["operation", "undo", &operation, "--yes"])
             .run()
             .expect_status(0);
     }
 }
 
 async fn nothing_behind_a_head_runs_while_its_promote_is_undone(db: TestDatabase) {
-    let (_, outbox, _) = fill(&db).await;
+    let (_, outbox, _) = insert_streams(&db).await;
     let args = [
         "promote",
         &outbox[2].to_string(),
@@ -181,7 +187,7 @@ async fn nothing_behind_a_head_runs_while_its_promote_is_undone(db: TestDatabase
         "g",
         "--yes",
     ];
-    let done = program(&db, &args).run().expect_status(0);
+    let done = change_command(&db, &args).run().expect_status(0);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
 
     let (undone, claimed) = claimed_during(&db, &["operation", "undo", &operation], "").await;
@@ -193,7 +199,7 @@ async fn nothing_behind_a_head_runs_while_its_promote_is_undone(db: TestDatabase
         "{claimed:?}"
     );
 
-    let again = program(&db, &["operation", "undo", &operation, "--yes"])
+    let again = change_command(&db, &["operation", "undo", &operation, "--yes"])
         .run()
         .expect_status(6);
     assert!(again.stdout.contains("already-undone"), "{}", again.stdout);
@@ -248,7 +254,10 @@ async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDataba
         &["replay", "-"],
     ] {
         let words = [words, &OVERRIDES, &["--yes", "--chunk", "1"]].concat();
-        let done = program(&db, &words).stdin(&*ids).run().expect_status(0);
+        let done = change_command(&db, &words)
+            .stdin(&*ids)
+            .run()
+            .expect_status(0);
         assert_eq!(totals(&done), [8, 8, 0, 0, 0]);
 
         let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
@@ -264,14 +273,14 @@ async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDataba
             "{words:?}: {events:?}"
         );
 
-        program(&db, &["operation", "undo", &operation, "--yes"])
+        change_command(&db, &["operation", "undo", &operation, "--yes"])
             .run()
             .expect_status(0);
     }
 }
 
 async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
-    let (stream, outbox, _) = fill(&db).await;
+    let (stream, outbox, _) = insert_streams(&db).await;
     let before: String = db
         .scalar("SELECT string_agg(w::text, ' ' ORDER BY message_id) FROM wh_outbox AS w")
         .await;
@@ -285,8 +294,11 @@ async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
         "--chunk",
         "4",
     ];
-    let done = program(&db, &park).run().expect_status(0);
-    assert_eq!((totals(&done), parked(&db).await), ([14, 14, 0, 0, 0], 14));
+    let done = change_command(&db, &park).run().expect_status(0);
+    assert_eq!(
+        (totals(&done), count_parked(&db).await),
+        ([14, 14, 0, 0, 0], 14)
+    );
 
     // A row that arrives later needs a second park, but one unpark frees all rows.
     db.insert(Row::outbox().stream(stream)).await;
@@ -295,16 +307,19 @@ async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
     let message = outbox[0].to_string();
     let again = ["stream", "park", &message, "--accept-deletion", "--yes"];
     assert_eq!(
-        totals(&program(&db, &again).run().expect_status(0)),
+        totals(&change_command(&db, &again).run().expect_status(0)),
         [1, 1, 0, 0, 0]
     );
 
-    let freed = program(&db, &["stream", "unpark", &id, "--yes", "--chunk", "4"])
+    let freed = change_command(&db, &["stream", "unpark", &id, "--yes", "--chunk", "4"])
         .run()
         .expect_status(0);
-    assert_eq!((totals(&freed), parked(&db).await), ([15, 15, 0, 0, 0], 0));
+    assert_eq!(
+        (totals(&freed), count_parked(&db).await),
+        ([15, 15, 0, 0, 0], 0)
+    );
 
-    let nothing = program(&db, &["stream", "unpark", &id, "--yes"])
+    let nothing = change_command(&db, &["stream", "unpark", &id, "--yes"])
         .run()
         .expect_status(0);
     assert_eq!(totals(&nothing)[0], 0);
@@ -327,7 +342,7 @@ async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
 }
 
 async fn a_second_release_frees_what_the_first_skipped(db: TestDatabase) {
-    let (stream, outbox, _) = fill(&db).await;
+    let (stream, outbox, _) = insert_streams(&db).await;
     db.execute(&format!(
         "UPDATE wh_outbox SET attempts = 12 WHERE message_id = '{}'",
         outbox[2]
@@ -335,7 +350,7 @@ async fn a_second_release_frees_what_the_first_skipped(db: TestDatabase) {
     .await;
 
     let id = stream.to_string();
-    program(
+    change_command(
         &db,
         &["stream", "quarantine", &id, "--accept-deletion", "--yes"],
     )
@@ -344,44 +359,53 @@ async fn a_second_release_frees_what_the_first_skipped(db: TestDatabase) {
 
     let release = ["stream", "release", &id, "--yes"];
     assert_eq!(
-        totals(&program(&db, &release).run().expect_status(3)),
+        totals(&change_command(&db, &release).run().expect_status(3)),
         [14, 13, 1, 0, 0]
     );
 
-    let rest = program(&db, &[&release[..], &["--reset-attempts"]].concat())
+    let rest = change_command(&db, &[&release[..], &["--reset-attempts"]].concat())
         .run()
         .expect_status(0);
-    assert_eq!((totals(&rest), parked(&db).await), ([1, 1, 0, 0, 0], 0));
+    assert_eq!(
+        (totals(&rest), count_parked(&db).await),
+        ([1, 1, 0, 0, 0], 0)
+    );
 
     // After an undo, the next release can free it again.
     let operation = summary(&rest)["operation_id"].as_str().unwrap().to_owned();
-    program(&db, &["operation", "undo", &operation, "--yes"])
+    change_command(&db, &["operation", "undo", &operation, "--yes"])
         .run()
         .expect_status(0);
-    assert_eq!(parked(&db).await, 1);
+    assert_eq!(count_parked(&db).await, 1);
 
-    let rest = program(&db, &[&release[..], &["--reset-attempts"]].concat())
+    let rest = change_command(&db, &[&release[..], &["--reset-attempts"]].concat())
         .run()
         .expect_status(0);
-    assert_eq!((totals(&rest), parked(&db).await), ([1, 1, 0, 0, 0], 0));
+    assert_eq!(
+        (totals(&rest), count_parked(&db).await),
+        ([1, 1, 0, 0, 0], 0)
+    );
 }
 
 async fn a_separately_parked_row_stays_parked(db: TestDatabase) {
-    let (stream, outbox, _) = fill(&db).await;
+    let (stream, outbox, _) = insert_streams(&db).await;
     let id = stream.to_string();
     let own = outbox[4].to_string();
-    program(&db, &["park", &own, "--yes"])
+    change_command(&db, &["park", &own, "--yes"])
         .run()
         .expect_status(0);
 
     let quarantine = ["stream", "quarantine", &id, "--accept-deletion", "--yes"];
     assert_eq!(
-        totals(&program(&db, &quarantine).run().expect_status(0)),
+        totals(&change_command(&db, &quarantine).run().expect_status(0)),
         [13, 13, 0, 0, 0]
     );
 
-    let freed = program(&db, &["stream", "release", &id, "--yes"])
+    let freed = change_command(&db, &["stream", "release", &id, "--yes"])
         .run()
         .expect_status(0);
-    assert_eq!((totals(&freed), parked(&db).await), ([13, 13, 0, 0, 0], 1));
+    assert_eq!(
+        (totals(&freed), count_parked(&db).await),
+        ([13, 13, 0, 0, 0], 1)
+    );
 }

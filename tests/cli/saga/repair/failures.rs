@@ -4,8 +4,9 @@ use nix::sys::signal::Signal;
 use serde_json::json;
 
 use super::{
-    SLOW_REPAIR_RUNS, begun, by_sql, code, compensate, config, count, keys, killed_while_it_holds,
-    paid, script, slow_config, state_of_repair,
+    SLOW_REPAIR_RUNS, compensate, config, count_rows, database_with_checkout, item_code,
+    kill_while_holding_messages, logged_keys, script, slow_config, sql_compensation_config,
+    state_of_repair, wait_for_script,
 };
 use crate::saga::rows;
 use crate::support::command::Whizbang;
@@ -14,7 +15,7 @@ use crate::support::screens::Screens;
 
 #[tokio::test]
 async fn a_compensation_stays_failed_until_an_operator_finishes_it() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
     let failing = config(
         "settle = \"1ms\"",
@@ -40,7 +41,7 @@ async fn a_compensation_stays_failed_until_an_operator_finishes_it() {
     // Neither waiting nor probing changes the outcome, and nothing is retried automatically.
     compensate(&db, &failing, &id, &[]).expect_status(1);
     assert_eq!(state_of_repair(&db).await.as_str(), "compensation-failed");
-    assert_eq!(keys(dir.path()).len(), 1);
+    assert_eq!(logged_keys(dir.path()).len(), 1);
 
     let mut connection = db.connect().await;
     let refused = sqlx::query("UPDATE whizbang_operator.repairs SET state = 'failed'")
@@ -58,7 +59,7 @@ async fn a_compensation_stays_failed_until_an_operator_finishes_it() {
         .await;
     compensate(&db, &failing, &id, &[]).expect_status(0);
     assert_eq!(state_of_repair(&db).await.as_str(), "done");
-    assert_eq!(keys(dir.path()).len(), 1);
+    assert_eq!(logged_keys(dir.path()).len(), 1);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.findings WHERE state = 'open'")
             .await,
@@ -68,7 +69,7 @@ async fn a_compensation_stays_failed_until_an_operator_finishes_it() {
 
 #[tokio::test]
 async fn a_command_that_cannot_start_is_not_a_failed_compensation() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     let row = db.insert(Row::outbox().stream(id.parse().unwrap())).await;
     let missing = config(
         "settle = \"1ms\"",
@@ -76,21 +77,21 @@ async fn a_command_that_cannot_start_is_not_a_failed_compensation() {
     );
 
     assert_eq!(
-        code(&compensate(&db, &missing, &id, &[]).expect_status(6)),
+        item_code(&compensate(&db, &missing, &id, &[]).expect_status(6)),
         "not-possible"
     );
     assert_eq!(state_of_repair(&db).await, "refused");
     assert_eq!(
-        count(&db, &format!("wh_outbox WHERE message_id = '{row}'")).await,
+        count_rows(&db, &format!("wh_outbox WHERE message_id = '{row}'")).await,
         1
     );
 
-    compensate(&db, &by_sql(), &id, &[]).expect_status(0);
+    compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(0);
 }
 
 #[tokio::test]
 async fn a_retry_that_did_nothing_keeps_the_effects_of_earlier_tries() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
     compensate(
         &db,
@@ -105,38 +106,39 @@ async fn a_retry_that_did_nothing_keeps_the_effects_of_earlier_tries() {
         "command = ['/nonexistent/undo', '{saga_id}', '{repair_key}']",
     );
     assert_eq!(
-        code(&compensate(&db, &missing, &id, &["--again"]).expect_status(6)),
+        item_code(&compensate(&db, &missing, &id, &["--again"]).expect_status(6)),
         "not-possible"
     );
     assert_eq!(state_of_repair(&db).await, "compensation-failed");
 
     // The same goes for an interrupted retry, which is not repeated automatically.
-    killed_while_it_holds(&db, &id, &["--again"]).await;
-    compensate(&db, &by_sql(), &id, &[]).expect_status(1);
+    kill_while_holding_messages(&db, &id, &["--again"]).await;
+    compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(1);
     assert_eq!(state_of_repair(&db).await.as_str(), "compensation-failed");
-    assert_eq!(count(&db, "refunds").await, 0);
+    assert_eq!(count_rows(&db, "refunds").await, 0);
 
-    compensate(&db, &by_sql(), &id, &["--again"]).expect_status(0);
+    compensate(&db, &sql_compensation_config(), &id, &["--again"]).expect_status(0);
 }
 
 #[tokio::test]
 async fn an_interrupted_statement_has_no_effect_and_the_next_run_repeats_it() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     let program = Whizbang::new(&db).config(&slow_config(1.0));
     let program = program.args(["saga", "compensate", &id, "--reason", "r", "--yes"]);
 
     let running = program.spawn();
-    db.until(&format!("SELECT {SLOW_REPAIR_RUNS}")).await;
+    db.wait_until(&format!("SELECT {SLOW_REPAIR_RUNS}")).await;
     running.signal(Signal::SIGKILL);
     running.wait();
-    db.until(&format!("SELECT NOT {SLOW_REPAIR_RUNS}")).await;
+    db.wait_until(&format!("SELECT NOT {SLOW_REPAIR_RUNS}"))
+        .await;
 
     assert_eq!(state_of_repair(&db).await.as_str(), "started");
-    assert_eq!(count(&db, "refunds").await, 0);
+    assert_eq!(count_rows(&db, "refunds").await, 0);
 
-    compensate(&db, &by_sql(), &id, &[]).expect_status(0);
+    compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(0);
     assert_eq!(state_of_repair(&db).await.as_str(), "done");
-    assert_eq!(count(&db, "refunds").await, 1);
+    assert_eq!(count_rows(&db, "refunds").await, 1);
 
     Whizbang::new(&db)
         .args(["audit", "verify"])
@@ -146,41 +148,41 @@ async fn an_interrupted_statement_has_no_effect_and_the_next_run_repeats_it() {
 
 #[tokio::test]
 async fn an_interrupted_command_is_unknown_and_never_repeated_automatically() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
     let config = config("settle = \"1h\"", &script(dir.path(), "sleep 30"));
     let program = Whizbang::new(&db).config(&config);
     let program = program.args(["saga", "compensate", &id, "--reason", "r", "--yes"]);
 
     let running = program.spawn();
-    begun(dir.path()).await;
+    wait_for_script(dir.path()).await;
     running.signal(Signal::SIGKILL);
     running.wait();
     assert_eq!(state_of_repair(&db).await, "started");
 
     let output = compensate(&db, &config, &id, &[]).expect_status(3);
-    assert_eq!(code(&output), json!("unknown"));
-    assert_eq!(keys(dir.path()).len(), 1);
+    assert_eq!(item_code(&output), json!("unknown"));
+    assert_eq!(logged_keys(dir.path()).len(), 1);
 
     // Only the participants can confirm that it took effect after all.
     db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'COMPENSATED'")
         .await;
     compensate(&db, &config, &id, &[]).expect_status(0);
     assert_eq!(state_of_repair(&db).await.as_str(), "done");
-    assert_eq!(keys(dir.path()).len(), 1);
+    assert_eq!(logged_keys(dir.path()).len(), 1);
 }
 
 #[tokio::test]
 async fn an_interrupted_repair_does_not_claim_that_nothing_changed() {
     let mut screens = Screens::new();
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     db.insert(Row::outbox().stream(id.parse().unwrap())).await;
 
     let program = Whizbang::new(&db).config(&slow_config(20.0));
     let program = program.args(["saga", "compensate", &id, "--reason", "r", "--yes"]);
 
     let running = program.spawn();
-    db.until(&format!("SELECT {SLOW_REPAIR_RUNS}")).await;
+    db.wait_until(&format!("SELECT {SLOW_REPAIR_RUNS}")).await;
     running.signal(Signal::SIGTERM);
 
     let output = running.wait().expect_status(130);
@@ -192,7 +194,7 @@ async fn an_interrupted_repair_does_not_claim_that_nothing_changed() {
     assert!(!error.is_empty(), "{}", output.stderr);
     screens.add_part(&output, "stderr from the error on", error.join("\n"));
 
-    compensate(&db, &by_sql(), &id, &[]).expect_status(0);
-    assert_eq!(count(&db, "refunds").await, 1);
-    assert_eq!(count(&db, "wh_outbox").await, 0);
+    compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(0);
+    assert_eq!(count_rows(&db, "refunds").await, 1);
+    assert_eq!(count_rows(&db, "wh_outbox").await, 0);
 }

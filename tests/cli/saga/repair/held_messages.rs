@@ -3,8 +3,8 @@
 use uuid::Uuid;
 
 use super::{
-    by_sql, captured, code, compensate, count, killed_while_it_holds, paid, prepare,
-    state_of_repair,
+    compensate, count_rows, create_refunds_table, database_with_checkout, insert_captured_checkout,
+    item_code, kill_while_holding_messages, sql_compensation_config, state_of_repair,
 };
 use crate::on_every_era;
 use crate::saga::{checkout_id, create_tables, rows};
@@ -21,15 +21,15 @@ on_every_era!(the_pending_messages_of_a_saga_are_held_before_it_is_compensated);
 async fn without_dead_letters_pending_messages_are_parked() {
     let db = TestDatabase::new(Era::A).await;
     create_tables(&db).await;
-    prepare(&db).await;
+    create_refunds_table(&db).await;
 
-    let id = captured(&db, 1, "PAID").await;
+    let id = insert_captured_checkout(&db, 1, "PAID").await;
     let row = db.insert(Row::outbox().stream(id.parse().unwrap())).await;
 
-    compensate(&db, &by_sql(), &id, &[]).expect_status(0);
+    compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(0);
 
     assert_eq!(
-        count(
+        count_rows(
             &db,
             &format!("wh_outbox WHERE message_id = '{row}' AND scheduled_for = 'infinity'")
         )
@@ -40,7 +40,7 @@ async fn without_dead_letters_pending_messages_are_parked() {
 
 #[tokio::test]
 async fn a_leased_message_stops_the_repair() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     let stream: Uuid = id.parse().unwrap();
     let instance = db.insert(Row::live_instance()).await;
     db.insert(Row::outbox().stream(stream)).await;
@@ -49,17 +49,17 @@ async fn a_leased_message_stops_the_repair() {
 
     let before = db.checksum_wh_tables().await;
     assert_eq!(
-        code(&compensate(&db, &by_sql(), &id, &[]).expect_status(6)),
+        item_code(&compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(6)),
         "leased"
     );
     assert_eq!(db.checksum_wh_tables().await, before);
-    assert_eq!(count(&db, "refunds").await, 0);
+    assert_eq!(count_rows(&db, "refunds").await, 0);
 }
 
 #[tokio::test]
 async fn held_messages_are_released_if_the_repair_is_not_made() {
     let mut screens = Screens::new();
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     let stream: Uuid = id.parse().unwrap();
     let row = db.insert(Row::outbox().stream(stream).at("-1h")).await;
     db.insert(DeadLetter::outbox().stream(stream)).await;
@@ -87,13 +87,13 @@ async fn held_messages_are_released_if_the_repair_is_not_made() {
                    EXECUTE FUNCTION orders_svc.moves()";
     db.execute(moves).await;
 
-    let output = compensate(&db, &by_sql(), &id, &[]).expect_status(6);
-    assert_eq!(code(&output), "moved", "{}", output.stdout);
+    let output = compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(6);
+    assert_eq!(item_code(&output), "moved", "{}", output.stdout);
     screens.add_field(&output, "/data/0/message");
-    assert_eq!(count(&db, "refunds").await, 0);
+    assert_eq!(count_rows(&db, "refunds").await, 0);
     assert_eq!(state_of_repair(&db).await.as_str(), "refused");
     assert_eq!(
-        count(&db, &format!("wh_outbox WHERE message_id = '{row}'")).await,
+        count_rows(&db, &format!("wh_outbox WHERE message_id = '{row}'")).await,
         1
     );
 
@@ -110,57 +110,58 @@ async fn held_messages_are_released_if_the_repair_is_not_made() {
 
 async fn the_pending_messages_of_a_saga_are_held_before_it_is_compensated(db: TestDatabase) {
     create_tables(&db).await;
-    prepare(&db).await;
-    let id = captured(&db, 1, "PAID").await;
+    create_refunds_table(&db).await;
+    let id = insert_captured_checkout(&db, 1, "PAID").await;
     let stream: Uuid = checkout_id(1).parse().unwrap();
     db.insert(Row::outbox().stream(stream)).await;
     db.insert(Row::inbox().stream(stream)).await;
 
     let other = db.insert(Row::outbox()).await;
 
-    compensate(&db, &by_sql(), &id, &[]).expect_status(0);
+    compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(0);
 
     let pending =
         |table: &str| format!("{table} WHERE stream_id = '{stream}' AND processed_at IS NULL");
-    assert_eq!(count(&db, &pending("wh_outbox")).await, 0);
+    assert_eq!(count_rows(&db, &pending("wh_outbox")).await, 0);
 
     let held = format!("wh_dead_letters WHERE stream_id = '{stream}' AND operator_disposition = 2");
-    assert_eq!(count(&db, &held).await, 2);
+    assert_eq!(count_rows(&db, &held).await, 2);
     assert_eq!(
-        count(&db, &format!("wh_outbox WHERE message_id = '{other}'")).await,
+        count_rows(&db, &format!("wh_outbox WHERE message_id = '{other}'")).await,
         1
     );
 }
 
 #[tokio::test]
 async fn a_repair_interrupted_while_holding_messages_is_resumed() {
-    let (db, id) = paid("PAID").await;
-    killed_while_it_holds(&db, &id, &[]).await;
+    let (db, id) = database_with_checkout("PAID").await;
+    kill_while_holding_messages(&db, &id, &[]).await;
 
-    let output = compensate(&db, &by_sql(), &id, &[]).expect_status(0);
+    let output = compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(0);
 
     let held = rows(&output)[0]["after"]["held_by"]
         .as_array()
         .unwrap()
         .len();
     assert_eq!(held, 1);
-    assert_eq!(count(&db, "refunds").await, 1);
-    assert_eq!(count(&db, "wh_outbox").await, 0);
+    assert_eq!(count_rows(&db, "refunds").await, 1);
+    assert_eq!(count_rows(&db, "wh_outbox").await, 0);
 }
 
 #[tokio::test]
 async fn an_abandoned_repair_releases_its_held_messages() {
-    let (db, id) = paid("PAID").await;
-    let row = killed_while_it_holds(&db, &id, &[]).await;
-    let silent = by_sql().replace("count(*) > 0 AS durable", "NULL::boolean AS durable");
+    let (db, id) = database_with_checkout("PAID").await;
+    let row = kill_while_holding_messages(&db, &id, &[]).await;
+    let silent =
+        sql_compensation_config().replace("count(*) > 0 AS durable", "NULL::boolean AS durable");
 
     assert_eq!(
-        code(&compensate(&db, &silent, &id, &[]).expect_status(6)),
+        item_code(&compensate(&db, &silent, &id, &[]).expect_status(6)),
         "not-proved"
     );
     assert_eq!(state_of_repair(&db).await, "refused");
     assert_eq!(
-        count(&db, &format!("wh_outbox WHERE message_id = '{row}'")).await,
+        count_rows(&db, &format!("wh_outbox WHERE message_id = '{row}'")).await,
         1
     );
 }

@@ -38,7 +38,7 @@ pub fn config(keys: &str, compensate: &str) -> String {
 }
 
 /// A configuration with a compensation in SQL, which is due right after the deadline.
-pub fn by_sql() -> String {
+pub fn sql_compensation_config() -> String {
     let config = config("settle = \"1ms\"", &format!("sql = \"{REFUND}\""));
     format!("{config}{COMPLETE}")
 }
@@ -54,15 +54,15 @@ pub fn script(dir: &Path, more: &str) -> String {
 }
 
 /// The keys that the script was run with.
-pub fn keys(dir: &Path) -> Vec<String> {
+pub fn logged_keys(dir: &Path) -> Vec<String> {
     let text = std::fs::read_to_string(dir.join("keys")).unwrap_or_default();
     text.lines().map(str::to_owned).collect()
 }
 
 /// Waits until the script was run.
-pub async fn begun(dir: &Path) {
+pub async fn wait_for_script(dir: &Path) {
     for _ in 0..1_000 {
-        if !keys(dir).is_empty() {
+        if !logged_keys(dir).is_empty() {
             return;
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
@@ -71,21 +71,21 @@ pub async fn begun(dir: &Path) {
 }
 
 /// Creates a database with a paid checkout. Returns the database and the checkout's id.
-pub async fn paid(state: &str) -> (TestDatabase, String) {
+pub async fn database_with_checkout(state: &str) -> (TestDatabase, String) {
     let db = database().await;
-    prepare(&db).await;
-    let id = captured(&db, 1, state).await;
+    create_refunds_table(&db).await;
+    let id = insert_captured_checkout(&db, 1, state).await;
     (db, id)
 }
 
 /// Creates the table that the compensation writes to.
-pub async fn prepare(db: &TestDatabase) {
+pub async fn create_refunds_table(db: &TestDatabase) {
     db.execute("CREATE TABLE orders_svc.refunds (checkout uuid, key text)")
         .await;
 }
 
 /// Inserts a checkout that has a captured payment and is long past its deadline.
-pub async fn captured(db: &TestDatabase, n: u32, state: &str) -> String {
+pub async fn insert_captured_checkout(db: &TestDatabase, n: u32, state: &str) -> String {
     let checkout = checkout(n, state)
         .times("-3h", "-2h")
         .with("version", "3")
@@ -112,11 +112,11 @@ fn compensate(db: &TestDatabase, config: &str, id: &str, extra_args: &[&str]) ->
 }
 
 /// Returns the code of the report's only item, which is null if the item is done.
-fn code(output: &Output) -> Value {
+fn item_code(output: &Output) -> Value {
     rows(output)[0]["code"].clone()
 }
 
-async fn count(db: &TestDatabase, what: &str) -> i64 {
+async fn count_rows(db: &TestDatabase, what: &str) -> i64 {
     db.scalar(&format!("SELECT count(*) FROM {what}")).await
 }
 
@@ -145,24 +145,24 @@ fn slow_config(seconds: f32) -> String {
 
 /// Kills a compensation that holds its messages and has not begun its effect. Returns the held
 /// message.
-pub async fn killed_while_it_holds(db: &TestDatabase, id: &str, extra_args: &[&str]) -> Uuid {
+pub async fn kill_while_holding_messages(db: &TestDatabase, id: &str, extra_args: &[&str]) -> Uuid {
     let row = db
         .insert(Row::outbox().stream(id.parse().unwrap()).at("-1h"))
         .await;
     let slow =
         "count(*) > 0 AND (SELECT count(pg_sleep(20)) FROM wh_dead_letters) IS NOT NULL AS durable";
-    let config = by_sql().replace("count(*) > 0 AS durable", slow);
+    let config = sql_compensation_config().replace("count(*) > 0 AS durable", slow);
     let program = Whizbang::new(db).config(&config);
     let program = program
         .args(["saga", "compensate", id, "--reason", "r", "--yes"])
         .args(extra_args);
     let running = program.spawn();
-    db.until("SELECT EXISTS (SELECT FROM wh_dead_letters)")
+    db.wait_until("SELECT EXISTS (SELECT FROM wh_dead_letters)")
         .await;
     running.signal(Signal::SIGKILL);
     running.wait();
     assert_eq!(state_of_repair(db).await.as_str(), "started");
-    assert_eq!(count(db, "wh_outbox").await, 0);
+    assert_eq!(count_rows(db, "wh_outbox").await, 0);
 
     row
 }

@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use super::{
-    SLOW_REPAIR_RUNS, by_sql, code, compensate, config, count, keys, paid, script, slow_config,
-    state_of_repair,
+    SLOW_REPAIR_RUNS, compensate, config, count_rows, database_with_checkout, item_code,
+    logged_keys, script, slow_config, sql_compensation_config, state_of_repair,
 };
 use crate::saga::{CONFIG, rows, saga_with};
 use crate::support::command::Whizbang;
@@ -13,8 +13,8 @@ use crate::support::screens::Screens;
 
 #[tokio::test]
 async fn a_compensation_is_made_once_with_its_record_and_confirmed_by_the_probes() {
-    let (db, id) = paid("PAID").await;
-    let config = by_sql();
+    let (db, id) = database_with_checkout("PAID").await;
+    let config = sql_compensation_config();
 
     let output = compensate(&db, &config, &id, &[]).expect_status(0);
     let after = &rows(&output)[0]["after"];
@@ -42,9 +42,9 @@ async fn a_compensation_is_made_once_with_its_record_and_confirmed_by_the_probes
 
     // Repeating the repair does nothing.
     let output = compensate(&db, &config, &id, &["--again"]).expect_status(6);
-    assert_eq!(code(&output), "repaired");
+    assert_eq!(item_code(&output), "repaired");
     assert!(output.stdout.contains("--invariant"), "{}", output.stdout);
-    assert_eq!(count(&db, "refunds").await, 1);
+    assert_eq!(count_rows(&db, "refunds").await, 1);
 
     Whizbang::new(&db)
         .args(["audit", "verify"])
@@ -54,7 +54,7 @@ async fn a_compensation_is_made_once_with_its_record_and_confirmed_by_the_probes
 
 #[tokio::test]
 async fn a_stale_writer_is_rejected_by_the_version_of_the_saga() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     let config = slow_config(1.5);
     let program = Whizbang::new(&db)
         .config(&config)
@@ -62,24 +62,24 @@ async fn a_stale_writer_is_rejected_by_the_version_of_the_saga() {
         .args(["--reason", "r", "--yes", "-o", "json"]);
 
     let running = program.spawn();
-    db.until(&format!("SELECT {SLOW_REPAIR_RUNS}")).await;
+    db.wait_until(&format!("SELECT {SLOW_REPAIR_RUNS}")).await;
     db.execute("UPDATE checkouts SET version = version + 1, state = 'SHIPPED'")
         .await;
 
     let output = running.wait().expect_status(6);
-    assert_eq!(code(&output), json!("moved"));
+    assert_eq!(item_code(&output), json!("moved"));
     assert_eq!(state_of_repair(&db).await, "refused".to_owned());
-    assert_eq!(count(&db, "refunds").await, 0);
-    assert_eq!(count(&db, "captures").await, 1);
+    assert_eq!(count_rows(&db, "refunds").await, 0);
+    assert_eq!(count_rows(&db, "captures").await, 1);
 
     // The repair left nothing behind, so it can be retried.
-    compensate(&db, &by_sql(), &id, &[]).expect_status(0);
-    assert_eq!(count(&db, "refunds").await, 1);
+    compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(0);
+    assert_eq!(count_rows(&db, "refunds").await, 1);
 }
 
 #[tokio::test]
 async fn concurrent_repairs_run_once() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     let config = slow_config(1.0);
     let programs: Vec<Whizbang> = (0..3)
         .map(|_| {
@@ -98,57 +98,58 @@ async fn concurrent_repairs_run_once() {
 
     statuses.sort_unstable();
     assert_eq!(statuses, vec![0, 6, 6]);
-    assert_eq!(count(&db, "refunds").await, 1);
+    assert_eq!(count_rows(&db, "refunds").await, 1);
 }
 
 #[tokio::test]
 async fn a_repeated_repair_uses_the_same_key() {
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
     let config = config("settle = \"1ms\"", &script(dir.path(), "exit 4"));
 
     compensate(&db, &config, &id, &[]).expect_status(1);
     compensate(&db, &config, &id, &["--again"]).expect_status(1);
 
-    let keys = keys(dir.path());
+    let keys = logged_keys(dir.path());
     assert_eq!(keys.len(), 2);
     assert_eq!(keys[0], keys[1]);
 }
 
 #[tokio::test]
 async fn unknown_or_unconfirmable_sagas_are_not_repaired() {
-    let (db, id) = paid("PAID").await;
-    let silent = by_sql().replace("count(*) > 0 AS durable", "NULL::boolean AS durable");
+    let (db, id) = database_with_checkout("PAID").await;
+    let silent =
+        sql_compensation_config().replace("count(*) > 0 AS durable", "NULL::boolean AS durable");
     assert_eq!(
-        code(&compensate(&db, &silent, &id, &[]).expect_status(6)),
+        item_code(&compensate(&db, &silent, &id, &[]).expect_status(6)),
         "not-proved"
     );
 
-    let without_probes = by_sql().replace(
+    let without_probes = sql_compensation_config().replace(
         "[saga.checkout.probes.payment]\nsql",
         "[saga.other]\nquery = 'SELECT 1 AS saga_id'\nsteps",
     );
     assert_eq!(
-        code(&compensate(&db, &without_probes, &id, &["--saga", "checkout"]).expect_status(6)),
+        item_code(&compensate(&db, &without_probes, &id, &["--saga", "checkout"]).expect_status(6)),
         "not-configured"
     );
 
-    let without_messages = by_sql().replace("messages = \"stream\"", "");
+    let without_messages = sql_compensation_config().replace("messages = \"stream\"", "");
     assert_eq!(
-        code(&compensate(&db, &without_messages, &id, &[]).expect_status(6)),
+        item_code(&compensate(&db, &without_messages, &id, &[]).expect_status(6)),
         "messages-unknown"
     );
     assert_eq!(
-        code(&compensate(&db, CONFIG, &id, &[]).expect_status(6)),
+        item_code(&compensate(&db, CONFIG, &id, &[]).expect_status(6)),
         "not-configured"
     );
-    assert_eq!(count(&db, "refunds").await, 0);
+    assert_eq!(count_rows(&db, "refunds").await, 0);
 }
 
 #[tokio::test]
 async fn a_dry_run_probes_and_changes_nothing() {
     let mut screens = Screens::new();
-    let (db, id) = paid("PAID").await;
+    let (db, id) = database_with_checkout("PAID").await;
     db.insert(Row::outbox().stream(id.parse().unwrap())).await;
 
     let before = db.checksum_wh_tables().await;
@@ -161,8 +162,8 @@ async fn a_dry_run_probes_and_changes_nothing() {
         "-o",
         "json",
     ];
-    let output = saga_with(&db, &by_sql(), &args).expect_status(0);
+    let output = saga_with(&db, &sql_compensation_config(), &args).expect_status(0);
     screens.add_field(&output, "/data/0/message");
     assert_eq!(db.checksum_wh_tables().await, before);
-    assert_eq!(count(&db, "whizbang_operator.operations").await, 0);
+    assert_eq!(count_rows(&db, "whizbang_operator.operations").await, 0);
 }
