@@ -6,6 +6,7 @@ mod conservation;
 mod counts;
 mod delivery;
 mod harness;
+mod naming;
 mod seeds;
 mod storm;
 #[allow(dead_code)]
