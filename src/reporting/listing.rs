@@ -18,8 +18,8 @@ use crate::store::{DecodedRow, ReadTx, Store, UnreadableRow};
 
 /// The most rows that one transaction fetches, so that memory does not grow with `--limit`.
 const CHUNK_SIZE: u64 = 500;
-/// The chunk size for lists where [`PagedList::matches_filter`] drops most rows. It stays small because rows
-/// are judged while the transaction is open.
+/// The chunk size for lists where [`PagedList::matches_filter`] drops most rows. It stays small
+/// because rows are judged while the transaction is open.
 const MAX_CHUNK_SIZE: u64 = 1_000;
 
 // Flags of every list.

@@ -245,7 +245,7 @@ fn for_each_table(
         let offset = item.span().start;
         match item.get_ref() {
             DeValue::Table(keys) => {
-                validate(offset, &format!("{name}[{}]", index + 1), keys, faults)
+                validate(offset, &format!("{name}[{}]", index + 1), keys, faults);
             }
             _ => faults.push(ConfigFault::new(offset, &wrong_type_message)),
         }

@@ -66,7 +66,7 @@ pub fn redact(text: &str) -> String {
 }
 
 /// Numbers the ids in the order of their first appearance.
-fn number_ids(text: &str) -> String {
+pub fn number_ids(text: &str) -> String {
     static PATTERN: LazyLock<Regex> = LazyLock::new(|| Regex::new(UUID).unwrap());
 
     let mut seen: Vec<String> = Vec::new();

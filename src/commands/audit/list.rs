@@ -60,7 +60,9 @@ struct AuditFilterArgs {
     #[arg(
         long = "action",
         value_name = "ACTION",
-        value_parser = PossibleValuesParser::new(ChangeAction::ALL.iter().map(|action| action.name()))
+        value_parser = PossibleValuesParser::new(
+            ChangeAction::ALL.iter().map(|action| action.name())
+        )
     )]
     actions: Vec<String>,
     /// Changes to this message, dead letter, stream or operation

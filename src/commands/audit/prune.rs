@@ -191,7 +191,7 @@ async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<PrunePla
     for part in retention::list_prunable_parts(tx, older_than).await? {
         match part.stays.as_deref() {
             Some(code) => {
-                *plan.kept_by_reason.entry(reason_to_keep(code)).or_default() += part.images
+                *plan.kept_by_reason.entry(reason_to_keep(code)).or_default() += part.images;
             }
             None => candidates.push(part),
         }
@@ -244,7 +244,7 @@ fn split_into_batches(parts: &[PrunablePart]) -> Vec<Vec<PartKey>> {
             Some(batch)
                 if batch.len() < MAX_PARTS_PER_BATCH && *deletable_images <= remaining_images =>
             {
-                batch.push(part.key())
+                batch.push(part.key());
             }
             _ => {
                 batches.push(vec![part.key()]);

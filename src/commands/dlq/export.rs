@@ -179,11 +179,10 @@ impl ExportSource {
         }
 
         // A progress bar would garble an export that goes to the terminal.
-        let progress = (file.is_some() || !context.console.is_on_terminal()).then(|| {
-            context
-                .console
-                .start_progress("exporting dead letters", expected)
-        });
+        let shows_progress = file.is_some() || !context.console.is_on_terminal();
+        let console = &mut *context.console;
+        let progress =
+            shows_progress.then(|| console.start_progress("exporting dead letters", expected));
 
         let mut count = 0;
         let mut next = Some(ExportCursor::default());

@@ -57,7 +57,9 @@ struct FindingFilterArgs {
     #[arg(
         long = "severity",
         value_name = "SEVERITY",
-        value_parser = PossibleValuesParser::new(InvariantSeverity::ALL.map(InvariantSeverity::name))
+        value_parser = PossibleValuesParser::new(
+            InvariantSeverity::ALL.map(InvariantSeverity::name)
+        )
     )]
     severities: Vec<String>,
     /// Only findings for this saga, by name or ID

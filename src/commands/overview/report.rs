@@ -78,12 +78,11 @@ fn dead_letter_rows(service: &ServiceVitals) -> Option<NestedRows> {
 }
 
 fn worst_stream_rows(service: &ServiceVitals) -> Option<NestedRows> {
-    service.streams.is_some().then(|| {
-        NestedRows::new(
-            STREAM_COLUMNS,
-            service.diagnosed_lanes().take(MAX_WORST_STREAMS),
-        )
-    })
+    let worst = service.diagnosed_lanes().take(MAX_WORST_STREAMS);
+    service
+        .streams
+        .is_some()
+        .then(|| NestedRows::new(STREAM_COLUMNS, worst))
 }
 
 struct OverviewTableRow {

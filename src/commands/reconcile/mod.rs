@@ -113,13 +113,7 @@ impl ReconcileArgs {
         } else {
             None
         };
-        // Reject unknown columns before doing any work.
-        context.console.layout().select_columns(&report::KIND)?;
-        warn_about_unused_flags(
-            context.console,
-            self.change.break_glass.then_some("--break-glass"),
-            "on this command",
-        );
+        self.validate_flags(context)?;
         let ledger = self.ledger.read(context)?;
 
         let service = context
@@ -182,6 +176,15 @@ impl ReconcileArgs {
             refresh_findings(context, &definition, &service).await;
         }
         report::print(context, &definition, &result, prober, RepairIntent::Apply)
+    }
+
+    /// Rejects unknown columns and warns about unused flags, before any work is done.
+    fn validate_flags(&self, context: &mut Context<'_>) -> Result<()> {
+        context.console.layout().select_columns(&report::KIND)?;
+
+        let unused_flag = self.change.break_glass.then_some("--break-glass");
+        warn_about_unused_flags(context.console, unused_flag, "on this command");
+        Ok(())
     }
 
     fn limits(&self) -> ReconcileLimits {

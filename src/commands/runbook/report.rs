@@ -37,7 +37,11 @@ impl StepReport {
     pub fn to_audit_json(&self) -> Value {
         match &self.output {
             Some(output) => {
-                json!({"exit_code": output.exit_code, "rows": output.row_count, "summary": output.summary})
+                json!({
+                    "exit_code": output.exit_code,
+                    "rows": output.row_count,
+                    "summary": output.summary,
+                })
             }
             None => Value::Null,
         }

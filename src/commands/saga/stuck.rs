@@ -1,7 +1,7 @@
 //! `whizbang saga stuck`: lists stuck sagas, longest stuck first.
 //!
-//! A saga is stuck if it fails one of three *tests* (see [`StuckCriterion`]): it is too old, it makes no
-//! progress, or it is in a state that it can't leave.
+//! A saga is stuck if it fails one of three *tests* (see [`StuckCriterion`]): it is too old, it
+//! makes no progress, or it is in a state that it can't leave.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -50,8 +50,8 @@ pub static BUILT_IN_RULES: &[BuiltInRule] = &[
     },
     BuiltInRule {
         name: "breaker-open",
-        description: "a transient error while the circuit breaker is half-open or won't allow calls before \
-              the deadline",
+        description: "a transient error while the circuit breaker is half-open or won't allow \
+              calls before the deadline",
         evaluate: check_breaker,
     },
     BuiltInRule {

@@ -24,7 +24,8 @@ pub struct PageInfo {
     pub next: Option<String>,
 }
 
-/// Writes one report. Call [`write_row`](Self::write_row) for each row, then [`finish`](Self::finish).
+/// Writes one report. Call [`write_row`](Self::write_row) for each row, then
+/// [`finish`](Self::finish).
 pub struct ReportWriter<'a> {
     out: &'a mut dyn Write,
     selection: ColumnSelection,

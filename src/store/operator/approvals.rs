@@ -144,8 +144,9 @@ pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
 }
 
 impl Store {
-    /// Plans an operation that is not about messages, for [`perform_proposed`](Self::perform_proposed). Its items are
-    /// `spec.named`, and its parameters hold everything needed to run it.
+    /// Plans an operation that is not about messages, for
+    /// [`perform_proposed`](Self::perform_proposed). Its items are `spec.named`, and its parameters
+    /// hold everything needed to run it.
     pub async fn propose(&mut self, spec: &OperationSpec) -> Result<SavedPlan> {
         let propose = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, spec).await?;
@@ -190,9 +191,9 @@ impl Store {
     /// Consumes a proposed operation's approval for an effect outside this database.
     ///
     /// `work` records that the effect is starting. The effect may start once this function returns.
-    /// [`perform_proposed`](Self::perform_proposed) then records the result, even if the approval has expired by
-    /// then. Fails with declined (5) without a valid, unused approval, and with conflict (6) if the
-    /// operation has ended.
+    /// [`perform_proposed`](Self::perform_proposed) then records the result, even if the approval
+    /// has expired by then. Fails with declined (5) without a valid, unused approval, and with
+    /// conflict (6) if the operation has ended.
     pub async fn use_approval<T>(
         &mut self,
         spec: &OperationSpec,

@@ -320,8 +320,8 @@ fn head_and_tail_queries(count: i32) -> [Statement; 2] {
     [statement(HEAD), last]
 }
 
-/// Runs [`find_mismatch`] on the last `count` records. The outer option is `None` if the query timed
-/// out, which it does after half a second.
+/// Runs [`find_mismatch`] on the last `count` records. The outer option is `None` if the query
+/// timed out, which it does after half a second.
 pub async fn find_mismatch_in_tail(
     tx: &mut ReadTx<'_>,
     count: i32,
@@ -346,8 +346,8 @@ fn tail_mismatch_query(count: i32) -> Statement {
         .bind(count)
 }
 
-/// The queries of [`fetch_tail`] and [`find_mismatch_in_tail`]. Prefetch them last, because they limit later
-/// statements to half a second.
+/// The queries of [`fetch_tail`] and [`find_mismatch_in_tail`]. Prefetch them last, because they
+/// limit later statements to half a second.
 pub fn chain_end_queries(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
     if !tx.capabilities().has_approvals {
         return Vec::new();

@@ -99,7 +99,8 @@ impl Store {
         }
     }
 
-    /// Like [`start_operation`](Self::start_operation), for `work` that always performs the whole operation.
+    /// Like [`start_operation`](Self::start_operation), for `work` that always performs the whole
+    /// operation.
     pub async fn run_operation(
         &mut self,
         spec: &OperationSpec,
@@ -133,8 +134,8 @@ impl Store {
         Ok(self.transact(spec, CommitMode::Apply, begin).await?)
     }
 
-    /// Ends an operation from [`begin_parent_operation`](Self::begin_parent_operation) and writes its audit
-    /// record.
+    /// Ends an operation from [`begin_parent_operation`](Self::begin_parent_operation) and writes
+    /// its audit record.
     pub async fn end_parent_operation(
         &mut self,
         spec: &OperationSpec,

@@ -313,8 +313,8 @@ impl ReadTx<'_> {
         )
     }
 
-    /// Like [`fetch_lenient`](Self::fetch_lenient), but pairs each row with a key that always decodes, such as
-    /// its sort position.
+    /// Like [`fetch_lenient`](Self::fetch_lenient), but pairs each row with a key that always
+    /// decodes, such as its sort position.
     pub(in crate::store) async fn fetch_keyed<K, T>(
         &mut self,
         error_context: &str,
@@ -361,8 +361,8 @@ impl ReadTx<'_> {
             .transpose()
     }
 
-    /// Like [`fetch_all`](Self::fetch_all), but gives up and returns `None` after half a second. Use it for
-    /// optional information.
+    /// Like [`fetch_all`](Self::fetch_all), but gives up and returns `None` after half a second.
+    /// Use it for optional information.
     pub(in crate::store) async fn fetch_if_quick<T>(
         &mut self,
         error_context: &str,

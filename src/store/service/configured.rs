@@ -82,7 +82,7 @@ pub async fn for_each_row(
     }
 
     tx.for_each_row(error_context, statement, |row: ColumnsRow| {
-        on_row(row.columns.0)
+        on_row(row.columns.0);
     })
     .await
 }

@@ -6,8 +6,8 @@ pub const FILTERED_DEAD_LETTERS: &str = include_str!("fragments/passing.sql");
 pub const SCOPED: &str = include_str!("fragments/scoped.sql");
 /// Follows [`FILTERED_DEAD_LETTERS`], and adds whether a dead letter needs a decision.
 pub const NEEDS_DECISION: &str = include_str!("fragments/needs_decision.sql");
-/// Follows [`FILTERED_DEAD_LETTERS`], and defines `matching`: what a change selects. The query's own parameters
-/// start at $23.
+/// Follows [`FILTERED_DEAD_LETTERS`], and defines `matching`: what a change selects. The query's
+/// own parameters start at $23.
 pub const MATCHING: &str = include_str!("fragments/matching_dead_letters.sql");
 /// Selects the messages that the given dead letter ids or message ids refer to.
 pub const REQUESTED_MESSAGES: &str = include_str!("fragments/asked.sql");

@@ -5,9 +5,11 @@
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use clap::Command;
+use regex_lite::Regex;
 use sqlx::Executor;
 use uuid::Uuid;
 use whizbang::error::ExitStatus;
@@ -15,7 +17,7 @@ use whizbang::testing::Cli;
 
 use crate::demo::Demo;
 use crate::support::command::Whizbang;
-use crate::support::redact::redact;
+use crate::support::redact::{for_comparison, number_ids};
 
 const COMMANDS: &str = include_str!("../../../docs/commands.md");
 const OUTPUT: &str = include_str!("../../../docs/output.md");
@@ -264,49 +266,17 @@ async fn run_example(demo: &Demo, command: &str) -> String {
 
 /// Removes everything that varies between runs: ids, durations, list positions and column widths.
 fn normalize(text: &str) -> String {
-    let text = redact(text);
-    let mut words: Vec<String> = Vec::new();
-    for word in text.split_whitespace() {
-        let mut rest = word;
-        let mut kept = String::new();
-        while let Some(start) = rest.find(|c: char| c.is_ascii_digit()) {
-            let digits = rest[start..].bytes().take_while(u8::is_ascii_digit).count();
-            let before = &rest[..start];
-            let number = &rest[start..start + digits];
-            let after = &rest[start + digits..];
-            let alone = !before.ends_with(|c: char| c.is_alphanumeric() || c == '.');
-            let unit = after.starts_with(['s', 'm', 'h', 'd'])
-                && !after[1..].starts_with(char::is_alphanumeric);
-            kept.push_str(before);
+    static POSITION: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\d{13,}").unwrap());
 
-            if alone && unit {
-                kept.push_str("[span]");
-                rest = &after[1..];
-            } else {
-                kept.push_str(if digits > 12 { "[position]" } else { number });
-                rest = after;
-            }
-        }
+    let masked = for_comparison(&number_ids(text));
+    let masked = POSITION.replace_all(&masked, "[position]");
 
-        kept.push_str(rest);
-
-        // An age near 59 seconds may be printed as "now" or as a minute in another run.
-        match kept.as_str() {
-            "ago" => {}
-            "now" => words.push("[span]".to_owned()),
-            _ => words.push(kept),
-        }
-    }
-
-    // Treat "1h 58m;" as a single duration, but keep the punctuation after it.
-    words.dedup_by(|next, before| {
-        let is_same_span = next.starts_with("[span]") && before == "[span]";
-        if is_same_span {
-            std::mem::swap(next, before);
-        }
-        is_same_span
-    });
-
+    // An age near 59 seconds may be printed as "now" or as a minute in another run.
+    let words: Vec<&str> = masked
+        .split_whitespace()
+        .filter(|word| *word != "ago")
+        .map(|word| if word == "now" { "[span]" } else { word })
+        .collect();
     words.join(" ")
 }
 

@@ -239,8 +239,6 @@ async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
 
     let output = expect_done(&db, again, &["--reset-observations"]);
     screens.add_field(&output, "/data/0/warnings");
-    assert_eq!(
-        fetch_row(&db, "wh_message_deduplication", "message_id", message).await["observation_count"],
-        0
-    );
+    let deduplication = fetch_row(&db, "wh_message_deduplication", "message_id", message).await;
+    assert_eq!(deduplication["observation_count"], 0);
 }

@@ -76,8 +76,8 @@ impl HandoverChecks {
         self.guard.override_flags()
     }
 
-    /// Checks whether the messages may run again, adds the objections of [`add_objections`], and objects to
-    /// messages of closed sagas.
+    /// Checks whether the messages may run again, adds the objections of [`add_objections`], and
+    /// objects to messages of closed sagas.
     pub async fn check<F: AsRef<ResolvedLetter>>(
         &self,
         tx: &mut ReadTx<'_>,

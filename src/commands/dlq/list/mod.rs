@@ -111,7 +111,7 @@ async fn record_new(
     let is_page_full = shown_ids.len() as u64 == page_limit;
     if is_page_full {
         listing::for_each(context, list, |(position, _)| {
-            matching_ids.push(position.id)
+            matching_ids.push(position.id);
         })
         .await?;
     }

@@ -204,7 +204,7 @@ impl Board {
                 self.mode = InputMode::List;
             }
             (InputMode::Help, _) | (InputMode::Filter, KeyCode::Enter) => {
-                self.mode = InputMode::List
+                self.mode = InputMode::List;
             }
             (InputMode::Command | InputMode::Reason(_) | InputMode::Details(_), KeyCode::Esc) => {
                 self.mode = InputMode::List;

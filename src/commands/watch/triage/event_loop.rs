@@ -173,7 +173,7 @@ impl TriageSession<'_, '_> {
 
             let age = self.sampled_at.elapsed();
             screen.draw(|frame| {
-                self.board.hidden_detail_lines = frame::draw(frame, self.board, age)
+                self.board.hidden_detail_lines = frame::draw(frame, self.board, age);
             })?;
             let key = tokio::select! {
                 key = screen.next_key() => key?,

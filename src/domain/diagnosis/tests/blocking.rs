@@ -141,10 +141,10 @@ fn the_head_is_the_earliest_row_that_blocks() {
 fn projection_items_are_ordered_by_event_and_not_by_time() {
     // This row was stored earlier, but its event is later.
     let late = modified(row(Perspective, 9), |facts| {
-        facts.row.event_id = Some(Uuid::max())
+        facts.row.event_id = Some(Uuid::max());
     });
     let late = modified(late, |facts| {
-        facts.row.scheduled_for = Some(minutes_ahead(1))
+        facts.row.scheduled_for = Some(minutes_ahead(1));
     });
     let head = scheduled(Perspective, 5, minutes_ahead(1));
     let lane = diagnose_lane(Perspective, vec![late, head.clone()], LaneCounts::default());
@@ -247,7 +247,7 @@ fn an_event_without_a_commit_sequence_delays_its_followers() {
     );
 
     let just_stored = modified(row(Outbox, 0), |facts| {
-        facts.stamp_deadline = Some(minutes_ahead(30))
+        facts.stamp_deadline = Some(minutes_ahead(30));
     });
     assert_eq!(
         cause_name(&just_stored, &circumstances()),

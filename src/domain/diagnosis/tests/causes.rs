@@ -63,7 +63,7 @@ fn a_due_row_counts_as_unclaimed_after_the_usual_wait() {
 #[test]
 fn a_row_without_its_state_partition_or_event_is_never_claimable() {
     assert_cause(Inbox, "never-state-missing", |facts| {
-        facts.row.is_state_missing = true
+        facts.row.is_state_missing = true;
     });
     assert_cause(Perspective, "never-no-partition", |facts| {
         facts.row.partition_number = None;
@@ -100,7 +100,7 @@ fn a_finished_row_only_matters_if_it_is_a_scheduled_projection_item() {
         facts.row.scheduled_for = Some(minutes_ahead(1));
     });
     assert_cause(Outbox, "not-blocked", |facts| {
-        facts.row.processed_at = Some(minutes_ago(1))
+        facts.row.processed_at = Some(minutes_ago(1));
     });
 }
 
@@ -110,7 +110,7 @@ fn the_cause_is_unknown_if_no_rule_explains_the_wait() {
     let mut circumstances = circumstances();
     circumstances.instances.push(instance(OTHER, true));
     let facts = modified(row(Perspective, 5), |facts| {
-        facts.row.partition_number = Some(-1)
+        facts.row.partition_number = Some(-1);
     });
     assert_eq!(cause_name(&facts, &circumstances), "unknown", "{facts:?}");
 }

@@ -120,7 +120,7 @@ fn cause_name(facts: &RowFacts, circumstances: &ServiceCircumstances) -> &'stati
 
 fn scheduled(table: WorkTable, minutes: u64, at: Instant) -> RowFacts {
     modified(row(table, minutes), |facts| {
-        facts.row.scheduled_for = Some(at)
+        facts.row.scheduled_for = Some(at);
     })
 }
 

@@ -31,7 +31,7 @@ fn a_stream_lease_excludes_others_from_outbox_and_inbox_until_it_expires() {
     circumstances.instances.push(instance(OTHER, true));
     let claimers = |lease| {
         circumstances.claimers(&modified(row(Outbox, 5), |facts| {
-            facts.owner = owned_by(OTHER, lease)
+            facts.owner = owned_by(OTHER, lease);
         }))
     };
     assert_eq!(claimers(Some(minutes_ahead(1))), [OTHER]);
@@ -47,7 +47,7 @@ fn a_stream_lease_excludes_others_from_outbox_and_inbox_until_it_expires() {
     );
 
     let perspective = modified(row(Perspective, 5), |facts| {
-        facts.owner = owned_by(OTHER, None)
+        facts.owner = owned_by(OTHER, None);
     });
     assert_eq!(
         circumstances.claimers(&perspective),
@@ -69,7 +69,7 @@ fn lane_owned_by_gone(
     change: impl FnOnce(&mut RowFacts),
 ) -> LaneDiagnosis {
     let facts = modified(row(Perspective, 5), |facts| {
-        facts.owner = owned_by(GONE, None)
+        facts.owner = owned_by(GONE, None);
     });
     let facts = lane_facts(Perspective, vec![modified(facts, change)], waiting(3));
     diagnose(facts, circumstances, None)

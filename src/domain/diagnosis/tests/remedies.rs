@@ -97,7 +97,7 @@ fn parking_a_row_without_a_stream_freezes_nothing() {
 #[test]
 fn a_row_that_can_never_finish_can_only_be_promoted_or_parked() {
     let facts = modified(row(Perspective, 5), |facts| {
-        facts.event = EventState::Missing
+        facts.event = EventState::Missing;
     });
     let lane = diagnose_lane(Perspective, vec![facts], waiting(1));
     assert_eq!(lane.status, LaneStatus::Stalled);

@@ -96,7 +96,7 @@ fn a_schedule_that_is_late_is_not_said_to_fire_in_the_past() {
 #[test]
 fn a_delay_by_a_live_instance_is_not_called_a_refusal() {
     let owned = modified(row(Outbox, 5), |facts| {
-        facts.owner = owned_by(LIVE, Some(minutes_ahead(5)))
+        facts.owner = owned_by(LIVE, Some(minutes_ahead(5)));
     });
     let free = row(Outbox, 5);
     for facts in [owned, free] {

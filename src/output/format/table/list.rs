@@ -297,8 +297,8 @@ impl ListTable<'_> {
             .unwrap_or(0)
     }
 
-    /// Drops and truncates columns as [`assign_widths`] decides, and returns the keys of the dropped columns.
-    /// Does nothing if the width is unlimited, as in a pipe.
+    /// Drops and truncates columns as [`assign_widths`] decides, and returns the keys of the
+    /// dropped columns. Does nothing if the width is unlimited, as in a pipe.
     fn fit_terminal(&mut self, layout: &Layout) -> Vec<&'static str> {
         let Some(terminal_width) = layout.width else {
             return Vec::new();

@@ -45,9 +45,11 @@ queries! {
         FROM whizbang_operator.items AS i
         WHERE i.operation_id = $2 AND i.result = 'done'"];
 
-    CHOOSE_DEAD_LETTERS = [FILTERED_DEAD_LETTERS, MATCHING, include_str!("choose_dead_letters.sql")],
+    CHOOSE_DEAD_LETTERS =
+        [FILTERED_DEAD_LETTERS, MATCHING, include_str!("choose_dead_letters.sql")],
         needs: ["wh_dead_letters"];
-    CHOOSE_SWEPT = [FILTERED_DEAD_LETTERS, include_str!("choose_swept.sql")], needs: ["wh_dead_letters"];
+    CHOOSE_SWEPT = [FILTERED_DEAD_LETTERS, include_str!("choose_swept.sql")],
+        needs: ["wh_dead_letters"];
 
     // Like `CHOOSE_DEAD_LETTERS`, for dead letters that were given up or recovered. The filter's
     // minimum age also applies to the recovery.

@@ -472,7 +472,7 @@ async fn apply_pending(
         match plan.task {
             StandAloneTask::Create => migrate_whizbang(connection, &plan.schema, None).await?,
             StandAloneTask::Upgrade(from) => {
-                migrate_whizbang(connection, &plan.schema, Some(from)).await?
+                migrate_whizbang(connection, &plan.schema, Some(from)).await?;
             }
             StandAloneTask::UpToDate | StandAloneTask::Refuse { .. } => {}
         }

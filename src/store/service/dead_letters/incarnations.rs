@@ -77,7 +77,8 @@ pub async fn fetch_for_messages(
 /// The error context of [`incarnations_query`].
 pub(in crate::store) const FIND_CONTEXT: &str = "find the dead letters";
 
-/// The query behind [`fetch_for_messages`], for batching. Empty if the service keeps no dead letters.
+/// The query behind [`fetch_for_messages`], for batching. Empty if the service keeps no dead
+/// letters.
 pub(in crate::store) fn incarnations_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     if !tx.capabilities().has_dead_letters() {
         return statement(NOTHING);

@@ -74,8 +74,8 @@ impl StreamLetterRow {
     }
 }
 
-/// The query behind [`fetch_stream_letters`], for prefetching. Returns `None` if no dead letter has a
-/// stream.
+/// The query behind [`fetch_stream_letters`], for prefetching. Returns `None` if no dead letter has
+/// a stream.
 pub fn stream_letters_query(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<Statement> {
     let streams: BTreeSet<Uuid> = letters
         .iter()

@@ -1,9 +1,9 @@
 //! Relations that present any schema of the service in the shape of the newest.
 //!
-//! A statement names a shape like a table, with an alias, and [`rewrite`] substitutes its definition
-//! just before the statement is sent. The definition is a subquery and not a CTE, because
-//! PostgreSQL reads all of a CTE if a row-level security policy of its table calls a volatile
-//! function.
+//! A statement names a shape like a table, with an alias, and [`rewrite`] substitutes its
+//! definition just before the statement is sent. The definition is a subquery and not a CTE,
+//! because PostgreSQL reads all of a CTE if a row-level security policy of its table calls a
+//! volatile function.
 
 use super::capabilities::Capabilities;
 use crate::store::postgres::depth::ScanCutoff;

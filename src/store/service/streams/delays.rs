@@ -122,7 +122,8 @@ pub(super) fn partitions_query(tx: &ReadTx<'_>) -> Statement {
     statement_if(has_partition_owners(tx), PARTITIONS)
 }
 
-/// The queries for conditions that keep live instances from claiming work. See [`add_claim_results`].
+/// The queries for conditions that keep live instances from claiming work. See
+/// [`add_claim_results`].
 pub(super) fn claim_queries(tx: &ReadTx<'_>) -> [Statement; 2] {
     let has_map = tx.can_call(MAP_IS_VALID_FUNCTION)
         && tx.can_check("wh_published_partition_assignment")
@@ -151,7 +152,8 @@ pub(super) fn add_claim_results(
     Ok(())
 }
 
-/// The query for how long outbox messages wait for their events' commit sequence. See [`add_to_rows`].
+/// The query for how long outbox messages wait for their events' commit sequence. See
+/// [`add_to_rows`].
 pub(super) fn held_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     statement_if(has_commit_sequences(tx), HELD).bind(ids)
 }

@@ -168,7 +168,7 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> R
 
     match subject {
         DiagnosisSubject::Message(message) => {
-            examine_message(tx, message, &mut stream_facts).await?
+            examine_message(tx, message, &mut stream_facts).await?;
         }
         DiagnosisSubject::Stream(stream) => {
             // Do this before the scans, because a timeout aborts the transaction.
@@ -296,8 +296,8 @@ pub async fn fetch_circumstances(tx: &mut ReadTx<'_>) -> Result<ServiceCircumsta
     Ok(circumstances)
 }
 
-/// Like [`fetch_circumstances`], and prefetches a quick search for [`health::run_checkup`] in the same round
-/// trip.
+/// Like [`fetch_circumstances`], and prefetches a quick search for [`health::run_checkup`] in the
+/// same round trip.
 pub async fn fetch_circumstances_and_prefetch_health(
     tx: &mut ReadTx<'_>,
 ) -> Result<ServiceCircumstances> {

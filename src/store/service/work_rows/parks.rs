@@ -67,8 +67,8 @@ pub(super) fn latest_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
     audit_log_query(tx, LATEST, message_ids)
 }
 
-/// A cheap check before [`fetch_latest`], for batching. It returns a row if we ever changed one of these
-/// messages.
+/// A cheap check before [`fetch_latest`], for batching. It returns a row if we ever changed one of
+/// these messages.
 pub(in crate::store) fn changed_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
     audit_log_query(tx, CHANGED, message_ids)
 }

@@ -2,7 +2,7 @@
 
 use super::{
     OVERRIDES, assert_audit_has_items, change_command, count_requeued, insert_dead_letters,
-    lines_with, outcomes, replay_command, run_with_worker, summary, totals,
+    lines_with, replay_command, run_with_worker, show_outcomes, summary, totals,
 };
 use crate::on_every_era;
 use crate::support::command::Whizbang;

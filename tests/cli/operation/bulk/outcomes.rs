@@ -4,8 +4,8 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::{
-    OVERRIDES, change_command, insert_dead_letters, outcomes, plan_replay, replay_command,
-    run_with_worker, summary, totals,
+    OVERRIDES, change_command, insert_dead_letters, plan_replay, replay_command, run_with_worker,
+    show_outcomes, summary, totals,
 };
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
