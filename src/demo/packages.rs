@@ -264,7 +264,7 @@ mod tests {
             fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).unwrap();
         }
 
-        /// Calls `ensure_with` on a `PATH` that excludes the real package manager.
+        /// Calls `find_or_install_with` on a `PATH` that excludes the real package manager.
         fn install_server(&self, is_root: bool, confirm: bool) -> Result<()> {
             let packages = [Package::Server];
             let installation =

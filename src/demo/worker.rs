@@ -259,7 +259,7 @@ impl Worker {
 
     /// Finds the rows that have used up their attempts, and so are dead-lettered without running.
     ///
-    /// The outbox gives up at [`MAX_ATTEMPTS`], and the other tables above it. Projections count
+    /// The outbox gives up at `MAX_ATTEMPTS`, and the other tables above it. Projections count
     /// failures instead of attempts if that column exists.
     pub async fn find_exhausted(&mut self, table: WorkTable, ids: &[Uuid]) -> Result<Vec<Uuid>> {
         let sql = match table {

@@ -52,8 +52,8 @@ impl Incarnation {
 impl DeadLetter {
     /// Describes what the service will do with this dead letter.
     ///
-    /// `next` comes from [`DeadLetter::next`]. Suggested commands name `service`, which is set if
-    /// several services were read.
+    /// `next` comes from [`DeadLetter::next_recovery`]. Suggested commands name `service`, which is
+    /// set if several services were read.
     pub fn describe_outlook(&self, next: NextRecovery, service: Option<&str>) -> String {
         match next {
             NextRecovery::Done => "nothing; it was recovered".to_owned(),

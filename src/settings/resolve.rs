@@ -69,7 +69,7 @@ pub struct Settings {
     /// The rules and thresholds for classifying errors.
     pub judge: FileSetting<Arc<Judge>>,
     /// The error in the configuration file, if this run continues without the file. Every
-    /// [`FileSetting`] is then unknown.
+    /// `FileSetting` is then unknown.
     pub config_file_error: Option<Arc<str>>,
 }
 

@@ -1,9 +1,9 @@
 //! The shared repository layer: the only place that knows SQL.
 //!
 //! [`Store`] owns the connection and has two entry points. [`Store::read`] provides a [`ReadTx`],
-//! which the server keeps read-only and which is always rolled back. [`Store::mutate`] provides an
-//! [`AuditedTx`], the only type that the writing functions accept. Nothing else gives access to the
-//! connection.
+//! which the server keeps read-only and which is always rolled back. [`Store::run_operation`]
+//! provides an [`AuditedTx`], the only type that the writing functions accept. Nothing else gives
+//! access to the connection.
 //!
 //! It has three layers, each of which uses only those before it: `postgres` for connections and
 //! transactions, `service` for the service's `wh_*` tables, and `operator` for our own

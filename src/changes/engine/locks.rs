@@ -26,7 +26,7 @@ pub enum OnLocked {
 /// The result of [`Verb::lock`](crate::changes::Verb::lock).
 #[derive(Debug)]
 pub struct Locks {
-    /// The locked rows, as [`Verb::rows`](crate::changes::Verb::rows) names them.
+    /// The locked rows, as [`Verb::rows_to_lock`](crate::changes::Verb::rows_to_lock) names them.
     pub rows: BTreeSet<Uuid>,
     /// The row that each id named before it was locked, in order. Empty if there was no lookup.
     pub targets: Vec<Option<ItemTarget>>,

@@ -1,7 +1,7 @@
 //! `whizbang completions`: shell completion. The scripts only call back into whizbang, so they stay
 //! correct after upgrades.
 //!
-//! The script sets [`ASKS_FOR_COMPLETIONS`](crate::settings::ASKS_FOR_COMPLETIONS) and passes the
+//! The script sets [`COMPLETION_VARIABLE`](crate::settings::COMPLETION_VARIABLE) and passes the
 //! number of words up to the cursor, followed by all words of the line. Each line of the response
 //! is a candidate and its description.
 

@@ -72,8 +72,8 @@ impl SagaFlags {
         Ok(self.select(available))
     }
 
-    /// Like [`Self::definitions`], but in a fleet a missing kind is not an error, because services
-    /// have different sagas or none.
+    /// Like [`Self::load_definitions`], but in a fleet a missing kind is not an error, because
+    /// services have different sagas or none.
     pub async fn load_definitions_in_fleet(
         &self,
         context: &mut Context<'_>,
@@ -292,7 +292,7 @@ pub struct SagaMatches {
     pub sagas: Vec<SagaWithDefinition>,
     /// The ids that matched no saga.
     pub unknown_ids: Vec<String>,
-    /// Whether all queries succeeded, as in [`each`].
+    /// Whether all queries succeeded, as in [`for_each_saga`].
     pub status: ExitStatus,
 }
 

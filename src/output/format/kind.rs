@@ -70,7 +70,7 @@ impl<R> ReportKind<R> {
     }
 }
 
-/// A [`ReportKind`] with the row type erased, so that writers and documentation can handle all
+/// A `ReportKind` with the row type erased, so that writers and documentation can handle all
 /// kinds alike.
 #[derive(Clone, Debug)]
 pub struct ReportOutline {

@@ -37,7 +37,7 @@ impl OperationResult {
 /// How to continue an operation after the work of its first transaction.
 #[derive(Clone, Debug)]
 pub enum TxDecision<T> {
-    /// Save the operation's members as a plan, for [`Store::chunk`].
+    /// Save the operation's members as a plan, for [`Store::process_chunk`].
     SavePlan(T),
     /// All items were handled in this transaction. Holds their ordinals and outcomes.
     Done(Vec<i32>, Vec<ItemOutcome>),

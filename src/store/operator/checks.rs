@@ -91,7 +91,7 @@ pub async fn count_approvals(tx: &mut ReadTx<'_>) -> Result<ApprovalCounts> {
     fetch_single_row(tx, "look for approvals", query).await
 }
 
-/// The query of [`approvals`], for prefetching.
+/// The query of [`count_approvals`], for prefetching.
 pub fn approvals_query(tx: &ReadTx<'_>) -> Statement {
     if tx.capabilities().has_approvals {
         service_query(tx, APPROVALS)

@@ -193,7 +193,7 @@ pub fn unrecovered_statuses(rules: RecoveryRules) -> Vec<RecoveryStatus> {
 }
 
 /// Whether a dead letter is undecided. This must agree with the SQL in
-/// [`PASSING`](crate::store::service::fragments::PASSING).
+/// [`FILTERED_DEAD_LETTERS`](crate::store::service::fragments::FILTERED_DEAD_LETTERS).
 fn is_undecided(next: NextRecovery) -> bool {
     !matches!(
         next,

@@ -320,7 +320,7 @@ pub(in crate::store) async fn judge_dead_letters(
     Ok((judged.admitted(&filter.messages), judged.verdicts))
 }
 
-/// Like [`dead_letters`], without counting the verdicts.
+/// Like [`judge_dead_letters`], without counting the verdicts.
 pub(in crate::store) async fn admitted_dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,

@@ -30,7 +30,7 @@ columns!(StandbyLag {
     paused
 });
 
-/// The query behind [`standby`], for batching.
+/// The query behind [`fetch_standby_lag`], for batching.
 ///
 /// It is not part of each transaction's probe, because some managed servers refuse its functions.
 pub fn standby_queries(tx: &ReadTx<'_>) -> Vec<Statement> {

@@ -121,7 +121,7 @@ pub fn files(shape: SchemaShape) -> impl Iterator<Item = (&'static str, &'static
     files_between(None, shape)
 }
 
-/// Like [`files`], but skips those already applied for `from`.
+/// Like [`files()`], but skips those already applied for `from`.
 pub fn files_between(
     from: Option<SchemaShape>,
     to: SchemaShape,

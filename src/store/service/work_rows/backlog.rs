@@ -45,7 +45,7 @@ pub struct ScheduledGroup {
 }
 
 /// Counts the unprocessed rows that are scheduled for later. A wait counts as back-off by the same
-/// rule as in [`backoff::explain`].
+/// rule as in [`crate::domain::backoff::explain_wait`].
 pub async fn count_scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<ScheduledGroup>> {
     let delays: Vec<i64> = (0..=backoff::ATTEMPTS_AT_MAX_DELAY)
         .filter_map(|tries| {

@@ -74,8 +74,8 @@ pub async fn compare_dead_letters(
     .await
 }
 
-/// The queries behind [`rows`] and [`compare_dead_letters`], for prefetching. `table` is `None` for
-/// dead letters.
+/// The queries behind [`compare_rows`] and [`compare_dead_letters`], for prefetching. `table` is
+/// `None` for dead letters.
 pub fn compare_query(
     tx: &ReadTx<'_>,
     table: Option<WorkTable>,
