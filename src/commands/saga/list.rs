@@ -48,6 +48,10 @@ impl SagaListArgs {
         let mut undated_count = 0_u64;
         let query_status =
             sources::for_each_saga(context, &definitions, |definition, saga, now| {
+                // A bound keeps its first value, so resolve both before any saga is skipped.
+                let since = since.as_ref().map(|bound| bound.resolve(now));
+                let until = until.as_ref().map(|bound| bound.resolve(now));
+
                 let status = definition.status(&saga);
                 if !self.matches_state(&saga, status) {
                     return;
@@ -57,12 +61,8 @@ impl SagaListArgs {
                         undated_count += 1;
                         return;
                     };
-                    if since
-                        .as_ref()
-                        .is_some_and(|since| started_at <= since.resolve(now))
-                        || until
-                            .as_ref()
-                            .is_some_and(|until| started_at >= until.resolve(now))
+                    if since.is_some_and(|since| started_at <= since)
+                        || until.is_some_and(|until| started_at >= until)
                     {
                         return;
                     }
