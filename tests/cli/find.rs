@@ -95,12 +95,7 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     screens.add(&run(&db, &["find", "no", "such", "order"]).expect_status(0));
 
     let late = run(&db, &["find", "so-77", "--within", "0s"]).expect_status(0);
-    assert!(
-        late.stderr
-            .contains("find so-77 --in dead-letters --within 1m"),
-        "{}",
-        late.stderr
-    );
+    late.assert_stderr_contains("find so-77 --in dead-letters --within 1m");
 }
 
 async fn every_kind_of_id_is_found(db: TestDatabase) {

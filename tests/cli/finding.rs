@@ -384,7 +384,7 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
         .env("WHIZBANG_DATABASE_URL", &url)
         .run()
         .expect_status(1);
-    assert!(output.stderr.contains("warning: "), "{}", output.stderr);
+    output.assert_stderr_contains("warning: ");
     assert_eq!(output.json()["summary"]["recorded"], false);
     assert_eq!(finding_states(&db), Vec::<String>::new());
 
@@ -423,11 +423,7 @@ async fn a_missing_migration_is_reported_with_its_remedy() {
         &["finding", "show", "s-1"],
     ] {
         let output = whizbang(&db, args).run().expect_status(7);
-        assert!(
-            output.stderr.contains("whizbang migrate run"),
-            "{}",
-            output.stderr
-        );
+        output.assert_stderr_contains("whizbang migrate run");
     }
 
     whizbang(&db, &["invariant", "check", "--no-record"])
@@ -459,11 +455,7 @@ async fn assert_second_run_ends_at_once(db: &TestDatabase, url: &str) {
         .await;
 
     let second = on_url(&every).run().expect_status(6);
-    assert!(
-        second.stderr.contains("--skip-if-running"),
-        "{}",
-        second.stderr
-    );
+    second.assert_stderr_contains("--skip-if-running");
 
     on_url(&[&every[..], &["--skip-if-running"]].concat())
         .run()

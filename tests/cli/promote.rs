@@ -3,7 +3,9 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::cross_cutting::work_rows::{first_item, item_codes, live_instance, run_change, text};
+use crate::cross_cutting::work_rows::{
+    first_item, item_codes, long_lived_instance, run_change, text,
+};
 use crate::on_every_era_and_e;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION, WorkTable};
@@ -395,8 +397,8 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
             .contains(GENERATION)
     );
 
-    let recorded = "SELECT parameters ->> 'generation' FROM whizbang_operator.operations";
-    assert_eq!(db.scalar::<String>(recorded).await, GENERATION);
+    let recorded_sql = "SELECT parameters ->> 'generation' FROM whizbang_operator.operations";
+    assert_eq!(db.scalar::<String>(recorded_sql).await, GENERATION);
 
     let id = db.insert(Row::outbox()).await;
     run_change(&db, 0, &["promote", &text(id), "--generation", "2.0+abc"]);
@@ -410,17 +412,14 @@ async fn without_a_generation_one_must_be_given(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     for selection in [text(id).as_str(), "--all"] {
         let output = run_change(&db, 2, &["promote", selection]);
-        assert!(
-            output
-                .stderr
-                .contains("SELECT library_version FROM \"orders_svc\".wh_schema_versions"),
-            "{output:?}"
+        output.assert_stderr_contains(
+            "SELECT library_version FROM \"orders_svc\".wh_schema_versions",
         );
     }
 
     if db.era() >= Era::C {
         for version in ["0.4521.0", "0.4521.0", "0.4630.0"] {
-            db.insert(live_instance().column("library_version", version))
+            db.insert(long_lived_instance().column("library_version", version))
                 .await;
             let output = run_change(&db, 2, &["promote", &text(id)]);
             let suggests_version = output.stderr.contains("--generation whizbang/0.4521.0");
@@ -474,7 +473,7 @@ async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: Te
         item_codes(&output),
         [json!(null), json!("not-moved"), json!("not-moved")]
     );
-    assert!(output.stdout.contains("no such luck"), "{}", output.stdout);
+    output.assert_stdout_contains("no such luck");
 
     let left: Vec<Uuid> = sqlx::query_scalar("SELECT message_id FROM wh_outbox ORDER BY 1")
         .fetch_all(&mut db.connect().await)
@@ -537,11 +536,7 @@ async fn without_dead_letters_nothing_is_promoted() {
 
     let output = run_change(&db, 7, &["promote", &text(id)]);
 
-    assert!(
-        output.stderr.contains("wh_dead_letters"),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains("wh_dead_letters");
 }
 
 #[tokio::test]

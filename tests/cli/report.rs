@@ -117,11 +117,7 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
         .args(flags)
         .run()
         .expect_status(0);
-    assert!(
-        output.stdout.contains("1 not recovered"),
-        "{}",
-        output.stdout
-    );
+    output.assert_stdout_contains("1 not recovered");
 
     let page = std::fs::read_to_string(&file).unwrap();
     for text in [

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::saga::repair::LOCKED;
+use crate::saga::repair::LOCKED_SQL;
 use crate::support::command::{Output, Running, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -118,7 +118,7 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     assert_eq!(summary["failed"], 0);
     assert_eq!(summary["pending"], 0);
     assert_eq!(fetch_dispositions(&db).await, json!([2, 2, 2]));
-    assert!(output.stderr.contains("2/4"), "{}", output.stderr);
+    output.assert_stderr_contains("2/4");
 
     let operations: Value = db
         .scalar(
@@ -170,11 +170,11 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written() {
         ))
     });
 
-    let recorded = "SELECT count(*) FROM whizbang_operator.operations";
+    let recorded_sql = "SELECT count(*) FROM whizbang_operator.operations";
     for runbook in &runbooks {
         runbook.run(&db, &["--dry-run"]).expect_status(0);
         assert_eq!(db.checksum_wh_tables().await, before.clone());
-        assert_eq!(db.scalar::<i64>(recorded).await, 0);
+        assert_eq!(db.scalar::<i64>(recorded_sql).await, 0);
     }
 
     let check = Runbook::new("[[step]]\nname = 'only'\nrun = ['invariant', 'check']");
@@ -189,9 +189,9 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written() {
 
     // Confirm that each of these runbooks does write in a real run.
     for runbook in runbooks.iter().rev() {
-        let before: i64 = db.scalar(recorded).await;
+        let before: i64 = db.scalar(recorded_sql).await;
         runbook.run(&db, &[]).expect_status(0);
-        assert!(db.scalar::<i64>(recorded).await > before);
+        assert!(db.scalar::<i64>(recorded_sql).await > before);
         db.execute("UPDATE wh_dead_letters SET recovery_status = 0, operator_disposition = 0")
             .await;
     }
@@ -281,7 +281,7 @@ async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: 
         .args(["runbook", "--help"])
         .run()
         .expect_status(0);
-    assert!(help.stdout.contains(EXAMPLE.trim_end()), "{}", help.stdout);
+    help.assert_stdout_contains(EXAMPLE.trim_end());
 
     let folder = tempfile::tempdir().unwrap();
     let example = EXAMPLE.replace("\"paged\"", &format!("{:?}", folder.path().join("paged")));
@@ -350,11 +350,7 @@ async fn a_read_only_runbook_needs_no_operator_schema() {
     runbook.run(&db, &[]).expect_status(0);
 
     let changing = Runbook::new(HOLD).run(&db, &["--yes"]).expect_status(7);
-    assert!(
-        changing.stderr.contains("migrate run"),
-        "{}",
-        changing.stderr
-    );
+    changing.assert_stderr_contains("migrate run");
 }
 
 #[tokio::test]
@@ -376,7 +372,7 @@ async fn a_runbook_runs_once_at_a_time() {
         .spawn();
 
     // Wait until the first run has taken the lock, or it would not block the second.
-    db.wait_until(LOCKED).await;
+    db.wait_until(LOCKED_SQL).await;
     let second = slow.run(&db, &[]).expect_status(6);
     screens.add_stderr(&second);
 
@@ -410,8 +406,8 @@ async fn a_step_that_times_out_ends_the_runbook() {
 }
 
 /// Counts the steps that are waiting for a lock.
-const WAITING: &str = "SELECT count(*) FROM pg_stat_activity
-                       WHERE wait_event_type = 'Lock' AND datname = current_database()";
+const LOCK_WAITERS_SQL: &str = "SELECT count(*) FROM pg_stat_activity
+                                WHERE wait_event_type = 'Lock' AND datname = current_database()";
 
 /// Returns a connection whose open transaction locks the dead letters.
 async fn lock_dead_letters(db: &TestDatabase) -> sqlx::PgConnection {
@@ -432,7 +428,8 @@ async fn start_blocked(db: &TestDatabase, runbook: &Runbook) -> (Running, sqlx::
         .command(db, &["--yes"])
         .args(["--lock-timeout", "30s", "--statement-timeout", "30s"])
         .spawn();
-    db.wait_until(&format!("SELECT ({WAITING}) > 0")).await;
+    db.wait_until(&format!("SELECT ({LOCK_WAITERS_SQL}) > 0"))
+        .await;
 
     (running, blocker)
 }
@@ -446,7 +443,7 @@ async fn killing_a_runbook_ends_its_step() {
 
     // The next run may start immediately, and must not overlap with this step.
     let begun = Instant::now();
-    while db.scalar::<i64>(WAITING).await > 0 {
+    while db.scalar::<i64>(LOCK_WAITERS_SQL).await > 0 {
         assert!(
             begun.elapsed() < Duration::from_secs(10),
             "the step goes on"
@@ -465,7 +462,7 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
     let stopped = running.wait();
     assert_eq!(stopped.status, 130, "{stopped:#?}");
     assert_eq!(
-        db.scalar::<i64>(WAITING).await,
+        db.scalar::<i64>(LOCK_WAITERS_SQL).await,
         0,
         "the step is gone, and its statement"
     );

@@ -213,7 +213,7 @@ async fn browsing_changes_and_records_nothing() {
 async fn a_key_runs_the_command_which_can_be_interrupted_and_undone() {
     let db = TestDatabase::new(Era::EPlus).await;
     insert_blocked_stream(&db).await;
-    let parked = "SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'";
+    let parked_sql = "SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'";
 
     let mut terminal = start_watch_with_reason(&db, &["--actor", "ada"]);
     terminal.expect_screen(": parked");
@@ -228,20 +228,20 @@ async fn a_key_runs_the_command_which_can_be_interrupted_and_undone() {
     terminal.send("\r");
     terminal.expect_screen("promote: interrupted");
     terminal.expect_screen("Esc unmark 1");
-    assert_eq!(db.scalar::<i64>(parked).await, 1);
+    assert_eq!(db.scalar::<i64>(parked_sql).await, 1);
 
     decide(&mut terminal, "d", "y");
     terminal.expect_screen("promote: 1 promoted");
     terminal.expect_screen("no longer listed");
-    assert_eq!(db.scalar::<i64>(parked).await, 0);
+    assert_eq!(db.scalar::<i64>(parked_sql).await, 0);
 
-    let recorded =
+    let recorded_sql =
         "SELECT actor || ' ' || reason FROM whizbang_operator.operations WHERE action = 'promote'";
-    assert_eq!(db.scalar::<String>(recorded).await, "ada INC-1");
+    assert_eq!(db.scalar::<String>(recorded_sql).await, "ada INC-1");
 
     decide(&mut terminal, "u", "y");
     terminal.expect_screen("undo: 1 undone");
-    assert_eq!(db.scalar::<i64>(parked).await, 1);
+    assert_eq!(db.scalar::<i64>(parked_sql).await, 1);
 
     terminal.send("q");
     let output = terminal.finish().expect_status(0);

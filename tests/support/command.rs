@@ -286,6 +286,28 @@ impl Output {
         );
         self
     }
+
+    /// Asserts that standard output contains `text`, showing all output on failure.
+    #[track_caller]
+    pub fn assert_stdout_contains(&self, text: &str) {
+        assert!(
+            self.stdout.contains(text),
+            "stdout lacks {text:?}\n--- stdout\n{}\n--- stderr\n{}",
+            self.stdout,
+            self.stderr
+        );
+    }
+
+    /// Asserts that standard error contains `text`, showing all output on failure.
+    #[track_caller]
+    pub fn assert_stderr_contains(&self, text: &str) {
+        assert!(
+            self.stderr.contains(text),
+            "stderr lacks {text:?}\n--- stdout\n{}\n--- stderr\n{}",
+            self.stdout,
+            self.stderr
+        );
+    }
 }
 
 /// A running whizbang process, which is killed on drop.

@@ -131,13 +131,7 @@ async fn a_list_shows_what_was_undone(db: TestDatabase) {
     // Only human-readable output suggests a next step.
     let table = audit(&db, &["list"]).expect_status(0);
     screens.add(&table);
-    assert!(
-        table
-            .stdout
-            .contains(&format!("whizbang audit show {undone}")),
-        "{}",
-        table.stdout
-    );
+    table.assert_stdout_contains(&format!("whizbang audit show {undone}"));
     assert_eq!(
         audit(&db, &["list", "-o", "ndjson"])
             .expect_status(0)

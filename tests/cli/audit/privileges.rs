@@ -69,23 +69,23 @@ async fn an_operator_can_append_only_own_records_to_the_real_chain() {
     let mut operator = <sqlx::PgConnection as sqlx::Connection>::connect(&url)
         .await
         .unwrap();
-    let insert = "INSERT INTO whizbang_operator.operations
-                  (operation_id, action, service, actor, os_user, host, database_role, reason,
-                    tool_version, era)
-                  VALUES (gen_random_uuid(), 'hold', 's', 'a', 'o', 'h', $1, 'r', '0', 'C')
-                    RETURNING operation_id";
-    let forged = sqlx::query_scalar::<_, Uuid>(insert)
+    let insert_sql = "INSERT INTO whizbang_operator.operations
+                      (operation_id, action, service, actor, os_user, host, database_role, reason,
+                        tool_version, era)
+                      VALUES (gen_random_uuid(), 'hold', 's', 'a', 'o', 'h', $1, 'r', '0', 'C')
+                        RETURNING operation_id";
+    let forged = sqlx::query_scalar::<_, Uuid>(insert_sql)
         .bind("postgres")
         .fetch_one(&mut operator)
         .await;
     assert!(forged.is_err());
 
-    let append = "SELECT whizbang_operator.append_audit($1)";
+    let append_sql = "SELECT whizbang_operator.append_audit($1)";
     let foreign_operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
         .await;
     assert!(
-        sqlx::query(append)
+        sqlx::query(append_sql)
             .bind(foreign_operation)
             .execute(&mut operator)
             .await
@@ -107,12 +107,12 @@ async fn an_operator_can_append_only_own_records_to_the_real_chain() {
     .await
     .unwrap();
 
-    let own: Uuid = sqlx::query_scalar(insert)
+    let own: Uuid = sqlx::query_scalar(insert_sql)
         .bind(&role)
         .fetch_one(&mut operator)
         .await
         .unwrap();
-    let sequence: i64 = sqlx::query_scalar(append)
+    let sequence: i64 = sqlx::query_scalar(append_sql)
         .bind(own)
         .fetch_one(&mut operator)
         .await
@@ -131,7 +131,7 @@ async fn the_audit_needs_only_its_own_schema() {
         &["show", "01a22e01-eab2-7656-ba04-bf658bc5d84c"],
     ] {
         let output = audit(&db, args).expect_status(7);
-        assert!(output.stderr.contains("migrate run"), "{}", output.stderr);
+        output.assert_stderr_contains("migrate run");
     }
 
     db.execute(&format!(

@@ -112,14 +112,15 @@ async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
     let young = park_and_delete(&db).await;
     verify(&db, 0);
 
-    let rest = "SELECT jsonb_agg(to_jsonb(i) - '{before,after}'::text[] ORDER BY i.operation_id)
+    let other_columns_sql =
+        "SELECT jsonb_agg(to_jsonb(i) - '{before,after}'::text[] ORDER BY i.operation_id)
                 FROM whizbang_operator.items AS i JOIN whizbang_operator.operations AS o
                   USING (operation_id) WHERE o.action = 'park'";
-    let before: Value = db.scalar(rest).await;
+    let before: Value = db.scalar(other_columns_sql).await;
     let pruned = prune(&db, &["--expect", "1"]).expect_status(0);
     assert_eq!(pruned.json()["data"][0]["id"], parked);
     assert_eq!(pruned.json()["summary"]["done"], 1);
-    assert_eq!(db.scalar::<Value>(rest).await, before);
+    assert_eq!(db.scalar::<Value>(other_columns_sql).await, before);
 
     let left: Vec<String> = db
         .scalar(
@@ -318,11 +319,11 @@ async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
 
     let refused = run_change(&db, &["operation", "undo", &parked]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "pruned");
-    assert!(refused.stdout.contains(&prune_id), "{}", refused.stdout);
+    refused.assert_stdout_contains(&prune_id);
 
     let refused = run_change(&db, &["dlq", "restore", &purge]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "pruned");
-    assert!(refused.stdout.contains(&prune_id), "{}", refused.stdout);
+    refused.assert_stdout_contains(&prune_id);
 
     let shown = read(&["audit", "show", &parked]).expect_status(0);
     let parked_row = shown.json()["data"]
@@ -332,7 +333,7 @@ async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
         .find(|row| row["operation_id"] == parked)
         .cloned();
     assert_eq!(parked_row.unwrap()["pruned_by"], prune_id);
-    assert!(shown.stderr.contains(&prune_id), "{}", shown.stderr);
+    shown.assert_stderr_contains(&prune_id);
     assert!(
         read(&["operation", "show", &parked])
             .expect_status(0)
@@ -483,11 +484,11 @@ async fn only_a_prune_may_remove_images() {
     refused(&prune("interval '1 hour'"), "for a day at least");
     refused(&prune("NULL"), "for a day at least");
 
-    let not_a_prune = format!(
+    let not_a_prune_sql = format!(
         "SELECT whizbang_operator.prune_items('{parked}', interval '1 day', '{{{parked}}}', \
          '{{NULL}}', '{{}}', '{{}}')"
     );
-    refused(&not_a_prune, "no prune of role");
+    refused(&not_a_prune_sql, "no prune of role");
     refused(
         "UPDATE whizbang_operator.items SET before = NULL, after = NULL",
         "is settled",

@@ -60,7 +60,7 @@ async fn an_operation_shows_what_it_changed(db: TestDatabase) {
 
     let unknown = Uuid::now_v7().to_string();
     let partly = audit(&db, &["show", &unknown, &operation]).expect_status(3);
-    assert!(partly.stderr.contains(&unknown), "{}", partly.stderr);
+    partly.assert_stderr_contains(&unknown);
 }
 
 /// Changes one row and returns the differences that the audit shows.

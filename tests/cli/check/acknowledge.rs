@@ -127,8 +127,8 @@ async fn an_acknowledgement_is_recorded_only_after_a_yes() {
         terminal.expect("[y/");
         terminal.send_line(answer);
         terminal.finish();
-        let count =
+        let count_sql =
             "SELECT count(*) FROM whizbang_operator.operations WHERE action = 'acknowledge'";
-        assert_eq!(db.scalar::<i64>(count).await, recorded, "{answer}");
+        assert_eq!(db.scalar::<i64>(count_sql).await, recorded, "{answer}");
     }
 }

@@ -27,9 +27,5 @@ async fn csv_escapes_formulas_unless_it_has_to_be_exact() {
         .args(["dlq", "export", "-o", "csv"])
         .run()
         .expect_status(0);
-    assert!(
-        export.stdout.contains(&format!(",{formula},")),
-        "{}",
-        export.stdout
-    );
+    export.assert_stdout_contains(&format!(",{formula},"));
 }

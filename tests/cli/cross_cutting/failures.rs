@@ -394,7 +394,7 @@ async fn a_hangup_stops_it_on_the_server_too_except_under_nohup() {
 async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let untouched = db.checksum_wh_tables().await;
-    let records = "SELECT count(*) FROM whizbang_operator.audit";
+    let records_sql = "SELECT count(*) FROM whizbang_operator.audit";
 
     for round_trips in 0..60 {
         let proxy = Proxy::new(&db);
@@ -403,7 +403,7 @@ async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDat
         let output = program.run();
         let parked = db.checksum_wh_tables().await != untouched;
         assert_eq!(
-            db.scalar::<i64>(records).await == 1,
+            db.scalar::<i64>(records_sql).await == 1,
             parked,
             "cut after {round_trips}: {output:#?}"
         );
@@ -422,11 +422,7 @@ async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDat
 
         if parked {
             // The response to COMMIT was lost, so whizbang must not claim that nothing changed.
-            assert!(
-                output.stderr.contains("whizbang audit show"),
-                "{}",
-                output.stderr
-            );
+            output.assert_stderr_contains("whizbang audit show");
             return;
         }
     }
@@ -442,18 +438,12 @@ async fn a_change_whose_commit_is_lost_asks_the_server_for_its_outcome(db: TestD
     let output = park_command(command_for_url(proxy.url()), id)
         .run()
         .expect_status(8);
-    assert!(output.stderr.contains("was committed"), "{}", output.stderr);
+    output.assert_stderr_contains("was committed");
 
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
         .await;
-    assert!(
-        output
-            .stderr
-            .contains(&format!("whizbang audit show {operation}")),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains(&format!("whizbang audit show {operation}"));
 
     let parked: String = db.scalar("SELECT scheduled_for::text FROM wh_outbox").await;
     assert_eq!(parked, "infinity");

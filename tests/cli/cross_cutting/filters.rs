@@ -242,15 +242,15 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
         }
     }
 
-    let stateless = "SELECT count(*) FROM wh_inbox LEFT JOIN wh_inbox_state AS s \
-                     USING (message_id) WHERE s IS NULL";
-    assert_eq!(db.scalar::<i64>(stateless).await, 2);
+    let stateless_rows_sql = "SELECT count(*) FROM wh_inbox LEFT JOIN wh_inbox_state AS s \
+                              USING (message_id) WHERE s IS NULL";
+    assert_eq!(db.scalar::<i64>(stateless_rows_sql).await, 2);
 
     let retried = change_command(&db, &["retry", "--all", "--yes"])
         .run()
         .expect_status(0);
     assert_eq!(done_count(&retried), 3);
-    assert_eq!(db.scalar::<i64>(stateless).await, 0);
+    assert_eq!(db.scalar::<i64>(stateless_rows_sql).await, 0);
 }
 
 async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
@@ -578,9 +578,5 @@ async fn an_invalid_regular_expression_is_named(db: TestDatabase) {
     let failed = json_command(&db, &["dlq", "list", "--error-matches", "("])
         .run()
         .expect_status(2);
-    assert!(
-        failed.stderr.contains("regular expression"),
-        "{}",
-        failed.stderr
-    );
+    failed.assert_stderr_contains("regular expression");
 }

@@ -43,9 +43,5 @@ async fn ids_are_read_from_stdin_and_files_and_bad_lines_are_reported() {
     assert_eq!(program.run().expect_status(0).json()["summary"]["done"], 2);
 
     let missing = park("@no/such/file").run().expect_status(2);
-    assert!(
-        missing.stderr.contains("no/such/file"),
-        "{}",
-        missing.stderr
-    );
+    missing.assert_stderr_contains("no/such/file");
 }

@@ -226,7 +226,7 @@ async fn the_overview_shows_lower_bounds_only_where_rows_were_left_out() {
     let db = filled_database().await;
 
     let partial = run(&db, "overview");
-    assert!(partial.stdout.contains("20+"), "{}", partial.stdout);
+    partial.assert_stdout_contains("20+");
     screens.add(&partial);
 
     let whole = Whizbang::new(&db).args(["overview"]).run();

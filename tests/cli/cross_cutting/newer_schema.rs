@@ -103,11 +103,7 @@ async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
         .to_string();
     let before = db.checksum_wh_tables().await;
     let refused = run_change(&db, &["park", &parked]).expect_status(7);
-    assert!(
-        refused.stderr.contains("--allow-unknown-schema"),
-        "{}",
-        refused.stderr
-    );
+    refused.assert_stderr_contains("--allow-unknown-schema");
     assert_eq!(db.checksum_wh_tables().await, before);
 
     run_change(&db, &["park", "--allow-unknown-schema", &parked]).expect_status(0);

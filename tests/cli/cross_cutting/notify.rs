@@ -204,11 +204,7 @@ async fn a_failed_post_keeps_the_result_and_is_tried_again() {
             .args(["check", check, "--notify", "typo"])
             .run()
             .expect_status(status);
-        assert!(
-            unknown.stderr.contains("has no [notify.typo]"),
-            "{}",
-            unknown.stderr
-        );
+        unknown.assert_stderr_contains("has no [notify.typo]");
     }
 }
 

@@ -9,9 +9,9 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-const NO_SESSION: &str = "SELECT NOT EXISTS (SELECT FROM pg_stat_activity
-                          WHERE datname = current_database()
-                            AND application_name = 'whizbang-cli')";
+const NO_SESSION_SQL: &str = "SELECT NOT EXISTS (SELECT FROM pg_stat_activity
+                              WHERE datname = current_database()
+                                AND application_name = 'whizbang-cli')";
 
 fn whizbang(db: &TestDatabase, line: &str) -> Whizbang {
     Whizbang::new(db).args(line.split(' '))
@@ -86,11 +86,7 @@ async fn an_invalid_byte_hides_no_dead_letter() {
 
     // An export is exact or fails.
     let export = whizbang(&db, "dlq export").run().expect_status(1);
-    assert!(
-        export.stderr.contains(&odd.to_string()),
-        "{}",
-        export.stderr
-    );
+    export.assert_stderr_contains(&odd.to_string());
 
     let doctor = fetch_rows(&db, "doctor");
     let encoding = doctor
@@ -212,7 +208,7 @@ async fn an_answer_survives_the_idle_session_timeout() {
 
     let mut terminal = hold.spawn_on_terminal();
     terminal.expect("[y/N]");
-    db.wait_until(NO_SESSION).await;
+    db.wait_until(NO_SESSION_SQL).await;
     terminal.send_line("y");
     terminal.finish().expect_status(0);
 

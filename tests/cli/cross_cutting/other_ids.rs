@@ -70,11 +70,7 @@ async fn an_unknown_id_is_no_match(db: TestDatabase) {
     for verb in [&["replay"][..], &["park"], &["dlq", "hold"]] {
         let output = run(&db, &[verb, &[&id, "--reason", "r", "--yes"]].concat()).expect_status(6);
         screens.add(&output);
-        assert!(
-            output.stdout.contains(&format!("`whizbang find {id}`")),
-            "{}",
-            output.stdout
-        );
+        output.assert_stdout_contains(&format!("`whizbang find {id}`"));
     }
 }
 

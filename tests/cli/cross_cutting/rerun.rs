@@ -449,9 +449,9 @@ async fn undoing_the_promote_of_a_late_item_flags_the_rewind(db: TestDatabase) {
     assert_eq!(expect_refusal(&db, &["undo", &promoted]), "out-of-order");
 
     expect_done(&db, &["undo", &promoted, OUT_OF_ORDER]);
-    let trigger =
+    let trigger_sql =
         "SELECT rewind_trigger_event_id FROM wh_perspective_cursors WHERE status & 32 > 0";
-    assert_eq!(db.scalar::<Uuid>(trigger).await, first);
+    assert_eq!(db.scalar::<Uuid>(trigger_sql).await, first);
 }
 
 async fn a_replay_that_finds_no_gap_needs_a_flag(db: TestDatabase) {

@@ -154,7 +154,7 @@ async fn an_instance_on_standby_does_not_count_as_working() {
         &db,
         &["message", "show", stuck["message_id"].as_str().unwrap()],
     );
-    assert!(message.stderr.contains("StandingBy"), "{message:#?}");
+    message.assert_stderr_contains("StandingBy");
 
     let working = db.insert(Row::live_instance()).await;
     assert_ok(&db, "instances");

@@ -45,7 +45,7 @@ fn dead_letters_can_be_tried_on_staging() {
         "{}",
         output.stderr
     );
-    assert!(output.stdout.contains("JsonException"), "{}", output.stdout);
+    output.assert_stdout_contains("JsonException");
 
     // Messages that failed again stay in their queue until they run out of attempts.
     let promote = [

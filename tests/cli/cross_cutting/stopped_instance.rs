@@ -161,7 +161,7 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
     let owner_id = owner.to_string();
     for args in [&["overview"][..], &["stream", "blocked"]] {
         let output = run(&db, args).expect_status(0);
-        assert!(output.stderr.contains(&owner_id), "{}", output.stderr);
+        output.assert_stderr_contains(&owner_id);
         screens.add_stderr(&output);
     }
 

@@ -276,7 +276,7 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
         )
         .run();
         let shown = shown.expect_status(0);
-        assert!(shown.stdout.contains("A-1"), "{}", shown.stdout);
+        shown.assert_stdout_contains("A-1");
         shown
     };
 

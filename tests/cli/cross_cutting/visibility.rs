@@ -59,7 +59,7 @@ async fn hidden_rows_are_an_error() {
     db.execute(HIDE).await;
 
     let list = run(&db, "dlq list --fail-if-found").expect_status(9);
-    assert!(list.stderr.contains("--partial-view"), "{list:?}");
+    list.assert_stderr_contains("--partial-view");
     assert_eq!(
         check_row(
             &run(&db, "check dead-letters -o json").expect_status(3),

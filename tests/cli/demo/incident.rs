@@ -51,19 +51,19 @@ async fn the_incident_is_realistic() {
     demo.run(&["demo", "start"]).expect_status(0);
     let db = &mut demo.connect().await;
 
-    let work = "SELECT count(*) FROM (
-                    SELECT stream_id FROM wh_outbox
-                    UNION ALL SELECT stream_id FROM wh_inbox
-                    UNION ALL SELECT stream_id FROM wh_perspective_events) AS w";
-    let messages = query_count(db, work).await;
+    let work_sql = "SELECT count(*) FROM (
+                        SELECT stream_id FROM wh_outbox
+                        UNION ALL SELECT stream_id FROM wh_inbox
+                        UNION ALL SELECT stream_id FROM wh_perspective_events) AS w";
+    let messages = query_count(db, work_sql).await;
     assert!((4800..5200).contains(&messages), "{messages} messages");
 
-    let streams = "SELECT count(*) FROM (
-                       SELECT stream_id FROM wh_outbox
-                       UNION SELECT stream_id FROM wh_inbox
-                       UNION SELECT stream_id FROM wh_perspective_events
-                       UNION SELECT stream_id FROM wh_dead_letters) AS s";
-    let streams = query_count(db, streams).await;
+    let streams_sql = "SELECT count(*) FROM (
+                           SELECT stream_id FROM wh_outbox
+                           UNION SELECT stream_id FROM wh_inbox
+                           UNION SELECT stream_id FROM wh_perspective_events
+                           UNION SELECT stream_id FROM wh_dead_letters) AS s";
+    let streams = query_count(db, streams_sql).await;
     assert!((200..=220).contains(&streams), "{streams} streams");
     assert_eq!(
         query_count(db, "SELECT count(*) FROM wh_dead_letters").await,
@@ -81,11 +81,11 @@ async fn the_incident_is_realistic() {
     );
 
     // Ids are in the order of time, as those of the service are.
-    let disorder = "SELECT count(*)
-                      FROM (SELECT dead_lettered_at < lag(dead_lettered_at) OVER (ORDER BY
-                      dead_letter_id) AS earlier
-                    FROM wh_dead_letters) AS d WHERE earlier";
-    assert_eq!(query_count(db, disorder).await, 0);
+    let disorder_sql = "SELECT count(*)
+                          FROM (SELECT dead_lettered_at < lag(dead_lettered_at) OVER (ORDER BY
+                          dead_letter_id) AS earlier
+                        FROM wh_dead_letters) AS d WHERE earlier";
+    assert_eq!(query_count(db, disorder_sql).await, 0);
 
     for (what, sql) in DETAILS {
         assert!(query_count(db, sql).await > 0, "{what}");
@@ -101,17 +101,18 @@ async fn the_incident_is_realistic() {
         0
     );
 
-    let halves = "SELECT count(*) FROM wh_inbox FULL JOIN wh_inbox_state AS s USING (message_id)
+    let halves_sql =
+        "SELECT count(*) FROM wh_inbox FULL JOIN wh_inbox_state AS s USING (message_id)
                   WHERE arrival_position IS NULL OR s.status IS NULL";
-    assert_eq!(query_count(db, halves).await, 0);
+    assert_eq!(query_count(db, halves_sql).await, 0);
 
-    let other = "SELECT count(*) FROM (
-                 SELECT event_data FROM wh_outbox UNION ALL SELECT event_data FROM wh_inbox
-                 UNION ALL SELECT envelope -> 'event_data' FROM wh_dead_letters
-                   WHERE source_table <> 'wh_perspective_events') AS m (envelope)
-                 WHERE NOT envelope ?& '{id,p,h,sid,sseq,pri}'
-                   OR NOT envelope #> '{h,0}' ?& '{ts,to,st}'";
-    assert_eq!(query_count(db, other).await, 0);
+    let other_sql = "SELECT count(*) FROM (
+                     SELECT event_data FROM wh_outbox UNION ALL SELECT event_data FROM wh_inbox
+                     UNION ALL SELECT envelope -> 'event_data' FROM wh_dead_letters
+                       WHERE source_table <> 'wh_perspective_events') AS m (envelope)
+                     WHERE NOT envelope ?& '{id,p,h,sid,sseq,pri}'
+                       OR NOT envelope #> '{h,0}' ?& '{ts,to,st}'";
+    assert_eq!(query_count(db, other_sql).await, 0);
 }
 
 #[test]
@@ -150,9 +151,9 @@ async fn the_instances_live_as_long_as_the_server_and_the_vanished_one_stays_gon
         .await
         .unwrap();
 
-    let live = "SELECT count(*) FROM wh_live_instance_ids()";
+    let live_instances_sql = "SELECT count(*) FROM wh_live_instance_ids()";
     let end = Instant::now() + Duration::from_secs(60);
-    while query_count(db, live).await < 2 {
+    while query_count(db, live_instances_sql).await < 2 {
         assert!(Instant::now() < end, "nobody renews the heartbeats");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
@@ -162,14 +163,15 @@ async fn the_instances_live_as_long_as_the_server_and_the_vanished_one_stays_gon
         2
     );
 
-    let gone =
+    let gone_instances_sql =
         "SELECT count(*) FROM wh_instance_evictions WHERE NOT wh_instance_is_live(instance_id)";
-    assert_eq!(query_count(db, gone).await, 1);
+    assert_eq!(query_count(db, gone_instances_sql).await, 1);
 
     // Only one session sends heartbeats, however often the demo is started.
     demo.run(&["demo", "start"]).expect_status(0);
-    let sessions = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'heartbeats'";
-    assert_eq!(query_count(db, sessions).await, 1);
+    let sessions_sql =
+        "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'heartbeats'";
+    assert_eq!(query_count(db, sessions_sql).await, 1);
 }
 
 /// Queries for a blocked stream: find its head, find the followers of head $1, and free head $1.
@@ -180,12 +182,12 @@ struct BlockedStream {
     free: &'static str,
 }
 
-const OUTBOX_FOLLOWERS: &str = "SELECT f.message_id
-                                  FROM wh_outbox AS h JOIN wh_outbox AS f USING (stream_id)
-                                WHERE h.message_id = $1 AND f.created_at > h.created_at
-                                  AND f.processed_at IS NULL";
+const OUTBOX_FOLLOWERS_SQL: &str = "SELECT f.message_id
+                                      FROM wh_outbox AS h JOIN wh_outbox AS f USING (stream_id)
+                                    WHERE h.message_id = $1 AND f.created_at > h.created_at
+                                      AND f.processed_at IS NULL";
 
-const FREE_OUTBOX: &str = "UPDATE wh_outbox SET scheduled_for = NULL WHERE message_id = $1";
+const FREE_OUTBOX_SQL: &str = "UPDATE wh_outbox SET scheduled_for = NULL WHERE message_id = $1";
 
 const BLOCKED: [BlockedStream; 4] = [
     BlockedStream {
@@ -193,8 +195,8 @@ const BLOCKED: [BlockedStream; 4] = [
         head: "SELECT message_id FROM wh_outbox
                  WHERE status & 32768 <> 0 AND scheduled_for > now() AND scheduled_for <> 'infinity'
                ORDER BY attempts DESC LIMIT 1",
-        followers: OUTBOX_FOLLOWERS,
-        free: FREE_OUTBOX,
+        followers: OUTBOX_FOLLOWERS_SQL,
+        free: FREE_OUTBOX_SQL,
     },
     BlockedStream {
         cause: "parked by an operator",
@@ -202,8 +204,8 @@ const BLOCKED: [BlockedStream; 4] = [
                  FROM wh_outbox AS o JOIN whizbang_operator.items AS i USING (message_id)
                JOIN whizbang_operator.operations AS p USING (operation_id)
                WHERE p.action = 'park' AND i.result = 'done' AND o.scheduled_for = 'infinity'",
-        followers: OUTBOX_FOLLOWERS,
-        free: FREE_OUTBOX,
+        followers: OUTBOX_FOLLOWERS_SQL,
+        free: FREE_OUTBOX_SQL,
     },
     BlockedStream {
         cause: "at-most-once occurrence",
@@ -213,8 +215,8 @@ const BLOCKED: [BlockedStream; 4] = [
                WHERE r.status = 1 AND s.delivery_guarantee = 1
                  AND o.metadata ->> 'deliveryGuarantee' = '1'
                  AND o.scheduled_for = 'infinity'",
-        followers: OUTBOX_FOLLOWERS,
-        free: FREE_OUTBOX,
+        followers: OUTBOX_FOLLOWERS_SQL,
+        free: FREE_OUTBOX_SQL,
     },
     BlockedStream {
         cause: "projection leased by a vanished instance",

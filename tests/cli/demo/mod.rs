@@ -84,11 +84,7 @@ fn the_server_starts_is_reused_is_recreated_and_stops() {
     let before = demo
         .run(&["--profile", "demo", "dlq", "list"])
         .expect_status(78);
-    assert!(
-        before.stderr.contains("whizbang demo start"),
-        "{}",
-        before.stderr
-    );
+    before.assert_stderr_contains("whizbang demo start");
 
     demo.run(&["demo", "start"]).expect_status(0);
     assert_eq!(demo.state(), "running");

@@ -55,7 +55,7 @@ fn every_step_of_the_tour_succeeds() {
         .find_map(|line| line.strip_prefix("Retried"))
         .unwrap();
     assert_ne!(retried.trim(), "0", "{end}");
-    assert!(tour.stderr.contains("canary: 0 of 2"), "{}", tour.stderr);
+    tour.assert_stderr_contains("canary: 0 of 2");
 }
 
 #[test]

@@ -27,7 +27,7 @@ fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
 
     work(&[]);
     let replayed = replay.wait();
-    assert!(replayed.stderr.contains("canary: 0 of 2"), "{replayed:?}");
+    replayed.assert_stderr_contains("canary: 0 of 2");
     assert!(retried > 0);
 }
 
@@ -35,18 +35,14 @@ fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
 async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
     let demo = Demo::new();
     let refused = demo.run(&["demo", "work"]).expect_status(8);
-    assert!(
-        refused.stderr.contains("whizbang demo start"),
-        "{}",
-        refused.stderr
-    );
+    refused.assert_stderr_contains("whizbang demo start");
 
     demo.run(&["demo", "start"]).expect_status(0);
     let db = &mut demo.connect().await;
-    let newest = "SELECT dead_letter_id FROM wh_dead_letters
-                    WHERE source_table = 'wh_outbox' AND failure_reason = 2
-                  ORDER BY dead_letter_id DESC LIMIT 1";
-    let letter: Uuid = sqlx::query_scalar(newest)
+    let newest_sql = "SELECT dead_letter_id FROM wh_dead_letters
+                        WHERE source_table = 'wh_outbox' AND failure_reason = 2
+                      ORDER BY dead_letter_id DESC LIMIT 1";
+    let letter: Uuid = sqlx::query_scalar(newest_sql)
         .fetch_one(&mut *db)
         .await
         .unwrap();
@@ -54,12 +50,12 @@ async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
     demo.run_on_profile(&["replay", &id, "--reason", "it is back", "--yes"])
         .expect_status(0);
 
-    let settled = format!(
+    let settled_sql = format!(
         "SELECT count(*) FROM wh_dead_letters \
          WHERE dead_letter_id = '{letter}' AND recovery_status = 3"
     );
     let mut replayed = 0;
-    while query_count(db, &settled).await == 0 {
+    while query_count(db, &settled_sql).await == 0 {
         let done = demo
             .run(&["demo", "work", "--for", "2s", "-o", "json"])
             .expect_status(0)
@@ -71,7 +67,7 @@ async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
     // The service's own recovery may have brought others back.
     assert!(replayed >= 1);
 
-    let held = "SELECT count(*) FROM wh_outbox \
-                WHERE lease_expiry BETWEEN now() AND now() + interval '10 seconds'";
-    assert_eq!(query_count(db, held).await, 0);
+    let held_sql = "SELECT count(*) FROM wh_outbox \
+                    WHERE lease_expiry BETWEEN now() AND now() + interval '10 seconds'";
+    assert_eq!(query_count(db, held_sql).await, 0);
 }

@@ -122,9 +122,9 @@ async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 
     release(&["--yes"]).expect_status(0);
-    let pending = "SELECT count(*) FROM orders_svc.wh_dead_letters \
-                   WHERE recovery_status = 0 AND recovery_attempts = 0";
-    assert_eq!(db.scalar::<i64>(pending).await, 3);
+    let pending_sql = "SELECT count(*) FROM orders_svc.wh_dead_letters \
+                       WHERE recovery_status = 0 AND recovery_attempts = 0";
+    assert_eq!(db.scalar::<i64>(pending_sql).await, 3);
 
     run(&db, &["undo", "--reason", "r", "--yes"]).expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before);
@@ -134,7 +134,7 @@ async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
         &["dlq", "release-cohort", "none", "--reason", "r", "--yes"],
     )
     .expect_status(6);
-    assert!(unknown.stderr.contains("dlq campaigns"));
+    unknown.assert_stderr_contains("dlq campaigns");
 }
 
 async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {

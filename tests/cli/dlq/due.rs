@@ -88,7 +88,7 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
 
     let table = run(&db, &["dlq", "due"]).expect_status(0);
     screens.add_stderr(&table);
-    assert!(table.stderr.contains("10m"), "{}", table.stderr);
+    table.assert_stderr_contains("10m");
     assert!(
         table.stdout.contains("in 2h") || table.stdout.contains("in 1h 59m"),
         "{}",

@@ -194,8 +194,9 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
                 "{table:?} {promoted} {stored}"
             );
 
-            let old_rows = format!("SELECT count(*) FROM {name} WHERE message_id = '{message}'");
-            assert_eq!(db.scalar::<i64>(&old_rows).await, 0);
+            let old_rows_sql =
+                format!("SELECT count(*) FROM {name} WHERE message_id = '{message}'");
+            assert_eq!(db.scalar::<i64>(&old_rows_sql).await, 0);
         }
     }
 
@@ -273,7 +274,7 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
             .args(["message", "show", &new.to_string()])
             .run()
             .expect_status(0);
-        assert!(shown.stdout.contains(&operation), "{}", shown.stdout);
+        shown.assert_stdout_contains(&operation);
         db.execute("DELETE FROM wh_outbox").await;
     }
 
@@ -343,7 +344,7 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
         .expect_status(2);
 
     let output = edit_command(&db, id, &["--yes"]).run().expect_status(2);
-    assert!(output.stderr.contains("--body FILE"), "{}", output.stderr);
+    output.assert_stderr_contains("--body FILE");
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
             .await,

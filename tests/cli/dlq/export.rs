@@ -37,9 +37,10 @@ async fn expected_export(db: &TestDatabase) -> String {
         .await
         .unwrap();
 
-    let lines = "SELECT string_agg(row_to_json(d)::text || E'\\n', '' ORDER BY d.dead_letter_id) \
-                 FROM wh_dead_letters AS d";
-    sqlx::query_scalar::<_, Option<String>>(lines)
+    let lines_sql = "\
+        SELECT string_agg(row_to_json(d)::text || E'\\n', '' ORDER BY d.dead_letter_id) \
+        FROM wh_dead_letters AS d";
+    sqlx::query_scalar::<_, Option<String>>(lines_sql)
         .fetch_one(&mut connection)
         .await
         .unwrap()
@@ -70,11 +71,7 @@ async fn every_column_is_exported_as_the_server_writes_it(db: TestDatabase) {
 
     let output = export(&db, &[]).expect_status(0);
     assert_eq!(output.stdout, expected_export(&db).await);
-    assert!(
-        output
-            .stdout
-            .contains("1234567890123456789012345678901234567890.10")
-    );
+    output.assert_stdout_contains("1234567890123456789012345678901234567890.10");
     screens.add_stderr(&output);
 
     for line in output.stdout.lines() {
@@ -265,16 +262,16 @@ async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
 
     // Open the pipe without reading, so that it fills up long before the first page is written.
     let reader = fs::File::open(&pipe).unwrap();
-    let sessions = "SELECT coalesce(string_agg(state, ',' ORDER BY state), 'none')
-                      FROM pg_stat_activity
-                    WHERE application_name = 'whizbang-cli' AND datname = current_database()
-                      OR state LIKE '%transaction%' AND datname = current_database()
-                      AND pid <> pg_backend_pid()";
+    let sessions_sql = "SELECT coalesce(string_agg(state, ',' ORDER BY state), 'none')
+                          FROM pg_stat_activity
+                        WHERE application_name = 'whizbang-cli' AND datname = current_database()
+                          OR state LIKE '%transaction%' AND datname = current_database()
+                          AND pid <> pg_backend_pid()";
     let mut seen = String::new();
 
     for _ in 0..100 {
         std::thread::sleep(Duration::from_millis(20));
-        seen = db.scalar(sessions).await;
+        seen = db.scalar(sessions_sql).await;
         if !seen.contains("transaction") && !seen.contains("active") {
             break;
         }

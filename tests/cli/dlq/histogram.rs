@@ -92,7 +92,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     run(&db, &empty).expect_status(4);
 
     let odd = run(&db, &["dlq", "histogram", "--by", "colour"]).expect_status(2);
-    assert!(odd.stderr.contains("generation"), "{}", odd.stderr);
+    odd.assert_stderr_contains("generation");
 
     // In era B all services share one table, which must be counted only once.
     add_billing_service(&db).await;

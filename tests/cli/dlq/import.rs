@@ -309,12 +309,8 @@ async fn a_value_that_does_not_fit_its_column_stops_the_whole_import(db: TestDat
         );
         let output =
             import(&db, &format!("{line}{bad}"), &["--yes", "--chunk", "1"]).expect_status(2);
-        assert!(output.stderr.contains("line 2"), "{}", output.stderr);
-        assert!(
-            output.stderr.contains(&format!("column {column}")),
-            "{}",
-            output.stderr
-        );
+        output.assert_stderr_contains("line 2");
+        output.assert_stderr_contains(&format!("column {column}"));
     }
 
     assert_eq!(
@@ -424,11 +420,7 @@ async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
     std::fs::rename(&file, &moved).unwrap();
 
     let refused = resume.run().expect_status(2);
-    assert!(
-        refused.stderr.contains("whizbang dlq import"),
-        "{}",
-        refused.stderr
-    );
+    refused.assert_stderr_contains("whizbang dlq import");
 
     std::fs::rename(&moved, &file).unwrap();
     let summary = resume.args(["-o", "json"]).run().expect_status(0).json()["summary"].clone();
@@ -449,8 +441,8 @@ async fn a_column_added_since_the_export_stays_empty(db: TestDatabase) {
 
     import(&db, &format!("{line}\n"), &["--yes"]).expect_status(0);
 
-    let empty = "SELECT count(*) FROM wh_dead_letters WHERE error_fingerprint_version IS NULL";
-    assert_eq!(db.scalar::<i64>(empty).await, 1);
+    let empty_sql = "SELECT count(*) FROM wh_dead_letters WHERE error_fingerprint_version IS NULL";
+    assert_eq!(db.scalar::<i64>(empty_sql).await, 1);
 }
 
 /// Rewrites the CSV with `write`, adding `more` empty columns.
@@ -612,13 +604,7 @@ async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDataba
     std::fs::write(&file, lines.replace("Shop.Paid", "Shop.Sent")).unwrap();
     terminal.send("y");
     let stopped = terminal.finish().expect_status(1);
-    assert!(
-        stopped
-            .stdout
-            .contains("the file changed while it was being read"),
-        "{}",
-        stopped.stdout
-    );
+    stopped.assert_stdout_contains("the file changed while it was being read");
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
             .await,

@@ -157,11 +157,7 @@ async fn filters_explain_local_times_empty_results_and_unknown_values(db: TestDa
         .args(["dlq", "list", "--since", "2026-01-01 22:00"])
         .run()
         .expect_status(0);
-    assert!(
-        local.stderr.contains("2026-01-01T22:00:00+05:30"),
-        "{}",
-        local.stderr
-    );
+    local.assert_stderr_contains("2026-01-01T22:00:00+05:30");
 
     // A percent sign is a literal, not a wildcard, and all conditions must match.
     assert!(list_ids(&db, &["--error-contains", "100%pool"]).is_empty());
@@ -186,13 +182,7 @@ async fn filters_explain_local_times_empty_results_and_unknown_values(db: TestDa
     .expect_status(4);
 
     let unknown = dlq_list(&db, &["--status", "lost"]).expect_status(2);
-    assert!(
-        unknown
-            .stderr
-            .contains("pending, recovering, held, recovered"),
-        "{}",
-        unknown.stderr
-    );
+    unknown.assert_stderr_contains("pending, recovering, held, recovered");
 }
 
 async fn a_page_ends_with_a_cursor_that_leads_to_the_next(db: TestDatabase) {
@@ -282,11 +272,7 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
     }
 
     let unknown = dlq_list(&db, &["--sort", "size"]).expect_status(2);
-    assert!(
-        unknown.stderr.contains("newest, oldest"),
-        "{}",
-        unknown.stderr
-    );
+    unknown.assert_stderr_contains("newest, oldest");
 }
 
 async fn ages_use_the_server_clock(db: TestDatabase) {
@@ -494,9 +480,9 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
             .stdout
     };
     let raw = show("--raw");
-    let envelope =
+    let envelope_sql =
         format!("SELECT envelope::text FROM wh_dead_letters WHERE dead_letter_id = '{id}'");
-    let stored: String = db.scalar(&envelope).await;
+    let stored: String = db.scalar(&envelope_sql).await;
     assert!(raw.contains(&format!("\"envelope\":{stored}")), "{raw}");
 
     let redacted = show("--payload");
@@ -524,7 +510,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
         Value::Null,
         "nothing is claimed of a row that could not be read"
     );
-    assert!(list.stderr.contains(&odd.to_string()), "{}", list.stderr);
+    list.assert_stderr_contains(&odd.to_string());
     screens.add_stderr(&list);
     assert!(
         data[0]["error"]

@@ -168,11 +168,7 @@ async fn what_was_purged_comes_back_as_it_was(db: TestDatabase) {
     );
 
     let restore_command = format!("whizbang dlq restore {}", operation_id(&purged));
-    assert!(
-        purged.stderr.contains(&restore_command),
-        "{}",
-        purged.stderr
-    );
+    purged.assert_stderr_contains(&restore_command);
 
     let restore = ["restore", &operation_id(&purged), "--chunk", "4"];
     dlq(&db, &[&restore[..], &["--dry-run"]].concat()).expect_status(0);
@@ -264,11 +260,7 @@ async fn a_dead_letter_that_is_no_longer_finished_is_not_purged(db: TestDatabase
         "json",
     ];
     let output = Whizbang::new(&db).args(apply).run().expect_status(6);
-    assert!(
-        output.stdout.contains("\"unfinished\""),
-        "{}",
-        output.stdout
-    );
+    output.assert_stdout_contains("\"unfinished\"");
     assert_eq!(count_dead_letters(&db).await, 1);
 }
 
@@ -285,7 +277,7 @@ async fn evidence_that_a_message_ran_is_kept_while_needed(db: TestDatabase) {
     .await;
 
     let output = purge(&db, &[]).expect_status(6);
-    assert!(output.stdout.contains("still-needed"), "{}", output.stdout);
+    output.assert_stdout_contains("still-needed");
 
     db.execute(&format!(
         "UPDATE wh_dead_letters SET recovery_status = 4 WHERE dead_letter_id = '{open}'"
@@ -323,6 +315,6 @@ async fn a_dead_letter_that_could_not_be_restored_is_not_purged(db: TestDatabase
 
     let output = purge(&db, &[]).expect_status(6);
 
-    assert!(output.stdout.contains("odd-body"), "{}", output.stdout);
+    output.assert_stdout_contains("odd-body");
     assert_eq!(count_dead_letters(&db).await, 1);
 }

@@ -10,9 +10,9 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-const SETTLE: &str = "UPDATE wh_dead_letters SET recovery_status = 3, recovered_at = now(),
-                      operator_notes = concat_ws(E'\\n', operator_notes,
-                        'auto-settled by maintenance: no events')";
+const SETTLE_SQL: &str = "UPDATE wh_dead_letters SET recovery_status = 3, recovered_at = now(),
+                          operator_notes = concat_ws(E'\\n', operator_notes,
+                            'auto-settled by maintenance: no events')";
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).args(["-o", "json"]).run()
@@ -30,7 +30,7 @@ async fn a_settled_dead_letter_is_not_shown_as_replayed() {
         .insert(DeadLetter::perspective().at("-10m"))
         .await
         .to_string();
-    db.execute(SETTLE).await;
+    db.execute(SETTLE_SQL).await;
 
     let shown = run_json(&db, &["dlq", "show", &id])["data"][0].clone();
     assert_eq!(
@@ -71,7 +71,7 @@ async fn a_message_that_maintenance_settled_does_not_count_as_handled() {
     let operation: String = db
         .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
         .await;
-    db.execute(SETTLE).await;
+    db.execute(SETTLE_SQL).await;
 
     let outcome = run_json(&db, &["operation", "watch", &operation]);
     assert_eq!(

@@ -151,11 +151,7 @@ async fn bodies_are_shown_redacted_or_verbatim_on_request_only(db: TestDatabase)
         "{}",
         redacted.stdout
     );
-    assert!(
-        redacted
-            .stdout
-            .contains("1.500000000000000000000000000000000000000")
-    );
+    redacted.assert_stdout_contains("1.500000000000000000000000000000000000000");
 
     let stored: String = db
         .scalar("SELECT envelope::text FROM wh_dead_letters")

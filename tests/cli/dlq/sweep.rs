@@ -103,11 +103,7 @@ async fn a_sweep_has_the_same_result_as_that_of_the_service(db: TestDatabase) {
 
     let output = sweep(&db, &["--yes", "--chunk", "4"]).expect_status(0);
     assert_eq!(output.json()["summary"]["done"], released);
-    assert!(
-        output.stderr.contains("whizbang replay "),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains("whizbang replay ");
     assert_eq!(
         fetch_dead_letters(&db).await,
         fetch_dead_letters(&other).await

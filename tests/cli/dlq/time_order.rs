@@ -78,11 +78,7 @@ async fn a_new_match_beyond_the_first_page_is_reported() {
         .await;
 
     let output = watch.run().expect_status(12);
-    assert!(
-        output.stderr.contains(&old.to_string()),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains(&old.to_string());
 
     watch.run().expect_status(0);
 }

@@ -243,10 +243,10 @@ async fn run_example(demo: &Demo, command: &str) -> String {
         let mut service = demo.connect().await;
         loop {
             let ended = output.is_finished();
-            let handle = "SELECT complete_outbox_published(ARRAY(
-                          SELECT message_id FROM wh_outbox
-                            WHERE recovered_from_dead_letter_id IS NOT NULL))";
-            service.execute(handle).await.unwrap();
+            let handle_sql = "SELECT complete_outbox_published(ARRAY(
+                              SELECT message_id FROM wh_outbox
+                                WHERE recovered_from_dead_letter_id IS NOT NULL))";
+            service.execute(handle_sql).await.unwrap();
 
             if ended {
                 break;

@@ -156,7 +156,7 @@ async fn an_operation_id_leads_to_its_messages(db: TestDatabase) {
     let operation: String = db
         .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
         .await;
-    assert!(park.stderr.contains(&operation));
+    park.assert_stderr_contains(&operation);
 
     let shown = show(&db, operation.parse().unwrap(), &["-o", "json"])
         .expect_status(0)
@@ -202,9 +202,9 @@ async fn a_failed_operation_is_in_the_timeline(db: TestDatabase) {
         ("wh_outbox", "message_id", row),
         ("wh_dead_letters", "dead_letter_id", letter),
     ] {
-        let lock = format!("SELECT FROM {table} WHERE {key} = '{id}' FOR UPDATE");
+        let lock_sql = format!("SELECT FROM {table} WHERE {key} = '{id}' FOR UPDATE");
         transaction
-            .execute(sqlx::AssertSqlSafe(lock.as_str()))
+            .execute(sqlx::AssertSqlSafe(lock_sql.as_str()))
             .await
             .unwrap();
     }
@@ -248,13 +248,7 @@ async fn a_failed_operation_is_in_the_timeline(db: TestDatabase) {
     }
 
     let shown = show(&db, stream, &[]).expect_status(6);
-    assert!(
-        shown
-            .stderr
-            .contains(&format!("whizbang stream blocked {stream}")),
-        "{}",
-        shown.stderr
-    );
+    shown.assert_stderr_contains(&format!("whizbang stream blocked {stream}"));
 
     db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{row}'"))
         .await;

@@ -275,7 +275,7 @@ async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
     let args = ["replay", "--assume-own", "--allow-out-of-order", &letter];
     let refused = change_as(&db, &url, &args).expect_status(9);
     let missing = format!("GRANT USAGE ON SEQUENCE {SCHEMA}.");
-    assert!(refused.stderr.contains(&missing), "{}", refused.stderr);
+    refused.assert_stderr_contains(&missing);
     assert_eq!(db.checksum_wh_tables().await, before);
 
     // The suggested grants are enough.
@@ -285,7 +285,7 @@ async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
         .filter(|word| word.starts_with("GRANT "));
     psql(&db, &suggested.collect::<Vec<_>>().join("\n")).expect_status(0);
     change_as(&db, &url, &args).expect_status(0);
-    assert!(refused.stderr.contains(&role));
+    refused.assert_stderr_contains(&role);
 }
 
 /// Runs every verb on work rows.
@@ -393,7 +393,7 @@ async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
     ];
     let refused = change_as(&db, &url, &args).expect_status(9);
     let missing = format!("GRANT EXECUTE ON FUNCTION {SCHEMA}.wh_recover_dead_letter(");
-    assert!(refused.stderr.contains(&missing), "{}", refused.stderr);
+    refused.assert_stderr_contains(&missing);
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
@@ -427,8 +427,8 @@ async fn an_operator_can_repair_sagas() {
     act(&url, &["operation", "apply", &planned]).expect_status(0);
     act(&url, &["reconcile", "checkout", "--apply"]).expect_status(0);
 
-    let swept = format!("SELECT state FROM checkouts WHERE id = '{to_sweep}'");
-    assert_eq!(db.scalar::<String>(&swept).await, "COMPENSATED");
+    let swept_sql = format!("SELECT state FROM checkouts WHERE id = '{to_sweep}'");
+    assert_eq!(db.scalar::<String>(&swept_sql).await, "COMPENSATED");
 }
 
 async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {

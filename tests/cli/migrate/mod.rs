@@ -291,11 +291,7 @@ async fn an_older_schema_is_upgraded_with_its_records() {
 
     let read = |args: &[&str]| Whizbang::new(&db).args(args).run();
     let refused = read(&["audit", "verify"]).expect_status(7);
-    assert!(
-        refused.stderr.contains("whizbang migrate run"),
-        "{}",
-        refused.stderr
-    );
+    refused.assert_stderr_contains("whizbang migrate run");
 
     read(&["dlq", "list"]).expect_status(0);
     read(&["message", "show", &id]).expect_status(0);
@@ -405,19 +401,13 @@ async fn a_run_whose_commit_is_lost_asks_the_server_for_the_outcome() {
         .args(["migrate", "run", "--yes", "--reason", "set up"])
         .run()
         .expect_status(8);
-    assert!(output.stderr.contains("was committed"), "{}", output.stderr);
+    output.assert_stderr_contains("was committed");
     assert!(is_up_to_date(&db));
 
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
         .await;
-    assert!(
-        output
-            .stderr
-            .contains(&format!("whizbang audit show {operation}")),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains(&format!("whizbang audit show {operation}"));
 }
 
 #[tokio::test]
@@ -430,22 +420,14 @@ async fn run_without_the_privilege_names_the_plan() {
         .args(["migrate", "run", "--yes", "--reason", "x"])
         .run()
         .expect_status(9);
-    assert!(
-        output.stderr.contains("whizbang migrate plan"),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains("whizbang migrate plan");
 }
 
 #[tokio::test]
 async fn grants_quote_what_they_name() {
     let db = TestDatabase::new(Era::C).await;
     let output = migrate(&db, &["grants", "--role", "on\"call; --"]).expect_status(0);
-    assert!(
-        output.stdout.contains("TO \"on\"\"call; --\";"),
-        "{}",
-        output.stdout
-    );
+    output.assert_stdout_contains("TO \"on\"\"call; --\";");
 
     migrate(&db, &["grants", "--role", " "]).expect_status(2);
 }

@@ -197,9 +197,9 @@ async fn a_stored_plan_keeps_its_warnings(db: TestDatabase) {
 
 async fn a_plan_with_an_unknown_action_is_left_alone(db: TestDatabase) {
     let plan = lossy_plan(&db).await;
-    let rename = "UPDATE whizbang_operator.operations SET action = 'teleport'";
+    let rename_sql = "UPDATE whizbang_operator.operations SET action = 'teleport'";
     db.execute(&format!(
-        "BEGIN; SET LOCAL session_replication_role = replica; {rename}; COMMIT"
+        "BEGIN; SET LOCAL session_replication_role = replica; {rename_sql}; COMMIT"
     ))
     .await;
 

@@ -208,9 +208,9 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
 
     // A process working on the operation holds this lock.
     let mut working = db.connect().await;
-    let lock = "SELECT pg_advisory_lock_shared(hashtext('whizbang_operator.operation'), \
-                hashtext($1::uuid::text))::text";
-    sqlx::query(lock)
+    let lock_sql = "SELECT pg_advisory_lock_shared(hashtext('whizbang_operator.operation'), \
+                    hashtext($1::uuid::text))::text";
+    sqlx::query(lock_sql)
         .bind(id)
         .execute(&mut working)
         .await

@@ -132,11 +132,7 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
     .await;
 
     let output = run_change(&db, 78, &["park", &text(id), "--until", "+2d"]);
-    assert!(
-        output.stderr.contains("stuck_inbox_retention_days"),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains("stuck_inbox_retention_days");
 
     let outbox_row = text(db.insert(Row::outbox()).await);
     run_change(&db, 0, &["park", &outbox_row, "--until", "+2d"]);
@@ -245,12 +241,7 @@ async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
         terminal.send("y");
 
         let done = terminal.finish().expect_status(3);
-        assert!(
-            done.stdout
-                .contains("not included in the change you confirmed"),
-            "{}",
-            done.stdout
-        );
+        done.assert_stdout_contains("not included in the change you confirmed");
 
         let schedule = async |id| fetch_column(&db, WorkTable::Outbox, id, "scheduled_for").await;
         assert_eq!(schedule(free).await.as_deref(), Some("infinity"), "{kind}");

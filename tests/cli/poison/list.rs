@@ -382,6 +382,6 @@ async fn hostile_text_never_reaches_the_terminal(db: TestDatabase) {
             "{args:?}: {:?}",
             output.stdout
         );
-        assert!(output.stdout.contains("evil"));
+        output.assert_stdout_contains("evil");
     }
 }

@@ -153,8 +153,8 @@ async fn messages_held_by_a_killed_reconciler_are_released_if_the_saga_moves_aga
     screens.add_field(&proposed, "/data/0/message");
 
     reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(3);
-    let released = format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{message}'");
-    assert_eq!(db.scalar::<i64>(&released).await, 1);
+    let released_sql = format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{message}'");
+    assert_eq!(db.scalar::<i64>(&released_sql).await, 1);
     assert_eq!(
         rows(&reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(0)).len(),
         0
@@ -169,7 +169,7 @@ async fn messages_held_by_a_killed_reconciler_stay_held_if_the_saga_has_ended() 
         .await;
 
     let output = reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(3);
-    assert!(output.stderr.contains("whizbang undo"), "{}", output.stderr);
+    output.assert_stderr_contains("whizbang undo");
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 }

@@ -77,9 +77,9 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
     );
     assert_eq!(output.json()["summary"]["not_yet_reported"], 1);
 
-    let findings = "SELECT count(*) FROM whizbang_operator.findings \
-                    WHERE invariant = 'checkout:ledger' AND state = 'open'";
-    assert_eq!(db.scalar::<i64>(findings).await, 4);
+    let findings_sql = "SELECT count(*) FROM whizbang_operator.findings \
+                        WHERE invariant = 'checkout:ledger' AND state = 'open'";
+    assert_eq!(db.scalar::<i64>(findings_sql).await, 4);
 }
 
 #[tokio::test]
@@ -135,9 +135,10 @@ async fn an_empty_or_ambiguous_ledger_changes_no_finding() {
     let good = format!("saga_id,amount\n{id},12.50\n{other},13\n");
     compare_with_ledger(&db, &good, &["--as-of", "now"]).expect_status(0);
 
-    let findings = "SELECT string_agg(concat_ws(' ', invariant, saga_id, state, last_seen_at), ',' \
-                    ORDER BY saga_id) FROM whizbang_operator.findings";
-    let before: String = db.scalar(findings).await;
+    let findings_sql = "\
+        SELECT string_agg(concat_ws(' ', invariant, saga_id, state, last_seen_at), ',' \
+        ORDER BY saga_id) FROM whizbang_operator.findings";
+    let before: String = db.scalar(findings_sql).await;
     let now = ["--as-of", "now"];
     let cases: [(String, &[&str]); 12] = [
         ("order,amount\n1,5\n".to_owned(), &now),
@@ -159,5 +160,5 @@ async fn an_empty_or_ambiguous_ledger_changes_no_finding() {
         screens.add(&compare_with_ledger(&db, &csv, more).expect_status(2));
     }
 
-    assert_eq!(db.scalar::<String>(findings).await, before);
+    assert_eq!(db.scalar::<String>(findings_sql).await, before);
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::saga::repair::{
-    COMPLETE, LOCKED, REFUND, config, database_with_checkout, insert_captured_checkout,
+    COMPLETE, LOCKED_SQL, REFUND, config, database_with_checkout, insert_captured_checkout,
     logged_keys, script,
 };
 use crate::saga::{checkout, checkout_id, rows};
@@ -88,11 +88,7 @@ async fn a_participant_that_is_down_stops_all_repairs() {
     assert!(!proposed.stderr.contains(advice), "{}", proposed.stderr);
 
     let proposed = reconcile(&db, &config, &["--max-unknown", "20%"]).expect_status(0);
-    assert!(
-        proposed.stderr.contains(&format!("{advice} 7`")),
-        "{}",
-        proposed.stderr
-    );
+    proposed.assert_stderr_contains(&format!("{advice} 7`"));
 
     let output =
         reconcile(&db, &config, &[APPLY, &["--max-unknown", "20%"]].concat()).expect_status(0);
@@ -144,7 +140,7 @@ async fn concurrent_reconcilers_repair_once() {
         .args(APPLY);
 
     let first = program.spawn();
-    db.wait_until(LOCKED).await;
+    db.wait_until(LOCKED_SQL).await;
     reconcile(&db, &config, APPLY).expect_status(6);
     reconcile(&db, &config, &[APPLY, &["--skip-if-running"]].concat()).expect_status(0);
     first.wait().expect_status(0);
@@ -213,19 +209,11 @@ async fn an_uncheckable_invariant_prevents_repairs_it_might_govern() {
 
     let output = reconcile(&db, &config, APPLY).expect_status(78);
 
-    assert!(
-        output.stderr.contains("shipped-without-paid"),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains("shipped-without-paid");
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 
     let proposed = reconcile(&db, &config, &[]).expect_status(3);
-    assert!(
-        proposed.stderr.contains("shipped-without-paid"),
-        "{}",
-        proposed.stderr
-    );
+    proposed.assert_stderr_contains("shipped-without-paid");
     assert!(!proposed.stderr.contains("--apply"), "{}", proposed.stderr);
 }
 
@@ -263,8 +251,8 @@ async fn a_saga_without_an_id_harms_no_other() {
     let (db, id) = database_with_checkout("PAID").await;
     insert_captured_checkout(&db, 2, "PAID").await;
 
-    let nameless = format!("SELECT nullif(id, '{}') AS saga_id", checkout_id(2));
-    let config = config_with_policy("compensate").replace("SELECT id AS saga_id", &nameless);
+    let nameless_sql = format!("SELECT nullif(id, '{}') AS saga_id", checkout_id(2));
+    let config = config_with_policy("compensate").replace("SELECT id AS saga_id", &nameless_sql);
     let output = reconcile(&db, &config, APPLY).expect_status(0);
     assert_eq!(rows(&output).len(), 1);
     assert_eq!(rows(&output)[0]["saga_id"], json!(id));

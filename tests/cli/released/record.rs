@@ -232,8 +232,9 @@ async fn a_repaired_saga_shows_its_repair_and_is_not_repaired_again(fixture: Fix
         .map(|entry| &entry["at"]);
     assert_eq!(repairs.collect::<Vec<_>>(), repaired.times);
 
-    let payments = "SELECT md5(string_agg(p::text, ',' ORDER BY key)) FROM orders.payments AS p";
-    let before: String = fixture.db.scalar(payments).await;
+    let payments_sql =
+        "SELECT md5(string_agg(p::text, ',' ORDER BY key)) FROM orders.payments AS p";
+    let before: String = fixture.db.scalar(payments_sql).await;
     let again = fixture
         .run_change(&["saga", "compensate", repaired.id])
         .expect_status(6);
@@ -244,7 +245,7 @@ async fn a_repaired_saga_shows_its_repair_and_is_not_repaired_again(fixture: Fix
         column(&again, "after")[0]["repair_key"],
         repaired.repair_key
     );
-    assert_eq!(fixture.db.scalar::<String>(payments).await, before);
+    assert_eq!(fixture.db.scalar::<String>(payments_sql).await, before);
 }
 
 async fn a_saved_plan_is_applied(fixture: Fixture) {
@@ -256,14 +257,17 @@ async fn a_saved_plan_is_applied(fixture: Fixture) {
     assert_eq!(totals(&applied.json()["summary"]), plan.totals);
     assert_eq!(json!(column(&applied, "code")), json!(plan.codes));
 
-    let requeued = format!(
+    let requeued_sql = format!(
         "SELECT count(*) FROM whizbang_operator.items JOIN orders.wh_outbox USING (message_id)
           JOIN orders.wh_dead_letters USING (dead_letter_id)
          WHERE operation_id = '{}' AND recovery_status = {}",
         plan.id,
         fixture.db.era().status_once_back()
     );
-    assert_eq!(fixture.db.scalar::<i64>(&requeued).await, plan.in_outbox);
+    assert_eq!(
+        fixture.db.scalar::<i64>(&requeued_sql).await,
+        plan.in_outbox
+    );
 
     fixture.assert_audit_log_is_intact();
 }
@@ -329,13 +333,13 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
 #[tokio::test]
 async fn a_finished_request_keeps_its_reply_and_its_requester() {
     let fixture = Fixture::open(&recorded::THIRD).await;
-    let requests = "SELECT jsonb_agg(r) FROM whizbang_operator.requests AS r";
-    let before: Value = fixture.db.scalar(requests).await;
+    let requests_sql = "SELECT jsonb_agg(r) FROM whizbang_operator.requests AS r";
+    let before: Value = fixture.db.scalar(requests_sql).await;
     assert_eq!(before[0]["state"], "finished");
 
     fixture.migrate();
 
-    assert_eq!(fixture.db.scalar::<Value>(requests).await, before);
+    assert_eq!(fixture.db.scalar::<Value>(requests_sql).await, before);
 
     let operation = before[0]["operation_id"].as_str().unwrap();
     let shown = fixture.run(&["audit", "show", operation]).expect_status(0);

@@ -163,11 +163,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
     let dry_run = replay_command(&db, &[letter], &["--dry-run"])
         .run()
         .expect_status(0);
-    assert!(
-        dry_run.stderr.contains("--allow-out-of-order"),
-        "{}",
-        dry_run.stderr
-    );
+    dry_run.assert_stderr_contains("--allow-out-of-order");
 
     // On a terminal, confirming the prompt replaces the flag.
     let args = [

@@ -35,11 +35,7 @@ async fn a_retried_row_is_claimable_at_once(db: TestDatabase) {
         let output = run_change(&db, 0, &["retry", &text(id)]);
 
         screens.add_field(&output, "/data/0/message");
-        assert!(
-            output.stderr.contains("whizbang undo "),
-            "{}",
-            output.stderr
-        );
+        output.assert_stderr_contains("whizbang undo ");
         assert_eq!(
             fetch_column(&db, table, id, "attempts").await.as_deref(),
             Some("3"),
@@ -172,11 +168,7 @@ async fn retry_gives_an_inbox_row_its_missing_state_row() {
             item_codes(&output).contains(&json!("state-missing"))
                 || item_codes(&output).contains(&json!("not-parked"))
         );
-        assert!(
-            output.stdout.contains(&format!("whizbang retry {id}")),
-            "{}",
-            output.stdout
-        );
+        output.assert_stdout_contains(&format!("whizbang retry {id}"));
     }
 
     assert_eq!(worker.claim(WorkTable::Inbox).await, Vec::<Uuid>::new());

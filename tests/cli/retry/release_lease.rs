@@ -4,7 +4,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use crate::cross_cutting::work_rows::{
-    fetch_column, first_item, item_codes, live_instance, run_change, text,
+    fetch_column, first_item, item_codes, long_lived_instance, run_change, text,
 };
 use crate::on_every_era_and_e;
 use crate::support::data::WorkTable;
@@ -60,7 +60,7 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
 
 async fn release_refuses_a_live_lease_and_a_row_without_one(db: TestDatabase) {
     let mut screens = Screens::new();
-    let live = db.insert(live_instance()).await;
+    let live = db.insert(long_lived_instance()).await;
     for table in WorkTable::ALL {
         let held = db.insert(table.row().leased_by(live, "5m")).await;
         let expired = db.insert(table.row().leased_by(live, "-1m")).await;

@@ -15,8 +15,8 @@ const INSUFFICIENT_PRIVILEGE: &str = "42501";
 
 /// Submits a request as if from psql. Returns the SQLSTATE if it is refused.
 async fn submit(role: &Role, service: &str) -> Result<(), String> {
-    let submit = format!("SELECT whizbang_operator.submit_request('{service}', '{{}}')::text");
-    query_as_role(role, &submit).await.map(drop)
+    let submit_sql = format!("SELECT whizbang_operator.submit_request('{service}', '{{}}')::text");
+    query_as_role(role, &submit_sql).await.map(drop)
 }
 
 fn permission_denied() -> Result<(), String> {

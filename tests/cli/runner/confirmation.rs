@@ -21,10 +21,10 @@ async fn only_what_the_preview_showed_as_ready_is_changed() {
     terminal.send_line("y");
 
     let output = terminal.finish().expect_status(3);
-    assert!(output.stdout.contains("2 replayed"), "{}", output.stdout);
+    output.assert_stdout_contains("2 replayed");
 
-    let replayed = "SELECT array_agg(message_id::text ORDER BY message_id) FROM wh_outbox";
-    assert_eq!(team.db.scalar::<Vec<String>>(replayed).await, ids[1..]);
+    let replayed_sql = "SELECT array_agg(message_id::text ORDER BY message_id) FROM wh_outbox";
+    assert_eq!(team.db.scalar::<Vec<String>>(replayed_sql).await, ids[1..]);
 }
 
 #[tokio::test]
@@ -42,8 +42,8 @@ async fn a_refused_item_stays_out_of_a_plan_that_runs_in_chunks() {
     terminal.send_line("y");
     terminal.finish().expect_status(3);
 
-    let replayed = "SELECT array_agg(message_id::text ORDER BY message_id) FROM wh_outbox";
-    assert_eq!(team.db.scalar::<Vec<String>>(replayed).await, ids[1..]);
+    let replayed_sql = "SELECT array_agg(message_id::text ORDER BY message_id) FROM wh_outbox";
+    assert_eq!(team.db.scalar::<Vec<String>>(replayed_sql).await, ids[1..]);
 }
 
 #[tokio::test]

@@ -2,14 +2,42 @@
 
 use nix::sys::signal::Signal;
 
-use super::{HELD, Process, Team};
+use super::{HELD_COUNT_SQL, Process, Team};
 use crate::saga::repair;
-use crate::support::command::{Running, Whizbang};
+use crate::support::command::{Output, Running, Whizbang};
 use crate::support::pooler::Pooler;
 use crate::support::row::Row;
 
-const OPEN: &str =
+/// Counts the requests that are waiting or running.
+const OPEN_REQUESTS_SQL: &str =
     "SELECT count(*) FROM whizbang_operator.requests WHERE state IN ('waiting', 'running')";
+
+async fn wait_for_open_requests(team: &Team, count: usize) {
+    let condition_sql = format!("SELECT ({OPEN_REQUESTS_SQL}) = {count}");
+    team.db.wait_until(&condition_sql).await;
+}
+
+/// Makes every runner count as dead, without waiting for its heartbeat to expire.
+async fn expire_runners(team: &Team) {
+    team.db
+        .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
+        .await;
+}
+
+/// Runs `runner --once`, as cron would, and asserts that it succeeds.
+#[track_caller]
+fn run_runner_once(team: &Team) -> Output {
+    team.command(&team.runner, &["runner", "--once"])
+        .run()
+        .expect_status(0)
+}
+
+/// Fetches the id of the only operation.
+async fn fetch_operation_id(team: &Team) -> String {
+    team.db
+        .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
+        .await
+}
 
 /// Requests a slow replay of twelve new dead letters, and waits until it has started.
 async fn start_slow_replay(team: &Team) -> Running {
@@ -25,12 +53,12 @@ async fn start_slow_replay(team: &Team) -> Running {
 }
 
 async fn assert_each_was_replayed_once(team: &Team) {
-    team.db.wait_until(&format!("SELECT ({OPEN}) = 0")).await;
+    wait_for_open_requests(team, 0).await;
     assert_eq!(team.count_rows("wh_outbox").await, 12);
 
-    let recorded = "SELECT array_agg(state || ' ' || done) FROM whizbang_operator.operations";
+    let recorded_sql = "SELECT array_agg(state || ' ' || done) FROM whizbang_operator.operations";
     assert_eq!(
-        team.db.scalar::<Vec<String>>(recorded).await,
+        team.db.scalar::<Vec<String>>(recorded_sql).await,
         ["settled 12"]
     );
 
@@ -44,11 +72,7 @@ async fn without_a_runner_nothing_is_left_to_run_later() {
 
     let output = team.request(&["dlq", "hold", &id]).expect_status(8);
 
-    assert!(
-        output.stderr.contains("no runner is alive"),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains("no runner is alive");
 
     team.change_command(&["dlq", "hold", &id, "--dry-run"])
         .run()
@@ -63,40 +87,31 @@ async fn a_request_is_withdrawn_when_the_runner_turns_out_to_be_dead() {
     let id = team.insert_dead_letters(1).await.remove(0);
 
     let requester = team.change_command(&["dlq", "hold", &id, "--yes"]).spawn();
-    team.db.wait_until(&format!("SELECT ({OPEN}) = 1")).await;
-    team.db
-        .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
-        .await;
+    wait_for_open_requests(&team, 1).await;
+    expire_runners(&team).await;
 
-    assert!(
-        requester
-            .wait()
-            .expect_status(8)
-            .stderr
-            .contains("nothing was changed")
-    );
+    requester
+        .wait()
+        .expect_status(8)
+        .assert_stderr_contains("nothing was changed");
 
-    team.command(&team.runner, &["runner", "--once"])
-        .run()
-        .expect_status(0);
+    run_runner_once(&team);
     assert_eq!(team.count_held().await, 0);
 }
 
 #[tokio::test]
 async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
     let team = Team::new().await;
-    let once = || {
-        team.command(&team.runner, &["runner", "--once"])
-            .run()
-            .expect_status(0)
-    };
-    assert_eq!(once().stderr, "");
 
+    // After a first run, requesters expect the runner to come back.
+    assert_eq!(run_runner_once(&team).stderr, "");
+
+    // The first request expires before the next run.
     let ids = team.insert_dead_letters(2).await;
-    let late = team
+    let late_requester = team
         .change_command(&["dlq", "hold", &ids[0], "--yes"])
         .spawn();
-    team.db.wait_until(&format!("SELECT ({OPEN}) = 1")).await;
+    wait_for_open_requests(&team, 1).await;
 
     let command: String = team
         .db
@@ -105,7 +120,10 @@ async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
     team.db
         .execute("UPDATE whizbang_operator.requests SET expires_at = now()")
         .await;
-    assert!(late.wait().expect_status(8).stderr.contains("expired"));
+    late_requester
+        .wait()
+        .expect_status(8)
+        .assert_stderr_contains("expired");
 
     // Simulate a requester that disappeared instead of withdrawing its request.
     team.db
@@ -114,12 +132,13 @@ async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
         ))
         .await;
 
-    let in_time = team
+    // The next run finds both requests, and executes only the one that has not expired.
+    let timely_requester = team
         .change_command(&["dlq", "hold", &ids[1], "--yes"])
         .spawn();
-    team.db.wait_until(&format!("SELECT ({OPEN}) = 2")).await;
-    once();
-    in_time.wait().expect_status(0);
+    wait_for_open_requests(&team, 2).await;
+    run_runner_once(&team);
+    timely_requester.wait().expect_status(0);
     assert_eq!(team.count_held().await, 1);
 }
 
@@ -132,11 +151,7 @@ async fn the_operation_continues_without_its_requester() {
     requester.signal(Signal::SIGINT);
 
     let output = requester.wait().expect_status(130);
-    assert!(
-        output.stderr.contains("the request stays with the runner"),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains("the request stays with the runner");
 
     assert_each_was_replayed_once(&team).await;
 }
@@ -151,12 +166,11 @@ async fn a_requester_can_stop_a_running_operation() {
         "dlq", "hold", "--all", "--expect", "30", "--chunk", "1", "--rate", "1/s", "--yes",
     ];
     let requester = team.change_command(&args).spawn();
-    team.db.wait_until(&format!("SELECT ({HELD}) > 0")).await;
-
-    let id: String = team
-        .db
-        .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
+    team.db
+        .wait_until(&format!("SELECT ({HELD_COUNT_SQL}) > 0"))
         .await;
+
+    let id = fetch_operation_id(&team).await;
     team.request(&["operation", "cancel", &id]).expect_status(0);
     assert_ne!(requester.wait().status, 0);
     assert!(team.count_held().await < 30);
@@ -173,10 +187,11 @@ async fn a_second_runner_finishes_what_a_killed_one_started() {
 
     let _second = team.start_runner().await;
     // Skip the ten seconds for which a silent runner keeps its requests.
-    let silent = "UPDATE whizbang_operator.runners SET seen_at = now() - interval '11 seconds'
-                  WHERE runner_id IN (SELECT runner_id FROM whizbang_operator.requests
-                    WHERE attempts = 1)";
-    team.db.execute(silent).await;
+    let age_heartbeat_sql = "
+        UPDATE whizbang_operator.runners SET seen_at = now() - interval '11 seconds'
+        WHERE runner_id IN (
+            SELECT runner_id FROM whizbang_operator.requests WHERE attempts = 1)";
+    team.db.execute(age_heartbeat_sql).await;
 
     let summary = requester.wait().expect_status(0).json()["summary"].clone();
     assert_eq!(summary["matched"].as_i64(), Some(12), "{summary}");
@@ -193,13 +208,15 @@ async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
 
     first.running.signal(Signal::SIGSTOP);
 
+    // Let a second runner take over, by making the frozen one's heartbeat look old.
     let _second = team.start_runner().await;
-    let silent = "UPDATE whizbang_operator.runners SET seen_at = now() - interval '11 seconds'
-                    WHERE runner_id IN (
-                  SELECT runner_id FROM whizbang_operator.runners
-                    WHERE runner_id IN (SELECT runner_id FROM whizbang_operator.requests)
-                  FOR UPDATE SKIP LOCKED)";
-    team.db.execute(silent).await;
+    let age_heartbeat_sql = "
+        UPDATE whizbang_operator.runners SET seen_at = now() - interval '11 seconds'
+        WHERE runner_id IN (
+            SELECT runner_id FROM whizbang_operator.runners
+            WHERE runner_id IN (SELECT runner_id FROM whizbang_operator.requests)
+            FOR UPDATE SKIP LOCKED)";
+    team.db.execute(age_heartbeat_sql).await;
 
     // If the runner was frozen in the middle of a poll, that transaction has to end first.
     for _ in 0..20 {
@@ -214,6 +231,7 @@ async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
     }
 
+    // The first runner wakes up in the middle of the replay.
     first.running.signal(Signal::SIGCONT);
     requester.wait().expect_status(0);
     assert_each_was_replayed_once(&team).await;
@@ -228,8 +246,9 @@ async fn a_runner_hands_over_at_once_when_it_is_terminated() {
     first.running.signal(Signal::SIGTERM);
     first.running.wait().expect_status(0);
 
-    let alive = "SELECT count(*) FROM whizbang_operator.runners WHERE expected_until > now()";
-    assert_eq!(team.db.scalar::<i64>(alive).await, 0);
+    let live_runners_sql =
+        "SELECT count(*) FROM whizbang_operator.runners WHERE expected_until > now()";
+    assert_eq!(team.db.scalar::<i64>(live_runners_sql).await, 0);
 
     let _second = team.start_runner().await;
     requester.wait().expect_status(0);
@@ -267,11 +286,11 @@ async fn a_runner_reconnects_and_continues() {
     let _runner = team.start_runner().await;
     let requester = start_slow_replay(&team).await;
 
-    let cut = format!(
+    let disconnect_sql = format!(
         "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{}'",
         team.runner.name
     );
-    team.db.execute(&cut).await;
+    team.db.execute(&disconnect_sql).await;
     requester.wait().expect_status(0);
 
     assert_each_was_replayed_once(&team).await;
@@ -312,7 +331,7 @@ async fn a_runner_without_its_grants_says_which_it_needs() {
         .run()
         .expect_status(9);
 
-    assert!(output.stderr.contains("--runner"), "{}", output.stderr);
+    output.assert_stderr_contains("--runner");
 }
 
 #[tokio::test]
@@ -320,7 +339,7 @@ async fn a_takeover_does_not_get_past_a_canary_that_failed() {
     let team = Team::new().await;
     team.insert_dead_letters(6).await;
     let first = team.start_runner().await;
-    fail_the_canary_between_runners(&team, first, &["replay", "--all", "--expect", "6"]).await;
+    assert_canary_fails_between_runners(&team, first, &["replay", "--all", "--expect", "6"]).await;
 }
 
 #[tokio::test]
@@ -334,11 +353,15 @@ async fn a_takeover_of_a_plan_does_not_start_another_canary() {
         .expect_status(0)
         .stdout;
 
-    fail_the_canary_between_runners(&team, first, &["operation", "apply", plan.trim()]).await;
+    assert_canary_fails_between_runners(&team, first, &["operation", "apply", plan.trim()]).await;
 }
 
-async fn fail_the_canary_between_runners(team: &Team, first: Process, change: &[&str]) {
+/// Starts `change` with a canary, and makes the canary fail while no runner is alive. The next
+/// runner must report the failure and replay nothing more.
+async fn assert_canary_fails_between_runners(team: &Team, first: Process, change: &[&str]) {
     team.db.insert(Row::live_instance()).await;
+
+    // Stop the first runner while it watches the two messages of the canary.
     let requester = team
         .change_command(change)
         .args(["--canary", "2", "--canary-wait", "30s", "--yes"])
@@ -349,6 +372,7 @@ async fn fail_the_canary_between_runners(team: &Team, first: Process, change: &[
     first.running.signal(Signal::SIGTERM);
     first.running.wait();
 
+    // Both messages become dead letters again.
     let fail = [
         "promote",
         "--table",
@@ -364,12 +388,10 @@ async fn fail_the_canary_between_runners(team: &Team, first: Process, change: &[
     ];
     Whizbang::new(&team.db).args(fail).run().expect_status(0);
 
+    // The second runner takes over, and does not replay the other four.
     let _second = team.start_runner().await;
     let output = requester.wait();
-    assert!(
-        output.stderr.contains("2 of 2 messages failed again"),
-        "{output:#?}"
-    );
+    output.assert_stderr_contains("2 of 2 messages failed again");
     assert_eq!(team.count_rows("wh_outbox").await, 0);
 }
 
@@ -379,19 +401,14 @@ async fn cancelling_without_a_runner_prevents_the_takeover() {
     let runner = team.start_runner().await;
     let requester = start_slow_replay(&team).await;
 
+    // The only runner stops in the middle of the replay.
     runner.running.signal(Signal::SIGTERM);
     runner.running.wait();
 
-    let id: String = team
-        .db
-        .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
-        .await;
+    // No runner can execute the cancellation, but it ends the request for the replay.
+    let id = fetch_operation_id(&team).await;
     let output = team.request(&["operation", "cancel", &id]).expect_status(8);
-    assert!(
-        output.stderr.contains("no other runner will continue it"),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains("no other runner will continue it");
     assert!(
         !requester
             .wait()
@@ -400,9 +417,8 @@ async fn cancelling_without_a_runner_prevents_the_takeover() {
             .contains("nothing was changed")
     );
 
-    team.command(&team.runner, &["runner", "--once"])
-        .run()
-        .expect_status(0);
+    // A later runner does not continue the replay.
+    run_runner_once(&team);
     assert!(team.count_rows("wh_outbox").await < 12);
 }
 
@@ -412,36 +428,32 @@ async fn cancelling_right_after_a_runner_was_killed_prevents_the_takeover() {
     let runner = team.start_runner().await;
     let requester = start_slow_replay(&team).await;
 
+    // A killed runner still counts as alive until its heartbeat expires.
     runner.running.signal(Signal::SIGKILL);
     runner.running.wait();
 
-    let id: String = team
-        .db
-        .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
-        .await;
+    // The cancellation waits for that runner, until it turns out to be dead.
+    let id = fetch_operation_id(&team).await;
     let cancel = team.change_command(&["operation", "cancel", &id]).spawn();
     team.db
         .wait_until("SELECT bool_or(is_abandoned) FROM whizbang_operator.requests")
         .await;
-    team.db
-        .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
-        .await;
-    assert!(
-        cancel
-            .wait()
-            .expect_status(8)
-            .stderr
-            .contains("no other runner will continue it")
-    );
+    expire_runners(&team).await;
+    cancel
+        .wait()
+        .expect_status(8)
+        .assert_stderr_contains("no other runner will continue it");
 
+    // A later runner does not continue the replay.
     requester.wait().expect_status(6);
-    team.command(&team.runner, &["runner", "--once"])
-        .run()
-        .expect_status(0);
+    run_runner_once(&team);
     assert!(team.count_rows("wh_outbox").await < 12);
 
-    let states = "SELECT array_agg(DISTINCT state) FROM whizbang_operator.requests";
-    assert_eq!(team.db.scalar::<Vec<String>>(states).await, ["cancelled"]);
+    let states_sql = "SELECT array_agg(DISTINCT state) FROM whizbang_operator.requests";
+    assert_eq!(
+        team.db.scalar::<Vec<String>>(states_sql).await,
+        ["cancelled"]
+    );
 }
 
 #[tokio::test]
@@ -450,6 +462,7 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
     let runner = team.start_runner().await;
     team.insert_dead_letters(2).await;
 
+    // Store a plan, then switch to a runner from cron, so that requests have to wait.
     let plan = team
         .change_command(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
         .run()
@@ -458,38 +471,36 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
     runner.running.signal(Signal::SIGTERM);
     runner.running.wait();
 
-    let once = || {
-        team.command(&team.runner, &["runner", "--once"])
-            .run()
-            .expect_status(0)
-    };
-    once();
+    run_runner_once(&team);
 
+    // The id is in upper case, because the cancellation must find the request however the id
+    // was spelled.
     let apply = team
         .change_command(&["operation", "apply", &plan.trim().to_uppercase(), "--yes"])
         .spawn();
-    team.db.wait_until(&format!("SELECT ({OPEN}) = 1")).await;
+    wait_for_open_requests(&team, 1).await;
+
+    // This cancellation is refused, because the plan has two items rather than one.
     team.request(&["operation", "cancel", plan.trim(), "--expect", "1"])
         .expect_status(6);
     assert_eq!(
-        team.db.scalar::<i64>(OPEN).await,
+        team.db.scalar::<i64>(OPEN_REQUESTS_SQL).await,
         1,
         "a refused cancellation withdraws nothing"
     );
 
+    // A valid cancellation withdraws the request to apply the plan at once.
     let cancel = team
         .change_command(&["operation", "cancel", plan.trim()])
         .spawn();
-    assert!(
-        apply
-            .wait()
-            .expect_status(6)
-            .stderr
-            .contains("was cancelled")
-    );
+    apply
+        .wait()
+        .expect_status(6)
+        .assert_stderr_contains("was cancelled");
 
-    team.db.wait_until(&format!("SELECT ({OPEN}) = 1")).await;
-    once();
+    // The cancellation itself is a request, which the next run executes.
+    wait_for_open_requests(&team, 1).await;
+    run_runner_once(&team);
     cancel.wait().expect_status(0);
     assert_eq!(team.count_held().await, 0);
 }
@@ -508,6 +519,8 @@ async fn an_interrupted_repair_is_left_to_a_person() {
         let team =
             Team::for_database(db, &repair::config("", &repair::script(dir.path(), &wait))).await;
         let first = team.start_runner().await;
+
+        // Request the repair, and kill the runner while the script is running.
         let command = if needs_approval {
             team.change_command(&["operation", "apply", &team.approved_compensation(&id).await])
         } else {
@@ -517,10 +530,9 @@ async fn an_interrupted_repair_is_left_to_a_person() {
         let requester = command.spawn();
         repair::wait_for_script(dir.path()).await;
         first.running.signal(Signal::SIGKILL);
-        team.db
-            .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
-            .await;
+        expire_runners(&team).await;
 
+        // The next runner does not repeat the script. The requester is told how to go on.
         let _second = team.start_runner().await;
         let stderr = requester.wait().expect_status(6).stderr;
         assert!(stderr.contains("stopped during the repair"), "{stderr}");
@@ -544,19 +556,23 @@ async fn a_role_whose_requests_fill_its_slots_can_still_cancel_and_blocks_nobody
     let other = super::create_role(&team.db, "", &["--requester"]).await;
     let _runner = team.start_runner().await;
 
+    // Two waiting messages exceed `--max-waiting 1`, so every replay pauses and keeps its slot.
     for _ in 0..2 {
         team.db.insert(Row::outbox()).await;
     }
 
+    // Of the 17 dead letters, the first is for the other role, and 16 are for 8 replays of 2 each.
+    // That would fill all 8 slots of the runner, but one role gets at most 4. So all 8 requests
+    // stay open, and only 4 of them start an operation.
     let ids = team.insert_dead_letters(17).await;
-    let paused = |ids: &[String]| {
+    let request_paused_replay = |ids: &[String]| {
         team.change_command(&["replay", &ids[0], &ids[1], "--max-waiting", "1", "--yes"])
             .spawn()
     };
-    let _requesters: Vec<Running> = ids[1..].chunks(2).map(paused).collect();
+    let _requesters: Vec<Running> = ids[1..].chunks(2).map(request_paused_replay).collect();
     team.db
         .wait_until(&format!(
-            "SELECT ({OPEN}) = 8 AND count(*) = 4 FROM whizbang_operator.operations"
+            "SELECT ({OPEN_REQUESTS_SQL}) = 8 AND count(*) = 4 FROM whizbang_operator.operations"
         ))
         .await;
 
@@ -564,10 +580,13 @@ async fn a_role_whose_requests_fill_its_slots_can_still_cancel_and_blocks_nobody
         .db
         .scalar("SELECT min(operation_id::text) FROM whizbang_operator.operations")
         .await;
+
+    // The other role still gets a slot.
     team.command(&other, &["dlq", "hold", &ids[0], "--reason", "r", "--yes"])
         .run()
         .expect_status(0);
 
+    // A cancellation runs even though its role has used all of its slots.
     team.request(&["operation", "cancel", &id]).expect_status(0);
 }
 
@@ -577,6 +596,7 @@ async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
     let _runner = team.start_runner().await;
     team.insert_dead_letters(2).await;
 
+    // Apply a plan to the end.
     let plan = team
         .change_command(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
         .run()
@@ -587,18 +607,23 @@ async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
     team.request(&["operation", "apply", plan.trim()])
         .expect_status(0);
 
-    let last = "request_id::text = (SELECT max(request_id::text) FROM whizbang_operator.requests)";
-    let unanswered = format!("state = 'running', outcome = NULL, command = '{words}'");
+    // Reset the request, as if its runner had died after the change but before the reply.
+    let is_last_request_sql =
+        "request_id::text = (SELECT max(request_id::text) FROM whizbang_operator.requests)";
+    let unanswered_sql = format!("state = 'running', outcome = NULL, command = '{words}'");
     team.db
         .execute(&format!(
-            "UPDATE whizbang_operator.requests SET {unanswered} WHERE {last}"
+            "UPDATE whizbang_operator.requests SET {unanswered_sql} WHERE {is_last_request_sql}"
         ))
         .await;
-    team.db.wait_until(&format!("SELECT ({OPEN}) = 0")).await;
 
-    let reply =
-        format!("SELECT outcome ->> 'exit_code' FROM whizbang_operator.requests WHERE {last}");
-    assert_eq!(team.db.scalar::<String>(&reply).await, "0");
+    // The runner takes the request again, and reports success.
+    wait_for_open_requests(&team, 0).await;
+
+    let reply_sql = format!(
+        "SELECT outcome ->> 'exit_code' FROM whizbang_operator.requests WHERE {is_last_request_sql}"
+    );
+    assert_eq!(team.db.scalar::<String>(&reply_sql).await, "0");
 }
 
 #[tokio::test]
@@ -608,6 +633,8 @@ async fn a_request_that_waits_for_cron_can_be_looked_up_and_cancelled() {
         team.command(&team.runner, &["runner", "--once", "--interval", interval])
             .run()
     };
+
+    // The interval may be an hour at most. The latest run announces five minutes.
     once("30d").expect_status(2);
     once("1h").expect_status(0);
     team.db
@@ -615,13 +642,16 @@ async fn a_request_that_waits_for_cron_can_be_looked_up_and_cancelled() {
         .await;
     once("5m").expect_status(0);
 
+    // A request then stays valid for about that long, rather than for an hour.
     let id = team.insert_dead_letters(1).await.remove(0);
     let _requester = team.change_command(&["dlq", "hold", &id, "--yes"]).spawn();
-    team.db.wait_until(&format!("SELECT ({OPEN}) = 1")).await;
+    wait_for_open_requests(&team, 1).await;
 
-    let in_time = "SELECT request_id::text FROM whizbang_operator.requests \
-                   WHERE expires_at < now() + interval '6 minutes'";
-    let request: String = team.db.scalar(in_time).await;
+    let request_id_sql = "SELECT request_id::text FROM whizbang_operator.requests \
+                          WHERE expires_at < now() + interval '6 minutes'";
+    let request: String = team.db.scalar(request_id_sql).await;
+
+    // `operation show` and `operation cancel` accept the request's id.
     let shown = || {
         team.command(&team.requester, &["operation", "show", &request])
             .run()

@@ -17,7 +17,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
-const HELD: &str = "SELECT count(*) FROM wh_dead_letters WHERE operator_disposition = 2";
+const HELD_COUNT_SQL: &str = "SELECT count(*) FROM wh_dead_letters WHERE operator_disposition = 2";
 
 struct Role {
     name: String,
@@ -69,11 +69,11 @@ impl Team {
     }
 
     async fn start(&self, command: Whizbang) -> Process {
-        let runners = "SELECT count(*) FROM whizbang_operator.runners";
-        let before: i64 = self.db.scalar(runners).await;
+        let runners_sql = "SELECT count(*) FROM whizbang_operator.runners";
+        let before: i64 = self.db.scalar(runners_sql).await;
         let running = command.spawn();
         self.db
-            .wait_until(&format!("SELECT ({runners}) > {before}"))
+            .wait_until(&format!("SELECT ({runners_sql}) > {before}"))
             .await;
 
         Process {
@@ -128,7 +128,7 @@ impl Team {
     }
 
     async fn count_held(&self) -> i64 {
-        self.db.scalar(HELD).await
+        self.db.scalar(HELD_COUNT_SQL).await
     }
 
     async fn count_rows(&self, table: &str) -> i64 {

@@ -52,9 +52,9 @@ async fn a_repair_runs_with_the_runners_configuration() {
     team.request(&["saga", "compensate", &id]).expect_status(0);
     assert_eq!(team.checkout_state().await, "COMPENSATED");
 
-    let roles = "SELECT array_agg(DISTINCT database_role) FROM whizbang_operator.operations";
+    let roles_sql = "SELECT array_agg(DISTINCT database_role) FROM whizbang_operator.operations";
     assert_eq!(
-        team.db.scalar::<Vec<String>>(roles).await,
+        team.db.scalar::<Vec<String>>(roles_sql).await,
         [team.requester.name.as_str()]
     );
 
@@ -80,10 +80,10 @@ async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_app
         .expect_status(0);
     assert_eq!(team.checkout_state().await, "COMPENSATED");
 
-    let holds = "SELECT array_agg(database_role) FROM whizbang_operator.operations \
-                 WHERE parent_id IS NOT NULL";
+    let holds_sql = "SELECT array_agg(database_role) FROM whizbang_operator.operations \
+                     WHERE parent_id IS NOT NULL";
     assert_eq!(
-        team.db.scalar::<Vec<String>>(holds).await,
+        team.db.scalar::<Vec<String>>(holds_sql).await,
         [team.requester.name.as_str()]
     );
 

@@ -7,10 +7,10 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 
 async fn submit(role: &Role, command: &Value) -> String {
-    let submit = format!(
+    let submit_sql = format!(
         "SELECT whizbang_operator.submit_request('orders_svc', $json${command}$json$)::text"
     );
-    query_as_role(role, &submit).await.unwrap().unwrap()
+    query_as_role(role, &submit_sql).await.unwrap().unwrap()
 }
 
 /// Submits a hand-written request, and returns the runner's reply.
@@ -134,9 +134,9 @@ async fn guards_apply_whatever_a_request_says_was_confirmed() {
 #[tokio::test]
 async fn the_runner_decides_which_environment_this_is() {
     let team = Team::new().await;
-    let policy = "INSERT INTO whizbang_operator.policy (action, environment, over_items) \
-                  VALUES ('hold', 'production', 0)";
-    team.db.execute(policy).await;
+    let policy_sql = "INSERT INTO whizbang_operator.policy (action, environment, over_items) \
+                      VALUES ('hold', 'production', 0)";
+    team.db.execute(policy_sql).await;
 
     let profile = format!(
         "[profile.live]\nurl = \"{}\"\nenvironment = \"production\"",
@@ -160,9 +160,9 @@ async fn the_runner_decides_which_environment_this_is() {
     assert_eq!(submit_and_get_reply(&team, &request).await["exit_code"], 5);
     assert_eq!(team.count_held().await, 0);
 
-    let recorded = "SELECT array_agg(DISTINCT environment) FROM whizbang_operator.operations";
+    let recorded_sql = "SELECT array_agg(DISTINCT environment) FROM whizbang_operator.operations";
     assert_eq!(
-        team.db.scalar::<Vec<String>>(recorded).await,
+        team.db.scalar::<Vec<String>>(recorded_sql).await,
         ["production"]
     );
 }
@@ -187,9 +187,9 @@ async fn a_requester_controls_only_their_own_requests() {
     .await;
 
     let denied = Err("42501".to_owned());
-    let cancel = format!("SELECT whizbang_operator.cancel_request('{request}')::text");
+    let cancel_sql = format!("SELECT whizbang_operator.cancel_request('{request}')::text");
     assert_eq!(
-        query_as_role(&other, &cancel).await,
+        query_as_role(&other, &cancel_sql).await,
         Ok(Some("false".to_owned()))
     );
     assert_eq!(
@@ -214,7 +214,7 @@ async fn a_requester_controls_only_their_own_requests() {
     }
 
     assert_eq!(
-        query_as_role(&team.requester, &cancel).await,
+        query_as_role(&team.requester, &cancel_sql).await,
         Ok(Some("true".to_owned()))
     );
 

@@ -32,11 +32,7 @@ async fn create_approver(db: &TestDatabase) -> String {
 /// Plans the completion and returns the id of its operation.
 async fn plan_completion(db: &TestDatabase, id: &str) -> String {
     let output = run(db, &db.operator_url(), &["saga", "complete", id, "--yes"]).expect_status(5);
-    assert!(
-        output.stderr.contains("whizbang operation approve"),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains("whizbang operation approve");
 
     db.scalar(
         "SELECT operation_id::text FROM whizbang_operator.operations ORDER BY started_at DESC \

@@ -171,12 +171,12 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
     let explained = Whizbang::new(&db)
         .args(["stream", "blocked", &waiting])
         .run();
-    assert!(explained.stdout.contains("watchdog"));
+    explained.assert_stdout_contains("watchdog");
 
     assert_monitoring_of_four_stuck_sagas(&db);
 
     let found = run(&db, "", &["find", &slow.to_string()]);
-    assert!(found.stdout.contains("--saga BulkImport"));
+    found.assert_stdout_contains("--saga BulkImport");
 
     run(&db, "", &["reconcile", "BulkImport"]).expect_status(78);
 }

@@ -176,7 +176,7 @@ async fn a_failing_query_does_not_hide_the_other_sagas() {
     let config = format!("{CONFIG}\n[saga.broken]\nquery = 'SELECT id AS saga_id FROM gone'\n");
     let output = saga_with(&db, &config, &["list", "-o", "json"]).expect_status(3);
     assert_eq!(saga_ids(&rows(&output)), [checkout_id(1)]);
-    assert!(output.stderr.contains("broken"), "{}", output.stderr);
+    output.assert_stderr_contains("broken");
 
     let alone = saga_with(&db, &config, &["list", "--saga", "broken"]);
     assert!(
@@ -196,7 +196,7 @@ async fn a_configured_query_is_read_only_and_has_its_own_timeout() {
 
     let config = "[saga.a]\nquery = \"SELECT nextval('numbers') AS saga_id\"";
     let refused = saga_with(&db, config, &["list"]).expect_status(9);
-    assert!(refused.stderr.contains("read-only"), "{}", refused.stderr);
+    refused.assert_stderr_contains("read-only");
 
     let config = "[saga.a]\ntimeout = '50ms'\nquery = \"SELECT 1 AS saga_id FROM pg_sleep(20)\"";
     saga_with(&db, config, &["list"]).expect_status(10);
@@ -222,7 +222,7 @@ async fn without_a_saga_in_the_configuration_the_error_says_what_to_write() {
     let mut screens = Screens::new();
     let db = database().await;
     let output = saga_with(&db, "", &["list"]).expect_status(78);
-    assert!(output.stderr.contains("[saga.NAME]"), "{}", output.stderr);
+    output.assert_stderr_contains("[saga.NAME]");
 
     // With a URL given, a broken file is ignored. The sagas are then unknown, which must not be
     // reported as none.

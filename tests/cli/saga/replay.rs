@@ -160,9 +160,9 @@ async fn unreadable_sagas_stop_the_replay() {
     }
 
     // The failures are recorded. Only the earlier plan is still open.
-    let open = "SELECT string_agg(operation_id::text, ' ') FROM whizbang_operator.operations \
-                WHERE state <> 'failed'";
-    assert_eq!(db.scalar::<String>(open).await, planned);
+    let open_sql = "SELECT string_agg(operation_id::text, ' ') FROM whizbang_operator.operations \
+                    WHERE state <> 'failed'";
+    assert_eq!(db.scalar::<String>(open_sql).await, planned);
 
     let used: bool = db.scalar("SELECT is_called FROM orders_svc.numbers").await;
     assert!(!used);

@@ -128,7 +128,7 @@ async fn a_report_groups_by_start_time_and_since_never_hides_open_sagas() {
     assert_eq!(since["at_risk"][0]["amount"], "5");
 
     let table = saga(&db, &["report", "--saga", "checkout", "--by", "week"]).expect_status(0);
-    assert!(table.stdout.contains("5 EUR"), "{}", table.stdout);
+    table.assert_stdout_contains("5 EUR");
 
     saga(&db, &["report", "--since", "soon"]).expect_status(2);
 }

@@ -105,11 +105,7 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
     screens.add_field(&output, "/data/0/stuck");
 
     let table = saga(&db, &["show", &id]).expect_status(0);
-    assert!(
-        table.stdout.contains(shown["completion"].as_str().unwrap()),
-        "{}",
-        table.stdout
-    );
+    table.assert_stdout_contains(shown["completion"].as_str().unwrap());
 }
 
 #[tokio::test]
@@ -206,7 +202,7 @@ async fn unknown_sagas_and_unreadable_steps_are_reported() {
     saga(&db, &["show", "nonsense"]).expect_status(6);
 
     let output = saga(&db, &["show", &id, &checkout_id(9), "-o", "json"]).expect_status(3);
-    assert!(output.stderr.contains(&checkout_id(9)), "{}", output.stderr);
+    output.assert_stderr_contains(&checkout_id(9));
     assert_eq!(rows(&output).len(), 1);
 
     let config = CONFIG.replace("FROM checkout_steps", "FROM gone");

@@ -86,11 +86,7 @@ async fn a_table_in_which_the_stream_is_not_blocked_takes_two_lines(db: TestData
         .args(["stream", "blocked", &stream.to_string()])
         .run()
         .expect_status(0);
-    assert!(
-        shown.stdout.contains("whizbang promote"),
-        "{}",
-        shown.stdout
-    );
+    shown.assert_stdout_contains("whizbang promote");
 
     let (_, inbox_lane) = shown.stdout.rsplit_once("\n\ninbox").unwrap();
     assert!(inbox_lane.contains(&inbox.to_string()), "{inbox_lane}");
@@ -147,13 +143,7 @@ async fn commands_name_the_schema_that_was_given(db: TestDatabase) {
         "{}",
         table.stdout
     );
-    assert!(
-        table
-            .stdout
-            .contains(&format!(" whizbang promote {head} --reason '..'\n")),
-        "{}",
-        table.stdout
-    );
+    table.assert_stdout_contains(&format!(" whizbang promote {head} --reason '..'\n"));
 
     let ids = Whizbang::new(&db)
         .args(["stream", "blocked", &stream.to_string(), "-o", "ids"])

@@ -125,11 +125,11 @@ async fn a_stream_that_was_not_purged_is_not_erased(db: TestDatabase) {
 
     // The function checks for itself, because an operator can call it directly.
     let planned = plan(&db, stream);
-    let call = format!("SELECT whizbang_operator.erase_items('{planned}', '{{{stream}}}')");
+    let erase_sql = format!("SELECT whizbang_operator.erase_items('{planned}', '{{{stream}}}')");
     let error = db
         .connect()
         .await
-        .execute(sqlx::AssertSqlSafe(call))
+        .execute(sqlx::AssertSqlSafe(erase_sql))
         .await
         .unwrap_err();
     assert_eq!(error.as_database_error().unwrap().code().unwrap(), "42501");
@@ -165,13 +165,7 @@ async fn an_import_is_erased_with_the_stream_that_its_envelope_names() {
     purge_stream(&db, message.stream).await;
 
     let refused = run_change(&db, &["replay", &letter.to_string()]).expect_status(6);
-    assert!(
-        refused
-            .stdout
-            .contains(&format!("stream erase {}", message.stream)),
-        "{}",
-        refused.stdout
-    );
+    refused.assert_stdout_contains(&format!("stream erase {}", message.stream));
 
     expect_done(&db, &["stream", "erase", "--all"]);
 

@@ -23,6 +23,9 @@ on_eras!([era_d D, era_e E, era_e_plus EPlus]
     a_message_that_starves_the_inbox_is_named_with_its_remedy
 );
 
+/// The delivery guarantee of a schedule whose occurrences are delivered at most once.
+const AT_MOST_ONCE: i32 = 1;
+
 /// Facts §4: one waiting message without a stream and with an interactive priority starves the
 /// others.
 async fn a_message_that_starves_the_inbox_is_named_with_its_remedy(db: TestDatabase) {
@@ -36,7 +39,8 @@ async fn a_message_that_starves_the_inbox_is_named_with_its_remedy(db: TestDatab
         &["doctor"],
     ];
 
-    let suggested_by = |hog: &str| {
+    // For each command, whether it suggests promoting the message.
+    let commands_suggest_promoting = |hog: &str| {
         commands.map(|command| {
             let output = run(command);
             let words = format!("{} {}", output.stdout, output.stderr);
@@ -53,7 +57,7 @@ async fn a_message_that_starves_the_inbox_is_named_with_its_remedy(db: TestDatab
         .column("priority", 50);
     let hog = db.insert(hog).await.to_string();
     assert_eq!(worker.claim(WorkTable::Inbox).await, Vec::<Uuid>::new());
-    assert_eq!(suggested_by(&hog), [true; 4]);
+    assert_eq!(commands_suggest_promoting(&hog), [true; 4]);
 
     let promote = [
         "promote",
@@ -67,7 +71,7 @@ async fn a_message_that_starves_the_inbox_is_named_with_its_remedy(db: TestDatab
         "--yes",
     ];
     run(&promote).expect_status(0);
-    assert_eq!(suggested_by(&hog), [false; 4]);
+    assert_eq!(commands_suggest_promoting(&hog), [false; 4]);
     assert_eq!(worker.claim(WorkTable::Inbox).await.len(), 1);
 }
 
@@ -115,7 +119,7 @@ async fn an_inbox_row_without_state_is_never_claimed_until_retried() {
     assert_eq!(lane["message_id"], json!(id));
     assert!(
         find_remedy(&lane, "promote")["command"].is_null(),
-        "the function would destroy it"
+        "`move_to_dead_letters` would destroy a message that has no `wh_inbox_state` row"
     );
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, id_set([]));
 
@@ -146,10 +150,10 @@ async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any() {
 /// Each cause for an inbox row is reported with the row's state and the reason for it.
 async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
     let mut screens = Screens::new();
-    let alive = |row: Row| row.column("last_heartbeat_at", time("1h"));
-    let gone = db.insert(Row::gone_instance()).await;
+    let keep_alive = |row: Row| row.column("last_heartbeat_at", time("1h"));
+    let gone_instance = db.insert(Row::gone_instance()).await;
     let row = || Row::inbox().at("-9m");
-    let idle = db.insert(row()).await;
+    let idle_message = db.insert(row()).await;
 
     let mut expect_cause = |id: Uuid, cause: &str| {
         let output = run_explain(&db, id);
@@ -160,17 +164,19 @@ async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
         assert_eq!(text("cause"), cause, "{explanation}");
         screens.add_part(&output, &format!("verdict and why ({cause})"), explanation);
     };
-    expect_cause(idle, "unclaimed-no-instance");
+    expect_cause(idle_message, "unclaimed-no-instance");
 
-    let live = db.insert(alive(Row::live_instance())).await;
-    let owner = db.insert(alive(Row::live_instance().id(Uuid::max()))).await;
-    let owned = Uuid::now_v7();
-    db.insert(Row::active_stream(owned, Some(owner)).column("lease_expiry", time("1h")))
+    let live_instance = db.insert(keep_alive(Row::live_instance())).await;
+    let owner = db
+        .insert(keep_alive(Row::live_instance().id(Uuid::max())))
+        .await;
+    let owned_stream = Uuid::now_v7();
+    db.insert(Row::active_stream(owned_stream, Some(owner)).column("lease_expiry", time("1h")))
         .await;
 
-    let schedule = db.insert(Row::schedule(1)).await;
-    let endless = row()
-        .leased_by(live, "1h")
+    let schedule = db.insert(Row::schedule(AT_MOST_ONCE)).await;
+    let row_with_endless_lease = row()
+        .leased_by(live_instance, "1h")
         .column("lease_expiry", Value::Null);
 
     for (row, expected) in [
@@ -181,15 +187,27 @@ async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
         (row().scheduled_in("2m"), "retry-scheduled"),
         (row().parked(), "parked"),
         (
-            row().occurrence_of(schedule, 1).failed("boom").parked(),
+            row()
+                .occurrence_of(schedule, AT_MOST_ONCE)
+                .failed("boom")
+                .parked(),
             "at-most-once",
         ),
-        (row().leased_by(live, "1h"), "live-lease"),
-        (row().leased_by(gone, "1h"), "dead-lease-instance-gone"),
-        (row().leased_by(gone, "-5m"), "dead-lease-not-reclaimed"),
-        (row().leased_by(live, "-5m"), "dead-lease-instance-alive"),
-        (endless, "never-lease-without-end"),
-        (row().stream(owned), "unclaimed-owned-by-another"),
+        (row().leased_by(live_instance, "1h"), "live-lease"),
+        (
+            row().leased_by(gone_instance, "1h"),
+            "dead-lease-instance-gone",
+        ),
+        (
+            row().leased_by(gone_instance, "-5m"),
+            "dead-lease-not-reclaimed",
+        ),
+        (
+            row().leased_by(live_instance, "-5m"),
+            "dead-lease-instance-alive",
+        ),
+        (row_with_endless_lease, "never-lease-without-end"),
+        (row().stream(owned_stream), "unclaimed-owned-by-another"),
         // The stream can decide which instance may take a row, so it must not be random.
         (row().stream(Uuid::from_u128(1)), "unclaimed"),
         (Row::inbox().stream(Uuid::from_u128(2)), "not-blocked"),

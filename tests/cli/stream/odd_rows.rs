@@ -152,11 +152,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
         [(&json!(odd), &json!(stream)), (&json!(good), &json!(other))]
     );
     assert_eq!(blocked[0]["cause"], Value::Null, "nothing is claimed of it");
-    assert!(
-        output.stderr.contains(&odd.to_string()),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains(&odd.to_string());
 
     let output = json_output(&db, &["stream", "show", &stream.to_string()]);
     let rows = output.json()["data"].as_array().unwrap().clone();

@@ -41,7 +41,7 @@ async fn a_bare_undo_takes_the_last_change_of_the_same_actor(db: TestDatabase) {
         .run()
         .expect_status(0);
     let first_line = undone.stderr.lines().next().unwrap();
-    assert!(undone.stderr.contains(&operation), "{}", undone.stderr);
+    undone.assert_stderr_contains(&operation);
     screens.add_part(&undone, "first line of stderr", first_line);
     assert_eq!(db.checksum_wh_tables().await, before);
 
@@ -86,10 +86,6 @@ async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     let refused = change_command(&db, &["undo"]).run().expect_status(6);
     screens.add_stderr(&refused);
-    assert!(
-        refused.stderr.contains(&format!("dlq restore {operation}")),
-        "{}",
-        refused.stderr
-    );
+    refused.assert_stderr_contains(&format!("dlq restore {operation}"));
     assert_eq!(db.checksum_wh_tables().await, before);
 }

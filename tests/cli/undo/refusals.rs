@@ -211,22 +211,14 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
         .unwrap()
         .to_owned();
     let refused = undo(&db, &undone, &[]).expect_status(6);
-    assert!(
-        refused.stderr.contains(&format!("audit show {operation}")),
-        "{}",
-        refused.stderr
-    );
+    refused.assert_stderr_contains(&format!("audit show {operation}"));
 
     undo(&db, &Uuid::now_v7().to_string(), &[]).expect_status(6);
 
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
     let purge = run_change(&db, &["dlq", "purge", "--older-than", "90d"]);
     let refused = undo(&db, &purge, &[]).expect_status(6);
-    assert!(
-        refused.stderr.contains(&format!("dlq restore {purge}")),
-        "{}",
-        refused.stderr
-    );
+    refused.assert_stderr_contains(&format!("dlq restore {purge}"));
 
     let restore = run_change(&db, &["dlq", "restore", &purge]);
     let refused = undo(&db, &restore, &[]).expect_status(6);
@@ -249,11 +241,5 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
         .unwrap()
         .to_owned();
     let refused = undo(&db, &planned, &[]).expect_status(6);
-    assert!(
-        refused
-            .stderr
-            .contains(&format!("operation cancel {planned}")),
-        "{}",
-        refused.stderr
-    );
+    refused.assert_stderr_contains(&format!("operation cancel {planned}"));
 }

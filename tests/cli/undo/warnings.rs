@@ -55,8 +55,8 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
     let id = db.insert(row_at_cap()).await.to_string();
     let operation = run_change(&db, &["park", &id]);
     undo(&db, &operation, &["--reset-attempts"]).expect_status(0);
-    let attempts = format!("SELECT attempts FROM wh_outbox WHERE message_id = '{id}'");
-    assert_eq!(db.scalar::<i32>(&attempts).await, 0);
+    let attempts_sql = format!("SELECT attempts FROM wh_outbox WHERE message_id = '{id}'");
+    assert_eq!(db.scalar::<i32>(&attempts_sql).await, 0);
 }
 
 async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestDatabase) {
@@ -86,7 +86,7 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
     screens.add_stderr(&plan(&operation));
 
     undo(&db, &operation, &[]).expect_status(0);
-    let events = "SELECT count(*) FROM wh_event_store";
+    let events_sql = "SELECT count(*) FROM wh_event_store";
     for (words, count) in [
         (&["replay", &replayed][..], 2),
         (&["dlq", "edit", &edited, "--body", "-"], 3),
@@ -100,7 +100,7 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
         );
 
         undo(&db, &operation, &[]).expect_status(0);
-        assert_eq!(db.scalar::<i64>(events).await, count, "{words:?}");
+        assert_eq!(db.scalar::<i64>(events_sql).await, count, "{words:?}");
     }
 }
 

@@ -187,7 +187,7 @@ async fn a_dry_run_changes_nothing_and_lists_the_flags_that_are_needed(db: TestD
     assert_eq!(output.json()["kind"], "preview");
     assert_eq!(summary(&output)["pending"], 1);
     assert_eq!(summary(&output)["done"], 0);
-    assert!(output.stderr.contains("--yes"), "{}", output.stderr);
+    output.assert_stderr_contains("--yes");
     assert_eq!(db.checksum_wh_tables().await, before);
     assert_eq!(count_audit_records(&db).await, 0);
 }

@@ -84,11 +84,7 @@ async fn an_empty_list_succeeds_without_fail_if_empty(db: TestDatabase) {
 
     let unknown = list(&["--columns", "nonsense"]);
     assert_eq!(unknown.status, 2);
-    assert!(
-        unknown.stderr.contains("dead_letter_id"),
-        "{}",
-        unknown.stderr
-    );
+    unknown.assert_stderr_contains("dead_letter_id");
 }
 
 async fn pages_follow_each_other_without_gap_or_repetition(db: TestDatabase) {

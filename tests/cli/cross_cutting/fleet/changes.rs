@@ -17,11 +17,11 @@ async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_
         .orders
         .insert(DeadLetter::outbox_without_stream().error(TIMEOUT))
         .await;
-    let operations = "SELECT count(*) FROM whizbang_operator.operations";
+    let operations_sql = "SELECT count(*) FROM whizbang_operator.operations";
     let state = async || {
         (
             shop.orders.checksum_wh_tables().await,
-            shop.orders.scalar::<i64>(operations).await,
+            shop.orders.scalar::<i64>(operations_sql).await,
         )
     };
     let before = state().await;

@@ -63,12 +63,12 @@ impl Shop {
 
     /// Returns a snapshot of the services' tables and of the operations in the audit log.
     async fn snapshot_state(&self) -> Vec<String> {
-        let operations = "SELECT coalesce(string_agg(o::text, ',' ORDER BY operation_id), '') \
-                          FROM whizbang_operator.operations AS o";
+        let operations_sql = "SELECT coalesce(string_agg(o::text, ',' ORDER BY operation_id), '') \
+                              FROM whizbang_operator.operations AS o";
         let mut state = Vec::new();
         for db in [&self.orders, &self.payments] {
             state.extend(db.checksum_wh_tables().await.into_values());
-            state.push(db.scalar::<String>(operations).await);
+            state.push(db.scalar::<String>(operations_sql).await);
         }
         state
     }

@@ -44,16 +44,8 @@ async fn a_list_has_one_order_and_one_cursor_even_if_rows_tie() {
 
     let table = shop.run("dlq list --fleet shop --limit 1").expect_status(0);
     assert!(table.stdout.starts_with("PROFILE"), "{table:?}");
-    assert!(
-        table
-            .stderr
-            .contains(&format!("dlq show {} --profile payments", id(5))),
-        "{table:?}"
-    );
-    assert!(
-        table.stderr.contains("dlq groups --fleet shop"),
-        "{table:?}"
-    );
+    table.assert_stderr_contains(&format!("dlq show {} --profile payments", id(5)));
+    table.assert_stderr_contains("dlq groups --fleet shop");
     assert!(
         shop.run("dlq list --profile orders")
             .stderr
@@ -222,7 +214,7 @@ async fn a_server_that_hangs_holds_back_no_other() {
         .run("dlq list --fleet shop -o ids --connect-timeout 4s --statement-timeout 4s")
         .expect_status(3);
     assert_eq!(output.stdout, format!("{letter}\n"));
-    assert!(output.stderr.contains("error: orders: "), "{output:?}");
+    output.assert_stderr_contains("error: orders: ");
 }
 
 #[tokio::test]
@@ -300,7 +292,7 @@ async fn one_error_in_several_services_is_one_group_even_if_it_is_the_largest_in
     );
 
     let table = shop.run("dlq groups --fleet broken").expect_status(3);
-    assert!(table.stdout.contains("orders 2, payments 2"), "{table:?}");
+    table.assert_stdout_contains("orders 2, payments 2");
 
     let mut commands = table
         .stderr

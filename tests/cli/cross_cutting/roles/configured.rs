@@ -85,8 +85,9 @@ async fn an_operator_can_check_replay_and_repair() {
     operator
         .run_change(&["saga", "compensate", SAGA])
         .expect_status(0);
-    let repaired = r#"SELECT state || ' ' || (SELECT count(*) FROM billing."Refunds") FROM trips"#;
-    assert_eq!(db.scalar::<String>(repaired).await, "COMPENSATED 1");
+    let repaired_sql =
+        r#"SELECT state || ' ' || (SELECT count(*) FROM billing."Refunds") FROM trips"#;
+    assert_eq!(db.scalar::<String>(repaired_sql).await, "COMPENSATED 1");
 }
 
 #[tokio::test]
@@ -99,7 +100,7 @@ async fn a_reader_gets_only_what_the_queries_read() {
         "PAID"
     );
 
-    let granted = format!(
+    let granted_sql = format!(
         "SELECT string_agg(privilege_type || ' ' || table_name, ', ' ORDER BY table_name)
           FROM information_schema.table_privileges
          WHERE grantee = '{}' AND table_schema <> 'whizbang_operator'
@@ -107,7 +108,7 @@ async fn a_reader_gets_only_what_the_queries_read() {
         reader.name
     );
     assert_eq!(
-        db.scalar::<String>(&granted).await,
+        db.scalar::<String>(&granted_sql).await,
         "SELECT charges, SELECT ledger, SELECT open_trips"
     );
 }

@@ -146,11 +146,11 @@ async fn doctor_prints_the_grants_that_a_role_lacks_and_no_others() {
         .await;
         role.apply_doctor_grants();
 
-        let writes = format!(
+        let writes_sql = format!(
             "SELECT has_table_privilege('{name}', 'wh_dead_letters', 'INSERT, UPDATE, DELETE')"
         );
         assert_eq!(
-            db.scalar::<bool>(&writes).await,
+            db.scalar::<bool>(&writes_sql).await,
             kind == OPERATOR,
             "{kind:?}"
         );

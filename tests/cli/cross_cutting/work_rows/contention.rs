@@ -35,12 +35,12 @@ async fn two_operators_at_one_row_move_it_once(db: TestDatabase) {
         let id = db.insert(table.row()).await;
         let mut holder = db.connect().await;
         let mut held = holder.begin().await.unwrap();
-        let lock = format!(
+        let lock_sql = format!(
             "SELECT FROM {} WHERE {} = '{id}' FOR UPDATE",
             table.name(),
             table.key_column()
         );
-        held.execute(sqlx::AssertSqlSafe(lock.as_str()))
+        held.execute(sqlx::AssertSqlSafe(lock_sql.as_str()))
             .await
             .unwrap();
 
@@ -115,11 +115,7 @@ async fn a_row_that_a_worker_locks_is_waited_for_or_skipped(db: TestDatabase) {
         .unwrap();
 
     let output = run_change(&db, 6, &["park", &text(held), "--lock-timeout", "100ms"]);
-    assert!(
-        output.stderr.contains("--lock-timeout"),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains("--lock-timeout");
 
     let output = run_change(
         &db,
@@ -226,7 +222,7 @@ async fn a_commit_that_the_server_refuses_is_recorded_as_failed(db: TestDatabase
     let before = db.checksum_wh_tables().await;
 
     let output = run_change(&db, 1, &["park", &text(id)]);
-    assert!(output.stderr.contains("not today"), "{}", output.stderr);
+    output.assert_stderr_contains("not today");
 
     // A lost connection would have exit code 8, and the outcome would be unknown.
     assert!(

@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{fetch_column, first_item, item_codes, live_instance, run_change, text};
+use super::{fetch_column, first_item, item_codes, long_lived_instance, run_change, text};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
@@ -63,7 +63,7 @@ async fn finished_rows_are_left_alone(db: TestDatabase) {
 
 async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
     let mut screens = Screens::new();
-    let live = db.insert(live_instance()).await;
+    let live = db.insert(long_lived_instance()).await;
     let gone = db.insert(Row::gone_instance()).await;
 
     for table in WorkTable::ALL {
@@ -83,7 +83,7 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
             assert_eq!(before, db.checksum_wh_tables().await);
 
             let output = run_change(&db, 0, &command_line(verb, &id, &["--steal"]));
-            assert!(output.stdout.contains(&text(live)), "{}", output.stdout);
+            output.assert_stdout_contains(&text(live));
             screens.add_field(&output, "/data/0/warnings");
         }
     }
@@ -225,7 +225,7 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
 
 async fn a_refusal_that_no_flag_helps_names_none(db: TestDatabase) {
     let mut screens = Screens::new();
-    let live = db.insert(live_instance()).await;
+    let live = db.insert(long_lived_instance()).await;
     for table in WorkTable::ALL {
         let id = text(
             db.insert(table.row().attempts(12).failures(12).leased_by(live, "5m"))
@@ -307,7 +307,7 @@ async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
 
 async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
     let mut screens = Screens::new();
-    let live = db.insert(live_instance()).await;
+    let live = db.insert(long_lived_instance()).await;
 
     for table in WorkTable::ALL {
         for verb in VERBS {

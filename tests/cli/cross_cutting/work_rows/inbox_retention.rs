@@ -39,10 +39,10 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
                     _ => row.scheduled_in("5m"),
                 };
                 let id = db.insert(row).await;
-                let row = format!(
+                let row_sql = format!(
                     "SELECT to_jsonb(i) || to_jsonb(s) FROM {inbox} WHERE message_id = '{id}'"
                 );
-                let before: serde_json::Value = db.scalar(&row).await;
+                let before: serde_json::Value = db.scalar(&row_sql).await;
 
                 let id = text(id);
                 let selection: &[&str] = if by_filter {
@@ -81,7 +81,7 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
                     &["operation", "undo", &operation, "--accept-deletion"],
                 );
                 assert_eq!(
-                    db.scalar::<serde_json::Value>(&row).await,
+                    db.scalar::<serde_json::Value>(&row_sql).await,
                     before,
                     "{verb:?} {age}"
                 );
@@ -118,11 +118,7 @@ async fn no_verb_silently_lets_a_row_wait_past_its_deletion(db: TestDatabase) {
         for selection in [&[text(id).as_str()][..], &["--type", kind]] {
             let output = run_change(&db, 6, &[verb, selection].concat());
             assert_eq!(item_codes(&output), [json!("deletion")], "{verb:?}");
-            assert!(
-                output.stdout.contains(&format!("whizbang promote {id}")),
-                "{}",
-                output.stdout
-            );
+            output.assert_stdout_contains(&format!("whizbang promote {id}"));
         }
 
         assert_eq!(before, db.checksum_wh_tables().await);

@@ -125,11 +125,7 @@ async fn liveness_is_not_guessed_if_the_function_fails(db: TestDatabase) {
 
     db.execute(&others).await;
     let output = stream_blocked().expect_status(9);
-    assert!(
-        output.stderr.contains("whizbang migrate grants"),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains("whizbang migrate grants");
 
     db.execute(&grants).await;
     stream_blocked().expect_status(0);

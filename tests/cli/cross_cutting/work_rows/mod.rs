@@ -1,4 +1,4 @@
-//! The verbs on work rows, and what the service does after them.
+//! Tests of the commands that change work rows, and of how the service reacts.
 
 mod contention;
 mod follower_counts;
@@ -27,8 +27,10 @@ fn change_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
 }
 
 #[track_caller]
-pub fn run_change(db: &TestDatabase, status: i32, args: &[&str]) -> Output {
-    change_command(db, args).run().expect_status(status)
+pub fn run_change(db: &TestDatabase, expected_status: i32, args: &[&str]) -> Output {
+    change_command(db, args)
+        .run()
+        .expect_status(expected_status)
 }
 
 pub fn first_item(output: &Output) -> Value {
@@ -50,7 +52,7 @@ pub fn text(id: Uuid) -> String {
 }
 
 /// An instance that stays alive for as long as a test takes.
-pub fn live_instance() -> Row {
+pub fn long_lived_instance() -> Row {
     Row::live_instance().column("last_heartbeat_at", time("1h"))
 }
 

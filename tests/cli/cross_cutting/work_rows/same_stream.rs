@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{item_codes, live_instance, run_change, text};
+use super::{item_codes, long_lived_instance, run_change, text};
 use crate::on_every_era_and_e;
 use crate::support::command::Output;
 use crate::support::data::WorkTable;
@@ -79,7 +79,7 @@ async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDat
 
 async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) {
     let mut screens = Screens::new();
-    let live = db.insert(live_instance()).await;
+    let live = db.insert(long_lived_instance()).await;
     let [first, second] = insert_stream(&db, || Row::outbox().parked(), Row::outbox).await;
     db.execute(&format!(
         "UPDATE wh_outbox SET instance_id = '{live}', lease_expiry = now() + interval '5m' \

@@ -130,10 +130,10 @@ async fn the_undo_command_repeats_the_url_without_its_password(db: TestDatabase)
             &url,
         ];
         let output = Whizbang::new(&db).args(blocked).run().expect_status(0);
-        assert!(output.stdout.contains(&printed_url), "{}", output.stdout);
+        output.assert_stdout_contains(&printed_url);
 
         let output = run_change(&db, 0, &["retry", &id, "--database-url", &url]);
-        assert!(output.stderr.contains(&printed_url), "{}", output.stderr);
+        output.assert_stderr_contains(&printed_url);
 
         run_change(&db, 0, &["park", &id]);
     }

@@ -6,7 +6,7 @@ use serde_json::json;
 use sqlx::postgres::PgListener;
 use uuid::Uuid;
 
-use super::{change_command, live_instance, run_change, text};
+use super::{change_command, long_lived_instance, run_change, text};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -70,8 +70,8 @@ fn payload(table: WorkTable) -> String {
 
 async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let mut screens = Screens::new();
-    let owner = db.insert(live_instance()).await;
-    let other = db.insert(live_instance()).await;
+    let owner = db.insert(long_lived_instance()).await;
+    let other = db.insert(long_lived_instance()).await;
     let gone = db.insert(Row::gone_instance()).await;
     let mut wakeups = Wakeups::listen(&db, &[owner, other]).await;
 
@@ -143,7 +143,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
 }
 
 async fn promoting_a_row_that_blocks_nothing_notifies_no_worker(db: TestDatabase) {
-    let owner = db.insert(live_instance()).await;
+    let owner = db.insert(long_lived_instance()).await;
     let mut wakeups = Wakeups::listen(&db, &[owner]).await;
 
     for row in [Row::inbox(), Row::outbox().column("stream_id", json!(null))] {
@@ -157,7 +157,7 @@ async fn promoting_a_row_that_blocks_nothing_notifies_no_worker(db: TestDatabase
 }
 
 async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
-    let owner = db.insert(live_instance()).await;
+    let owner = db.insert(long_lived_instance()).await;
     let mut wakeups = Wakeups::listen(&db, &[owner]).await;
     let id = db.insert(Row::outbox().scheduled_in("5m")).await;
 

@@ -26,10 +26,7 @@ async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
         for id in [by_operator, by_service] {
             let before = fetch_status_and_disposition(&db, id).await;
             let output = run(&db, &[verb, &id.to_string()]).expect_status(6);
-            assert!(
-                output.stdout.contains("--override-disposition"),
-                "{output:?}"
-            );
+            output.assert_stdout_contains("--override-disposition");
             screens.add(&output);
             assert_eq!(fetch_status_and_disposition(&db, id).await, before);
 
@@ -54,11 +51,11 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
         )
         .await;
 
-    let row = "SELECT to_jsonb(d) FROM wh_dead_letters AS d";
-    let before: Value = db.scalar(row).await;
+    let row_sql = "SELECT to_jsonb(d) FROM wh_dead_letters AS d";
+    let before: Value = db.scalar(row_sql).await;
 
     run(&db, &["give-up", &id.to_string()]).expect_status(0);
-    assert_ne!(db.scalar::<Value>(row).await, before);
+    assert_ne!(db.scalar::<Value>(row_sql).await, before);
 
     db.execute(
         "DELETE FROM wh_dead_letters;
@@ -68,7 +65,7 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
     )
     .await;
 
-    assert_eq!(db.scalar::<Value>(row).await, before);
+    assert_eq!(db.scalar::<Value>(row_sql).await, before);
 }
 
 #[tokio::test]

@@ -111,9 +111,9 @@ async fn one_change_revives_only_the_newest_dead_letter_of_a_message() {
         )
         .expect_status(3);
 
-        let pending = "SELECT string_agg(dead_letter_id::text, ' ') FROM wh_dead_letters \
-                       WHERE recovery_status = 0";
-        assert_eq!(db.scalar::<String>(pending).await, ids[2]);
+        let pending_sql = "SELECT string_agg(dead_letter_id::text, ' ') FROM wh_dead_letters \
+                           WHERE recovery_status = 0";
+        assert_eq!(db.scalar::<String>(pending_sql).await, ids[2]);
     }
 }
 
@@ -219,7 +219,7 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
                 "foreign",
                 "{verb:?} {table:?}"
             );
-            assert!(output.stdout.contains("billing_svc"), "{}", output.stdout);
+            output.assert_stdout_contains("billing_svc");
         }
 
         assert_eq!(before, db.checksum_wh_tables().await);

@@ -25,7 +25,7 @@ async fn a_dry_run_changes_and_records_nothing(db: TestDatabase) {
         let program =
             Whizbang::new(&db).args(["dlq", verb, &open, &given_up, "--reason", "r", "--dry-run"]);
         let output = program.run().expect_status(0);
-        assert!(output.stderr.contains("--yes"), "{}", output.stderr);
+        output.assert_stderr_contains("--yes");
 
         let text = output.stdout + &output.stderr;
         assert_eq!(

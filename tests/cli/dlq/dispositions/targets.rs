@@ -125,10 +125,6 @@ async fn without_dead_letters_the_missing_table_is_named() {
     let id = Uuid::now_v7().to_string();
     for args in [["hold", &id].as_slice(), &["note", &id, "text"]] {
         let output = run(&db, args).expect_status(7);
-        assert!(
-            output.stderr.contains("wh_dead_letters"),
-            "{}",
-            output.stderr
-        );
+        output.assert_stderr_contains("wh_dead_letters");
     }
 }

@@ -29,11 +29,7 @@ async fn unhold_warns_of_a_lossy_recovery_and_offers_replay(db: TestDatabase) {
     assert_eq!(fetch_status_and_disposition(&db, id).await, (0, 0));
     assert!(is_due(&db, id).await);
     screens.add(&output);
-    assert!(
-        output.stderr.contains(&format!("whizbang replay {id}")),
-        "{}",
-        output.stderr
-    );
+    output.assert_stderr_contains(&format!("whizbang replay {id}"));
 }
 
 async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatabase) {

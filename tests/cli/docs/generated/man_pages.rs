@@ -38,11 +38,7 @@ fn every_command_has_its_page() {
         .args(["man", "dlq", "explode"])
         .run()
         .expect_status(2);
-    assert!(
-        unknown.stderr.contains("unknown command 'dlq explode'"),
-        "{}",
-        unknown.stderr
-    );
+    unknown.assert_stderr_contains("unknown command 'dlq explode'");
 }
 
 #[test]

@@ -65,13 +65,7 @@ fn completions_and_pages_are_printed_as_committed() {
         .args(["completions", "csh"])
         .run()
         .expect_status(2);
-    assert!(
-        unknown
-            .stderr
-            .contains("bash, elvish, fish, powershell, zsh"),
-        "{}",
-        unknown.stderr
-    );
+    unknown.assert_stderr_contains("bash, elvish, fish, powershell, zsh");
 
     let program = Whizbang::without_database().args(["man", "--dir", "pages"]);
     program.run().expect_status(0);

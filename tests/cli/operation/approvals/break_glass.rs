@@ -47,9 +47,9 @@ async fn a_skipped_approval_is_recorded_permanently() {
 
     assert_eq!((guarded.count_held().await, broken().await), (3, 3));
 
-    let unbreak = "UPDATE whizbang_operator.operations SET glass_broken_at = NULL";
+    let unbreak_sql = "UPDATE whizbang_operator.operations SET glass_broken_at = NULL";
     assert_eq!(
-        guarded.execute_as(&guarded.maria, unbreak).await,
+        guarded.execute_as(&guarded.maria, unbreak_sql).await,
         Err("42501".to_owned())
     );
 

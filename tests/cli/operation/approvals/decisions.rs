@@ -78,11 +78,11 @@ async fn an_approval_expires_and_can_be_given_again() {
     guarded.apply(&id).expect_status(5);
 
     // A direct UPDATE is refused too, although the stored state doesn't show the expiry.
-    let done = format!(
+    let mark_done_sql = format!(
         "UPDATE whizbang_operator.operations SET done = 3, pending = 0 WHERE operation_id = '{id}'"
     );
     assert_eq!(
-        guarded.execute_as(&guarded.maria, &done).await,
+        guarded.execute_as(&guarded.maria, &mark_done_sql).await,
         Err("WB001".to_owned())
     );
 
@@ -133,7 +133,7 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
             .run(&guarded.maria, &["operation", "reject", &id])
             .expect_status(9);
         let cancel = format!("`whizbang operation cancel {id}");
-        assert!(own.stderr.contains(&cancel), "{}", own.stderr);
+        own.assert_stderr_contains(&cancel);
 
         guarded
             .run(&guarded.omar, &["operation", "reject", &id])

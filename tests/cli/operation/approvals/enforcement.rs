@@ -13,13 +13,13 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
         .expect_status(9);
     screens.add(&refused);
 
-    let decide = format!(
+    let decide_sql = format!(
         "SELECT whizbang_operator.decide_operation(operation_id, plan_digest, 'approved',
            '{{\"reason\": \"r\"}}')
          FROM whizbang_operator.operations WHERE operation_id = '{id}'"
     );
     assert_eq!(
-        guarded.execute_as(&guarded.maria, &decide).await,
+        guarded.execute_as(&guarded.maria, &decide_sql).await,
         Err("WB003".to_owned())
     );
 
@@ -32,7 +32,7 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
         ))
         .await;
 
-    let as_omar = format!("SET ROLE {}; {decide}", guarded.omar.role);
+    let as_omar = format!("SET ROLE {}; {decide_sql}", guarded.omar.role);
     assert_eq!(
         guarded.execute_as(&guarded.maria, &as_omar).await,
         Err("WB003".to_owned())
@@ -52,7 +52,7 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
             .await,
         Err("42501".to_owned())
     );
-    assert_eq!(guarded.execute_as(&guarded.omar, &decide).await, Ok(()));
+    assert_eq!(guarded.execute_as(&guarded.omar, &decide_sql).await, Ok(()));
 }
 
 /// Statements that try to get around the approval of the operation `id`, and that the database
@@ -154,12 +154,12 @@ async fn an_approval_covers_only_the_reviewed_plan() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
 
-    let decide = format!(
+    let decide_sql = format!(
         "SELECT whizbang_operator.decide_operation('{id}', 'another', 'approved', \
          '{{\"reason\": \"r\"}}')"
     );
     assert_eq!(
-        guarded.execute_as(&guarded.omar, &decide).await,
+        guarded.execute_as(&guarded.omar, &decide_sql).await,
         Err("WB002".to_owned())
     );
 

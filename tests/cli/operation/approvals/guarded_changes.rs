@@ -243,11 +243,14 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
         .as_str()
         .unwrap()
         .to_owned();
-    let state = "SELECT string_agg(state, ',' ORDER BY key) FROM whizbang_operator.findings";
-    assert_eq!(guarded.db.scalar::<String>(state).await, "resolved,open");
+    let state_sql = "SELECT string_agg(state, ',' ORDER BY key) FROM whizbang_operator.findings";
+    assert_eq!(
+        guarded.db.scalar::<String>(state_sql).await,
+        "resolved,open"
+    );
 
     // Citing another operation, which needed no approval, doesn't resolve the finding either.
-    let forged = format!(
+    let forge_sql = format!(
         "UPDATE whizbang_operator.findings
            SET state = 'resolved', resolved_digest = digest, evidence = 'x',
             operation_id = (SELECT operation_id FROM whizbang_operator.operations
@@ -256,7 +259,7 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
         ids[1]
     );
     assert_eq!(
-        guarded.execute_as(&guarded.maria, &forged).await,
+        guarded.execute_as(&guarded.maria, &forge_sql).await,
         Err("WB001".to_owned())
     );
 
@@ -264,7 +267,7 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
 
     guarded.apply(&operation).expect_status(0);
     assert_eq!(
-        guarded.db.scalar::<String>(state).await,
+        guarded.db.scalar::<String>(state_sql).await,
         "resolved,resolved"
     );
 
@@ -315,13 +318,7 @@ async fn an_import_continues_only_from_the_approved_file() {
             .unwrap()
             .to_owned();
         let apply = ["operation", "apply", &id];
-        assert!(
-            waiting
-                .stderr
-                .contains(&format!("`whizbang operation apply {id}")),
-            "{}",
-            waiting.stderr
-        );
+        waiting.assert_stderr_contains(&format!("`whizbang operation apply {id}"));
 
         run(&lines, &apply).expect_status(5);
         guarded.approve(&id).expect_status(0);

@@ -71,12 +71,7 @@ impl GuardedDatabase {
             .as_str()
             .unwrap()
             .to_owned();
-        assert!(
-            held.stderr
-                .contains(&format!("whizbang operation approve {id}")),
-            "{}",
-            held.stderr
-        );
+        held.assert_stderr_contains(&format!("whizbang operation approve {id}"));
 
         id
     }
@@ -115,8 +110,8 @@ impl GuardedDatabase {
     }
 
     async fn operation_state(&self, id: &str) -> String {
-        let state = "SELECT state FROM whizbang_operator.operations WHERE operation_id";
-        self.db.scalar(&format!("{state} = '{id}'")).await
+        let state_sql = "SELECT state FROM whizbang_operator.operations WHERE operation_id";
+        self.db.scalar(&format!("{state_sql} = '{id}'")).await
     }
 
     fn verify_audit(&self) {

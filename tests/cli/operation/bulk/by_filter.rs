@@ -112,8 +112,8 @@ async fn again_replays_the_open_dead_letter_beside_a_settled_one(db: TestDatabas
             [1, 1, 0, 0, 0]
         );
 
-        let back = format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{message}'");
-        assert_eq!(db.scalar::<i64>(&back).await, 1);
+        let requeued_sql = format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{message}'");
+        assert_eq!(db.scalar::<i64>(&requeued_sql).await, 1);
     }
 }
 
@@ -366,7 +366,7 @@ async fn a_filter_that_excludes_nothing_counts_as_no_filter(db: TestDatabase) {
         let output = change_command(&db, &[&words[..], &["--yes"]].concat())
             .run()
             .expect_status(2);
-        assert!(output.stderr.contains("--all"), "{}", output.stderr);
+        output.assert_stderr_contains("--all");
     }
 
     change_command(&db, &["park", "--type", "*", "--all", "--yes"])

@@ -67,15 +67,15 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
     // The operation remembers `--canary`. A resume therefore tests the fix with a new set of
     // messages.
     let resume = || change_command(&db, &["operation", "resume", &operation, "--yes"]).spawn();
-    let time_passes = "DELETE FROM wh_service_instances; \
-                       UPDATE wh_outbox SET scheduled_for = NULL, instance_id = NULL";
-    db.execute(time_passes).await;
+    let pass_time_sql = "DELETE FROM wh_service_instances; \
+                         UPDATE wh_outbox SET scheduled_for = NULL, instance_id = NULL";
+    db.execute(pass_time_sql).await;
 
     let (again, _) =
         run_with_worker(&db, resume(), |_| RowOutcome::Failed("nor here".to_owned())).await;
     assert_eq!(totals(&again.expect_status(3)), [60, 24, 0, 0, 36]);
 
-    db.execute(time_passes).await;
+    db.execute(pass_time_sql).await;
     let (rest, _) = run_with_worker(&db, resume(), |_| RowOutcome::Done).await;
     assert_eq!(totals(&rest.expect_status(0)), [60, 60, 0, 0, 0]);
 
@@ -295,7 +295,7 @@ async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
 
     for selection in [&["--all"][..], &["-", "--chunk", "2000"]] {
         let refused = run(selection).expect_status(2);
-        assert!(refused.stderr.contains("--no-canary"), "{}", refused.stderr);
+        refused.assert_stderr_contains("--no-canary");
     }
 
     assert_eq!(

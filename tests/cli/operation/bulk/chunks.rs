@@ -367,9 +367,5 @@ async fn a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it(db: TestD
         .expect_status(11);
     assert_eq!(count_requeued(&db).await, (2, 2));
     screens.add_stderr(&stopped);
-    assert!(
-        stopped.stderr.contains("operation resume"),
-        "{}",
-        stopped.stderr
-    );
+    stopped.assert_stderr_contains("operation resume");
 }

@@ -27,7 +27,7 @@ async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
     insert_dead_letters(&db, 101).await;
 
     let refused = replay_command(&db, &["--yes"]).run().expect_status(2);
-    assert!(refused.stderr.contains("--expect N"), "{}", refused.stderr);
+    refused.assert_stderr_contains("--expect N");
 
     for flags in [&[][..], &["--max-items", "101"]] {
         let dry_run = replay_command(&db, &[&["--dry-run"], flags].concat())
@@ -150,9 +150,9 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
         )
         .await;
 
-    let newest = "UPDATE wh_dead_letters SET dead_letter_id = \
-                  'ffffffff-ffff-7fff-bfff-ffffffffffff' WHERE generation = 'new'";
-    db.execute(newest).await;
+    let newest_sql = "UPDATE wh_dead_letters SET dead_letter_id = \
+                      'ffffffff-ffff-7fff-bfff-ffffffffffff' WHERE generation = 'new'";
+    db.execute(newest_sql).await;
 
     let observed = db.era() != Era::B;
     if observed {

@@ -96,11 +96,11 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
     assert_eq!(totals(&run.wait().expect_status(0)), [50, 50, 0, 0, 0]);
     assert_eq!(count_requeued(&db).await, (50, 50));
 
-    let linked = "SELECT count(*)
-                    FROM wh_outbox JOIN wh_dead_letters
-                    ON dead_letter_id = recovered_from_dead_letter_id
-                  WHERE recovery_status = 1";
-    let linked: i64 = db.scalar(linked).await;
+    let linked_sql = "SELECT count(*)
+                        FROM wh_outbox JOIN wh_dead_letters
+                        ON dead_letter_id = recovered_from_dead_letter_id
+                      WHERE recovery_status = 1";
+    let linked: i64 = db.scalar(linked_sql).await;
     assert!((1..=30).contains(&linked), "{linked} after the deploy");
 
     assert_bodies_match_dead_letters(&db).await;
@@ -122,11 +122,7 @@ async fn an_unmappable_schema_stops_the_run_between_chunks() {
         .await;
 
     let stopped = resume_command(&db, &operation).run().expect_status(7);
-    assert!(
-        stopped.stderr.contains("operation resume"),
-        "{}",
-        stopped.stderr
-    );
+    stopped.assert_stderr_contains("operation resume");
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 
     db.execute("ALTER TABLE wh_outbox RENAME COLUMN payload TO event_data")

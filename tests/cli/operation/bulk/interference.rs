@@ -27,7 +27,7 @@ on_every_era!(
 );
 
 /// Stops every replay in the middle of its chunk.
-const LOCK_ALL_STREAMS: &str =
+const LOCK_ALL_STREAMS_SQL: &str =
     "SELECT pg_advisory_xact_lock(hashtext('whizbang_operator.replay'), lane)
                        FROM generate_series(0, 63) AS lane";
 
@@ -37,7 +37,7 @@ const BOTH_CONNECTIONS_WAIT: &str = "count(*) FILTER (WHERE wait_event_type = 'L
 async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabase) {
     insert_dead_letters(&db, 200).await;
     let operation = plan_replay(&db);
-    let holder = hold_lock(&db, LOCK_ALL_STREAMS).await;
+    let holder = hold_lock(&db, LOCK_ALL_STREAMS_SQL).await;
 
     let applying = resume_command(&db, &operation)
         .args(["--lock-timeout", "60s"])
@@ -59,13 +59,7 @@ async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabas
         "{done}: a chunk of each connection, the second without what its first stream is split in"
     );
     assert_eq!((matched, skipped, failed, pending), (200, 200 - done, 0, 0));
-    assert!(
-        cancelled
-            .stderr
-            .contains(&format!("whizbang undo {operation}")),
-        "{}",
-        cancelled.stderr
-    );
+    cancelled.assert_stderr_contains(&format!("whizbang undo {operation}"));
     assert_eq!(
         totals(&applying.wait().expect_status(3)),
         [matched, done, skipped, failed, pending]
@@ -81,7 +75,7 @@ async fn ctrl_c_says_how_to_resume(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db, 30).await;
     let operation = plan_replay(&db);
-    let holder = hold_lock(&db, LOCK_ALL_STREAMS).await;
+    let holder = hold_lock(&db, LOCK_ALL_STREAMS_SQL).await;
 
     let applying = resume_command(&db, &operation)
         .args(["--lock-timeout", "60s"])
@@ -90,13 +84,7 @@ async fn ctrl_c_says_how_to_resume(db: TestDatabase) {
     applying.signal(Signal::SIGINT);
 
     let stopped = applying.wait().expect_status(130);
-    assert!(
-        stopped
-            .stderr
-            .contains(&format!("whizbang operation resume {operation}")),
-        "{}",
-        stopped.stderr
-    );
+    stopped.assert_stderr_contains(&format!("whizbang operation resume {operation}"));
     screens.add_stderr(&stopped);
 
     drop(holder);
@@ -113,7 +101,7 @@ async fn ctrl_c_says_how_to_resume(db: TestDatabase) {
 async fn ctrl_c_stops_both_connections_on_the_server(db: TestDatabase) {
     insert_dead_letters(&db, 200).await;
     let operation = plan_replay(&db);
-    let _holder = hold_lock(&db, LOCK_ALL_STREAMS).await;
+    let _holder = hold_lock(&db, LOCK_ALL_STREAMS_SQL).await;
 
     let applying = resume_command(&db, &operation)
         .args(["--lock-timeout", "1h"])
@@ -148,13 +136,7 @@ async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDa
     drop(holder);
 
     let stopped = applying.wait().expect_status(130);
-    assert!(
-        stopped
-            .stderr
-            .contains(&format!("whizbang operation resume {operation}")),
-        "{}",
-        stopped.stderr
-    );
+    stopped.assert_stderr_contains(&format!("whizbang operation resume {operation}"));
     assert_eq!(count_requeued(&db).await, (10, 10));
     assert_eq!(
         totals(&show_operation(&db, &operation)),
@@ -229,7 +211,7 @@ async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: Test
     insert_dead_letters(&db, 200).await;
     let operation = plan_replay(&db);
     for (pace, connections) in [(&["--rate", "50"][..], 1), (&[], 2)] {
-        let holder = hold_lock(&db, LOCK_ALL_STREAMS).await;
+        let holder = hold_lock(&db, LOCK_ALL_STREAMS_SQL).await;
         let applying = resume_command(&db, &operation)
             .args(["--lock-timeout", "60s"])
             .args(pace)
@@ -281,7 +263,7 @@ async fn an_operator_is_not_held_up_by_a_large_operation(db: TestDatabase) {
         )
         .await;
 
-    let holder = hold_lock(&db, LOCK_ALL_STREAMS).await;
+    let holder = hold_lock(&db, LOCK_ALL_STREAMS_SQL).await;
 
     let applying = resume_command(&db, &operation)
         .args(["--lock-timeout", "60s"])

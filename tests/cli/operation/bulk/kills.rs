@@ -61,7 +61,7 @@ async fn ten_thousand_are_each_put_back_once_over_twenty_crashes() {
 
     // The suggested command depends on whether a chunk was committed, so only check for the id.
     for next in [listed, undone] {
-        assert!(next.stderr.contains(&operation), "{}", next.stderr);
+        next.assert_stderr_contains(&operation);
     }
 
     assert_eq!(

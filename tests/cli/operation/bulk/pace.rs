@@ -50,7 +50,7 @@ async fn the_next_chunk_waits_while_the_backlog_is_too_large(db: TestDatabase) {
 
     let output = run.wait().expect_status(0);
     assert_eq!(totals(&output), [30, 30, 0, 0, 0]);
-    assert!(output.stderr.contains("paused"), "{}", output.stderr);
+    output.assert_stderr_contains("paused");
 }
 
 async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
@@ -88,7 +88,7 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
         )
     };
     let stopped = apply(&operation, "5%").run().expect_status(3);
-    assert!(stopped.stderr.contains("--max-drift"), "{}", stopped.stderr);
+    stopped.assert_stderr_contains("--max-drift");
     assert!(totals(&stopped)[4] > 0);
 
     let rest = apply(&other, "90%").run().expect_status(3);

@@ -97,9 +97,10 @@ async fn cancelled_items_are_not_applied(db: TestDatabase) {
         .run()
         .expect_status(0);
 
-    let letters = "SELECT count(dead_letter_id) FROM whizbang_operator.items WHERE operation_id";
+    let letters_sql =
+        "SELECT count(dead_letter_id) FROM whizbang_operator.items WHERE operation_id";
     assert_eq!(
-        db.scalar::<i64>(&format!("{letters} = '{operation}'"))
+        db.scalar::<i64>(&format!("{letters_sql} = '{operation}'"))
             .await,
         0
     );

@@ -23,8 +23,8 @@ async fn plan_reserved_replay(db: &TestDatabase) -> String {
     let planned = replay_command(db, &["--plan-only", "--reserve"])
         .run()
         .expect_status(0);
-    let not_held = "SELECT count(*) FROM wh_dead_letters WHERE recovery_status <> 2";
-    assert_eq!(db.scalar::<i64>(not_held).await, 0);
+    let not_held_sql = "SELECT count(*) FROM wh_dead_letters WHERE recovery_status <> 2";
+    assert_eq!(db.scalar::<i64>(not_held_sql).await, 0);
 
     summary(&planned)["operation_id"]
         .as_str()

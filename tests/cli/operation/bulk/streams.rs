@@ -202,7 +202,7 @@ async fn nothing_behind_a_head_runs_while_its_promote_is_undone(db: TestDatabase
     let again = change_command(&db, &["operation", "undo", &operation, "--yes"])
         .run()
         .expect_status(6);
-    assert!(again.stdout.contains("already-undone"), "{}", again.stdout);
+    again.assert_stdout_contains("already-undone");
 }
 
 async fn messages_keep_their_order_however_they_are_selected(db: TestDatabase) {

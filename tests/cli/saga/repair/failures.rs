@@ -32,9 +32,9 @@ async fn a_compensation_stays_failed_until_an_operator_finishes_it() {
         "{row}"
     );
 
-    let finding = "SELECT invariant FROM whizbang_operator.findings WHERE state = 'open'";
+    let finding_sql = "SELECT invariant FROM whizbang_operator.findings WHERE state = 'open'";
     assert_eq!(
-        db.scalar::<String>(finding).await,
+        db.scalar::<String>(finding_sql).await,
         "checkout:compensation-failed"
     );
 

@@ -126,9 +126,9 @@ async fn state_of_repair(db: &TestDatabase) -> String {
 }
 
 /// Whether anyone holds an advisory lock.
-pub const LOCKED: &str = "SELECT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' \
-                          AND granted AND database = (SELECT oid FROM pg_database \
-                          WHERE datname = current_database()))";
+pub const LOCKED_SQL: &str = "SELECT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' \
+                              AND granted AND database = (SELECT oid FROM pg_database \
+                              WHERE datname = current_database()))";
 
 /// Whether the slow repair statement is running.
 const SLOW_REPAIR_RUNS: &str = "EXISTS (SELECT FROM pg_stat_activity \

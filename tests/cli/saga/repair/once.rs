@@ -43,7 +43,7 @@ async fn a_compensation_is_made_once_with_its_record_and_confirmed_by_the_probes
     // Repeating the repair does nothing.
     let output = compensate(&db, &config, &id, &["--again"]).expect_status(6);
     assert_eq!(item_code(&output), "repaired");
-    assert!(output.stdout.contains("--invariant"), "{}", output.stdout);
+    output.assert_stdout_contains("--invariant");
     assert_eq!(count_rows(&db, "refunds").await, 1);
 
     Whizbang::new(&db)
