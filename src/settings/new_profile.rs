@@ -73,7 +73,7 @@ impl NewProfile {
         })?;
         let display_path = env.display_path(&path);
         let old_text = file::read(&path, &display_path)?.unwrap_or_default();
-        let existing = file::validate(&old_text, &display_path)?;
+        let existing = file::parse_user_config(&old_text, &display_path)?;
         if existing.profiles.contains_key(name) {
             return Err(
                 Error::usage(format!("{display_path} already has a profile named {name}"))
@@ -105,7 +105,7 @@ impl NewProfile {
         }
         text += newline;
         text += &self.to_toml().replace('\n', newline);
-        file::validate(&text, &display_path)?;
+        file::parse_user_config(&text, &display_path)?;
 
         Ok(RewrittenConfig {
             path,

@@ -7,7 +7,7 @@ use super::command::SecretCommand;
 use super::connection_string::ConnectionString;
 use super::demo::is_demo;
 use super::env::Env;
-use super::file::{self, Configuration, ProfileFile};
+use super::file::{self, Configuration, LoadedFile, ProfileFile};
 use super::flags::ConnectionArgs;
 use super::origin::{Origin, Sourced};
 use super::problems::ConfigProblems;
@@ -196,14 +196,14 @@ fn unknown_profile_error(
 
 /// Loads the demo's configuration, which exists only while the demo runs.
 fn load_running_demo(env: &Env, problems: &mut ConfigProblems) -> Option<Configuration> {
-    let configuration = file::load_demo(env, problems)?;
-    if configuration.is_none() {
+    let file = file::load_demo(env, problems);
+    if matches!(file, LoadedFile::Missing) {
         problems.push(
             Error::config("the demo is not running")
                 .hint(format!("run {}", command!("demo start"))),
         );
     }
-    configuration
+    file.into_valid()
 }
 
 impl Profile {

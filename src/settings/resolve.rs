@@ -59,7 +59,7 @@ pub struct Settings {
     /// The default for `--ticket`, from `WHIZBANG_TICKET`.
     pub ticket: Option<Sourced<String>>,
     /// How long the saved rows of operations are kept.
-    pub retention_items: FileSetting<Option<Sourced<Duration>>>,
+    pub item_retention: FileSetting<Option<Sourced<Duration>>>,
     /// Keys whose values are redacted besides the built-in ones.
     pub redact_keys: FileSetting<Sourced<Vec<String>>>,
     /// The invariants that apply to the active profile.
@@ -325,7 +325,7 @@ impl SettingSources<'_> {
             ticket: ticket?,
             invariants: self.file_setting(Sourced::new(invariants, file_origin.clone())),
             sagas: self.file_setting(Sourced::new(sagas, file_origin)),
-            retention_items: self.file_setting(configuration.retention_items),
+            item_retention: self.file_setting(configuration.item_retention),
             redact_keys: self.file_setting(redact_keys),
             judge: self.file_setting(Arc::new(judge)),
             config_file_error: self.file_error,

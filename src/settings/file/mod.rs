@@ -2,7 +2,8 @@
 //!
 //! All keys are optional, and unknown keys are rejected.
 
-use std::borrow::Cow;
+mod validation;
+
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::io::ErrorKind;
@@ -10,32 +11,28 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::time::Duration;
 
-use serde::de::IntoDeserializer;
 use serde::{Deserialize, Deserializer};
-use toml::Spanned;
-use toml::de::{DeTable, DeValue};
+use toml::de::DeTable;
 
-use super::classify::{
-    ClassificationConfig, ClassifyFile, JudgementFile, validate_classify_rules, validate_judgement,
+pub(super) use self::validation::{
+    ConfigFault, require_exactly_one_key, validate_key, validate_keys, wrong_type_fault,
 };
-use super::demo::{DEMO_PROFILES, demo_config_path};
+use self::validation::{validate_sections, validate_user_file};
+use super::classify::{ClassificationConfig, ClassifyFile, JudgementFile};
+use super::demo::demo_config_path;
 use super::env::Env;
-use super::fleet::{self, FleetFile};
-use super::invariant::{self, InvariantFile};
-use super::mask::sanitize;
+use super::fleet::FleetFile;
+use super::invariant::InvariantFile;
 use super::origin::{Origin, Sourced};
 use super::problems::ConfigProblems;
 use super::retention::RetentionFile;
-use super::saga::{self, SagaFile};
+use super::saga::SagaFile;
 use super::url_source::UrlSource;
-use super::webhook::{self, WebhookFile};
+use super::webhook::WebhookFile;
 use crate::domain::correlation::Correlation;
 use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
 use crate::input::limits::{MAX_REPORTED_ERRORS, MAX_SETTINGS_BYTES, read_file};
-
-/// The maximum number of characters in the message of a [`ConfigFault`].
-const MAX_MESSAGE_CHARS: usize = 400;
 
 /// Returns the path of the configuration file: `WHIZBANG_CONFIG`, or else
 /// `$XDG_CONFIG_HOME/whizbang/config.toml` (by default in `~/.config`). Returns `None` if there is
@@ -61,7 +58,7 @@ pub(super) struct Configuration {
     pub redact_keys: Option<Sourced<Vec<String>>>,
     pub invariants: Vec<InvariantFile>,
     pub sagas: BTreeMap<String, SagaFile>,
-    pub retention_items: Option<Sourced<Duration>>,
+    pub item_retention: Option<Sourced<Duration>>,
     pub classification: ClassificationConfig,
 }
 
@@ -165,6 +162,23 @@ fn deserialize_trace_url<'de, D: Deserializer<'de>>(
     }
 }
 
+/// The result of loading a configuration file that need not exist.
+pub(super) enum LoadedFile {
+    Valid(Box<Configuration>),
+    Missing,
+    /// The file has problems, which were recorded.
+    Invalid,
+}
+
+impl LoadedFile {
+    pub(super) fn into_valid(self) -> Option<Configuration> {
+        match self {
+            Self::Valid(configuration) => Some(*configuration),
+            Self::Missing | Self::Invalid => None,
+        }
+    }
+}
+
 /// Reads the configuration file, if there is one. On failure, records every problem and returns
 /// `None`.
 pub(super) fn load(env: &Env, problems: &mut ConfigProblems) -> Option<Configuration> {
@@ -172,8 +186,9 @@ pub(super) fn load(env: &Env, problems: &mut ConfigProblems) -> Option<Configura
         return Some(Configuration::default());
     };
 
-    let configuration = load_from(&path, env, validate_user_file, problems)?;
-    if configuration.is_none() && env.var("WHIZBANG_CONFIG").is_some() {
+    let file = load_from(&path, env, validate_user_file, problems);
+    let is_missing = matches!(file, LoadedFile::Missing);
+    if is_missing && env.var("WHIZBANG_CONFIG").is_some() {
         let display_path = env.display_path(&path);
         problems.push(
             Error::config(format!(
@@ -184,7 +199,11 @@ pub(super) fn load(env: &Env, problems: &mut ConfigProblems) -> Option<Configura
         return None;
     }
 
-    Some(configuration.unwrap_or_default())
+    if is_missing {
+        Some(Configuration::default())
+    } else {
+        file.into_valid()
+    }
 }
 
 /// The redactor for a command that does not connect, or `None` if the file is invalid.
@@ -202,7 +221,7 @@ pub fn load_profile_names(env: &Env) -> Vec<String> {
     let mut problems = ConfigProblems::default();
     let files = [
         load(env, &mut problems),
-        load_demo(env, &mut problems).flatten(),
+        load_demo(env, &mut problems).into_valid(),
     ];
 
     files
@@ -212,27 +231,34 @@ pub fn load_profile_names(env: &Env) -> Vec<String> {
         .collect()
 }
 
-/// Like [`load`], for the demo. Returns `Some(None)` if the demo has no configuration.
-pub(super) fn load_demo(env: &Env, problems: &mut ConfigProblems) -> Option<Option<Configuration>> {
+/// Loads the demo's configuration, which exists only while the demo runs.
+pub(super) fn load_demo(env: &Env, problems: &mut ConfigProblems) -> LoadedFile {
     match demo_config_path(env) {
         Some(path) => load_from(&path, env, validate_sections, problems),
-        None => Some(None),
+        None => LoadedFile::Missing,
     }
 }
 
-/// Loads the file at `path`. Returns `Some(None)` if it doesn't exist, and `None` if problems were
-/// recorded.
 fn load_from(
     path: &Path,
     env: &Env,
     validator: Validator,
     problems: &mut ConfigProblems,
-) -> Option<Option<Configuration>> {
+) -> LoadedFile {
     let display_path = env.display_path(path);
-    let Some(text) = problems.ok_or_record(read(path, &display_path))? else {
-        return Some(None);
+    let text = match read(path, &display_path) {
+        Ok(Some(text)) => text,
+        Ok(None) => return LoadedFile::Missing,
+        Err(error) => {
+            problems.push(error);
+            return LoadedFile::Invalid;
+        }
     };
-    from_text(&text, display_path, validator, problems).map(Some)
+
+    match from_text(&text, display_path, validator, problems) {
+        Some(configuration) => LoadedFile::Valid(Box::new(configuration)),
+        None => LoadedFile::Invalid,
+    }
 }
 
 fn from_text(
@@ -256,7 +282,7 @@ fn from_text(
             .and_then(|redact| redact.keys)
             .map(|keys| Sourced::new(keys, file_origin())),
         sagas: file.saga,
-        retention_items: file
+        item_retention: file
             .retention
             .and_then(|section| section.items)
             .map(|items| Sourced::new(items, file_origin())),
@@ -321,129 +347,8 @@ fn validate_and_deserialize(
     toml::from_str(text).map_err(|error| vec![ConfigFault::from_toml(&error)])
 }
 
-/// An error at a position in the configuration file.
-pub(super) struct ConfigFault {
-    offset: usize,
-    message: String,
-}
-
-impl ConfigFault {
-    /// Creates a fault at a byte `offset` in the file. Passwords in the message are masked.
-    pub(super) fn new(offset: usize, message: impl AsRef<str>) -> Self {
-        Self {
-            offset,
-            message: sanitize(&message.as_ref().replace('\n', ": "), MAX_MESSAGE_CHARS),
-        }
-    }
-
-    fn from_toml(error: &toml::de::Error) -> Self {
-        Self::new(error.span().map_or(0, |span| span.start), error.message())
-    }
-}
-
-/// Validates the user's file, in which the demo's profile names are reserved.
-fn validate_user_file(table: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
-    if let Some(DeValue::Table(profiles)) = table.get("profile").map(Spanned::get_ref) {
-        for reserved in DEMO_PROFILES {
-            if let Some((name, _)) = profiles.get_key_value(reserved) {
-                let message = format!("the name {reserved} is reserved for the demo");
-                faults.push(ConfigFault::new(name.span().start, message));
-            }
-        }
-    }
-
-    validate_sections(table, faults);
-}
-
-fn validate_sections(table: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
-    for (key, value) in table.iter() {
-        match (key.get_ref().as_ref(), value.get_ref()) {
-            ("profile", DeValue::Table(profiles)) => validate_profiles(profiles, faults),
-            ("invariant", DeValue::Array(sections)) => invariant::validate(sections, faults),
-            ("saga", DeValue::Table(sagas)) => saga::validate(sagas, &profile_names(table), faults),
-            ("fleet", DeValue::Table(fleets)) => {
-                fleet::validate(fleets, &profile_names(table), faults);
-            }
-            ("notify", DeValue::Table(webhooks)) => webhook::validate(webhooks, faults),
-            ("classify", _) => validate_classify_rules(value, faults),
-            ("judgement", DeValue::Table(keys)) => validate_judgement(keys, faults),
-            ("redact", DeValue::Table(keys)) => validate_keys::<RedactFile>(keys, "redact", faults),
-            ("retention", DeValue::Table(keys)) => {
-                validate_keys::<RetentionFile>(keys, "retention", faults);
-            }
-            _ => validate_key::<ConfigurationFile>(key, value, "", faults),
-        }
-    }
-}
-
-/// Lists the profile names, to validate sections that refer to them.
-fn profile_names<'t>(table: &'t DeTable<'_>) -> Vec<&'t str> {
-    let Some(DeValue::Table(profiles)) = table.get("profile").map(Spanned::get_ref) else {
-        return Vec::new();
-    };
-    profiles
-        .iter()
-        .map(|(name, _)| name.get_ref().as_ref())
-        .collect()
-}
-
-fn validate_profiles(profiles: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
-    for (name, profile) in profiles.iter() {
-        let offset = name.span().start;
-        let path = format!("profile.{}", name.get_ref());
-        let DeValue::Table(keys) = profile.get_ref() else {
-            faults.push(wrong_type_fault(
-                offset,
-                &path,
-                profile.get_ref(),
-                "a table",
-            ));
-            continue;
-        };
-
-        validate_keys::<ProfileFile>(keys, &path, faults);
-        require_exactly_one_key(&["url", "url_command", "url_from"], keys, &path, faults);
-    }
-}
-
-/// Records a fault unless the table has exactly one of the keys in `names`.
-pub(super) fn require_exactly_one_key(
-    names: &[&str],
-    table: &DeTable<'_>,
-    path: &str,
-    faults: &mut Vec<ConfigFault>,
-) {
-    let present: Vec<_> = names
-        .iter()
-        .filter_map(|name| table.get_key_value(*name))
-        .map(|(key, _)| key)
-        .collect();
-
-    match present[..] {
-        [_] => {}
-        [first, second, ..] => {
-            let offset = first.span().start.max(second.span().start);
-            let message = format!(
-                "{path} has both {} and {}; only one is allowed",
-                first.get_ref(),
-                second.get_ref()
-            );
-            faults.push(ConfigFault::new(offset, message));
-        }
-        [] => {
-            let offset = table
-                .iter()
-                .map(|(key, _)| key.span().start)
-                .min()
-                .unwrap_or(0);
-            let message = format!("{path} has neither {}", names.join(" nor "));
-            faults.push(ConfigFault::new(offset, message));
-        }
-    }
-}
-
-/// Validates text as the contents of the user's configuration file. Fails with the first problem.
-pub(super) fn validate(text: &str, display_path: &str) -> Result<Configuration> {
+/// Parses text as the contents of the user's configuration file. Fails with the first problem.
+pub(super) fn parse_user_config(text: &str, display_path: &str) -> Result<Configuration> {
     let mut problems = ConfigProblems::default();
     let configuration = from_text(
         text,
@@ -455,74 +360,4 @@ pub(super) fn validate(text: &str, display_path: &str) -> Result<Configuration> 
         Some(problem) => Err(problem),
         None => Ok(configuration.unwrap_or_default()),
     }
-}
-
-/// Validates each key of a table separately.
-pub(super) fn validate_keys<T: for<'de> Deserialize<'de>>(
-    table: &DeTable<'_>,
-    path: &str,
-    faults: &mut Vec<ConfigFault>,
-) {
-    for (key, value) in table.iter() {
-        validate_key::<T>(key, value, path, faults);
-    }
-}
-
-/// Validates one key by deserializing a table with only that key, so that any error must be about
-/// it.
-pub(super) fn validate_key<T: for<'de> Deserialize<'de>>(
-    key: &Spanned<Cow<'_, str>>,
-    value: &Spanned<DeValue<'_>>,
-    path: &str,
-    faults: &mut Vec<ConfigFault>,
-) {
-    let mut single_key_table = DeTable::new();
-    single_key_table.insert(key.clone(), value.clone());
-    let table = Spanned::new(key.span(), single_key_table);
-    let Err(cause) = T::deserialize(table.into_deserializer()) else {
-        return;
-    };
-
-    let name = key.get_ref();
-    let path = if path.is_empty() {
-        name.to_string()
-    } else {
-        format!("{path}.{name}")
-    };
-
-    let offset = key.span().start;
-    let message = cause.message();
-    let expected = message.rsplit(", expected ").next().unwrap_or_default();
-    let fault = if message.starts_with("unknown field") {
-        let allowed = expected.trim_start_matches("one of ");
-        ConfigFault::new(
-            offset,
-            format!("unknown key `{path}`, expected one of {allowed}"),
-        )
-    } else if message.starts_with("invalid type") {
-        wrong_type_fault(offset, &path, value.get_ref(), expected)
-    } else {
-        ConfigFault::new(offset, format!("{path}: {message}"))
-    };
-    faults.push(fault);
-}
-
-/// Builds the fault for a value of the wrong type. It omits the value, which may contain a
-/// password.
-pub(super) fn wrong_type_fault(
-    offset: usize,
-    path: &str,
-    value: &DeValue<'_>,
-    expected: &str,
-) -> ConfigFault {
-    let actual = value.type_str();
-    let article = if actual.starts_with(['a', 'e', 'i', 'o', 'u']) {
-        "an"
-    } else {
-        "a"
-    };
-    ConfigFault::new(
-        offset,
-        format!("{path} is {article} {actual}, expected {expected}"),
-    )
 }
