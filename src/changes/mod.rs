@@ -127,8 +127,8 @@ pub trait Verb {
 
 /// Applies a change as part of the approved operation `parent`, without output.
 ///
-/// It is all or nothing: an item that cannot be changed causes a conflict (6) that names the item
-/// and the reason.
+/// It is all or nothing: an item that cannot be changed causes a conflict (exit code 6) that names
+/// the item and the reason.
 pub async fn apply_as_part(
     context: &mut Context<'_>,
     verb: &dyn any_verb::AnyVerb,

@@ -37,7 +37,7 @@ pub trait ItemFilter: Args {
     fn recorded_tables(&self) -> Value;
 
     /// The whole filter for the audit log, with `--where` conditions redacted.
-    fn to_recorded(&self, settings: &Settings) -> Map<String, Value> {
+    fn to_audit_json(&self, settings: &Settings) -> Map<String, Value> {
         let mut recorded = self.conditions_by_flag();
         if let Some(Value::Array(conditions)) = recorded.get_mut("where") {
             let texts: Vec<String> = conditions
@@ -75,11 +75,11 @@ impl ItemFilter for DeadLetterFilterArgs {
     }
 
     fn conditions_by_flag(&self) -> Map<String, Value> {
-        self.conditions_by_flag()
+        DeadLetterFilterArgs::conditions_by_flag(self)
     }
 
     fn is_selective(&self) -> bool {
-        self.is_selective()
+        DeadLetterFilterArgs::is_selective(self)
     }
 
     fn recorded_tables(&self) -> Value {
@@ -103,11 +103,11 @@ impl ItemFilter for WorkFilterArgs {
     }
 
     fn conditions_by_flag(&self) -> Map<String, Value> {
-        self.conditions_by_flag()
+        WorkFilterArgs::conditions_by_flag(self)
     }
 
     fn is_selective(&self) -> bool {
-        self.is_selective()
+        WorkFilterArgs::is_selective(self)
     }
 
     fn recorded_tables(&self) -> Value {
@@ -121,9 +121,8 @@ impl ItemFilter for WorkFilterArgs {
 
 /// Detects an unquoted reason whose words ended up among the ids. The error shows how to quote it.
 pub fn check_unquoted_reason(context: &Context<'_>, ids: &[String]) -> Result<()> {
-    match unquoted_reason::detect(&context.argv, |argument| {
-        ids.iter().any(|id| id == argument)
-    }) {
+    let is_id = |argument: &str| ids.iter().any(|id| id == argument);
+    match unquoted_reason::detect(&context.argv, is_id) {
         Some(error) => Err(error),
         None => Ok(()),
     }
@@ -154,8 +153,9 @@ impl<F: ItemFilter> SelectionArgs<F> {
         }
     }
 
-    /// Holds the dead letters of the plan until their chunk is applied.
-    pub fn reserve(&mut self) {
+    /// Makes the change hold all selected dead letters first, so that the service can't recover
+    /// one before the change reaches it.
+    pub fn enable_reservation(&mut self) {
         self.bulk.reserve = true;
     }
 
@@ -166,11 +166,15 @@ impl<F: ItemFilter> SelectionArgs<F> {
         verb: &V,
         change_args: &ChangeArgs,
     ) -> Result<Conclusion> {
+        let bulk = self.bulk.clone();
+        let items = self.resolve(context, verb)?;
+        changes::run(context, verb, &items, change_args, &bulk).await
+    }
+
+    /// Validates the combination of ids and filter, and reads the ids if there are any.
+    fn resolve<V: Verb>(self, context: &mut Context<'_>, verb: &V) -> Result<SelectedItems> {
         let Self {
-            ids,
-            filter,
-            all,
-            bulk,
+            ids, filter, all, ..
         } = self;
         check_unquoted_reason(context, &ids)?;
 
@@ -194,10 +198,9 @@ impl<F: ItemFilter> SelectionArgs<F> {
                 filter.messages().refuse_empty_text()?;
             }
 
-            let selection = json!({"filter": filter.to_recorded(&context.settings), "all": all});
-            let members = verb.adjust_selection(filter.into_selection(&context.settings)?);
-            let matches = SelectedItems::new(members, selection);
-            return changes::run(context, verb, &matches, change_args, &bulk).await;
+            let audit_json = json!({"filter": filter.to_audit_json(&context.settings), "all": all});
+            let selection = verb.adjust_selection(filter.into_selection(&context.settings)?);
+            return Ok(SelectedItems::new(selection, audit_json));
         }
 
         if has_filter || all {
@@ -214,14 +217,7 @@ impl<F: ItemFilter> SelectionArgs<F> {
         }
 
         let named_ids = IdArgs { ids }.read(context.console)?;
-        changes::run(
-            context,
-            verb,
-            &SelectedItems::from_ids(named_ids),
-            change_args,
-            &bulk,
-        )
-        .await
+        Ok(SelectedItems::from_ids(named_ids))
     }
 }
 
@@ -235,7 +231,7 @@ impl SelectionArgs<DeadLetterFilterArgs> {
 impl SelectionArgs<WorkFilterArgs> {
     /// Runs the verb on the named rows and all their followers, as one operation.
     ///
-    /// Fails with a conflict (6) if no id names a row.
+    /// Fails with a conflict (exit code 6) if no id names a row.
     pub async fn run_with_followers<V: Verb>(
         self,
         context: &mut Context<'_>,
@@ -263,8 +259,9 @@ impl SelectionArgs<WorkFilterArgs> {
             return Err(Error::usage(format!("'{argument}' is not a valid id")));
         }
 
-        let selection = json!({"ids": named_ids.ids.len(), "with_followers": true});
-        let tails = SelectedItems::new(MemberSelection::Tails(named_ids.ids, table), selection);
-        changes::run(context, verb, &tails, change_args, &bulk).await
+        let audit_json = json!({"ids": named_ids.ids.len(), "with_followers": true});
+        let selection = MemberSelection::WithFollowers(named_ids.ids, table);
+        let items = SelectedItems::new(selection, audit_json);
+        changes::run(context, verb, &items, change_args, &bulk).await
     }
 }

@@ -36,7 +36,7 @@ use crate::store::service::messages;
 
 /// The number of leading characters of an error text that are classified. Lists use the same limit.
 const MAX_JUDGED_CHARS: usize = 4_000;
-/// The most bytes to read from standard input.
+/// The maximum number of bytes to read from standard input.
 const MAX_INPUT_BYTES: u64 = 16 * 1024 * 1024;
 
 #[derive(Args, Clone, Debug)]

@@ -34,7 +34,7 @@ pub struct ReplayArgs {
 impl ReplayArgs {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         if self.reserve {
-            self.selection.reserve();
+            self.selection.enable_reservation();
         }
 
         let options = ReplayOptions {

@@ -101,7 +101,7 @@ pub fn blocking_impact(
         .filter(|row| row.blocks && row.place < target.place)
         .count();
 
-    // A blocker counts as delaying itself if it is the last follower.
+    // Count the blockers ahead of the last follower, and that follower too if it is a blocker.
     let last_follower_position = followers.iter().map(|row| row.place).max();
     let delays_a_follower = |row: &QueuedRow| {
         last_follower_position

@@ -54,7 +54,7 @@ pub fn merge(groups: impl IntoIterator<Item = Value>) -> Value {
     Value::Object(parameters)
 }
 
-/// Restores recorded options. A value that cannot be read is a schema error (7).
+/// Restores recorded options. A value that cannot be read is a schema error (exit code 7).
 pub fn parse_options<T: DeserializeOwned>(parameters: &Value) -> Result<T> {
     T::deserialize(parameters)
         .map_err(|error| Error::schema("could not read the plan's options").because(error))

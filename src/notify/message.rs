@@ -14,8 +14,8 @@ const MAX_BODY_BYTES: usize = 24_000;
 /// The length limit of one text. Escaping makes a text up to five times as long, and a Slack
 /// section holds 3,000 characters.
 const MAX_TEXT_CHARS: usize = 500;
-/// The most problems, and the most notes, to show. A Slack message has at most 50 blocks. Each
-/// problem takes two, and each note one.
+/// The maximum number of problems to show, and likewise of notes. A Slack message has at most 50
+/// blocks. Each problem takes two, and each note one.
 const MAX_ENTRIES: usize = 14;
 const MAX_TENANTS: usize = 5;
 

@@ -16,7 +16,8 @@ use crate::session::context::{Context, add_omissions};
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{DecodedRow, ReadTx, Store, UnreadableRow};
 
-/// The most rows that one transaction fetches, so that memory does not grow with `--limit`.
+/// The maximum number of rows that one transaction fetches, so that memory does not grow with
+/// `--limit`.
 const CHUNK_SIZE: u64 = 500;
 /// The chunk size for lists where [`PagedList::matches_filter`] drops most rows. It stays small
 /// because rows are judged while the transaction is open.

@@ -22,7 +22,7 @@ pub struct PayloadArgs {
     pub raw: bool,
     /// The reason, for the audit log.
     #[command(flatten)]
-    pub look: ViewReasonArgs,
+    pub view_reason: ViewReasonArgs,
 }
 
 /// Formats message bodies for output, redacting them unless `--raw` was given.

@@ -16,7 +16,7 @@ pub struct SingleRunArgs {
 impl SingleRunArgs {
     /// Takes the named locks on a second connection. They are released when the result is dropped.
     ///
-    /// If another run holds one, this fails with conflict (6), or returns `None` with
+    /// If another run holds one, this fails with conflict (exit code 6), or returns `None` with
     /// `--skip-if-running`.
     pub async fn lock(
         self,

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::domain::change::{ChangeAction, PlannedItem};
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
 use crate::output::terminal::Console;
 
@@ -48,8 +48,7 @@ pub fn check_count(
     count_is_optional: bool,
 ) -> Result<()> {
     let conflict = |message: String| {
-        Err(Error::new(ExitStatus::Conflict, message)
-            .hint("preview the selection with `--dry-run`"))
+        Err(Error::conflict(message).hint("preview the selection with `--dry-run`"))
     };
 
     match (expected, max_items) {

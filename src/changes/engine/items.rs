@@ -254,7 +254,8 @@ pub(super) fn object_to_unexpected_count<F>(planned: &mut [PlannedItem<F>], expe
     }
 }
 
-/// Like [`change`], but all or nothing: an item that cannot be changed causes a conflict (6).
+/// Like [`change`], but all or nothing: an item that cannot be changed causes a conflict (exit code
+/// 6).
 pub async fn change_all(
     tx: &mut AuditedTx<'_>,
     verb: &dyn super::any_verb::AnyVerb,

@@ -313,7 +313,7 @@ impl<'a> ChangeRun<'a> {
         if self.named_ids.is_none() && self.confirmed.is_none() {
             self.check_match_count(count, self.count_is_optional)?;
         }
-        if count == 0 && matches!(self.selected.members, MemberSelection::Tails(..)) {
+        if count == 0 && matches!(self.selected.members, MemberSelection::WithFollowers(..)) {
             return Err(Error::conflict("no waiting rows match these ids"));
         }
         Ok(count)

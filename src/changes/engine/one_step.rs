@@ -380,7 +380,8 @@ impl OneStepChange {
         Ok(conclusion)
     }
 
-    /// Gets the approvals that the change needs. Fails with declined (5) if one is missing.
+    /// Gets the approvals that the change needs. Fails with declined (exit code 5) if one is
+    /// missing.
     pub async fn approve(mut self, context: &mut Context<'_>) -> Result<OperationSpec> {
         std::mem::replace(&mut self.precondition, Ok(()))?;
         if self.waits_for_approver() {

@@ -22,7 +22,7 @@ impl ChangeRun<'_> {
     pub(super) async fn submit_to_runner(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let mut additions = RequestAdditions::default();
         match &self.selected.members {
-            MemberSelection::Ids(ids) | MemberSelection::Tails(ids, _) => {
+            MemberSelection::Ids(ids) | MemberSelection::WithFollowers(ids, _) => {
                 additions.ids = ids
                     .iter()
                     .map(Uuid::to_string)

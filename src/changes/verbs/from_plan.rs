@@ -30,8 +30,8 @@ use crate::flags::recorded::parse_options;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
 
-/// Rebuilds a verb from the parameters of its operation. Fails with a schema error (7) if an option
-/// is missing or cannot be read.
+/// Rebuilds a verb from the parameters of its operation. Fails with a schema error (exit code 7) if
+/// an option is missing or cannot be read.
 pub async fn from_plan(
     context: &mut Context<'_>,
     spec: &OperationSpec,

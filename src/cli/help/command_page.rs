@@ -9,9 +9,9 @@ use super::flags::{own_flags, render_section, render_table, select_common_flags}
 use super::{PageLength, WIDTH, format_heading};
 use crate::output::format::wrap;
 
-/// The most examples on a short page.
+/// The maximum number of examples on a short page.
 const MAX_SHORT_EXAMPLES: usize = 3;
-/// The most examples on the page of a command that has subcommands.
+/// The maximum number of examples on the page of a command that has subcommands.
 const MAX_SUBCOMMAND_EXAMPLES: usize = 2;
 /// Refers to the first page, which is the only one that lists the global flags.
 const GLOBAL_FLAGS_HINT: &str = "Global flags (output, connection, timeouts): whizbang --help";

@@ -106,7 +106,7 @@ impl AuditPruneArgs {
 fn configured_retention(context: &Context<'_>) -> Result<Duration> {
     let setting = context
         .settings
-        .retention_items
+        .item_retention
         .require("how long saved rows are kept")?;
     let Some(setting) = setting.as_ref() else {
         return Err(Error::usage("no retention period is set").hint(

@@ -50,7 +50,7 @@ pub struct AuditShowArgs {
     #[arg(long)]
     raw: bool,
     #[command(flatten)]
-    look: ViewReasonArgs,
+    view_reason: ViewReasonArgs,
     /// Print only the IDs of the changed messages, one per line
     #[arg(long, conflicts_with_all = ["items", "raw", "results"])]
     message_ids: bool,
@@ -95,7 +95,7 @@ impl AuditShowArgs {
         let payload = PayloadFormatter::for_audit_log(&context.settings, self.raw);
         if self.raw {
             Self::exposed_messages(&operations)
-                .record(context, &self.look.action_reason(&context.settings))
+                .record(context, &self.view_reason.action_reason(&context.settings))
                 .await;
         }
 

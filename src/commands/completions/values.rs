@@ -29,7 +29,7 @@ use crate::store::{ReadTx, Store, StoreTimeouts};
 
 /// The timeout for a completion, unless WHIZBANG_COMPLETE_TIMEOUT overrides it.
 const DEFAULT_TIMEOUT: Duration = Duration::from_millis(150);
-/// The most rows that one query fetches.
+/// The maximum number of rows that one query fetches.
 const MAX_CANDIDATES: i64 = 30;
 
 /// The kind of value that an argument takes.

@@ -30,7 +30,7 @@ pub struct DlqDiffArgs {
     #[arg(long)]
     raw: bool,
     #[command(flatten)]
-    look: ViewReasonArgs,
+    view_reason: ViewReasonArgs,
 }
 
 struct ComparedDeadLetter {
@@ -78,7 +78,7 @@ impl DlqDiffArgs {
         ]);
 
         viewed
-            .record(context, &self.look.action_reason(&context.settings))
+            .record(context, &self.view_reason.action_reason(&context.settings))
             .await;
         let status = context.emit(&KIND, &differences, &summary)?;
 
@@ -132,12 +132,11 @@ async fn fetch_dead_letter(context: &mut Context<'_>, id: Uuid) -> Result<Compar
         .read_each(async |tx| read_dead_letter(tx, id).await)
         .await?;
 
-    per_service.into_iter().flatten().next().ok_or_else(|| {
-        Error::new(
-            ExitStatus::Conflict,
-            format!("no dead letter found for {id}"),
-        )
-    })
+    per_service
+        .into_iter()
+        .flatten()
+        .next()
+        .ok_or_else(|| Error::conflict(format!("no dead letter found for {id}")))
 }
 
 async fn read_dead_letter(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<ComparedDeadLetter>> {
@@ -229,14 +228,12 @@ async fn fetch_event_document(
     incarnation: &Incarnation,
 ) -> Result<(String, Map<String, Value>)> {
     if incarnation.event_id.is_some() {
-        return Err(Error::new(
-            ExitStatus::Conflict,
-            "a projection's dead letter has no body of its own",
-        )
-        .hint(format!(
-            "compare it with another dead letter, or view the event with {}",
-            command!("message show ID --payload")
-        )));
+        return Err(
+            Error::conflict("a projection's dead letter has no body of its own").hint(format!(
+                "compare it with another dead letter, or view the event with {}",
+                command!("message show ID --payload")
+            )),
+        );
     }
 
     let id = incarnation.letter.source_id;
@@ -246,15 +243,13 @@ async fn fetch_event_document(
         .await?;
     let Some(stored) = per_service.into_iter().flatten().next() else {
         let message = format!("event {id} was not found in the event store");
-        return Err(Error::new(ExitStatus::Conflict, message)
-            .hint("specify a second dead letter to compare with"));
+        return Err(Error::conflict(message).hint("specify a second dead letter to compare with"));
     };
 
     if stored.body.is_none() {
-        return Err(Error::new(
-            ExitStatus::Conflict,
-            format!("the body of event {id} is no longer in the event store"),
-        ));
+        return Err(Error::conflict(format!(
+            "the body of event {id} is no longer in the event store"
+        )));
     }
 
     let mut document = Map::new();

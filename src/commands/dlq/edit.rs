@@ -16,7 +16,7 @@ use crate::changes::verbs::replay::{EditVerb, ReplayOptions, ReplayVerb, object_
 use crate::changes::{self, SelectedItems, Verb};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::redact::Redactor;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::ids::NamedIds;
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::input::limits::{MAX_MESSAGE_BYTES, read_file, read_text};
@@ -168,11 +168,7 @@ impl DlqEditArgs {
         }
 
         let before: Value = serde_json::from_str(&original.text).map_err(|error| {
-            Error::new(
-                ExitStatus::Conflict,
-                "the body is too deeply nested to edit",
-            )
-            .because(error)
+            Error::conflict("the body is too deeply nested to edit").because(error)
         })?;
         let after = ensure_envelope(
             &before,

@@ -45,7 +45,7 @@ pub struct DlqExportArgs {
     #[arg(long, requires = "to")]
     force: bool,
     #[command(flatten)]
-    look: ViewReasonArgs,
+    view_reason: ViewReasonArgs,
 }
 
 impl DlqExportArgs {
@@ -83,7 +83,7 @@ impl DlqExportArgs {
             format,
         };
         let expected = source.expected_count(context).await;
-        let reason = self.look.action_reason(&context.settings);
+        let reason = self.view_reason.action_reason(&context.settings);
         let default_service = "";
         view_log::record(context, &reason, default_service, selection, expected).await;
 
@@ -105,7 +105,7 @@ impl DlqExportArgs {
             return Ok(ExportRequest {
                 only_ids: None,
                 unknown_ids: Vec::new(),
-                selection: json!({"filter": self.filter.to_recorded(&context.settings)}),
+                selection: json!({"filter": self.filter.to_audit_json(&context.settings)}),
             });
         }
 

@@ -11,7 +11,7 @@ use crate::changes::verbs::import::{ImportVerb, file, scan};
 use crate::changes::{self, SelectedItems};
 use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
 use crate::store::operator::bulk::MemberSelection;
@@ -68,7 +68,7 @@ impl DlqImportArgs {
                 "the file contains {count} dead letters but --max-items is {max}; nothing was \
                  changed"
             );
-            return Err(Error::new(ExitStatus::Conflict, message));
+            return Err(Error::conflict(message));
         }
 
         check_values(context, &self.file, &lines, &ids).await?;

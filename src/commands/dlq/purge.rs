@@ -46,7 +46,7 @@ impl DlqPurgeArgs {
         }
 
         let selection =
-            json!({"filter": self.filter.to_recorded(&context.settings), "finished": true});
+            json!({"filter": self.filter.to_audit_json(&context.settings), "finished": true});
         self.filter.messages.refuse_empty_text()?;
 
         let members =

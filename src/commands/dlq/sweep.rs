@@ -51,7 +51,7 @@ impl DlqSweepArgs {
 
         let author = NoteAuthor::for_action(context, ChangeAction::Sweep, &self.change)?;
         let selection =
-            json!({"filter": self.filter.to_recorded(&context.settings), "sweep": generation});
+            json!({"filter": self.filter.to_audit_json(&context.settings), "sweep": generation});
         self.filter.messages.refuse_empty_text()?;
 
         let filter = self.filter.into_filter(&context.settings)?;

@@ -12,6 +12,10 @@ use crate::store::Store;
 use crate::store::postgres::quoting::quote_identifier;
 use crate::store::service::health::doctor::{self, ServerInfo};
 
+/// The major versions of PostgreSQL that the tests run on.
+const MIN_VERSION: i32 = 14;
+const MAX_TESTED_VERSION: i32 = 18;
+
 /// The largest clock skew that is not reported.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(2);
 
@@ -95,15 +99,15 @@ fn check_version(server: &ServerInfo) -> DoctorFinding {
     let version = format!("PostgreSQL {}", server.version);
     let major_version = server.version_number / 10_000;
     match major_version {
-        14..=18 => DoctorFinding::ok("server", version),
-        ..14 => DoctorFinding::problem(
+        MIN_VERSION..=MAX_TESTED_VERSION => DoctorFinding::ok("server", version),
+        ..MIN_VERSION => DoctorFinding::problem(
             "server",
-            format!("{version} is not supported; the minimum version is 14"),
+            format!("{version} is not supported; the minimum version is {MIN_VERSION}"),
         )
         .with_remedy("upgrade the server"),
         _ => DoctorFinding::warning(
             "server",
-            format!("{version} is untested; the latest tested version is 18"),
+            format!("{version} is untested; the latest tested version is {MAX_TESTED_VERSION}"),
         )
         .with_remedy("check for a newer version of whizbang"),
     }

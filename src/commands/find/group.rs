@@ -19,7 +19,7 @@ use crate::store::service::messages::search::{SearchHit, SearchPlace};
 use crate::store::service::{dead_letters, work_rows};
 use crate::store::{DecodedRow, ReadTx};
 
-/// The most ids that one suggested command names.
+/// The maximum number of ids that one suggested command names.
 const MAX_NAMED_IDS: usize = 3;
 
 /// Rows that contain the text in the same field.

@@ -32,13 +32,13 @@ pub struct MessageReportArgs {
     #[command(flatten)]
     ids: IdArgs,
     #[command(flatten)]
-    look: ViewReasonArgs,
+    view_reason: ViewReasonArgs,
 }
 
 impl MessageReportArgs {
     /// Creates the arguments to report on an operation's messages, reusing its reason and ticket.
     pub fn for_operation(operation: Uuid, change: &ChangeArgs) -> Self {
-        let look = ViewReasonArgs {
+        let view_reason = ViewReasonArgs {
             reason: change.reason.clone(),
             ticket: change.ticket.clone(),
         };
@@ -47,7 +47,7 @@ impl MessageReportArgs {
             ids: IdArgs {
                 ids: vec![operation.to_string()],
             },
-            look,
+            view_reason,
         }
     }
 
@@ -87,7 +87,7 @@ impl MessageReportArgs {
         }
 
         viewed
-            .record(context, &self.look.action_reason(&context.settings))
+            .record(context, &self.view_reason.action_reason(&context.settings))
             .await;
         context.console.print(&reports.join("\n---\n\n"))?;
         for warning in &warnings {

@@ -25,7 +25,7 @@ use crate::store::service::messages::bodies::StoredBody;
 use crate::store::service::messages::{self, FoundBody, journey};
 use crate::store::service::streams::{self, delays};
 
-/// The most messages shown for one operation.
+/// The maximum number of messages shown for one operation.
 const MAX_PER_OPERATION: usize = 50;
 
 #[derive(Args, Clone, Debug)]
@@ -91,7 +91,10 @@ impl MessageShowArgs {
             _ => None,
         };
         viewed
-            .record(context, &self.payload.look.action_reason(&context.settings))
+            .record(
+                context,
+                &self.payload.view_reason.action_reason(&context.settings),
+            )
             .await;
         let status = context.emit(&KIND, &rows, &Summary::new())?;
 

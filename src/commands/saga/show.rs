@@ -217,7 +217,7 @@ async fn load_items(
 ) -> Result<Vec<LibrarySagaItem>> {
     let read = async |tx: &mut ReadTx<'_>| {
         let tables = SagaTables::require(tx).await?;
-        tables.items(tx, &saga.saga_id, ITEMS_PER_STATE).await
+        tables.fetch_items(tx, &saga.saga_id, ITEMS_PER_STATE).await
     };
     let mut items = context.store.read(read).await?;
     saga.progress = Some(count_items(saga, &items).summary(Some(context.now())));

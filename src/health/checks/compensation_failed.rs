@@ -14,7 +14,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-/// The most sagas to list by name. An alert read on a phone has no room for more.
+/// The maximum number of sagas to list by name. An alert read on a phone has no room for more.
 const MAX_NAMED: usize = 10;
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {

@@ -1,6 +1,7 @@
 //! Checks for stuck sagas among those that the library itself runs.
 //!
-//! `check` and `metrics` leave this out by default, because only C# can clear an abandoned saga.
+//! `check` and `metrics` leave this out by default, because only the service's own code can clear
+//! an abandoned saga. An operator couldn't resolve the alert.
 
 use super::{
     CheckOptions, CheckReading, HealthCheck, MeasureDefinition, SagaCounts, ServiceCache, counted,

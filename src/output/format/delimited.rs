@@ -27,8 +27,8 @@ pub fn write_record(
     write_line(out, visible.iter().map(|&index| to_text(&cells[index])))
 }
 
-/// Stops spreadsheets from running text as a formula. Anyone who can make a service fail could
-/// otherwise inject one that leaks the sheet.
+/// Stops spreadsheets from running text as a formula. An attacker may control an error text, and
+/// could otherwise inject a formula that leaks the sheet.
 fn escape_formula(cell: &Cell) -> String {
     let text = json::to_plain_text(cell);
     let looks_like_formula = text

@@ -147,11 +147,8 @@ fn resolve_target(path: &Path) -> Result<PathBuf> {
 }
 
 fn already_exists_error(path: &Path) -> Error {
-    Error::new(
-        ExitStatus::Conflict,
-        format!("{} already exists", path.display()),
-    )
-    .hint("choose another file, or overwrite it with `--force`")
+    Error::conflict(format!("{} already exists", path.display()))
+        .hint("choose another file, or overwrite it with `--force`")
 }
 
 fn write_error(path: &Path, error: io::Error) -> Error {

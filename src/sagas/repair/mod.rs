@@ -132,8 +132,8 @@ pub async fn run(
 
 /// Carries out a repair that an approver has approved for this `revision` of the saga.
 ///
-/// A refusal before the repair has started is a conflict (6): nothing has changed, and the approval
-/// stays valid. Without an approval it fails with declined (5).
+/// A refusal before the repair has started is a conflict (exit code 6): nothing has changed, and
+/// the approval stays valid. Without an approval it fails with declined (exit code 5).
 pub async fn run_planned(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,

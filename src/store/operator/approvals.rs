@@ -166,8 +166,8 @@ impl Store {
     /// Runs a proposed operation and ends it, in one transaction. `work` returns one outcome per
     /// name, in order.
     ///
-    /// Fails with declined (5) without a valid approval, and with conflict (6) if the operation has
-    /// ended. A failure changes nothing.
+    /// Fails with declined (5) without a valid approval, and with conflict (exit code 6) if the
+    /// operation has ended. A failure changes nothing.
     pub async fn perform_proposed(
         &mut self,
         spec: &OperationSpec,
@@ -192,8 +192,8 @@ impl Store {
     ///
     /// `work` records that the effect is starting. The effect may start once this function returns.
     /// [`perform_proposed`](Self::perform_proposed) then records the result, even if the approval
-    /// has expired by then. Fails with declined (5) without a valid, unused approval, and with
-    /// conflict (6) if the operation has ended.
+    /// has expired by then. Fails with declined (exit code 5) without a valid, unused approval, and
+    /// with conflict (exit code 6) if the operation has ended.
     pub async fn use_approval<T>(
         &mut self,
         spec: &OperationSpec,
@@ -213,7 +213,7 @@ impl Store {
     }
 
     /// Lets a planned operation proceed without approval, and records who decided that and why.
-    /// Fails with conflict (6) if it has ended.
+    /// Fails with conflict (exit code 6) if it has ended.
     pub async fn break_glass(
         &mut self,
         spec: &OperationSpec,
@@ -231,8 +231,8 @@ impl Store {
     /// Approves or rejects the plan with this digest, as the session's role. An approved plan can
     /// still be rejected, once its running chunks finish.
     ///
-    /// Fails with forbidden (9) for the role that planned it, and with conflict (6) if nothing
-    /// awaits approval or the digest differs.
+    /// Fails with forbidden (9) for the role that planned it, and with conflict (exit code 6) if
+    /// nothing awaits approval or the digest differs.
     pub async fn decide(
         &mut self,
         spec: &OperationSpec,

@@ -65,8 +65,9 @@ impl Store {
     /// back, and an operation without items leaves no trace. If `work` fails, everything is rolled
     /// back, and the failure is recorded for items that were named explicitly.
     ///
-    /// Fails with schema (7) without our schema, and with audit (11) if the record cannot be
-    /// written. If the connection is lost, the error (8) says whether the change was committed.
+    /// Fails with schema (exit code 7) without our schema, and with audit (11) if the record cannot
+    /// be written. If the connection is lost, the error (exit code 8) says whether the change was
+    /// committed.
     pub async fn start_operation<T>(
         &mut self,
         spec: &OperationSpec,

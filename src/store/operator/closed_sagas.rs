@@ -16,6 +16,7 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::configured::explain_query_failure;
 use crate::store::service::sagas;
+use crate::store::service::sagas::SavepointResult;
 use crate::store::service::sagas::library::{self, OwningSaga};
 
 queries! {
@@ -174,7 +175,7 @@ type SagaOwners = BTreeMap<Uuid, OwningSaga>;
 async fn fetch_library_owners(
     tx: &mut ReadTx<'_>,
     dead_letters: &[(Uuid, Option<Uuid>)],
-) -> Result<Result<SagaOwners>> {
+) -> Result<SavepointResult<SagaOwners>> {
     let streams = dead_letters
         .iter()
         .filter_map(|(_, stream)| *stream)
@@ -266,7 +267,7 @@ async fn read_statuses(
     tx: &mut ReadTx<'_>,
     definition: &SagaDefinition,
     ids: &[String],
-) -> Result<Result<SagaStatuses>> {
+) -> Result<SavepointResult<SagaStatuses>> {
     let sagas = match sagas::find_in_savepoint(tx, definition, ids).await? {
         Ok(sagas) => sagas,
         Err(error) => return Ok(Err(error)),

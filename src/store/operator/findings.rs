@@ -106,7 +106,7 @@ impl Store {
     /// again.
     ///
     /// A check never overwrites a later check's results, so any number may run at once. Fails with
-    /// conflict (6) if another one outlasts the lock timeout.
+    /// conflict (exit code 6) if another one outlasts the lock timeout.
     pub async fn record_check(
         &mut self,
         service: &str,

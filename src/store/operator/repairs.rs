@@ -127,8 +127,8 @@ impl RepairRow {
 /// Fetches the repairs of one kind of saga, oldest first. If `ids` is given, these are the repairs
 /// of those sagas, and otherwise all open repairs.
 ///
-/// The list is empty if our schema has no repairs table. Fails with schema (7) on a repair from a
-/// newer version of whizbang.
+/// The list is empty if our schema has no repairs table. Fails with schema (exit code 7) on a
+/// repair from a newer version of whizbang.
 pub async fn fetch_for_sagas(
     tx: &mut ReadTx<'_>,
     saga: &str,
@@ -220,7 +220,7 @@ impl Store {
     /// it is about to start.
     ///
     /// The saga is rechecked in the effect's snapshot, so concurrent changes are never overwritten:
-    /// they cause a conflict (6). A failure changes nothing.
+    /// they cause a conflict (exit code 6). A failure changes nothing.
     pub async fn make_repair(
         &mut self,
         spec: &OperationSpec,
@@ -352,7 +352,7 @@ async fn record_result(
     Ok(())
 }
 
-/// Fails with conflict (6) if the operation is a repair that may have taken effect.
+/// Fails with conflict (exit code 6) if the operation is a repair that may have taken effect.
 pub async fn require_no_effect(tx: &mut ReadTx<'_>, spec: &OperationSpec) -> Result<()> {
     let id = spec.operation_id;
     if !spec.action.is_repair() {

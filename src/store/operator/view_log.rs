@@ -1,7 +1,9 @@
-//! Records who viewed message contents, if the policy requires it. Our schema decides and writes
-//! the record (migration 12), so that views by read-only roles are recorded too.
+//! Records who viewed message contents, if the policy requires it.
+//!
+//! The SQL function `record_look` checks the policy and writes the record, so that views by
+//! read-only roles are recorded too.
 
-use serde_json::json;
+use serde_json::{Value, json};
 use sqlx::FromRow;
 use sqlx::types::Json;
 
@@ -24,15 +26,17 @@ struct ViewRecorded {
 }
 
 impl Store {
-    /// Records a view of a number of messages (`None` if unknown), if the policy requires it. Fails
-    /// with schema (7) if the policy cannot be consulted.
+    /// Records that `message_count` messages were viewed (`None` if the number is unknown). Fails
+    /// with [`ExitStatus::Schema`] if the policy can't be consulted.
     pub async fn record_view(
         &mut self,
         service: &str,
         spec: &OperationSpec,
         message_count: Option<u64>,
     ) -> Result<()> {
-        let result = self.try_to_record(service, spec, message_count).await;
+        let result = self
+            .record_view_in_transaction(service, spec, message_count)
+            .await;
         if result.is_ok() {
             self.progress().mark_closed();
         } else {
@@ -42,21 +46,21 @@ impl Store {
         result
     }
 
-    async fn try_to_record(
+    async fn record_view_in_transaction(
         &mut self,
         service: &str,
         spec: &OperationSpec,
         message_count: Option<u64>,
     ) -> Result<()> {
-        // With a single service, take its name from the scope. If dead letters are shared,
-        // `service` may name another schema.
+        // `service` is where the message was found. If services share their dead letters, that may
+        // not be a service's schema, so prefer the one that the command is about.
         let schema = if self.scope().covers_several() {
             Some(service.to_owned())
         } else {
             self.scope().single_schema()?.map(str::to_owned)
         };
-        let read = self.begin(schema.as_deref(), TxAccess::Write).await?;
-        let mut tx = AuditedTx::new(read, spec, CommitMode::Apply);
+        let tx = self.begin(schema.as_deref(), TxAccess::Write).await?;
+        let mut tx = AuditedTx::new(tx, spec, CommitMode::Apply);
 
         let capabilities = tx.capabilities();
         capabilities.require_operator_schema()?;
@@ -70,27 +74,12 @@ impl Store {
             )));
         }
 
-        let (service, era) = match capabilities.service.as_str() {
-            "" => (service, ""),
-            chosen => (chosen, capabilities.era()),
+        let view = if capabilities.service.is_empty() {
+            // The database has no service schema, so there is no era either.
+            view_json(spec, service, "")
+        } else {
+            view_json(spec, &capabilities.service, capabilities.era())
         };
-        let OperationSpec { actor, .. } = spec;
-        let view = json!({
-            "operation_id": spec.operation_id,
-            "parent_id": actor.parent_operation,
-            "service": service,
-            "era": era,
-            "environment": actor.environment,
-            "actor": actor.name,
-            "os_user": actor.os_user,
-            "host": actor.host,
-            "reason": spec.reason,
-            "ticket": spec.ticket,
-            "selection": spec.selection,
-            "argv": spec.argv,
-            "tool_version": env!("CARGO_PKG_VERSION"),
-        });
-
         let record = statement(RECORD)
             .bind(Json(view))
             .bind(message_count.map(|count| i64::try_from(count).unwrap_or(i64::MAX)));
@@ -106,4 +95,24 @@ impl Store {
         tx.run_control("record the payload view", end_statement)
             .await
     }
+}
+
+/// Describes a view with the column names of `operations`.
+fn view_json(spec: &OperationSpec, service: &str, era: &str) -> Value {
+    let OperationSpec { actor, .. } = spec;
+    json!({
+        "operation_id": spec.operation_id,
+        "parent_id": actor.parent_operation,
+        "service": service,
+        "era": era,
+        "environment": actor.environment,
+        "actor": actor.name,
+        "os_user": actor.os_user,
+        "host": actor.host,
+        "reason": spec.reason,
+        "ticket": spec.ticket,
+        "selection": spec.selection,
+        "argv": spec.argv,
+        "tool_version": env!("CARGO_PKG_VERSION"),
+    })
 }

@@ -98,8 +98,8 @@ impl Store {
 }
 
 impl NamedLock {
-    /// Checks that the locks are still held. Fails with unavailable (8) if their connection was
-    /// lost.
+    /// Checks that the locks are still held. Fails with unavailable (exit code 8) if their
+    /// connection was lost.
     pub async fn ensure_held(&mut self) -> Result<()> {
         let ping = unrewritten_query(PING).execute(&mut self.connection);
         match tokio::time::timeout(PING_TIMEOUT, ping).await {

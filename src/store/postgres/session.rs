@@ -190,8 +190,8 @@ impl Store {
         self.partial_view
     }
 
-    /// Fails with forbidden (9) under a partial view, because a hidden row could make any decision
-    /// wrong.
+    /// Fails with forbidden (exit code 9) under a partial view, because a hidden row could make any
+    /// decision wrong.
     pub(in crate::store) fn require_full_view(&self) -> Result<()> {
         if !self.partial_view {
             return Ok(());

@@ -28,8 +28,8 @@ const RETRY_DELAY: Duration = Duration::from_millis(300);
 
 /// Applies the pending items of an operation. Other sessions may do so at the same time.
 ///
-/// Fails with a conflict (6) if the operation has ended or rows stay locked. After any error,
-/// committed chunks stay and the operation can be resumed.
+/// Fails with a conflict (exit code 6) if the operation has ended or rows stay locked. After any
+/// error, committed chunks stay and the operation can be resumed.
 pub async fn apply(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,
@@ -219,10 +219,7 @@ async fn apply_chunks(
             Ok(Some(chunk)) => scan.advance(&chunk, &mut pacer),
             Ok(None) if scan.made_progress => scan.start_over(),
             Ok(None) => {
-                let conflict = Error::new(
-                    ExitStatus::Conflict,
-                    "another session is working on the remaining items",
-                );
+                let conflict = Error::conflict("another session is working on the remaining items");
                 scan.back_off(context, second, conflict).await?;
             }
             Err(error) => match error.status() {

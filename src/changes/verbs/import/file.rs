@@ -305,8 +305,8 @@ fn record_as_json<'r, R: BufRead>(
 impl ImportFile {
     /// Validates and indexes the file, and returns the ids in file order.
     ///
-    /// Columns that do not match the table are a schema error (7). Other bad lines are listed in a
-    /// usage error (2).
+    /// Columns that do not match the table are a schema error (exit code 7). Other bad lines are
+    /// listed in a usage error (exit code 2).
     pub(super) async fn scan(
         name: &str,
         file: File,

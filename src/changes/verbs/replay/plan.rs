@@ -27,7 +27,7 @@ use crate::domain::replay::restore::{ColumnRestoration, plan_restoration};
 use crate::domain::saga::closed::MessageSagas;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::{WorkTable, short_table_name};
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::store::ReadTx;
 use crate::store::operator::closed_sagas::SagaLookup;
 use crate::store::service::dead_letters::{
@@ -321,7 +321,7 @@ impl<'a> ReplayPlanner<'a> {
         let id = letter.dead_letter_id;
         let Some(details) = self.details.get(&id).cloned() else {
             let message = format!("dead letter {id} disappeared while it was being checked");
-            return Err(Error::new(ExitStatus::Conflict, message).hint("try again"));
+            return Err(Error::conflict(message).hint("try again"));
         };
 
         let table = replay_table(letter);

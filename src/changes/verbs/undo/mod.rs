@@ -45,7 +45,7 @@ pub fn check_undoable(
         let resume = command!("operation resume {id}");
         let cancel = command!("operation cancel {id}");
         let undo = command!("undo {id}");
-        return Err(Error::new(ExitStatus::Conflict, message)
+        return Err(Error::conflict(message)
             .hint(format!("run {resume} to resume it"))
             .hint(format!(
                 "or cancel it with {cancel}, then undo its changes with {undo}"
@@ -118,7 +118,7 @@ fn cannot_undo_error(action: ChangeAction, id: Uuid, parameters: &Value) -> Erro
         action.name(),
         explain_missing_undo(action)
     );
-    Error::new(ExitStatus::Conflict, message).hint(suggest_alternative(action, id, parameters))
+    Error::conflict(message).hint(suggest_alternative(action, id, parameters))
 }
 
 fn explain_missing_undo(action: ChangeAction) -> &'static str {

@@ -27,7 +27,7 @@ pub enum MemberSelection {
     /// The rows that quarantines of a stream have parked.
     Quarantined(Uuid),
     /// Work rows, in one table or any, and their followers.
-    Tails(Vec<Uuid>, Option<WorkTable>),
+    WithFollowers(Vec<Uuid>, Option<WorkTable>),
     /// Explicit ids, each judged when its turn comes.
     Ids(Vec<Uuid>),
     /// The items that another operation changed.

@@ -35,7 +35,7 @@ use super::operations::{self, OperationTotals};
 use super::repairs;
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::tables::WorkTable;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::read::read;
@@ -253,8 +253,8 @@ impl Store {
     /// Processes the next chunk. Returns `None` if no member is left in the window.
     ///
     /// `work` returns one outcome per member, in order. Members whose outcome is pending remain for
-    /// a later chunk. Fails with conflict (6) if the operation has ended meanwhile. Any failure
-    /// rolls back the whole chunk.
+    /// a later chunk. Fails with conflict (exit code 6) if the operation has ended meanwhile. Any
+    /// failure rolls back the whole chunk.
     pub async fn process_chunk(
         &mut self,
         spec: &OperationSpec,
@@ -287,9 +287,9 @@ impl Store {
         Ok(self.transact(spec, CommitMode::Apply, process).await?)
     }
 
-    /// Cancels the rest of an operation and returns its totals. Fails with conflict (6) if it has
-    /// already ended, if it is a repair that may have taken effect, or if a chunk outlasts the lock
-    /// timeout.
+    /// Cancels the rest of an operation and returns its totals. Fails with conflict (exit code 6)
+    /// if it has already ended, if it is a repair that may have taken effect, or if a chunk
+    /// outlasts the lock timeout.
     pub async fn cancel_operation(
         &mut self,
         spec: &OperationSpec,
@@ -434,7 +434,7 @@ pub(in crate::store) async fn settle(
     Ok(totals.tally())
 }
 
-/// Locks the operation. Fails with conflict (6) if it has ended.
+/// Locks the operation. Fails with conflict (exit code 6) if it has ended.
 pub(super) async fn lock_operation(tx: &mut AuditedTx<'_>) -> Result<()> {
     let operation = tx.operation_id();
     let lock = statement(LOCK_OPERATION).bind(operation);
@@ -446,11 +446,8 @@ pub(super) async fn lock_operation(tx: &mut AuditedTx<'_>) -> Result<()> {
 }
 
 fn already_ended_error(operation: Uuid) -> Error {
-    Error::new(
-        ExitStatus::Conflict,
-        "the operation has already completed or been cancelled",
-    )
-    .hint(format!("run {}", command!("operation show {operation}")))
+    Error::conflict("the operation has already completed or been cancelled")
+        .hint(format!("run {}", command!("operation show {operation}")))
 }
 
 /// Appends to the audit chain. The chain's lock must be the last that the transaction takes.

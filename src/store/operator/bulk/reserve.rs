@@ -78,8 +78,8 @@ impl Store {
         }
     }
 
-    /// Releases an operation's reservations in audited batches. Fails with conflict (6) if another
-    /// session has them locked.
+    /// Releases an operation's reservations in audited batches. Fails with conflict (exit code 6)
+    /// if another session has them locked.
     pub(super) async fn unreserve(
         &mut self,
         spec: &OperationSpec,

@@ -31,7 +31,7 @@ queries! {
     CHOOSE_IDS_OF_DEAD_LETTERS = [include_str!("choose_ids_of_dead_letters.sql")],
         needs: ["wh_dead_letters"];
     CHOOSE_QUARANTINED = [include_str!("choose_quarantined.sql")];
-    CHOOSE_TAILS = [include_str!("choose_tails.sql")];
+    CHOOSE_WITH_FOLLOWERS = [include_str!("choose_tails.sql")];
 
     // Stores an operation's done items as the members of its undo. They are in reverse order, so
     // that a stream does not run until its head is restored. An ordinal n becomes -1 - n, which
@@ -227,7 +227,7 @@ async fn selection_statement(
             .bind(operation)
             .bind(tx.service())
             .bind(stream.to_string()),
-        MemberSelection::Tails(heads, table) => statement(CHOOSE_TAILS)
+        MemberSelection::WithFollowers(heads, table) => statement(CHOOSE_WITH_FOLLOWERS)
             .bind(operation)
             .bind(heads.clone())
             .bind(table.map(|table| vec![table.wh_name()])),

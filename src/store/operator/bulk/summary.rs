@@ -190,7 +190,7 @@ pub async fn summarize(
     let query = match selection {
         MemberSelection::WorkRows(_)
         | MemberSelection::Quarantined(_)
-        | MemberSelection::Tails(..) => {
+        | MemberSelection::WithFollowers(..) => {
             let unfiltered = WorkFilter::default();
             filters::bind_work_filter(
                 MEMBERS_WORK_ROWS,
@@ -238,7 +238,7 @@ pub async fn count_by_kind(
         MemberSelection::Ids(_)
         | MemberSelection::Purged(_)
         | MemberSelection::Quarantined(_)
-        | MemberSelection::Tails(..)
+        | MemberSelection::WithFollowers(..)
         | MemberSelection::DoneBy { .. } => return Ok(None),
     };
 

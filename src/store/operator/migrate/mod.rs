@@ -113,7 +113,8 @@ impl MigrationStatus {
             .filter(|migration| migration.state == MigrationState::Pending)
     }
 
-    /// Fails with schema (7) if a newer whizbang migrated the database or a migration was edited.
+    /// Fails with schema (exit code 7) if a newer whizbang migrated the database or a migration was
+    /// edited.
     pub fn require_known(&self) -> Result<()> {
         let first_in_state = |state| {
             self.migrations
@@ -322,8 +323,8 @@ impl Store {
     /// stand-alone Whizbang schema. Returns one outcome per pending migration, after that of the
     /// stand-alone schema if there is one.
     ///
-    /// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if
-    /// another run outlasts the lock timeout.
+    /// Fails with schema (7) if a newer program migrated the database, and with conflict (exit code
+    /// 6) if another run outlasts the lock timeout.
     pub async fn migrate(
         &mut self,
         spec: &OperationSpec,

@@ -23,8 +23,8 @@ END $$;
 /// Builds a script equivalent to `migrate run`. It includes the bookkeeping, so that a later run
 /// finds nothing to do.
 ///
-/// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if the
-/// stand-alone schema is refused.
+/// Fails with schema (7) if a newer program migrated the database, and with conflict (exit code 6)
+/// if the stand-alone schema is refused.
 pub fn render_script(
     status: &MigrationStatus,
     stand_alone: Option<&StandAlonePlan>,

@@ -16,11 +16,24 @@ use crate::settings::{
     ConnectTarget, Host, Origin, ServerEndpoint, Sourced, SslMode, WantedServer,
 };
 
+// The SQLSTATEs with which a server refuses a connection.
+const INVALID_PASSWORD: &str = "28P01";
+const INVALID_AUTHORIZATION: &str = "28000";
+const UNKNOWN_DATABASE: &str = "3D000";
+const TOO_MANY_CONNECTIONS: &str = "53300";
+const ADMIN_SHUTDOWN: &str = "57P01";
+const CRASH_SHUTDOWN: &str = "57P02";
+const CANNOT_CONNECT_NOW: &str = "57P03";
+const INSUFFICIENT_PRIVILEGE: &str = "42501";
+const UNDEFINED_OBJECT: &str = "42704";
+const OBJECT_NOT_READY: &str = "55000";
+const PROTOCOL_VIOLATION: &str = "08P01";
+
 /// Whether other servers would fail in the same way, because the login or the settings are at
 /// fault. This is not the case for a server that is starting or shutting down.
 pub(super) fn affects_all_servers(cause: &SqlxError) -> bool {
     match cause {
-        SqlxError::Database(error) => error.code().as_deref() != Some("57P03"),
+        SqlxError::Database(error) => error.code().as_deref() != Some(CANNOT_CONNECT_NOW),
         SqlxError::Io(error) => error.kind() == ErrorKind::InvalidData,
         SqlxError::Tls(_) | SqlxError::Configuration(_) => true,
         _ => false,
@@ -159,48 +172,50 @@ fn explanation(problem: impl Into<String>) -> Explanation {
 fn explain_server_error(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explanation {
     let user = &target.user;
     match sqlstate {
-        "28P01" => wrong_password(target),
-        // A missing role, a wrong peer and pg_hba.conf share one code. Only the message differs,
-        // and only that of an English server is recognized.
+        INVALID_PASSWORD => wrong_password(target),
+        // A missing role, a wrong peer and pg_hba.conf share one code, so match on the message.
+        // That only works if the server's locale is English.
         _ if message.contains("pg_hba.conf") => rejected_by_hba(target),
-        "28000" if message.contains("client certificate") => {
+        INVALID_AUTHORIZATION if message.contains("client certificate") => {
             explanation("the server requires a client certificate")
                 .hint("set sslcert and sslkey to the certificate and its private key")
         }
         // The first letter is left out so that either case matches.
-        "28000" if message.contains("eer authentication") => explanation(format!(
+        INVALID_AUTHORIZATION if message.contains("eer authentication") => explanation(format!(
             "user {} does not match the current OS user (peer authentication)",
             user.value
         ))
         .hint("run as that user, or connect over TCP with a password"),
-        "28000" => explanation(format!("user {} is not allowed to log in", user.value))
-            .hint(format!("check the user, which came from {}", user.origin)),
-        "3D000" => {
+        INVALID_AUTHORIZATION => {
+            explanation(format!("user {} is not allowed to log in", user.value))
+                .hint(format!("check the user, which came from {}", user.origin))
+        }
+        UNKNOWN_DATABASE => {
             explanation(format!("database {} does not exist", target.database.value)).hint(format!(
                 "check the database, which came from {}",
                 target.database.origin
             ))
         }
-        "53300" => explanation("the server has no free connections")
+        TOO_MANY_CONNECTIONS => explanation("the server has no free connections")
             .hint("try again, close idle sessions, or connect through the pooler"),
-        "57P03" if message.contains("shutting down") => {
+        CANNOT_CONNECT_NOW if message.contains("shutting down") => {
             explanation("the server is shutting down").hint("try again when it is back")
         }
-        "57P03" => explanation("the server is starting up or recovering")
+        CANNOT_CONNECT_NOW => explanation("the server is starting up or recovering")
             .hint("try again in a few seconds"),
-        "57P01" | "57P02" => {
+        ADMIN_SHUTDOWN | CRASH_SHUTDOWN => {
             explanation("the server ended the session").hint("try again when it is back")
         }
-        "42501" => explanation(format!(
+        INSUFFICIENT_PRIVILEGE => explanation(format!(
             "user {} is not allowed to connect to database {}",
             user.value, target.database.value
         ))
         .hint("ask for GRANT CONNECT ON DATABASE"),
-        "55000" => explanation("the database does not accept connections")
+        OBJECT_NOT_READY => explanation("the database does not accept connections")
             .hint("check that it is not a template"),
         // PgBouncer uses this code for all of its refusals.
-        "08P01" => explain_pooler_error(target, message),
-        code if code.starts_with("22") || code == "42704" => {
+        PROTOCOL_VIOLATION => explain_pooler_error(target, message),
+        code if code.starts_with("22") || code == UNDEFINED_OBJECT => {
             explanation("the server rejected a session setting")
                 .hint("check `options` in the URL and PGOPTIONS")
         }

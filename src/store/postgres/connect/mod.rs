@@ -109,8 +109,8 @@ pub struct OpenConnection {
 
 /// Connects and logs in to the first suitable server, waiting at most `timeout` for each address.
 ///
-/// Fails with unavailable (8), a cause and a hint, or with configuration (78) if certificate files
-/// are unusable. Messages never contain a password.
+/// Fails with unavailable (exit code 8), a cause and a hint, or with configuration (78) if
+/// certificate files are unusable. Messages never contain a password.
 pub async fn open(target: &ConnectTarget, timeout: Duration) -> Result<OpenConnection> {
     let target = &target.with_fresh_password().await?;
     let mut servers: Vec<_> = target.servers().collect();

@@ -26,7 +26,7 @@ queries! {
         WHERE f.finding_id::text LIKE ANY ($1) ORDER BY 1 LIMIT $2"];
 }
 
-/// The most candidates that one search returns.
+/// The maximum number of candidates that one search returns.
 pub const MAX_CANDIDATES: usize = 10;
 
 /// The things that an id can name.

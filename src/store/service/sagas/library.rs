@@ -8,7 +8,7 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::in_savepoint;
+use super::{SavepointResult, in_savepoint};
 use crate::base::instant::Instant;
 use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
@@ -17,6 +17,8 @@ use crate::store::postgres::query::Query;
 use crate::store::postgres::quoting::quote_identifier;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
+
+const CLAIMS_TABLE: &str = "wh_unique_emission_claims";
 
 const ROWS: &str = include_str!("library/rows.sql");
 
@@ -43,9 +45,18 @@ pub const QUICK_TIMEOUT: Duration = Duration::from_secs(2);
 #[derive(FromRow)]
 pub struct ReadModel {
     pub name: String,
+    /// Whether this role may select from it.
     pub granted: bool,
-    /// Row-level security applies to this role.
+    /// Whether row-level security hides rows from this role.
     filtered: bool,
+}
+
+/// Whether the first row of a read model looks like a saga, and whether it looks like an item.
+#[derive(FromRow)]
+struct TableSample {
+    name: String,
+    sagas: Option<bool>,
+    items: Option<bool>,
 }
 
 /// The tables that hold sagas and items.
@@ -98,13 +109,12 @@ pub async fn list_read_models(tx: &mut ReadTx<'_>) -> Result<Vec<ReadModel>> {
 /// Finds the saga tables and passes them to `work`. Returns the default value instead if no table
 /// holds sagas and none is unreadable.
 ///
-/// It runs in a savepoint, which releases the locks on the read models. The inner error leaves the
-/// transaction usable.
+/// It runs in a savepoint, which releases the locks on the read models.
 pub async fn with_tables<T: Default>(
     tx: &mut ReadTx<'_>,
     timeout: Option<Duration>,
     work: impl AsyncFnOnce(&mut ReadTx<'_>, SagaTables) -> Result<T>,
-) -> Result<Result<T>> {
+) -> Result<SavepointResult<T>> {
     let models = list_read_models(tx).await?;
     if models.is_empty() {
         return Ok(Ok(T::default()));
@@ -125,26 +135,29 @@ pub async fn with_tables<T: Default>(
 }
 
 /// Returns a definition for each saga name, except those that are `configured`. Unreadable tables
-/// are noted.
+/// are added to the transaction's denied objects.
 pub async fn discover_definitions(
     tx: &mut ReadTx<'_>,
     configured: &[SagaDefinition],
     timeout: Option<Duration>,
-) -> Result<Result<LibrarySagas>> {
+) -> Result<SavepointResult<LibrarySagas>> {
     with_tables(tx, timeout, async |tx, tables| {
         for table in &tables.unreadable {
             tx.denied_objects.insert(table.clone());
         }
 
         let names: Vec<(String,)> = tx
-            .fetch_all("list the library's sagas", tables.statement(tx, NAMES))
+            .fetch_all(
+                "list the library's sagas",
+                tables.build_statement(tx, NAMES),
+            )
             .await?;
         let definitions = names
             .into_iter()
             .map(|(name,)| name)
             .filter(|name| configured.iter().all(|definition| definition.name != *name))
             .map(|name| SagaDefinition {
-                query: tables.query(tx, &name),
+                query: tables.sagas_sql(tx, &name),
                 timeout,
                 ..SagaDefinition::for_library(name)
             })
@@ -191,14 +204,13 @@ impl SagaTables {
 
         let samples: Vec<String> = readable.iter().map(sample_sql).collect();
         let query = Statement::from_configured_sql(samples.join(" UNION ALL "));
-        let sampled: Vec<(String, Option<bool>, Option<bool>)> =
-            tx.fetch_all("look for the library's sagas", query).await?;
-        for (name, holds_sagas, holds_items) in sampled {
-            if holds_sagas == Some(true) {
-                tables.sagas.push(name.clone());
+        let sampled: Vec<TableSample> = tx.fetch_all("look for the library's sagas", query).await?;
+        for sample in sampled {
+            if sample.sagas == Some(true) {
+                tables.sagas.push(sample.name.clone());
             }
-            if holds_items == Some(true) {
-                tables.items.push(name);
+            if sample.items == Some(true) {
+                tables.items.push(sample.name);
             }
         }
 
@@ -217,14 +229,17 @@ impl SagaTables {
         Ok(tables)
     }
 
-    /// Builds the query for the sagas of one name.
-    pub fn query(&self, tx: &ReadTx<'_>, name: &str) -> String {
-        self.sql(tx, SAGAS)
+    /// Builds the SQL that reads the sagas of one name.
+    pub fn sagas_sql(&self, tx: &ReadTx<'_>, name: &str) -> String {
+        self.expand_placeholders(tx, SAGAS)
             .replace("'saga name'", &quote_string(name))
     }
 
     /// Substitutes these tables for the placeholders of `query`.
-    fn sql(&self, tx: &ReadTx<'_>, query: Query) -> String {
+    ///
+    /// A placeholder is a condition that is never true, so that the declared query is valid SQL:
+    /// `WHERE 'saga tables' IS NULL` becomes `WHERE false UNION ALL SELECT .. FROM a_table`.
+    fn expand_placeholders(&self, tx: &ReadTx<'_>, query: Query) -> String {
         let mut sql = query.sql_for(tx.capabilities(), None);
         for (placeholder, tables) in [
             ("'saga tables' IS NULL", &self.sagas),
@@ -245,27 +260,27 @@ impl SagaTables {
         sql
     }
 
-    fn statement(&self, tx: &ReadTx<'_>, query: Query) -> Statement {
-        Statement::from_configured_sql(self.sql(tx, query))
+    fn build_statement(&self, tx: &ReadTx<'_>, query: Query) -> Statement {
+        Statement::from_configured_sql(self.expand_placeholders(tx, query))
     }
 
     /// Reads up to `limit` of a saga's items in each state.
-    pub async fn items(
+    pub async fn fetch_items(
         &self,
         tx: &mut ReadTx<'_>,
         saga_id: &str,
         limit: i64,
     ) -> Result<Vec<LibrarySagaItem>> {
         let query = self
-            .statement(tx, ITEMS)
+            .build_statement(tx, ITEMS)
             .bind(saga_id.to_owned())
             .bind(limit);
         tx.fetch_all("read the saga's items", query).await
     }
 
     /// Finds the streams of a saga's items that still have messages. With `only_in_trouble`, only
-    /// streams whose messages are in trouble count.
-    pub(super) async fn streams(
+    /// streams with a failed, parked or dead-lettered message count.
+    pub(super) async fn fetch_streams(
         &self,
         tx: &mut ReadTx<'_>,
         saga_id: &str,
@@ -273,7 +288,7 @@ impl SagaTables {
         only_in_trouble: bool,
     ) -> Result<Vec<Uuid>> {
         let find = self
-            .statement(tx, STREAMS)
+            .build_statement(tx, STREAMS)
             .bind(saga_id.to_owned())
             .bind(limit)
             .bind(only_in_trouble);
@@ -287,12 +302,10 @@ impl SagaTables {
         tx: &mut ReadTx<'_>,
         streams: Vec<Uuid>,
     ) -> Result<Vec<OwningSaga>> {
-        let query = self.statement(tx, OWNERS).bind(streams);
+        let query = self.build_statement(tx, OWNERS).bind(streams);
         tx.fetch_all("find the messages' sagas", query).await
     }
 }
-
-const CLAIMS_TABLE: &str = "wh_unique_emission_claims";
 
 fn sample_sql(model: &ReadModel) -> String {
     SAMPLE

@@ -189,7 +189,7 @@ async fn find_item_streams(
 
     let tables = SagaTables::require(tx).await?;
     let mut streams = tables
-        .streams(tx, &saga.saga_id, limit + 1, only_in_trouble)
+        .fetch_streams(tx, &saga.saga_id, limit + 1, only_in_trouble)
         .await?;
     if streams.len() as i64 > limit {
         streams.truncate(limit as usize);

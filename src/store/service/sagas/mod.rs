@@ -123,17 +123,19 @@ async fn definition_sql(tx: &mut ReadTx<'_>, definition: &SagaDefinition) -> Res
         return Ok(definition.query.clone());
     }
     let tables = library::SagaTables::require(tx).await?;
-    Ok(tables.query(tx, &definition.name))
+    Ok(tables.sagas_sql(tx, &definition.name))
 }
 
+/// The result of a query that ran in a savepoint. The transaction can continue even if it is an
+/// error, unlike after an error in the `Result` around it.
+pub type SavepointResult<T> = Result<T>;
+
 /// Like [`find`], but in a read-only savepoint so that the transaction can continue.
-///
-/// The inner error is the query's. The outer error means that the database is unreachable.
 pub async fn find_in_savepoint(
     tx: &mut ReadTx<'_>,
     definition: &SagaDefinition,
     ids: &[String],
-) -> Result<Result<Vec<Saga>>> {
+) -> Result<SavepointResult<Vec<Saga>>> {
     in_savepoint(tx, async |tx| find(tx, definition, ids).await).await
 }
 
@@ -142,14 +144,14 @@ pub async fn for_each_in_savepoint(
     tx: &mut ReadTx<'_>,
     definition: &SagaDefinition,
     on_saga: impl FnMut(Saga),
-) -> Result<Result<()>> {
+) -> Result<SavepointResult<()>> {
     in_savepoint(tx, async |tx| for_each(tx, definition, on_saga).await).await
 }
 
 async fn in_savepoint<T>(
     tx: &mut ReadTx<'_>,
     query: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
-) -> Result<Result<T>> {
+) -> Result<SavepointResult<T>> {
     let error_context = "read the sagas";
     // The savepoint is always rolled back, so the query can neither change anything nor abort our
     // transaction.

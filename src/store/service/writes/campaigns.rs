@@ -2,7 +2,7 @@
 
 use sqlx::FromRow;
 
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::statement;
 
@@ -21,9 +21,9 @@ struct ReleasedCount {
 /// Calls the service's function that releases every dead letter held for this error, spread over
 /// `stagger_seconds`.
 ///
-/// Fails with conflict (6) unless exactly `expected` are released, because rows that we have not
-/// recorded must not change. A retry item by item would not help, because each call releases them
-/// all.
+/// Fails with conflict (exit code 6) unless exactly `expected` are released, because rows that we
+/// have not recorded must not change. A retry item by item would not help, because each call
+/// releases them all.
 pub async fn release(
     tx: &mut AuditedTx<'_>,
     fingerprint: &str,
@@ -40,11 +40,8 @@ pub async fn release(
         return Ok(());
     }
 
-    Err(Error::new(
-        ExitStatus::Conflict,
-        format!(
-            "the service must release all {released} dead letters held for this error at once, but \
+    Err(Error::conflict(format!(
+        "the service must release all {released} dead letters held for this error at once, but \
              only {expected} can be released; hold or give up the others"
-        ),
-    ))
+    )))
 }

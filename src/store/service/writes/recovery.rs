@@ -85,8 +85,8 @@ struct StreamPartition {
     hash: i32,
 }
 
-/// Infers the service's partition count from its current streams. Fails with schema (7) if they do
-/// not reveal it.
+/// Infers the service's partition count from its current streams. Fails with schema (exit code 7)
+/// if they do not reveal it.
 pub async fn infer_partition_count(tx: &mut ReadTx<'_>) -> Result<i32> {
     let query = statement(PARTITIONS);
     let samples: Vec<StreamPartition> = tx.fetch_all("read the streams' partitions", query).await?;
