@@ -71,7 +71,7 @@ impl Settings {
     /// The settings that come only from the configuration file.
     fn file_rows(&self) -> Vec<SettingRow> {
         vec![
-            duration_row("item_retention", self.item_retention.or_default().as_ref()),
+            duration_row("retention_items", self.item_retention.or_default().as_ref()),
             list_row("redact_keys", self.redact_keys.or_default(), String::as_str),
             list_row("invariants", self.invariants.or_default(), |invariant| {
                 &invariant.name

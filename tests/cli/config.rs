@@ -40,6 +40,63 @@ fn show_prints_each_value_and_its_origin_but_no_password() {
     assert!(!output.stdout.contains("hunter2"));
 }
 
+/// Scripts select a setting by its name, so the names are as stable as JSON fields.
+#[test]
+fn show_keeps_the_released_names_of_the_settings() {
+    let released = [
+        "profile",
+        "environment",
+        "host",
+        "hostaddr",
+        "port",
+        "target_session_attrs",
+        "load_balance_hosts",
+        "database",
+        "user",
+        "password",
+        "sslmode",
+        "protection",
+        "sslrootcert",
+        "sslcert",
+        "sslkey",
+        "options",
+        "schema",
+        "trace_url",
+        "partial_view",
+        "library_sagas",
+        "statement_timeout",
+        "lock_timeout",
+        "connect_timeout",
+        "timeout",
+        "actor",
+        "reason",
+        "ticket",
+        "retention_items",
+        "redact_keys",
+        "invariants",
+        "sagas",
+        "classify",
+        "judgement_attempts",
+        "judgement_same_error",
+        "judgement_after_retries",
+    ];
+
+    let report = Whizbang::without_database()
+        .env("DATABASE_URL", "postgresql://u@db.example/orders")
+        .args(["config", "show", "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
+
+    let rows = report["data"].as_array().unwrap();
+    for name in released {
+        assert!(
+            rows.iter().any(|row| row["setting"] == name),
+            "{name} is missing"
+        );
+    }
+}
+
 #[test]
 fn show_without_origin_leaves_it_out_of_the_table_only() {
     let program = |extra_args: &[&str]| {
