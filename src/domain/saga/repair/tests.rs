@@ -1,3 +1,5 @@
+//! Tests of the rules for saga repairs.
+
 use super::*;
 use crate::domain::saga::call::{SagaCall, SagaCallee};
 use crate::domain::saga::checkout_definition;
