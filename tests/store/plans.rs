@@ -393,7 +393,7 @@ async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Pg
         (sql("FORMER_DEATHS"), arguments![few, "s", 4_000]),
         (sql("CLAIM"), arguments![operation, 10_000, 500, i32::MAX]),
         (
-            sql("TAKE_OUT"),
+            sql("REMOVE_MEMBERS"),
             arguments![operation, &ordinals, 10_000, 10_499],
         ),
         (sql("UNRESERVE"), arguments![operation, &ordinals, i64::MAX]),
