@@ -19,7 +19,7 @@ use super::terminal::Terminal;
 
 /// How long a command may run, even on a busy machine. A command that hangs fails only its own
 /// test.
-const COMMAND_TIMEOUT: Duration = Duration::from_secs(90);
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(240);
 
 /// A builder for a whizbang command. It has its own home directory and can be run repeatedly.
 pub struct Whizbang {

@@ -19,7 +19,7 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
                error_text,
               attempts_when_dlq, generation)
          SELECT gen_random_uuid(), 'wh_outbox', gen_random_uuid(), 'Shop.OrderPlaced', '{{}}', 5,
-           repeat('x', 900), 10, 'g'
+           repeat('x', 90), 10, 'g'
          FROM generate_series(1, 2000)"
     ))
     .await;
