@@ -1,5 +1,5 @@
-//! Obtains consent for a change: the operator's confirmation and, if a policy requires it, the
-//! approval of a second person.
+//! Obtains consent for a change: the operator's confirmation and, if a policy requires it, an
+//! approval.
 
 pub mod approver;
 pub mod prompt;

@@ -233,18 +233,18 @@ mod tests {
     fn a_command_after_a_colon_gets_its_own_line_if_it_does_not_fit() {
         let command = "whizbang undo 019e0000 --reason '..'";
         assert_eq!(
-            wrap(&format!("take back: {command}"), 60),
-            [format!("take back: {command}")]
+            wrap(&format!("undo with: {command}"), 60),
+            [format!("undo with: {command}")]
         );
         assert_eq!(
-            wrap(&format!("take back: {command}"), 40),
-            ["take back:", command]
+            wrap(&format!("undo with: {command}"), 40),
+            ["undo with:", command]
         );
 
         let command = command.replace("whizbang", "whizbang-ops");
         assert_eq!(
-            wrap(&format!("take back: {command}"), 40),
-            ["take back:", &command]
+            wrap(&format!("undo with: {command}"), 40),
+            ["undo with:", &command]
         );
         assert_eq!(
             wrap("more of these rows follow: --after '1~2'", 38),

@@ -1,4 +1,4 @@
-//! Stores the approval policy and the operations that wait for a second person's approval.
+//! Stores the approval policy and the operations that wait for approval.
 //!
 //! Our schema (migration 0008) decides what needs approval and whether it was given, so bypassing
 //! this program does not bypass the policy.
