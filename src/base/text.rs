@@ -125,6 +125,17 @@ pub fn first_line(text: &str) -> &str {
         .unwrap_or_default()
 }
 
+/// Returns the first `count` characters of a text.
+pub fn first_chars(text: &str, count: usize) -> &str {
+    if text.len() <= count {
+        return text;
+    }
+
+    text.char_indices()
+        .nth(count)
+        .map_or(text, |(end, _)| &text[..end])
+}
+
 fn is_unsafe(c: char) -> bool {
     if c.is_ascii() {
         return c.is_ascii_control();

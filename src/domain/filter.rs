@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::failure_reason::FailureReason;
 use super::judgement::{Judge, Judgement, Verdict};
-use super::signature::{ErrorGroupKey, ErrorSignature, signature};
+use super::signature::{ErrorGroupKey, group_keys};
 use super::status::RecoveryStatus;
 use super::tables::{SourceTable, WorkTable};
 use crate::base::glob::Glob;
@@ -49,8 +49,11 @@ pub struct MessageFilter {
 
 impl MessageFilter {
     /// Whether a message with this error passes the condition on signatures.
-    fn admits_error(&self, error: Option<&str>) -> bool {
-        self.signatures.is_empty() || self.admits_signature(error.and_then(signature))
+    pub fn admits_error(&self, error: Option<&str>) -> bool {
+        self.signatures.is_empty()
+            || group_keys(error)
+                .iter()
+                .any(|key| self.signatures.contains(key))
     }
 
     /// Whether a message with this error and verdict passes the conditions that are checked on the
@@ -58,10 +61,6 @@ impl MessageFilter {
     pub fn admits(&self, error: Option<&str>, judgement: Option<&Judgement>) -> bool {
         self.admits_error(error)
             && self.admits_verdict(judgement.map(|judgement| judgement.verdict))
-    }
-
-    pub fn admits_signature(&self, signature: Option<ErrorSignature>) -> bool {
-        self.signatures.is_empty() || self.signatures.contains(&ErrorGroupKey(signature))
     }
 
     pub fn admits_verdict(&self, verdict: Option<Verdict>) -> bool {

@@ -11,7 +11,7 @@ use crate::base::instant::Instant;
 pub struct HistogramGroup {
     /// `None` for rows without a value.
     pub key: Option<String>,
-    /// Explains an opaque key, such as the message behind an error signature.
+    /// One of the error texts, if the rows are grouped by signature.
     pub example: Option<String>,
     pub count: i64,
     /// How many of the dead letters wait for an operator's decision.

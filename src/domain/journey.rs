@@ -9,7 +9,7 @@ use super::incarnation::Incarnation;
 use super::tables::WorkTable;
 use super::work_row::WorkRow;
 use crate::base::instant::Instant;
-use crate::base::text::first_line;
+use crate::domain::error_text::headline;
 
 /// How long a service remembers a receipt by default (facts §1.12).
 const RECEIPT_RETENTION: Duration = Duration::from_secs(30 * 86_400);
@@ -416,6 +416,6 @@ impl ServiceVisit<'_> {
     }
 }
 
-fn summarize_error(text: Option<&str>) -> &str {
-    text.map_or("no error was recorded", first_line)
+fn summarize_error(text: Option<&str>) -> String {
+    text.map_or_else(|| "no error was recorded".to_owned(), headline)
 }

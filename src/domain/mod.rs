@@ -11,6 +11,7 @@ pub mod conclusion;
 pub mod correlation;
 pub mod dead_letter;
 pub mod diagnosis;
+pub mod error_text;
 pub mod failure_reason;
 pub mod filter;
 pub mod finding;

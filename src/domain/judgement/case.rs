@@ -2,10 +2,12 @@
 
 use std::rc::Rc;
 
-use super::{JudgementLimits, status};
+use super::JudgementLimits;
+use super::rules::is_transient;
 use crate::base::instant::Instant;
+use crate::domain::error_text::{DotNetException, ErrorText, simple_name, status};
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::signature::{self, ErrorSignature, signature};
+use crate::domain::signature::{ErrorSignature, signature};
 
 /// The state of a dependency's circuit breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,7 +34,10 @@ pub struct FailureCase<'a> {
     pub exception_messages: Rc<[String]>,
     /// The HTTP-like status in the error text.
     pub status: Option<u16>,
-    /// The exception types in the error text, innermost first.
+    /// The SQLSTATE of the PostgreSQL error in the error text.
+    pub sqlstate: Option<&'a str>,
+    /// The exception types in the error text, innermost first. A standard message counts as its
+    /// type.
     pub exception_types: Vec<&'a str>,
     pub signature: Option<ErrorSignature>,
     /// Whether the message is dead-lettered.
@@ -50,25 +55,29 @@ impl<'a> FailureCase<'a> {
     /// Creates a case from an error text alone.
     pub fn from_error(error: Option<&'a str>, now: Instant) -> Self {
         let error = error.filter(|text| !text.trim().is_empty());
-        let chain = error.map(signature::parse_exceptions).unwrap_or_default();
-        let messages: Rc<[String]> = chain
+        let exceptions = error.map_or_else(Vec::new, |text| deciding_exceptions(text, now));
+
+        Self {
+            error,
+            signature: error.and_then(signature),
+            ..Self::from_exceptions(&exceptions, now)
+        }
+    }
+
+    fn from_exceptions(exceptions: &[DotNetException<'a>], now: Instant) -> Self {
+        let messages: Rc<[String]> = exceptions
             .iter()
-            .map(|(_, message)| message.to_ascii_lowercase())
+            .map(|exception| exception.message.to_ascii_lowercase())
             .collect();
-        let status = chain
+        let status = exceptions
             .iter()
             .zip(&*messages)
-            .find_map(|((exception_type, _), message)| {
-                status::find_status(*exception_type, message)
-            });
+            .find_map(|(exception, message)| status::find_status(exception.type_name, message));
 
-        let mut exceptions = Vec::new();
-        for exception_type in chain
-            .into_iter()
-            .filter_map(|(exception_type, _)| exception_type)
-        {
-            if !exceptions.contains(&exception_type) {
-                exceptions.push(exception_type);
+        let mut exception_types = Vec::new();
+        for exception_type in exceptions.iter().filter_map(DotNetException::known_type) {
+            if !exception_types.contains(&exception_type) {
+                exception_types.push(exception_type);
             }
         }
 
@@ -76,11 +85,12 @@ impl<'a> FailureCase<'a> {
             message_type: None,
             reason: None,
             attempts: None,
-            error,
+            error: None,
             status,
+            sqlstate: exceptions.iter().find_map(DotNetException::sqlstate),
             exception_messages: messages,
-            exception_types: exceptions,
-            signature: error.and_then(signature),
+            exception_types,
+            signature: None,
             is_dead_lettered: false,
             is_at_most_once: false,
             earlier_attempts: 0,
@@ -144,11 +154,28 @@ impl<'a> FailureCase<'a> {
     }
 }
 
-/// The last part of a type's name, without generic parameters.
-pub(super) fn simple_name(exception_type: &str) -> &str {
-    let last = exception_type
-        .rsplit(['.', '+'])
-        .next()
-        .unwrap_or(exception_type);
-    last.split('`').next().unwrap_or(last)
+/// Lists the exceptions that an error is judged by, innermost first.
+///
+/// A retry only helps an `AggregateException` if all of its errors are transient. So if some are
+/// not, only those count.
+fn deciding_exceptions(text: &str, now: Instant) -> Vec<DotNetException<'_>> {
+    let error = ErrorText::parse(text);
+    let chains: Vec<Vec<DotNetException<'_>>> = error
+        .chains
+        .iter()
+        .map(|chain| chain.exceptions().collect())
+        .collect();
+
+    if chains.len() > 1 {
+        let (transient, lasting): (Vec<_>, Vec<_>) = chains
+            .iter()
+            .partition(|chain| is_transient(&FailureCase::from_exceptions(chain, now)));
+        if !transient.is_empty() && !lasting.is_empty() {
+            // The message of a wrapper repeats those of the transient errors.
+            return lasting.into_iter().flatten().copied().collect();
+        }
+    }
+
+    let wrappers = error.wrappers.into_iter().rev();
+    chains.into_iter().flatten().chain(wrappers).collect()
 }

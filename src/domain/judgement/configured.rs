@@ -4,12 +4,12 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::case::simple_name;
 use super::rules::limit_retry;
 use super::{FailureCase, Judgement, JudgementLimits, TriedRule, Verdict};
 use crate::base::glob::{Glob, MAX_PATTERN_BYTES};
+use crate::domain::error_text::simple_name;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::signature::ErrorSignature;
+use crate::domain::signature::{ErrorGroupKey, ErrorSignature, group_keys};
 
 /// A configured rule. Conditions without values are ignored.
 #[derive(Clone, Debug)]
@@ -202,7 +202,7 @@ impl ConfiguredRule {
             return Some("error_matches");
         }
         if is_unmet(&self.signatures, |signature| {
-            case.signature == Some(*signature)
+            group_keys(case.error).contains(&ErrorGroupKey(Some(*signature)))
         }) {
             return Some("signature");
         }

@@ -8,7 +8,6 @@ mod configured;
 mod phrases;
 mod prospects;
 mod rules;
-mod status;
 #[cfg(test)]
 mod tests;
 

@@ -30,6 +30,7 @@ pub(super) const BROKEN: &[&str] = &[
     "put token failed",
     "remote certificate is invalid",
     "certificate has expired",
+    "access to the path '",
     "could not load file or assembly",
     "unable to resolve service for type",
 ];

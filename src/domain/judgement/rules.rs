@@ -391,6 +391,10 @@ fn is_past_deadline(case: &FailureCase<'_>) -> bool {
     case.deadline.is_some_and(|deadline| deadline <= case.now)
 }
 
+pub(super) fn is_transient(case: &FailureCase<'_>) -> bool {
+    find_transient_evidence(case).is_some()
+}
+
 /// Finds evidence that the error is transient. The status outranks the exception, and both outrank
 /// the reason.
 fn find_transient_evidence(case: &FailureCase<'_>) -> Option<String> {
@@ -398,6 +402,14 @@ fn find_transient_evidence(case: &FailureCase<'_>) -> Option<String> {
         Some(status @ (408 | 429 | 500..)) => return Some(format!("status {status}")),
         Some(_) => return None,
         None => {}
+    }
+
+    // The regular expression would time out on the same input again.
+    if case
+        .find_exception(&["RegexMatchTimeoutException"])
+        .is_some()
+    {
+        return None;
     }
 
     let from_error_text = case
@@ -415,13 +427,6 @@ fn find_transient_evidence(case: &FailureCase<'_>) -> Option<String> {
 
 /// Finds the SQLSTATE of a PostgreSQL error, if it matches one of these states or classes.
 fn find_sqlstate<'c>(case: &FailureCase<'c>, prefixes: &[&str]) -> Option<&'c str> {
-    case.find_exception(&["PostgresException"])?;
-
-    let error = case.error?;
-    let start = error.rfind("PostgresException")?;
-    let (_, message) = error[start..].split_once(": ")?;
-    message
-        // A SQLSTATE has five characters.
-        .get(..5)
+    case.sqlstate
         .filter(|state| prefixes.iter().any(|prefix| state.starts_with(prefix)))
 }

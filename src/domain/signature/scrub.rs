@@ -1,8 +1,8 @@
 //! Replaces the variable parts of an error message with placeholders.
 //!
-//! This is part of signature version 1: any change here changes signatures.
+//! Released signatures depend on this module, so its results must not change.
 
-use super::localized::is_east_asian;
+use crate::domain::error_text::localized::is_east_asian;
 
 /// How many characters of a message are read.
 pub(super) const MAX_CHARS_READ: usize = 4_096;

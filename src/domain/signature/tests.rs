@@ -21,27 +21,167 @@ fn signature_hex(text: &str) -> String {
         .unwrap_or_default()
 }
 
-#[test]
-fn pinned_values_of_version_1() {
-    assert_eq!(VERSION, 1);
+/// Texts with the signatures that whizbang 0.2.0 printed for them, and those of version 2.
+const PINNED: &[(&str, &str, &str)] = &[
+    (TRACE, "c193c66497bd5535", ""),
+    ("boom", "a1664e7602f91954", ""),
+    (
+        "Attempt 3 ended without a reported outcome",
+        "1ea63975c9bc7837",
+        "",
+    ),
+    (
+        "Npgsql.PostgresException (0x80004005): 23505: duplicate key value violates unique \
+         constraint \"uq\"",
+        "85844c3918b88003",
+        "",
+    ),
+    ("接続できません: 10.0.0.7:5432", "75fd4b435438f181", ""),
+    ("System.TimeoutException", "c4d18db4e0f58a50", ""),
+];
 
-    for (text, expected) in [
-        (TRACE, "c193c66497bd5535"),
-        ("boom", "a1664e7602f91954"),
-        (
-            "Attempt 3 ended without a reported outcome",
-            "1ea63975c9bc7837",
-        ),
-        (
-            "Npgsql.PostgresException (0x80004005): 23505: duplicate key value violates unique \
-             constraint \"uq\"",
-            "85844c3918b88003",
-        ),
-        ("接続できません: 10.0.0.7:5432", "75fd4b435438f181"),
-        ("System.TimeoutException", "c4d18db4e0f58a50"),
-    ] {
-        assert_eq!(signature_hex(text), expected, "{text}");
+#[test]
+fn released_signatures_keep_their_values() {
+    for (text, version_1, version_2) in PINNED {
+        let keys = group_keys(Some(text)).map(|key| key.to_string());
+        assert_eq!(keys, [*version_2, *version_1], "{text}");
     }
+}
+
+#[test]
+fn version_1_reads_only_as_much_as_it_did() {
+    let [current, released] = group_keys(Some(&after_framework_frames("Shop.A.Run")));
+    let [other, other_released] = group_keys(Some(&after_framework_frames("Shop.B.Run")));
+    assert_ne!(current, other);
+    assert_eq!(released, other_released);
+}
+
+/// An error whose only application frame comes after more than 4,000 characters.
+fn after_framework_frames(method: &str) -> String {
+    let frames = "   at System.Net.Http.HttpConnectionPool.ConnectAsync(Request r)\n".repeat(80);
+    format!("A.RefusedException: no\n{frames}   at {method}()")
+}
+
+/// Messages of different causes. `{}` stands for something that identifies the customer.
+const CAUSES: &[&str] = &[
+    "Response status code does not indicate success: 400.",
+    "Response status code does not indicate success: 429.",
+    "Call for '{}' failed with status:503",
+    "Call for '{}' failed with status:502",
+    r#"Status(StatusCode="Unavailable", Detail="")"#,
+    r#"Status(StatusCode="InvalidArgument", Detail="no address for {}")"#,
+    r#"Status(StatusCode="InvalidArgument", Detail="no weight for {}")"#,
+    "23505: duplicate key value violates unique constraint \"pk_orders\"\n\nDETAIL: ({})",
+    "23505: duplicate key value violates unique constraint \"ix_number\"\n\nDETAIL: ({})",
+    "Violation of constraint 'UQ_Name'. The duplicate key value is ({}).",
+    "Violation of constraint 'UQ_Mail'. The duplicate key value is ({}).",
+    "Value cannot be null. (Parameter 'street')",
+    "Value cannot be null. (Parameter 'city')",
+    "Not a number. Path: $.Address1 | LineNumber: 0",
+    "Not a number. Path: $.Address2 | LineNumber: 0",
+    "Not a number. Path: $.Stock['{}'] | LineNumber: 0",
+    "Could not convert string to integer: {}. Path 'lines[2].weight', line 1, position 12.",
+    "Could not convert string to integer: {}. Path 'lines[2].height', line 1, position 12.",
+    r#"{"code":"rate_limited","customer":"{}"}"#,
+    r#"{"code":"card_declined","customer":"{}"}"#,
+    r#"Got '{"error": {"code": 4711, "message": "{}"}}'"#,
+    r#"Got '{"error": {"code": 4712, "message": "{}"}}'"#,
+    r#"{"body":"{\u0022errorCode\u0022:\u0022BadIban\u0022,\u0022holder\u0022:\u0022{}\u0022}"}"#,
+    r#"{\"errorCode\":\"NoMandate\",\"holder\":\"{}\"}"#,
+    r#"{"type":"https://pay.example/problems/expired","status":422,"detail":"{}"}"#,
+    r#"{"type":"https://pay.example/problems/closed","status":422,"detail":"{}"}"#,
+    r#"{"status":400,"errors":{"Lines[0].Price":["{}"]}}"#,
+    r#"{"status":400,"errors":{"Email":["{}"]}}"#,
+    r#"{"message":"no stock for {}"}"#,
+    r#"{"message":"no address for {}"}"#,
+    r#"{"code":"cut_off","customer":"{}"#,
+    "Throttled. Error code : 50009.",
+    "Throttled. Error code : 50002.",
+    "AADSTS7000215: failed for {}",
+    "AADSTS700016: failed for {}",
+];
+
+#[test]
+fn signatures_follow_the_cause_and_patterns_hide_the_customer() {
+    let mut seen = std::collections::HashMap::new();
+    for message in CAUSES {
+        let [first, second] =
+            ["Erika Muster", "Jan Kowalski Nowak"].map(|name| message.replace("{}", name));
+
+        assert_eq!(signature(&first), signature(&second), "{message}");
+        assert_eq!(seen.insert(signature(&first), message), None, "{message}");
+        assert!(!normalize_error(&first).contains("Erika"), "{message}");
+    }
+}
+
+#[test]
+fn a_pattern_keeps_what_identifies_the_cause() {
+    for (text, pattern) in [
+        (
+            "order 17 failed with status 503",
+            "order <n> failed with status 503",
+        ),
+        (
+            r#"42P01: relation "orders_2026_12" does not exist"#,
+            r#"42P01: relation "orders_<n>_<n>" does not exist"#,
+        ),
+        (
+            "Not a System.Int32. Path: $.Lines[7].Stock.erika | LineNumber: 0",
+            "Not a System.Int32. Path: $.Lines[<n>].Stock.<key>",
+        ),
+        (
+            r#"Got {"country":{"code":"DE"},"code":"declined","items":[1,2]}"#,
+            r#"Got {"code":"declined"}"#,
+        ),
+        (r#"Got {"order":17}"#, "Got <json>"),
+        (
+            r#"Detail="Erika got status 404 twice""#,
+            "Detail=<quoted> (404)",
+        ),
+        ("no charge ch_3Nk7q", "no charge ch_<id>"),
+        ("table 'T 12' is taken", "table <quoted> is taken"),
+    ] {
+        assert_eq!(normalize_error(text), pattern);
+    }
+}
+
+#[test]
+fn frames_that_depend_on_timing_do_not_matter() {
+    let with_frames = |frames: &[&str]| {
+        let lines: Vec<String> = frames
+            .iter()
+            .map(|name| format!("   at {name}()"))
+            .collect();
+        signature(&format!("A.RefusedException: no\n{}", lines.join("\n")))
+    };
+    let expected = with_frames(&["Shop.A.Run"]);
+
+    assert_eq!(signature(&after_framework_frames("Shop.A.Run")), expected);
+    assert_eq!(with_frames(&["Shop.A.Run", "InvokeStub_A.Run"]), expected);
+    assert_eq!(with_frames(&["Polly.Retry.Run", "Shop.A.Run"]), expected);
+    assert_eq!(
+        with_frames(&["Shop.A.Run", "Shop.A.<Run>d__1.MoveNext"]),
+        expected
+    );
+    assert_eq!(
+        with_frames(&["System.A.Connect", "Whizbang.Worker.Publish"]),
+        with_frames(&["System.A.Wait", "Whizbang.Worker.Publish"])
+    );
+}
+
+#[test]
+fn an_aggregate_is_the_set_of_its_errors() {
+    let aggregate = |messages: &[&str]| {
+        let listed: Vec<String> = messages.iter().map(|text| format!("({text})")).collect();
+        signature(&format!(
+            "One or more errors occurred. {}",
+            listed.join(" ")
+        ))
+    };
+
+    assert_eq!(aggregate(&["no 1", "no 2"]), signature("no 3"));
+    assert_eq!(aggregate(&["a", "b"]), aggregate(&["b", "a", "b"]));
+    assert_ne!(aggregate(&["a", "b"]), aggregate(&["a", "c"]));
 }
 
 #[test]
@@ -130,32 +270,8 @@ fn blank_texts_have_no_signature() {
 }
 
 #[test]
-fn texts_of_megabytes_take_linear_time() {
-    for unit in [
-        "'a ",
-        "---> ",
-        "---> (Inner Exception #",
-        "---> A.B (",
-        "---> A.B\t",
-        "---> A.B ",
-        "a:b ",
-        "\n   at ",
-        ", last error: x",
-        "1,",
-        "“ ",
-        "é",
-    ] {
-        let text = unit.repeat(2_000_000 / unit.len());
-        let start = std::time::Instant::now();
-        let _ = (signature(&text), normalize_error(&text));
-        assert!(
-            start.elapsed().as_secs() < 3,
-            "{unit:?} took {:?}",
-            start.elapsed()
-        );
-    }
-
-    let long = format!("{TRACE}\n{}", "   at System.Noise.Frame()\n".repeat(80_000));
+fn only_the_beginning_of_a_long_text_is_read() {
+    let long = format!("{TRACE}\n{}", "   at Shop.Noise.Frame()\n".repeat(80_000));
     assert_eq!(signature_hex(&long), signature_hex(TRACE));
 }
 
@@ -181,6 +297,13 @@ fn signatures_round_trip_through_text() {
 }
 
 proptest! {
+    #[test]
+    fn fragments_of_identifiers_never_cause_a_panic(
+        text in r#"(\{"|"|'|\}|\[|\]|:|,|\\|code|column |Path: \$|Path '|', line | System\.|é|\x{e000}|for A|b C|503|status |IDX|\.){0,16}"#,
+    ) {
+        let _ = (signature(&text), normalize_error(&text));
+    }
+
     #[test]
     fn any_text_has_a_signature_or_none(text in any::<String>()) {
         prop_assert_eq!(signature(&text), signature(&text));

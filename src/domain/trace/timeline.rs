@@ -7,8 +7,8 @@ use super::{
     TracedSchedule,
 };
 use crate::base::instant::Instant;
-use crate::base::text::first_line;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
+use crate::domain::error_text::headline;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::tables::{WorkTable, short_table_name};
 use crate::domain::work_row::WorkRow;
@@ -153,7 +153,7 @@ fn dead_lettered_entry(letter: &DeadLetter) -> TimelineEntry {
     let error = letter
         .error_text
         .as_deref()
-        .map_or("no error text", first_line);
+        .map_or_else(|| "no error text".to_owned(), headline);
 
     let detail = format!(
         "from {source}, {} (attempts: {}){by_instance}, generation {}: {error}",
@@ -242,10 +242,10 @@ fn operation_entry(item: &OperationItem) -> TimelineEntry {
     TimelineEntry::new(item.started_at, "operator", detail).with_id(item.operation_id)
 }
 
-/// Formats a colon and the first line of the error, or an empty string if there is no error.
+/// Formats a colon and the headline of the error, or an empty string if there is no error.
 fn error_suffix(error: Option<&str>) -> String {
     match error {
-        Some(error) => format!(": {}", first_line(error)),
+        Some(error) => format!(": {}", headline(error)),
         None => String::new(),
     }
 }

@@ -3,6 +3,7 @@
 //! of the rules.
 
 use super::*;
+use crate::domain::error_text::ErrorText;
 
 const ERRORS_BY_VERDICT: &[(Verdict, &[&str])] = &[
     (
@@ -144,9 +145,8 @@ fn printed_errors_get_the_expected_verdicts() {
     for (verdict, texts) in ERRORS_BY_VERDICT {
         for text in *texts {
             // Each error is judged as if it had occurred ten times.
-            if let Some(actual) = Judge::default().judge(&case(text, 10))
-                && actual.verdict != *verdict
-            {
+            let actual = Judge::default().judge(&case(text, 10)).unwrap();
+            if actual.verdict != *verdict {
                 mismatches.push(format!(
                     "{verdict} is {} by {}: {text}",
                     actual.verdict, actual.rule
@@ -155,4 +155,37 @@ fn printed_errors_get_the_expected_verdicts() {
         }
     }
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
+}
+
+#[test]
+fn a_standard_message_gets_the_same_verdict_without_its_type() {
+    let verdict = |text: &str| Judge::default().judge(&case(text, 1)).unwrap().verdict;
+
+    for text in ERRORS_BY_VERDICT.iter().flat_map(|(_, texts)| *texts) {
+        let error = ErrorText::parse(text);
+        let message = error.chains[0].cause().message;
+        assert_eq!(verdict(message), verdict(text), "{message}");
+    }
+}
+
+#[test]
+fn an_aggregate_is_only_transient_if_all_of_its_errors_are() {
+    let aggregate = |first: &str, second: &str| {
+        format!(
+            "System.AggregateException: One or more errors occurred. ({first}) ({second})\n ---> \
+             A.FirstException: {first}\n   at A.B()\n ---> (Inner Exception #1) A.SecondException: \
+             {second}<---"
+        )
+    };
+
+    for (first, second, verdict) in [
+        ("no customer", "status 503", Verdict::Page),
+        ("status 429", "no customer", Verdict::Page),
+        ("status 503", "status 400", Verdict::Compensate),
+        ("status 503", "timed out", Verdict::Retry),
+    ] {
+        let text = aggregate(first, second);
+        let judgement = Judge::default().judge(&case(&text, 1)).unwrap();
+        assert_eq!(judgement.verdict, verdict, "{text}");
+    }
 }

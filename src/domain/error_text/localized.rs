@@ -1,7 +1,7 @@
 //! Recognizes the parts of a stack trace that .NET translates.
 //!
 //! Each function is strict about layout, so that a line of an English message is not mistaken for a
-//! translated one.
+//! translated one. Released signatures depend on these functions, so their results must not change.
 
 /// The exact indentation of frames and of the line that ends an inner exception.
 const INDENT: &str = "   ";
@@ -33,7 +33,7 @@ pub(super) fn parse_frame_method(line: &str) -> Option<&str> {
 }
 
 /// Whether a line is a translation of `--- End of inner exception stack trace ---`.
-pub(super) fn ends_inner_exception(line: &str) -> bool {
+pub fn ends_inner_exception(line: &str) -> bool {
     let Some(line) = line.strip_prefix(INDENT) else {
         return false;
     };
@@ -69,7 +69,7 @@ pub(super) fn label_length(text: &str) -> usize {
 
 /// Whether a character is Chinese, Japanese or Korean. These languages put no space around a
 /// quotation.
-pub(super) fn is_east_asian(c: char) -> bool {
+pub fn is_east_asian(c: char) -> bool {
     matches!(
         c,
         '\u{3005}'..='\u{3007}'
@@ -81,7 +81,8 @@ pub(super) fn is_east_asian(c: char) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use crate::domain::signature::{normalize_error, parse_exceptions, signature};
+    use crate::domain::error_text::headline;
+    use crate::domain::signature::{normalize_error, signature};
 
     /// For each language: the word before a frame, the line that ends an inner exception, and a
     /// message with `{}` in place of a name.
@@ -157,8 +158,7 @@ mod tests {
                 let message = message.replace("{}", name);
                 format!(
                     "A.OuterException: x ---> A.LockedException: {message}\r\n   {at} \
-                     A.B.{method}(Int32 n)\r\n   --- {end} ---\r\n   {at} A.C.Run()\r\n ---> \
-                     A.OtherException: y"
+                     A.B.{method}(Int32 n)\r\n   --- {end} ---\r\n   {at} A.C.Run()"
                 )
             };
             let first = text("Erika Beispiel", "<Book>d__4.MoveNext");
@@ -196,11 +196,7 @@ mod tests {
             "Nº de excepción interna 0",
         ] {
             let text = format!("System.AggregateException: x\n---> ({label}) A.StockException: y");
-            assert_eq!(
-                parse_exceptions(&text)[0],
-                (Some("A.StockException"), "y"),
-                "{label}"
-            );
+            assert_eq!(headline(&text), "A.StockException: y", "{label}");
         }
     }
 

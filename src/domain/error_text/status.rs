@@ -1,36 +1,45 @@
 //! Extracts an HTTP status, or the equivalent of a gRPC code, from an error text.
 
-use super::case::simple_name;
+use std::ops::Range;
 
-/// Reason phrases that mark the preceding number as a status.
-const REASON_PHRASES: [&str; 23] = [
-    "bad request",
-    "unauthorized",
-    "payment required",
-    "forbidden",
-    "not found",
-    "method not allowed",
-    "request timeout",
-    "conflict",
-    "gone",
-    "precondition failed",
-    "payload too large",
-    "unprocessable",
-    "locked",
-    "too many requests",
-    "internal server error",
-    "not implemented",
-    "bad gateway",
-    "service unavailable",
-    "gateway timeout",
-    "too early",
-    "card declined",
-    "slow down",
-    "backend fetch failed",
+use super::simple_name;
+
+/// Statuses with their reason phrases. Without its spaces, a phrase is the status's name in .NET.
+const REASON_PHRASES: [(u16, &str); 28] = [
+    (400, "bad request"),
+    (401, "unauthorized"),
+    (402, "payment required"),
+    (402, "card declined"),
+    (403, "forbidden"),
+    (404, "not found"),
+    (405, "method not allowed"),
+    (406, "not acceptable"),
+    (407, "proxy authentication required"),
+    (408, "request timeout"),
+    (409, "conflict"),
+    (410, "gone"),
+    (412, "precondition failed"),
+    (413, "payload too large"),
+    (413, "request entity too large"),
+    (415, "unsupported media type"),
+    (422, "unprocessable entity"),
+    (422, "unprocessable content"),
+    (422, "unprocessable"),
+    (423, "locked"),
+    (425, "too early"),
+    (429, "too many requests"),
+    (500, "internal server error"),
+    (501, "not implemented"),
+    (502, "bad gateway"),
+    (503, "service unavailable"),
+    (503, "backend fetch failed"),
+    (504, "gateway timeout"),
 ];
+/// The phrase with which some services answer both 429 and 503.
+const SLOW_DOWN: &str = "slow down";
 
 /// Words that introduce a status, ignoring spaces, quotes and punctuation.
-const INTRODUCTIONS: [&str; 11] = [
+const INTRODUCTIONS: [&str; 13] = [
     "status",
     "status code",
     "statuscode",
@@ -40,7 +49,9 @@ const INTRODUCTIONS: [&str; 11] = [
     "http/2",
     "http error",
     "response code",
+    "responded with",
     "returned",
+    "was not expected",
     "does not indicate success",
 ];
 
@@ -70,40 +81,42 @@ const GRPC_CODES: [(&str, u16); 13] = [
 /// How many bytes before a number are examined.
 const LOOKBEHIND_BYTES: usize = 40;
 
+/// The punctuation between an introduction and its status.
+const SEPARATORS: [char; 8] = [' ', ':', '=', '(', '"', '\'', '[', '#'];
+
 /// Finds a status from 400 to 599 in an exception's `message`, which must be in lower case.
+pub fn find_status(exception_type: Option<&str>, message: &str) -> Option<u16> {
+    find_number(exception_type, message)
+        .and_then(|digits| message[digits].parse().ok())
+        .or_else(|| find_grpc_code(message))
+        .or_else(|| find_name(exception_type, message))
+}
+
+/// Finds the digits of a status in a `message`, which must be in lower case.
 ///
 /// A number only counts after words such as `status code`, before its reason phrase, or where .NET
 /// puts it.
-pub(super) fn find_status(exception_type: Option<&str>, message: &str) -> Option<u16> {
+pub fn find_number(exception_type: Option<&str>, message: &str) -> Option<Range<usize>> {
     message
-        .bytes()
-        .enumerate()
-        .filter(|(_, byte)| matches!(byte, b'4' | b'5'))
-        .find_map(|(at, _)| http_status_at(exception_type, message, at))
-        .or_else(|| grpc_status(message))
+        .match_indices(['4', '5'])
+        .map(|(at, _)| at..at + 3)
+        .find(|digits| is_status(exception_type, message, digits.clone()))
 }
 
-/// Parses the status that starts at byte offset `at`, if there is one.
-fn http_status_at(exception_type: Option<&str>, message: &str, at: usize) -> Option<u16> {
-    let digits = message.get(at..at + 3)?;
-    if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
-        return None;
-    }
+fn is_status(exception_type: Option<&str>, message: &str, digits: Range<usize>) -> bool {
+    let Some(Ok(status)) = message.get(digits.clone()).map(str::parse) else {
+        return false;
+    };
 
-    let status = digits
-        .parse()
-        .ok()
-        .filter(|status| (400..600).contains(status))?;
-    let before = &message[..at];
-    let after = &message[at + 3..];
+    let before = &message[..digits.start];
+    let after = &message[digits.end..];
     if extends_number(before.bytes().rev()) || extends_number(after.bytes()) {
-        return None;
+        return false;
     }
 
-    let is_status = is_introduced(message, at)
-        || starts_with_reason_phrase(after)
-        || is_placed_by_dotnet(exception_type, before, status, after);
-    is_status.then_some(status)
+    is_introduced(message, digits.start)
+        || starts_with_reason_phrase(status, after)
+        || is_placed_by_dotnet(exception_type, before, status, after)
 }
 
 /// Whether the bytes next to some digits, nearest first, make them part of a word or of another
@@ -122,7 +135,7 @@ fn is_introduced(message: &str, at: usize) -> bool {
     let start = (at.saturating_sub(LOOKBEHIND_BYTES)..at)
         .find(|start| message.is_char_boundary(*start))
         .unwrap_or(at);
-    let before = message[start..at].trim_end_matches([' ', ':', '=', '(', '"', '\'', '[', '#']);
+    let before = message[start..at].trim_end_matches(SEPARATORS);
 
     // Allow a verb in between, as in `status code is 503`.
     let before = before
@@ -170,21 +183,65 @@ fn is_placed_by_dotnet(
     }
 }
 
-fn starts_with_reason_phrase(after: &str) -> bool {
+fn starts_with_reason_phrase(status: u16, after: &str) -> bool {
     let after = after.trim_start_matches([' ', ':', '(', '-', ')']);
-    REASON_PHRASES
-        .iter()
-        .any(|phrase| after.starts_with(phrase))
+    let is_slow_down = matches!(status, 429 | 503) && after.starts_with(SLOW_DOWN);
+    is_slow_down
+        || REASON_PHRASES
+            .iter()
+            .any(|(code, phrase)| *code == status && starts_with_phrase(after, phrase))
+}
+
+/// Whether `text` starts with the words of `phrase`, with or without spaces between them.
+fn starts_with_phrase(text: &str, phrase: &str) -> bool {
+    let rest = phrase.split(' ').try_fold(text, |rest, word| {
+        rest.trim_start_matches([' ', '_']).strip_prefix(word)
+    });
+    rest.is_some_and(|rest| !rest.starts_with(|c: char| c.is_ascii_alphanumeric()))
 }
 
 /// Maps a gRPC code such as `StatusCode="Unavailable"` to its HTTP status.
-fn grpc_status(message: &str) -> Option<u16> {
-    let (_, after) = message.split_once("statuscode=\"")?;
-    let name = after.split('"').next()?;
+fn find_grpc_code(message: &str) -> Option<u16> {
+    let (_, after) = message.split_once("statuscode=")?;
+    let name = after
+        .trim_start_matches('"')
+        .split(|c: char| !c.is_ascii_alphabetic())
+        .next()?;
     GRPC_CODES
         .iter()
         .find(|(code, _)| *code == name)
         .map(|(_, status)| *status)
+}
+
+/// Finds a status that is given by name, as in `status code BadRequest`.
+fn find_name(exception_type: Option<&str>, message: &str) -> Option<u16> {
+    let is_about_http = exception_type.is_some_and(|name| name.contains("Http"));
+
+    for introduction in INTRODUCTIONS {
+        for (at, _) in message.match_indices(introduction) {
+            let after = &message[at + introduction.len()..];
+            let after = after
+                .strip_prefix(" is ")
+                .or_else(|| after.strip_prefix(" was "))
+                .unwrap_or(after)
+                .trim_start_matches(SEPARATORS);
+            let Some((status, phrase)) = REASON_PHRASES
+                .iter()
+                .find(|(_, phrase)| starts_with_phrase(after, phrase))
+            else {
+                continue;
+            };
+
+            // An order or an account can have such a status too.
+            let is_ambiguous = matches!(introduction, "status" | "returned")
+                && matches!(*phrase, "conflict" | "gone" | "locked" | "not found")
+                && !after.starts_with("notfound");
+            if is_about_http || !is_ambiguous {
+                return Some(*status);
+            }
+        }
+    }
+    None
 }
 
 #[cfg(test)]
@@ -216,6 +273,28 @@ mod tests {
                 Verdict::Compensate,
                 "{text}"
             );
+        }
+    }
+
+    #[test]
+    fn a_status_may_be_given_by_name() {
+        for (text, status) in [
+            ("Request failed with status code BadRequest", Some(400)),
+            ("StatusCode: TooManyRequests, ReasonPhrase: ''", Some(429)),
+            ("CRM call failed with status Forbidden", Some(403)),
+            ("CRM call failed with status NotFound", Some(404)),
+            (
+                "The carrier responded with 'Service Unavailable'",
+                Some(503),
+            ),
+            ("Status(StatusCode=Unavailable, Detail=\"\")", Some(503)),
+            ("A.HttpRequestException: status Conflict", Some(409)),
+            ("The order's status is Locked", None),
+            ("The status code gonePostal is unknown", None),
+            ("Order 409 not found", None),
+        ] {
+            let case = FailureCase::from_error(Some(text), Instant::Infinity);
+            assert_eq!(case.status, status, "{text}");
         }
     }
 

@@ -7,9 +7,13 @@
 
 use std::collections::BTreeMap;
 
-/// Only this many bytes are blanked, because a message is cut off after as many characters, even
+use super::identifiers::introduces_code;
+
+/// Only this many bytes are blanked, because a text may be cut off after as many characters, even
 /// within an id.
-const MAX_BLANKED_BYTES: usize = super::scrub::MAX_CHARS_READ;
+const MAX_BLANKED_BYTES: usize = super::version_1::MAX_CHARS_READ;
+/// How much of the text before a number is examined.
+const LOOKBEHIND_BYTES: usize = 32;
 const BLANK_UUID: &str = "00000000-0000-0000-0000-000000000000";
 /// How much memory a cache may use.
 const MAX_CACHE_BYTES: usize = 8 << 20;
@@ -56,23 +60,18 @@ impl<Context: Ord, Value: Copy> ErrorTemplateCache<Context, Value> {
 
 /// Replaces the numbers and UUIDs that no rule reads with zeros.
 ///
-/// It stops at the first line that may be a frame, because digits in the name of a method matter.
+/// It stops at the first line that may be a frame, because digits in the name of a method matter,
+/// and at the first line with JSON, which may contain an error code.
 fn to_template(text: &str) -> String {
     let mut template = String::with_capacity(text.len());
     for line in text.split_inclusive('\n') {
         let may_be_frame = line.starts_with(char::is_whitespace) && !line.starts_with(" ---> ");
-        if may_be_frame || template.len() + line.len() > MAX_BLANKED_BYTES {
+        if may_be_frame || line.contains('{') || template.len() + line.len() > MAX_BLANKED_BYTES {
             break;
         }
 
         for word in line.split_inclusive(' ') {
-            let may_be_sqlstate =
-                template.ends_with(": ") && template.contains("PostgresException");
-            if may_be_sqlstate {
-                template.push_str(word);
-            } else {
-                push_blanked(word, &mut template);
-            }
+            push_blanked(word, &mut template);
         }
     }
 
@@ -93,10 +92,9 @@ fn push_blanked(word: &str, template: &mut String) {
         .map_or(word, |(key, _)| &word[key.len() + 1..]);
     let rest = after_key.trim_start_matches(['(', '[', '\'', '"', '#']);
     let value = rest.trim_end_matches([')', ']', '\'', '"', '.', ',', ':', ';', ' ', '\r', '\n']);
-    let may_be_status = value.len() == 3 && value.starts_with(['4', '5']);
 
     template.push_str(&word[..word.len() - rest.len()]);
-    if !may_be_status && value.bytes().all(|byte| byte.is_ascii_digit()) {
+    if value.bytes().all(|byte| byte.is_ascii_digit()) && !may_identify_cause(template, value) {
         template.push_str(&"0".repeat(value.len()));
     } else if value.len() == BLANK_UUID.len() && uuid::Uuid::try_parse(value).is_ok() {
         template.push_str(BLANK_UUID);
@@ -106,11 +104,24 @@ fn push_blanked(word: &str, template: &mut String) {
     template.push_str(&rest[value.len()..]);
 }
 
+/// Whether a number that follows the text `before` may be a status, a SQLSTATE or an error code.
+fn may_identify_cause(before: &str, number: &str) -> bool {
+    let may_be_status = number.len() == 3 && number.starts_with(['4', '5']);
+
+    let after_punctuation = !before.trim_end().ends_with(char::is_alphanumeric);
+    let may_be_sqlstate = number.len() == 5 && (after_punctuation || before.ends_with('\n'));
+
+    let recent =
+        &before[before.floor_char_boundary(before.len().saturating_sub(LOOKBEHIND_BYTES))..];
+    may_be_status || may_be_sqlstate || introduces_code(&recent.to_ascii_lowercase())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::base::instant::Instant;
     use crate::domain::judgement::{FailureCase, Judge};
+    use crate::domain::signature::group_keys;
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
 
@@ -134,6 +145,9 @@ mod tests {
             "status 404",
             "HTTP/2 503",
             "Npgsql.PostgresException: 23505: x",
+            "23505: x",
+            "Error code: 50009",
+            r#"refused: {"code": 4711}"#,
             "x\n   at Handler 12()",
         ] {
             assert_eq!(to_template(text), text);
@@ -161,6 +175,8 @@ mod tests {
                              |net_http_message_not_success_statuscode, |timed out|, last error: \
                              | ---> |\n ---> |\n   at |\n   bei |\n|\r\n\
                              |(Inner Exception #|(内部例外 \
+                             |error code|Error Number:|{\"code\":|}|constraint \"|Path: $.|IDX\
+                             |One or more errors occurred. (|for Erika Muster|Detail=\"\
                              |: |:|.|,|-|/|=|(|)|'|\"|„|“|キー|://|@|0x|db|ms";
 
     fn error_text() -> impl Strategy<Value = String> {
@@ -208,7 +224,7 @@ mod tests {
                     .map(|judgement| (judgement.verdict, judgement.rule));
                 let exceptions = case.exception_types.join(" ");
                 let repeats = judge.repeats_to_change_verdict(&case);
-                (case.signature, case.status, exceptions, decision, repeats)
+                (group_keys(Some(text)), case.status, exceptions, decision, repeats)
             };
             prop_assert_eq!(judge_text(&text), judge_text(&to_template(&text)));
         }

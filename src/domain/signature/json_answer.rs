@@ -1,0 +1,242 @@
+//! Reduces the JSON in an error message to its error codes.
+//!
+//! Applications often quote the answer of another service. Its code identifies the cause, whereas
+//! its other fields, and even their number, differ between requests.
+
+use std::borrow::Cow;
+use std::ops::Range;
+
+use serde_json::{Map, Value};
+
+use super::identifiers::mask_name;
+use super::pattern::{MessageSpan, SpanMeaning};
+
+// Keys are compared in lower case, and without `_` and `-`.
+
+/// Keys whose value may be an error code.
+const CODE_KEYS: [&str; 11] = [
+    "code",
+    "declinecode",
+    "error",
+    "errorcode",
+    "errorsubcode",
+    "errortype",
+    "reason",
+    "status",
+    "statuscode",
+    "subcode",
+    "type",
+];
+/// Keys whose value may explain the error in words, best first.
+const EXPLANATION_KEYS: [&str; 7] = [
+    "message",
+    "errormessage",
+    "errordescription",
+    "error",
+    "detail",
+    "reason",
+    "title",
+];
+/// Keys whose value may describe the error. Under any other key, a code is that of a product or a
+/// country.
+const ERROR_KEYS: [&str; 6] = [
+    "details",
+    "error",
+    "errors",
+    "fault",
+    "innererror",
+    "result",
+];
+/// Keys whose value only says what kind of error it is, like an HTTP status.
+const GENERAL_KEYS: [&str; 2] = ["status", "statuscode"];
+
+const MAX_CODES: usize = 6;
+const MAX_NUMERIC_CODE: u64 = 999_999;
+
+/// A JSON object in a message.
+pub(super) struct JsonAnswer {
+    pub span: MessageSpan,
+    /// The object's explanation of the error, if it has no specific code.
+    pub explanation: Option<String>,
+}
+
+/// Unescapes the quotation marks of JSON that was itself written as a JSON string.
+pub(super) fn unescape(message: &str) -> Cow<'_, str> {
+    let after_brace = message.split_once('{').map_or("", |(_, after)| after);
+    match [r#"\""#, r"\u0022"]
+        .into_iter()
+        .find(|quote| after_brace.starts_with(quote))
+    {
+        Some(quote) => message.replace(quote, "\"").into(),
+        None => message.into(),
+    }
+}
+
+pub(super) fn find_all(message: &str) -> Vec<JsonAnswer> {
+    let mut answers = Vec::new();
+    let mut searched_until = 0;
+    for (start, _) in message.match_indices('{') {
+        if start < searched_until || !message[start + 1..].trim_start().starts_with('"') {
+            continue;
+        }
+
+        let (length, json) = take_object(&message[start..]);
+        searched_until = start + length;
+        let Ok(object) = serde_json::from_str(&json) else {
+            continue;
+        };
+
+        let mut summary = AnswerSummary::default();
+        summary.add_object(&object);
+        answers.push(summary.into_answer(start..searched_until));
+    }
+    answers
+}
+
+/// Returns the length of the object at the start of `text`, and its JSON. If the object was cut off,
+/// it is closed after its last complete member.
+fn take_object(text: &str) -> (usize, Cow<'_, str>) {
+    let mut open_brackets = String::new();
+    let mut last_complete = (1, "}".to_owned());
+    let mut in_string = false;
+    let mut is_escaped = false;
+
+    for (at, c) in text.char_indices() {
+        match c {
+            _ if is_escaped => is_escaped = false,
+            '\\' => is_escaped = true,
+            '"' => in_string = !in_string,
+            _ if in_string => {}
+            '{' => open_brackets.insert(0, '}'),
+            '[' => open_brackets.insert(0, ']'),
+            '}' | ']' if open_brackets.len() == 1 => return (at + 1, text[..=at].into()),
+            '}' | ']' => drop(open_brackets.remove(0)),
+            ',' => last_complete = (at, open_brackets.clone()),
+            _ => {}
+        }
+    }
+
+    let (end, closing) = last_complete;
+    (text.len(), format!("{}{closing}", &text[..end]).into())
+}
+
+#[derive(Default)]
+struct AnswerSummary {
+    /// The members that identify the cause, such as `"code":"card_declined"`.
+    codes: Vec<String>,
+    has_specific_code: bool,
+    explanation: Option<String>,
+}
+
+impl AnswerSummary {
+    fn add_object(&mut self, object: &Map<String, Value>) {
+        let members: Vec<(String, &String, &Value)> = object
+            .iter()
+            .map(|(key, value)| (key.to_ascii_lowercase().replace(['_', '-'], ""), key, value))
+            .collect();
+
+        for (name, key, value) in &members {
+            match value {
+                // Some services pass on another service's answer as a string.
+                Value::String(json) if json.starts_with("{\"") => {
+                    self.add_nested(&serde_json::from_str(json).unwrap_or_default());
+                }
+                Value::Object(fields) if name == "errors" => self.add_invalid_fields(fields),
+                Value::Object(_) | Value::Array(_) if ERROR_KEYS.contains(&name.as_str()) => {
+                    self.add_nested(value);
+                }
+                _ if CODE_KEYS.contains(&name.as_str()) => {
+                    if let Some(code) = format_code(value) {
+                        self.add_code(format!("\"{key}\":{code}"));
+                        self.has_specific_code |=
+                            !GENERAL_KEYS.contains(&name.as_str()) && !is_http_status(value);
+                    }
+                }
+                _ => {}
+            }
+        }
+
+        let explanation = EXPLANATION_KEYS.iter().find_map(|wanted| {
+            let (.., value) = members.iter().find(|(name, ..)| name == wanted)?;
+            value.as_str()
+        });
+        if self.explanation.is_none() {
+            self.explanation = explanation.map(str::to_owned);
+        }
+    }
+
+    fn add_nested(&mut self, value: &Value) {
+        match value {
+            Value::Object(object) => self.add_object(object),
+            Value::Array(items) => {
+                for item in items {
+                    self.add_nested(item);
+                }
+            }
+            Value::String(text) if self.explanation.is_none() => {
+                self.explanation = Some(text.clone());
+            }
+            _ => {}
+        }
+    }
+
+    /// Adds the fields that failed validation, which ASP.NET Core lists as the keys of `errors`.
+    fn add_invalid_fields(&mut self, fields: &Map<String, Value>) {
+        for field in fields.keys() {
+            let without_indexes = field.replace(|c: char| c.is_ascii_digit(), "");
+            if let Some(name) = mask_name(without_indexes.trim_start_matches("$.")) {
+                self.add_code(format!("\"errors\":\"{name}\""));
+                self.has_specific_code = true;
+            }
+        }
+    }
+
+    fn add_code(&mut self, member: String) {
+        if self.codes.len() < MAX_CODES && !self.codes.contains(&member) {
+            self.codes.push(member);
+        }
+    }
+
+    fn into_answer(mut self, range: Range<usize>) -> JsonAnswer {
+        self.codes.sort();
+        let meaning = if self.codes.is_empty() {
+            SpanMeaning::Value("<json>")
+        } else {
+            SpanMeaning::Identifier(format!("{{{}}}", self.codes.join(",")))
+        };
+
+        if self.has_specific_code {
+            self.explanation = None;
+        }
+
+        JsonAnswer {
+            span: MessageSpan { range, meaning },
+            explanation: self.explanation,
+        }
+    }
+}
+
+fn is_http_status(value: &Value) -> bool {
+    value
+        .as_u64()
+        .is_some_and(|number| (400..600).contains(&number))
+}
+
+/// Formats a value as JSON, if it looks like a code rather than a sentence or an id.
+fn format_code(value: &Value) -> Option<String> {
+    let is_small = |number: i64| number.unsigned_abs() <= MAX_NUMERIC_CODE;
+    let Some(text) = value.as_str() else {
+        return value
+            .as_i64()
+            .filter(|number| is_small(*number))
+            .map(|number| number.to_string());
+    };
+
+    // The type of a problem is a URL, which ends in its name (RFC 9457).
+    let text = text.rsplit(['/', '#']).next().unwrap_or(text);
+    let digits = text.trim_start_matches(|c: char| c.is_ascii_uppercase() || "_-".contains(c));
+    if digits.parse().is_ok_and(is_small) {
+        return Some(format!("\"{text}\""));
+    }
+    mask_name(text).map(|name| format!("\"{name}\""))
+}
