@@ -17,7 +17,6 @@ use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::dead_letters::ERROR_TEXT_LENGTH;
 use crate::store::service::health::invariants::RECEPTORS;
 use crate::store::service::service_settings;
 
@@ -116,12 +115,7 @@ pub async fn fetch_item_fates(
 
     tx.capabilities().require_dead_letters()?;
 
-    let query = |sql| {
-        statement(sql)
-            .bind(operation)
-            .bind(below)
-            .bind(ERROR_TEXT_LENGTH)
-    };
+    let query = |sql| statement(sql).bind(operation).bind(below);
     let items: Vec<ReleasedItem> = tx.fetch_all(ERROR_CONTEXT, query(ITEMS)).await?;
     let mut rows: BTreeMap<i32, WorkRowTrace> = BTreeMap::new();
     for sql in [OUTBOX, INBOX, PERSPECTIVE] {

@@ -12,7 +12,6 @@ use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
-use crate::store::service::dead_letters::ERROR_TEXT_LENGTH;
 
 queries! {
     CANARY_CANDIDATES = [include_str!("canary/canary_candidates.sql")], needs: ["wh_dead_letters"];
@@ -88,9 +87,7 @@ pub struct CanaryProgress {
 pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> {
     let count = count as usize;
     let mut by_signature: BTreeMap<Option<ErrorSignature>, Vec<i32>> = BTreeMap::new();
-    let query = statement(CANARY_CANDIDATES)
-        .bind(tx.operation_id())
-        .bind(ERROR_TEXT_LENGTH);
+    let query = statement(CANARY_CANDIDATES).bind(tx.operation_id());
     tx.for_each_row("look for a canary", query, |row: CanaryCandidate| {
         let ordinals = by_signature
             .entry(row.text.as_deref().and_then(signature))

@@ -144,8 +144,7 @@ pub(super) async fn bind_filter(
     filter: &DeadLetterFilter,
 ) -> Result<Statement> {
     tx.capabilities().require_dead_letters()?;
-    let count_verdicts = false;
-    let (admitted, _) = verdict_filter::judge_dead_letters(tx, filter, count_verdicts).await?;
+    let admitted = verdict_filter::admitted_dead_letters(tx, filter).await?;
     Ok(filters::bind_dead_letter_filter(
         query,
         filter,

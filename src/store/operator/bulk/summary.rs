@@ -7,13 +7,13 @@ use sqlx::FromRow;
 use super::members::MatchingDeadLetters;
 use super::{MemberClaim, MemberSelection, OperationMember, same_table_prefix};
 use crate::base::instant::Instant;
+use crate::domain::error_text::headline;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
-use crate::domain::signature::{ErrorSignature, normalize_error, signature};
+use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::dead_letters::ERROR_TEXT_LENGTH;
 use crate::store::service::filters;
 use crate::store::service::filters::verdict_filter::AdmittedCases;
 use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, MATCHING, on_work_rows};
@@ -29,12 +29,11 @@ queries! {
 
     // Like `MEMBERS_DEAD_LETTERS`, for one work table. Every row has its error, because tables may
     // be interleaved.
-    // $18 operation  $19 length of the error text
+    // $18 operation
     MEMBERS_WORK_ROWS = on_work_rows("
         SELECT p.source_table, p.failure_reason,
                coalesce(p.message_type, p.perspective_name) AS message_type, p.created_at AS at,
-               CASE WHEN octet_length(p.error) > $19 THEN left(p.error, $19) ELSE p.error END
-                   AS error_text
+               error_start(p.error) AS error_text
         FROM whizbang_operator.members AS m
         JOIN passing AS p ON p.message_id = m.id AND p.source_table = m.source_table
         WHERE m.operation_id = $18");
@@ -75,7 +74,7 @@ pub struct MemberSummary {
     pub kinds: MemberKinds,
     /// Counts by error signature.
     pub signatures: BTreeMap<Option<ErrorSignature>, i64>,
-    /// The normalized error text of each signature.
+    /// The headline of one error of each signature.
     pub errors: BTreeMap<ErrorSignature, String>,
 }
 
@@ -168,7 +167,7 @@ impl MemberSummaryBuilder {
         self.summary
             .errors
             .entry(signature)
-            .or_insert_with(|| normalize_error(text));
+            .or_insert_with(|| headline(text));
         Some(signature)
     }
 
@@ -202,7 +201,7 @@ pub async fn summarize(
         _ if !tx.capabilities().has_dead_letters() => return Ok(MemberSummary::default()),
         _ => statement(MEMBERS_DEAD_LETTERS),
     };
-    let query = query.bind(tx.operation_id()).bind(ERROR_TEXT_LENGTH);
+    let query = query.bind(tx.operation_id());
 
     let mut builder = MemberSummaryBuilder::default();
     tx.for_each_row("read the selected items", query, |row| builder.add(row))

@@ -1,13 +1,13 @@
 -- An operation's done items that were not undone, each with its message's newest dead letter since then. "incarnations"
 -- counts all dead letters since then. The status is that of the newest dead letter, or else of the item's own.
--- $1 operation  $2 only ordinals below this (null: all)  $3 length of the error text
+-- $1 operation  $2 only ordinals below this (null: all)
 SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS message_type, o.action, o.started_at,
        coalesce((i.after ->> 'attempts')::int, (i.before ->> 'attempts')::int, 0) AS attempts,
        coalesce((i.after ->> 'handed_over')::boolean, false) AS handed_over,
        again.dead_letter_id, again.recovered_at IS NULL AS open, coalesce(again.incarnations, 0) AS incarnations,
        coalesce(again.recovery_status, own.recovery_status) AS recovery_status,
        coalesce(again.operator_notes, own.operator_notes, '') COLLATE "default" ~ '(?n)^auto-settled by maintenance' AS never_ran,
-       left(again.error_text, $3) AS error
+       error_start(again.error_text) AS error
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
 LEFT JOIN LATERAL (

@@ -1,7 +1,7 @@
 -- The current state of an operation's projection items.
--- $1 operation  $2 only ordinals below this (null: all)  $3 length of the error text
+-- $1 operation  $2 only ordinals below this (null: all)
 SELECT i.ordinal, w.event_work_id IS NOT NULL AND w.processed_at IS NULL AS waits, w.event_work_id IS NOT NULL AS is_there,
-       (w.status & 32768) = 32768 AS failed, w.attempts AS attempts, left(w.error, $3) AS error, past.cursor IS NOT NULL AS evident
+       (w.status & 32768) = 32768 AS failed, w.attempts AS attempts, error_start(w.error) AS error, past.cursor IS NOT NULL AS evident
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
 LEFT JOIN perspective_rows AS w ON w.event_work_id = i.message_id

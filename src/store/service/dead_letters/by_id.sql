@@ -1,16 +1,16 @@
 -- Reads dead letters by their own ids or by those of their messages, newest first. The source tables are listed because
 -- the index of messages begins with that column.
--- $1 ids  $2 length of the error text  $3 the ids are those of messages
-SELECT CASE WHEN $3 THEN d.source_id ELSE d.dead_letter_id END AS named,
+-- $1 ids  $2 the ids are those of messages
+SELECT CASE WHEN $2 THEN d.source_id ELSE d.dead_letter_id END AS named,
        d.dead_letter_id, d.source_table, d.source_id, coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
        d.destination, d.perspective_name,
-       d.failure_reason, left(d.error_text, $2) AS error_text, d.attempts_when_dlq AS attempts,
+       d.failure_reason, error_start(d.error_text) AS error_text, d.attempts_when_dlq AS attempts,
        d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,
        d.recovered_at, d.generation, d.operator_disposition AS disposition, d.error_fingerprint::text,
        CASE WHEN concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'
                THEN jsonb_build_array(d.metadata, d.envelope -> 'metadata') END AS schedule,
        coalesce(d.envelope ->> 'scheduled_for' = 'infinity', false) AS parked
 FROM dead_letters_as_sent AS d
-WHERE CASE WHEN $3 THEN d.source_id = ANY ($1) AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}')
+WHERE CASE WHEN $2 THEN d.source_id = ANY ($1) AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}')
            ELSE d.dead_letter_id = ANY ($1) END
 ORDER BY d.dead_lettered_at DESC, d.dead_letter_id DESC

@@ -35,8 +35,6 @@ queries! {
 }
 
 const CAMPAIGNS_TABLE: &str = "wh_dlq_probe_campaigns";
-/// How many characters of an error text to read.
-const ERROR_TEXT_LENGTH: i32 = 400;
 
 /// The service's function that releases a cohort.
 pub const RELEASE_FUNCTION: &str = "release_held_dead_letter_cohort";
@@ -82,8 +80,7 @@ pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<HeldCoho
     partial_reads::narrow(tx, TablePart::DeadLetters).await;
     let list = statement(LIST)
         .with_scan_cutoff(partial_reads::scan_cutoff(tx, TablePart::DeadLetters))
-        .bind(limit)
-        .bind(ERROR_TEXT_LENGTH);
+        .bind(limit);
 
     tx.fetch_all("list the service's campaigns", list)
         .await

@@ -2,7 +2,6 @@
 
 use sqlx::FromRow;
 
-use super::ERROR_TEXT_LENGTH;
 use crate::base::instant::Instant;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::age_bounds;
@@ -77,7 +76,6 @@ pub async fn count(
             .bind(<&'static str>::from(by))
             .bind(age_bounds(tx.now()))
             .bind(by_error)
-            .bind(ERROR_TEXT_LENGTH)
             .bind(limit);
     tx.for_each_row("count the dead letters", query, on_group)
         .await

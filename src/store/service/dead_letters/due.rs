@@ -2,7 +2,6 @@
 
 use uuid::Uuid;
 
-use super::ERROR_TEXT_LENGTH;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::filter::DeadLetterFilter;
@@ -64,7 +63,6 @@ pub async fn list(
     .bind(after.map(|(position, _)| position.dead_letter_id))
     .bind(after.is_some_and(|(_, inclusive)| inclusive))
     .bind(limit)
-    .bind(ERROR_TEXT_LENGTH)
     .bind(tx.capabilities().recovery_rules().follows_message);
 
     tx.fetch_keyed("list the dead letters that are due", "dead_letter_id", list)

@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::ERROR_TEXT_LENGTH;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::is_build;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
@@ -18,19 +17,12 @@ use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::filters::verdict_filter::{self, AdmittedCases};
+use crate::store::service::filters::verdict_filter::{self, ErrorSighting};
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, NEEDS_DECISION};
 use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
-    // Lists distinct error texts, whose signatures are computed here.
-    // $20 length of the error text
-    ERROR_TEXTS = [FILTERED_DEAD_LETTERS, "
-        SELECT DISTINCT left(d.error_text, $20) AS text FROM passing AS d
-        WHERE d.error_text IS NOT NULL"],
-        needs: ["wh_dead_letters"];
-
     FIRST_SEEN = [FILTERED_DEAD_LETTERS, include_str!("groups/first_seen.sql")],
         needs: ["wh_dead_letters"];
     GENERATIONS = [include_str!("groups/generations.sql")], needs: ["wh_dead_letters"];
@@ -84,17 +76,10 @@ pub struct SignatureGroups {
 
 #[derive(FromRow)]
 struct FirstSeenRow {
-    hash: Option<i64>,
     #[sqlx(try_from = "LossyText")]
     text: Option<String>,
-    generation: String,
-    first_at: Instant,
-}
-
-#[derive(FromRow)]
-struct ErrorTextRow {
-    #[sqlx(try_from = "LossyText")]
-    text: String,
+    #[sqlx(flatten)]
+    sighting: ErrorSighting,
 }
 
 #[derive(FromRow)]
@@ -124,6 +109,8 @@ struct FirstAppearance {
     number: i32,
     first_at: Instant,
     new_in: String,
+    /// A name that occurs in every text with this signature.
+    exception_type: Option<String>,
 }
 
 /// The signatures of the error texts that were read, and where each first appeared.
@@ -137,8 +124,7 @@ struct SignatureIndex {
 }
 
 impl SignatureIndex {
-    /// Adds a text, which is returned once for each generation that it appeared in.
-    fn add(&mut self, row: FirstSeenRow, signature: Option<ErrorSignature>) {
+    fn add(&mut self, text: Option<&str>, signature: Option<ErrorSignature>, row: ErrorSighting) {
         let first_at = self
             .generations
             .entry(row.generation.clone())
@@ -153,6 +139,7 @@ impl SignatureIndex {
                 number,
                 first_at: row.first_at,
                 new_in: row.generation.clone(),
+                exception_type: text.and_then(exception_type).map(str::to_owned),
             });
         if row.first_at < first.first_at {
             first.first_at = row.first_at;
@@ -188,86 +175,44 @@ impl SignatureIndex {
             .filter_map(|(signature, first)| Some((first.number, (*signature)?)))
             .collect()
     }
+
+    /// LIKE patterns that match all texts with these signatures. `None` if an error names no type.
+    fn type_patterns(&self) -> Option<BTreeSet<String>> {
+        self.first_appearances
+            .iter()
+            .filter(|(signature, _)| signature.is_some())
+            .map(|(_, first)| Some(format!("%{}%", first.exception_type.as_ref()?)))
+            .collect()
+    }
 }
 
-/// Returns LIKE patterns for the error types that pass the filter. `None` means that all texts must
-/// be read, because the filter is empty or an error names no type.
-async fn fetch_error_type_patterns(
+/// Adds the dead letters outside the filter to `index`, because an error may have first appeared
+/// among them. Returns the newest generation.
+async fn add_unfiltered_errors(
     tx: &mut ReadTx<'_>,
-    filter: &DeadLetterFilter,
-    admitted: &AdmittedCases,
-) -> Result<Option<Vec<String>>> {
-    if !filter.has_sql_conditions() {
-        return Ok(None);
-    }
+    index: &mut SignatureIndex,
+) -> Result<Option<String>> {
+    let patterns = index.type_patterns().map(Vec::from_iter);
+    let reads_all = patterns.is_none();
+    let query = filters::bind_empty_filter(FIRST_SEEN, tx).bind(patterns);
 
-    let query =
-        filters::bind_dead_letter_filter(ERROR_TEXTS, filter, admitted, FilterContext::from_tx(tx))
-            .bind(ERROR_TEXT_LENGTH);
-    let mut patterns = BTreeSet::new();
-    let mut has_untyped = false;
-    tx.for_each_row("read the errors", query, |row: ErrorTextRow| {
-        if let Some(name) = exception_type(&row.text) {
-            patterns.insert(format!("%{name}%"));
-        } else {
-            has_untyped = true;
-        }
-    })
-    .await?;
-
-    if has_untyped {
-        return Ok(None);
-    }
-    Ok(Some(patterns.into_iter().collect()))
-}
-
-/// Computes the signatures of the error texts, and returns them with the newest generation. With
-/// `only_matching`, dead letters outside the filter are not read.
-async fn index_signatures(
-    tx: &mut ReadTx<'_>,
-    filter: &DeadLetterFilter,
-    admitted: &AdmittedCases,
-    only_matching: bool,
-) -> Result<(SignatureIndex, Option<String>)> {
-    // The filter may exclude an error's first appearance, so search all dead letters that could
-    // have the error.
-    let (query, types) = if only_matching {
-        (
-            filters::bind_dead_letter_filter(
-                FIRST_SEEN,
-                filter,
-                admitted,
-                FilterContext::from_tx(tx),
-            ),
-            None,
-        )
-    } else {
-        let types = fetch_error_type_patterns(tx, filter, admitted).await?;
-        (filters::bind_empty_filter(FIRST_SEEN, tx), types)
-    };
-    let is_narrowed = types.is_some();
-    let query = query.bind(ERROR_TEXT_LENGTH).bind(types);
-
-    let mut index = SignatureIndex::default();
     let mut cache = ErrorTemplateCache::default();
     tx.for_each_row("read the errors", query, |row: FirstSeenRow| {
-        let signature = row
-            .text
-            .as_deref()
-            .and_then(|text| cache.get_or_insert_with(text, (), || signature(text)));
-        index.add(row, signature);
+        let text = row.text.as_deref();
+        let signature =
+            text.and_then(|text| cache.get_or_insert_with(text, (), || signature(text)));
+        index.add(text, signature, row.sighting);
     })
     .await?;
 
-    let newest_generation = if is_narrowed {
-        let row: Option<GenerationNameRow> = tx
-            .fetch_optional("read the generations", statement(GENERATIONS))
-            .await?;
-        row.map(|row| row.generation)
-    } else {
-        index.newest_build()
-    };
-    Ok((index, newest_generation))
+    if reads_all {
+        return Ok(index.newest_build());
+    }
+
+    let newest: Option<GenerationNameRow> = tx
+        .fetch_optional("read the generations", statement(GENERATIONS))
+        .await?;
+    Ok(newest.map(|row| row.generation))
 }
 
 /// Groups the matching dead letters by error signature and returns the `limit` largest groups.
@@ -290,16 +235,24 @@ pub async fn group_by_signature(
     }
 
     let only_matching = is_too_large || !details.first_appearance;
+    let mut index = SignatureIndex::default();
     let (admitted, mut verdicts) =
-        verdict_filter::judge_dead_letters(tx, filter, details.verdicts).await?;
-    let (index, newest_generation) = index_signatures(tx, filter, &admitted, only_matching).await?;
-
+        verdict_filter::judge_dead_letters(tx, filter, details.verdicts, |text, signature, row| {
+            index.add(text, signature, row);
+        })
+        .await?;
     let (hashes, numbers): (Vec<i64>, Vec<i32>) = index.numbers.iter().unzip();
+
+    let newest_generation = if filter.has_sql_conditions() && !only_matching {
+        add_unfiltered_errors(tx, &mut index).await?
+    } else {
+        index.newest_build()
+    };
+
     let query =
         filters::bind_dead_letter_filter(GROUPS, filter, &admitted, FilterContext::from_tx(tx))
             .bind(hashes)
             .bind(numbers)
-            .bind(ERROR_TEXT_LENGTH)
             .bind(limit);
     let rows: Vec<GroupRow> = tx.fetch_all("group the dead letters", query).await?;
 

@@ -8,7 +8,6 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::ERROR_TEXT_LENGTH;
 use crate::base::ids::parse_uuid;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::incarnation::Incarnation;
@@ -69,7 +68,6 @@ pub async fn fetch_for_messages(
     tx.capabilities().require_dead_letters()?;
     let find = statement(INCARNATIONS)
         .bind(ids.to_vec())
-        .bind(ERROR_TEXT_LENGTH)
         .bind(whole_errors);
     tx.fetch_lenient(FIND_CONTEXT, "dead_letter_id", find).await
 }
@@ -85,10 +83,7 @@ pub(in crate::store) fn incarnations_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Sta
     }
 
     let whole_errors = false;
-    statement(INCARNATIONS)
-        .bind(ids)
-        .bind(ERROR_TEXT_LENGTH)
-        .bind(whole_errors)
+    statement(INCARNATIONS).bind(ids).bind(whole_errors)
 }
 
 /// Reads the bodies of these dead letters, by dead letter id.

@@ -1,21 +1,21 @@
 -- Lists dead letters by time. Their ids don't tell it, because the service gives some of them random ids (facts §1.9).
 -- The time has no index, so the page is chosen by the keys alone, and only its rows are read in full.
--- $20 after this time  $21 and this id  $22 inclusive  $23 limit  $24 length of the error text  $25 newest first
--- $26 sort by the id alone
+-- $20 after this time  $21 and this id  $22 inclusive  $23 limit  $24 newest first
+-- $25 sort by the id alone
 SELECT d.dead_letter_id, d.source_table, d.source_id, coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
        d.destination, d.perspective_name,
-       d.failure_reason, left(d.error_text, $24) AS error_text, d.attempts_when_dlq AS attempts,
+       d.failure_reason, error_start(d.error_text) AS error_text, d.attempts_when_dlq AS attempts,
        d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,
        d.recovered_at, d.generation, d.operator_disposition AS disposition, d.error_fingerprint::text
 FROM (
     SELECT place.at, place.id
     FROM passing AS d
-    CROSS JOIN LATERAL (SELECT CASE WHEN $26::boolean THEN '-infinity' ELSE d.dead_lettered_at END, d.dead_letter_id) AS place (at, id)
+    CROSS JOIN LATERAL (SELECT CASE WHEN $25::boolean THEN '-infinity' ELSE d.dead_lettered_at END, d.dead_letter_id) AS place (at, id)
     WHERE $21::uuid IS NULL
-       OR CASE WHEN $25 THEN (place.at, place.id) < ($20::timestamptz, $21) ELSE (place.at, place.id) > ($20, $21) END
+       OR CASE WHEN $24 THEN (place.at, place.id) < ($20::timestamptz, $21) ELSE (place.at, place.id) > ($20, $21) END
        OR $22 AND (place.at, place.id) = ($20, $21)
-    ORDER BY CASE WHEN $25 THEN place.at END DESC, CASE WHEN $25 THEN place.id END DESC, place.at, place.id
+    ORDER BY CASE WHEN $24 THEN place.at END DESC, CASE WHEN $24 THEN place.id END DESC, place.at, place.id
     LIMIT $23
 ) AS page
 CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = page.id OFFSET 0) AS d
-ORDER BY CASE WHEN $25 THEN page.at END DESC, CASE WHEN $25 THEN page.id END DESC, page.at, page.id
+ORDER BY CASE WHEN $24 THEN page.at END DESC, CASE WHEN $24 THEN page.id END DESC, page.at, page.id

@@ -55,8 +55,6 @@ queries! {
         needs: ["wh_dead_letters"];
 }
 
-/// How many characters of the error text a list reads. This is enough for the error signature too.
-pub(in crate::store) const ERROR_TEXT_LENGTH: i32 = 4_000;
 /// The column that identifies an unreadable dead letter.
 const ID_COLUMN: &str = "dead_letter_id";
 
@@ -94,7 +92,6 @@ pub async fn list(
     .bind(previous.map(|position| position.id))
     .bind(after.is_some_and(|(_, inclusive)| inclusive))
     .bind(limit)
-    .bind(ERROR_TEXT_LENGTH)
     .bind(order == TimeOrder::Newest)
     .bind(is_ordered_by_id);
     let rows: Vec<(ListedAt, _)> = tx
@@ -224,10 +221,7 @@ pub(super) enum LookupBy {
 
 /// Builds the query for the dead letters with these ids, or of these messages.
 pub(super) fn by_id_query(ids: Vec<Uuid>, kind: LookupBy) -> Statement {
-    statement(BY_ID)
-        .bind(ids)
-        .bind(ERROR_TEXT_LENGTH)
-        .bind(kind == LookupBy::Messages)
+    statement(BY_ID).bind(ids).bind(kind == LookupBy::Messages)
 }
 
 fn add_matches(

@@ -6,7 +6,6 @@ use serde_json::Value;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::ERROR_TEXT_LENGTH;
 use super::replay_owners::ReplayCandidates;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
@@ -52,9 +51,9 @@ queries! {
 
     // Reads error texts, to check whether a message that was dead-lettered more than once failed
     // with the same error.
-    // $1 dead letters  $2 length of the error text
+    // $1 dead letters
     ERROR_TEXTS = ["
-        SELECT d.dead_letter_id AS id, left(d.error_text, $2) AS text
+        SELECT d.dead_letter_id AS id, error_start(d.error_text) AS text
         FROM wh_dead_letters AS d
         WHERE d.dead_letter_id = ANY ($1)"],
         needs: ["wh_dead_letters"];
@@ -491,10 +490,7 @@ async fn fetch_deleted_dead_letters(
         return Ok(by_message);
     }
 
-    let query = statement(FORMER_DEATHS)
-        .bind(messages)
-        .bind(tx.service())
-        .bind(ERROR_TEXT_LENGTH);
+    let query = statement(FORMER_DEATHS).bind(messages).bind(tx.service());
     let rows: Vec<DeletedDeadLetterRow> = tx
         .fetch_all("check for earlier dead letters", query)
         .await?;
@@ -542,7 +538,7 @@ pub async fn fetch_error_texts(
     tx: &mut ReadTx<'_>,
     ids: Vec<Uuid>,
 ) -> Result<BTreeMap<Uuid, String>> {
-    let query = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT_LENGTH);
+    let query = statement(ERROR_TEXTS).bind(ids);
     let rows: Vec<LetterErrorRow> = tx.fetch_all("read the errors", query).await?;
     Ok(rows
         .into_iter()
@@ -560,7 +556,7 @@ async fn fetch_error_signatures(
         return Ok(signatures);
     }
 
-    let query = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT_LENGTH);
+    let query = statement(ERROR_TEXTS).bind(ids);
     tx.for_each_row("compare the errors", query, |row: LetterErrorRow| {
         if let Some(signature) = row.text.as_deref().and_then(signature) {
             signatures.insert(row.id, signature);

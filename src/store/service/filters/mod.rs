@@ -3,6 +3,7 @@
 //! Each table's filter is defined once, in a `passing*.sql` file that comes first in other
 //! statements, so lists, counts and changes see the same rows.
 
+pub mod row_verdicts;
 pub mod verdict_filter;
 
 use serde_json::{Value, json};

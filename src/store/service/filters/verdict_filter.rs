@@ -5,27 +5,22 @@
 //! If other incarnations of a message change a row's verdict, that row is passed as an exception:
 //! the case key followed by the row's key.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 
 use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::FilterContext;
+use super::row_verdicts::{OccurrenceRow, fetch_past_failures};
 use crate::base::instant::Instant;
-use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
-use crate::domain::judgement::{FailureCase, Judge, Judgement, Verdict, VerdictProspects};
-use crate::domain::message::at_most_once_schedule;
+use crate::domain::judgement::{FailureCase, Verdict, VerdictProspects};
 use crate::domain::signature::{ErrorSignature, ErrorTemplateCache, signature};
-use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::lenient::{DeepJson, LossyText};
-use crate::store::postgres::query::NOTHING;
-use crate::store::postgres::read::{ReadTx, read};
-use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::dead_letters::ERROR_TEXT_LENGTH;
-use crate::store::service::dead_letters::replay_facts::FORMER_DEATHS;
+use crate::store::postgres::lenient::LossyText;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::Statement;
 use crate::store::service::filters;
 use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, on_work_rows};
 use crate::store::service::partial_reads::{self, TablePart};
@@ -37,7 +32,7 @@ queries! {
     // Lists the dead letters of the given cases, with their case keys, so that each can be judged
     // by its message's history.
     WHICH_DEAD_LETTERS = [FILTERED_DEAD_LETTERS, "
-        SELECT concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ',
+        SELECT concat(md5(error_start(d.error_text)), ' ', d.failure_reason, ' ',
                       d.attempts_when_dlq, ' ',
                       coalesce(d.perspective_name, d.message_type)) AS key,
                d.dead_letter_id AS id, d.source_table, d.source_id AS message_id
@@ -47,7 +42,7 @@ queries! {
     // Lists dead letters that belong to a schedule, with their case keys. The caller checks their
     // metadata for an at-most-once guarantee. Occurrences only go through the outbox.
     ONCE_DEAD_LETTERS = [FILTERED_DEAD_LETTERS, "
-        SELECT concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ',
+        SELECT concat(md5(error_start(d.error_text)), ' ', d.failure_reason, ' ',
                       d.attempts_when_dlq, ' ',
                       coalesce(d.perspective_name, d.message_type)) AS key,
                d.dead_letter_id AS id, d.source_table,
@@ -62,7 +57,7 @@ queries! {
     // Lists one work table's schedule occurrences that are parked forever, with their case keys.
     // The caller checks their metadata for an at-most-once guarantee.
     ONCE_WORK_ROWS = on_work_rows("
-        SELECT concat(md5(left(p.error, 4000)), ' ', p.failure_reason, ' ', p.tries, ' ',
+        SELECT concat(md5(error_start(p.error)), ' ', p.failure_reason, ' ', p.tries, ' ',
                       coalesce(p.message_type, p.perspective_name)) AS key,
                p.message_id AS id, p.source_table, p.metadata
         FROM passing AS p
@@ -71,33 +66,10 @@ queries! {
     // Lists one work table's rows of the given cases, with their case keys, so that each can be
     // judged by its message's history.
     WHICH_WORK_ROWS = on_work_rows("
-        SELECT concat(md5(left(p.error, 4000)), ' ', p.failure_reason, ' ', p.tries, ' ',
+        SELECT concat(md5(error_start(p.error)), ' ', p.failure_reason, ' ', p.tries, ' ',
                       coalesce(p.message_type, p.perspective_name)) AS key,
                p.message_id AS id, p.source_table, p.message_id
         FROM passing AS p");
-
-    // Reads the dead letters of some messages. The source tables are listed because the index
-    // starts with that column.
-    // $1 messages
-    PAST_FAILURES = ["
-        SELECT d.source_table, d.source_id AS message_id, d.dead_letter_id,
-               left(d.error_text, 4000) AS error_text,
-               d.attempts_when_dlq AS attempts
-        FROM wh_dead_letters AS d
-        WHERE d.source_id = ANY ($1)
-          AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}')"],
-        needs: ["wh_dead_letters"];
-
-    // Finds which of these dead letters belong to a schedule. The caller checks their metadata for
-    // an at-most-once guarantee.
-    // $1 ids
-    SCHEDULES = ["
-        SELECT d.dead_letter_id AS id,
-               jsonb_build_array(d.metadata, d.envelope -> 'metadata') AS metadata
-        FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1)
-          AND concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'"],
-        needs: ["wh_dead_letters"];
 }
 
 /// How many messages to look up per query for earlier failures.
@@ -126,6 +98,22 @@ struct CaseRow {
     #[sqlx(try_from = "LossyText")]
     message_type: Option<String>,
     count: i64,
+}
+
+/// When an error text first appeared in a generation.
+#[derive(FromRow)]
+pub(in crate::store) struct ErrorSighting {
+    pub hash: Option<i64>,
+    pub generation: String,
+    pub first_at: Instant,
+}
+
+#[derive(FromRow)]
+struct DeadLetterCaseRow {
+    #[sqlx(flatten)]
+    case: CaseRow,
+    #[sqlx(flatten)]
+    sighting: ErrorSighting,
 }
 
 impl CaseRow {
@@ -181,19 +169,6 @@ struct ScheduledCaseRow {
     occurrence: OccurrenceRow,
 }
 
-/// A row that belongs to a schedule.
-#[derive(FromRow)]
-struct OccurrenceRow {
-    id: Uuid,
-    metadata: DeepJson,
-}
-
-impl OccurrenceRow {
-    fn runs_once(&self) -> bool {
-        at_most_once_schedule(&self.metadata.0).is_some()
-    }
-}
-
 #[derive(Default)]
 struct JudgedCases {
     keys: Vec<String>,
@@ -207,7 +182,7 @@ struct JudgedCases {
 impl JudgedCases {
     fn add_case(
         &mut self,
-        row: CaseRow,
+        row: &CaseRow,
         prospects: VerdictProspects,
         options: &JudgingOptions<'_>,
     ) {
@@ -219,10 +194,6 @@ impl JudgedCases {
         } = prospects;
 
         let filter = options.filter;
-        if !filter.admits_signature(signature) {
-            return;
-        }
-
         if let Some(verdict) = verdict {
             *self
                 .verdicts
@@ -249,7 +220,7 @@ impl JudgedCases {
         }
 
         if filter.has_client_side_conditions() && filter.admits_verdict(verdict) {
-            self.keys.push(row.key);
+            self.keys.push(row.key.clone());
         }
     }
 
@@ -297,12 +268,82 @@ impl JudgingOptions<'_> {
     }
 }
 
+/// Judges cases as they are read.
+struct CaseJudge<'o> {
+    options: &'o JudgingOptions<'o>,
+    now: Instant,
+    cache: ErrorTemplateCache<CaseContext, CaseFindings>,
+    judged: JudgedCases,
+}
+
+/// What a verdict depends on apart from the template of the error.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct CaseContext {
+    failure_reason: Option<i32>,
+    attempts: Option<i32>,
+    message_type: Option<String>,
+    text_conditions: Vec<[bool; 2]>,
+}
+
+#[derive(Clone, Copy)]
+struct CaseFindings {
+    prospects: VerdictProspects,
+    has_wanted_signature: bool,
+}
+
+impl<'o> CaseJudge<'o> {
+    fn new(options: &'o JudgingOptions<'o>, now: Instant) -> Self {
+        Self {
+            options,
+            now,
+            cache: ErrorTemplateCache::default(),
+            judged: JudgedCases::default(),
+        }
+    }
+
+    /// Judges a case, and returns its signature.
+    fn add(&mut self, row: &CaseRow) -> Option<ErrorSignature> {
+        let options = self.options;
+        let judge = &options.filter.judge;
+        let error = row.error.as_deref().unwrap_or_default();
+        let context = CaseContext {
+            failure_reason: row.failure_reason,
+            attempts: row.attempts,
+            message_type: row.message_type.clone(),
+            text_conditions: judge.evaluate_text_conditions(error),
+        };
+
+        let findings = self.cache.get_or_insert_with(error, context, || {
+            let prospects = if options.needs_verdicts() {
+                judge.prospects(&row.case(options.is_dead_lettered, self.now))
+            } else {
+                VerdictProspects {
+                    signature: signature(error),
+                    ..VerdictProspects::default()
+                }
+            };
+            CaseFindings {
+                prospects,
+                has_wanted_signature: options.filter.admits_error(Some(error)),
+            }
+        });
+
+        if findings.has_wanted_signature {
+            self.judged.add_case(row, findings.prospects, options);
+        }
+        findings.prospects.signature
+    }
+}
+
 /// Judges the dead letters that pass the rest of the filter. With `count_verdicts`, it also counts
 /// the verdicts.
+///
+/// `on_error` gets each error text that was read, with its signature.
 pub(in crate::store) async fn judge_dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     count_verdicts: bool,
+    mut on_error: impl FnMut(Option<&str>, Option<ErrorSignature>, ErrorSighting),
 ) -> Result<(AdmittedCases, VerdictCounts)> {
     let context = FilterContext::from_tx(tx);
     let query =
@@ -313,20 +354,32 @@ pub(in crate::store) async fn judge_dead_letters(
         is_dead_lettered: true,
     };
 
+    let mut judge = CaseJudge::new(&options, tx.now());
     let cases = query(DEAD_LETTERS, AdmittedCases::ANY);
+    tx.for_each_row("read the errors", cases, |row: DeadLetterCaseRow| {
+        let signature = judge.add(&row.case);
+        on_error(row.case.error.as_deref(), signature, row.sighting);
+    })
+    .await?;
+
+    let mut judged = judge.judged;
     let members = |keys| query(WHICH_DEAD_LETTERS, keys);
     let scheduled = query(ONCE_DEAD_LETTERS, AdmittedCases::ANY);
-    let judged = judge_all(tx, &options, cases, members, scheduled).await?;
+    apply_exceptions(tx, &options, members, scheduled, &mut judged).await?;
     Ok((judged.admitted(&filter.messages), judged.verdicts))
 }
 
-/// Like [`judge_dead_letters`], without counting the verdicts.
+/// Finds the cases of dead letters that pass the conditions on signatures and verdicts.
 pub(in crate::store) async fn admitted_dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
 ) -> Result<AdmittedCases> {
+    if !filter.messages.has_client_side_conditions() {
+        return Ok(AdmittedCases::ANY);
+    }
+
     let count_verdicts = false;
-    let (admitted, _) = judge_dead_letters(tx, filter, count_verdicts).await?;
+    let (admitted, _) = judge_dead_letters(tx, filter, count_verdicts, |_, _, _| {}).await?;
     Ok(admitted)
 }
 
@@ -335,6 +388,10 @@ pub(in crate::store) async fn admitted_work_rows(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,
 ) -> Result<AdmittedCases> {
+    if !filter.messages.has_client_side_conditions() {
+        return Ok(AdmittedCases::ANY);
+    }
+
     let now = tx.now();
     let cutoff = partial_reads::scan_cutoff(tx, TablePart::Outbox);
     let query = |sql, keys: AdmittedCases| {
@@ -346,78 +403,42 @@ pub(in crate::store) async fn admitted_work_rows(
         is_dead_lettered: false,
     };
 
+    let mut judge = CaseJudge::new(&options, now);
     let cases = query(WORK_ROWS, AdmittedCases::ANY);
+    tx.for_each_row("read the errors", cases, |row: CaseRow| {
+        judge.add(&row);
+    })
+    .await?;
+
+    let mut judged = judge.judged;
     let members = |keys| query(WHICH_WORK_ROWS, keys);
     let scheduled = query(ONCE_WORK_ROWS, AdmittedCases::ANY);
-    let judged = judge_all(tx, &options, cases, members, scheduled).await?;
+    apply_exceptions(tx, &options, members, scheduled, &mut judged).await?;
     Ok(judged.admitted(&filter.messages))
 }
 
-/// Judges the cases, and then the rows that may be exceptions to them.
+/// Judges the rows that may be exceptions to their cases.
 ///
-/// `cases` lists the cases, `members` the rows of some cases, and `scheduled` the rows that belong
-/// to a schedule.
-async fn judge_all(
+/// `members` lists the rows of some cases, and `scheduled` the rows that belong to a schedule.
+async fn apply_exceptions(
     tx: &mut ReadTx<'_>,
     options: &JudgingOptions<'_>,
-    cases: Statement,
     members: impl FnOnce(AdmittedCases) -> Statement,
     scheduled: Statement,
-) -> Result<JudgedCases> {
-    if !options.filter.has_client_side_conditions() && !options.count_verdicts {
-        return Ok(JudgedCases::default());
-    }
-
-    let mut judged = judge_cases(tx, options, cases).await?;
-
+    judged: &mut JudgedCases,
+) -> Result<()> {
     if !judged.repeated.is_empty() {
         let keys = AdmittedCases(Some(judged.repeated.keys().cloned().collect()));
-        apply_repeat_exceptions(tx, options, members(keys), &mut judged).await?;
+        apply_repeat_exceptions(tx, options, members(keys), judged).await?;
     }
 
     judged
         .once
         .retain(|_, exception| options.count_verdicts || exception.changes_match(options.filter));
     if !judged.once.is_empty() {
-        apply_once_exceptions(tx, options, scheduled, &mut judged).await?;
+        apply_once_exceptions(tx, options, scheduled, judged).await?;
     }
-
-    Ok(judged)
-}
-
-async fn judge_cases(
-    tx: &mut ReadTx<'_>,
-    options: &JudgingOptions<'_>,
-    cases: Statement,
-) -> Result<JudgedCases> {
-    let now = tx.now();
-    let judge = &options.filter.judge;
-    let mut cache = ErrorTemplateCache::default();
-    let mut judged = JudgedCases::default();
-
-    tx.for_each_row("read the errors", cases, |row: CaseRow| {
-        let error = row.error.as_deref().unwrap_or_default();
-        let context = (
-            row.failure_reason,
-            row.attempts,
-            row.message_type.clone(),
-            judge.evaluate_text_conditions(error),
-        );
-        let prospects = cache.get_or_insert_with(error, context, || {
-            if options.needs_verdicts() {
-                judge.prospects(&row.case(options.is_dead_lettered, now))
-            } else {
-                VerdictProspects {
-                    signature: signature(error),
-                    ..VerdictProspects::default()
-                }
-            }
-        });
-        judged.add_case(row, prospects, options);
-    })
-    .await?;
-
-    Ok(judged)
+    Ok(())
 }
 
 /// Changes the verdict of rows whose message has failed with the same error often enough before.
@@ -476,205 +497,4 @@ async fn apply_once_exceptions(
         }
     }
     Ok(())
-}
-
-#[derive(FromRow)]
-struct PastFailureRow {
-    source_table: Option<String>,
-    message_id: Uuid,
-    dead_letter_id: Option<Uuid>,
-    #[sqlx(try_from = "LossyText")]
-    error_text: Option<String>,
-    attempts: Option<i32>,
-}
-
-/// The known earlier dead-letterings of messages. They come from dead letters, and from the audit
-/// log of replayed dead letters that the service has since deleted.
-#[derive(Debug, Default)]
-pub struct PastFailures(HashMap<Uuid, Vec<PastFailure>>);
-
-#[derive(Debug)]
-struct PastFailure {
-    table: String,
-    dead_letter_id: Option<Uuid>,
-    signature: Option<ErrorSignature>,
-    tries: i64,
-}
-
-impl PastFailures {
-    /// Counts a message's tries in incarnations from the same table that ended with this signature,
-    /// excluding the dead letter `excluded`.
-    pub fn earlier_tries(
-        &self,
-        table: &str,
-        message_id: Uuid,
-        excluded: Option<Uuid>,
-        signature: Option<ErrorSignature>,
-    ) -> i64 {
-        self.0
-            .get(&message_id)
-            .into_iter()
-            .flatten()
-            .filter(|failure| {
-                failure.table == table && (excluded.is_none() || failure.dead_letter_id != excluded)
-            })
-            .filter(|failure| signature.is_some() && failure.signature == signature)
-            .map(|failure| failure.tries)
-            .sum()
-    }
-}
-
-/// Reads the existing and deleted dead letters of these messages.
-pub async fn fetch_past_failures(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<PastFailures> {
-    let mut past_failures = PastFailures::default();
-    if messages.is_empty() || !tx.capabilities().has_dead_letters() {
-        return Ok(past_failures);
-    }
-
-    let error_context = "check for earlier dead letters";
-    let existing = statement(PAST_FAILURES).bind(messages);
-    let deleted = if tx.capabilities().operations_readable {
-        statement(FORMER_DEATHS)
-            .bind(messages)
-            .bind(tx.service())
-            .bind(ERROR_TEXT_LENGTH)
-    } else {
-        statement(NOTHING)
-    };
-
-    for rows in tx.batch(error_context, [existing, deleted]).await? {
-        for row in read::<PastFailureRow>(error_context, &rows)? {
-            let failure = PastFailure {
-                table: row.source_table.unwrap_or_default(),
-                dead_letter_id: row.dead_letter_id,
-                signature: row.error_text.as_deref().and_then(signature),
-                tries: i64::from(row.attempts.unwrap_or(1).max(1)),
-            };
-            past_failures
-                .0
-                .entry(row.message_id)
-                .or_default()
-                .push(failure);
-        }
-    }
-
-    Ok(past_failures)
-}
-
-/// A row that is judged individually.
-#[derive(Clone, Debug)]
-pub struct JudgedRow<'r> {
-    /// The row's own facts. [`judge`] adds those of other incarnations.
-    pub case: FailureCase<'r>,
-    /// The work table, or the source table of a dead letter.
-    pub table: &'r str,
-    pub message_id: Uuid,
-    pub dead_letter_id: Option<Uuid>,
-}
-
-impl<'r> JudgedRow<'r> {
-    pub fn from_dead_letter(letter: &'r DeadLetter, tx: &ReadTx<'_>) -> Self {
-        Self {
-            case: FailureCase {
-                message_type: letter
-                    .perspective_name
-                    .as_deref()
-                    .or(Some(&letter.message_type)),
-                reason: Some(letter.failure_reason),
-                attempts: Some(letter.attempts),
-                is_dead_lettered: true,
-                ..FailureCase::from_error(letter.error_text.as_deref(), tx.now())
-            },
-            table: &letter.source_table,
-            message_id: letter.source_id,
-            dead_letter_id: Some(letter.dead_letter_id),
-        }
-    }
-
-    pub fn from_work_row(row: &'r WorkRow, tx: &ReadTx<'_>) -> Self {
-        Self {
-            case: FailureCase {
-                message_type: row
-                    .message_type
-                    .as_deref()
-                    .or(row.perspective_name.as_deref()),
-                reason: row.failure_reason,
-                attempts: Some(row.tries()),
-                is_at_most_once: row.at_most_once_schedule.is_some() && row.is_parked(),
-                ..FailureCase::from_error(row.error.as_deref(), tx.now())
-            },
-            table: row.table.wh_name(),
-            message_id: row.message_id,
-            dead_letter_id: None,
-        }
-    }
-}
-
-/// Marks at-most-once dead letters, checking only those whose judgement it would change.
-pub async fn mark_at_most_once(
-    tx: &mut ReadTx<'_>,
-    judge: &Judge,
-    rows: &mut [JudgedRow<'_>],
-) -> Result<()> {
-    let guarantee_matters = |case: &FailureCase<'_>| {
-        let if_once = FailureCase {
-            is_at_most_once: true,
-            ..case.clone()
-        };
-        judge.judge(case) != judge.judge(&if_once)
-    };
-    let ids: Vec<Uuid> = rows
-        .iter()
-        .filter(|row| guarantee_matters(&row.case))
-        .filter_map(|row| row.dead_letter_id)
-        .collect();
-    if ids.is_empty() {
-        return Ok(());
-    }
-
-    let query = statement(SCHEDULES).bind(ids);
-    let occurrences: Vec<OccurrenceRow> = tx
-        .fetch_all("check for messages that must run only once", query)
-        .await?;
-    let once: BTreeSet<Uuid> = occurrences
-        .iter()
-        .filter(|row| row.runs_once())
-        .map(|row| row.id)
-        .collect();
-
-    for row in rows {
-        if row.dead_letter_id.is_some_and(|id| once.contains(&id)) {
-            row.case.is_at_most_once = true;
-        }
-    }
-
-    Ok(())
-}
-
-/// Judges rows in order. Other incarnations are looked up only if they could change the result.
-pub async fn judge(
-    tx: &mut ReadTx<'_>,
-    judge: &Judge,
-    rows: &mut [JudgedRow<'_>],
-) -> Result<Vec<Option<Judgement>>> {
-    mark_at_most_once(tx, judge, rows).await?;
-
-    let messages: Vec<Uuid> = rows
-        .iter()
-        .filter(|row| judge.repeats_to_change_verdict(&row.case).is_some())
-        .map(|row| row.message_id)
-        .collect();
-    let past_failures = fetch_past_failures(tx, &messages).await?;
-
-    let mut judgements = Vec::new();
-    for row in rows {
-        row.case.earlier_attempts = past_failures.earlier_tries(
-            row.table,
-            row.message_id,
-            row.dead_letter_id,
-            row.case.signature,
-        );
-        judgements.push(judge.judge(&row.case));
-    }
-    Ok(judgements)
 }

@@ -82,7 +82,7 @@ WITH passing AS NOT MATERIALIZED (
              END)
       AND ($16::text[] IS NULL OR d.generation = ANY ($16))
       AND ($17::text[] IS NULL
-          OR (concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ', coalesce(d.perspective_name, d.message_type)) = ANY ($17))
-          <> (concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ', coalesce(d.perspective_name, d.message_type), ' ',
+          OR (concat(md5(error_start(d.error_text)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ', coalesce(d.perspective_name, d.message_type)) = ANY ($17))
+          <> (concat(md5(error_start(d.error_text)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ', coalesce(d.perspective_name, d.message_type), ' ',
                      d.source_table, ' ', d.dead_letter_id) = ANY ($17)))
 )

@@ -43,7 +43,7 @@ WITH passing AS NOT MATERIALIZED (
       AND $15::text[] IS NULL
       AND (NOT $16 OR (w.status & 32768) = 32768 AND w.scheduled_for IS NOT NULL)
       AND ($17::text[] IS NULL
-          OR (concat(md5(left(w.error, 4000)), ' ', w.failure_reason, ' ', w.tries, ' ', w.perspective_name) = ANY ($17))
-          <> (concat(md5(left(w.error, 4000)), ' ', w.failure_reason, ' ', w.tries, ' ', w.perspective_name, ' ',
+          OR (concat(md5(error_start(w.error)), ' ', w.failure_reason, ' ', w.tries, ' ', w.perspective_name) = ANY ($17))
+          <> (concat(md5(error_start(w.error)), ' ', w.failure_reason, ' ', w.tries, ' ', w.perspective_name, ' ',
                      'wh_perspective_events', ' ', w.event_work_id) = ANY ($17)))
 )

@@ -6,6 +6,7 @@
 //! volatile function.
 
 use super::capabilities::Capabilities;
+use crate::domain::error_text::MAX_CHARS_READ;
 use crate::store::postgres::depth::ScanCutoff;
 use crate::store::postgres::quoting::quote_identifier;
 
@@ -181,12 +182,14 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
     }
 }
 
-/// Replaces the shapes that a statement names after `FROM` or `JOIN` by their definitions.
+/// Replaces the shapes that a statement names after `FROM` or `JOIN` by their definitions, and
+/// expands `error_start(..)`.
 pub(in crate::store) fn rewrite(
     statement: &str,
     schema: &Capabilities,
     cutoff: Option<ScanCutoff>,
 ) -> String {
+    let statement = &expand_error_starts(statement);
     let mut rewritten = String::with_capacity(statement.len());
     let mut expects_relation = false;
     for piece in statement.split_inclusive([' ', '\n']) {
@@ -203,6 +206,21 @@ pub(in crate::store) fn rewrite(
     }
 
     rewritten
+}
+
+/// Replaces each `error_start(text)` by an expression for the part of an error that whizbang reads.
+fn expand_error_starts(statement: &str) -> String {
+    let mut pieces = statement.split("error_start(");
+    let mut expanded = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        let (text, rest) = piece.split_once(')').unwrap_or((piece, ""));
+        // left() counts characters even in a text that is short enough, which is slow.
+        expanded += &format!(
+            "CASE WHEN octet_length({text}) > {MAX_CHARS_READ} THEN left({text}, {MAX_CHARS_READ}) \
+             ELSE {text} END{rest}"
+        );
+    }
+    expanded
 }
 
 /// Returns a relation with all columns of `table` that the statement may read. This is the table

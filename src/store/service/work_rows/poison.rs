@@ -13,7 +13,6 @@ use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::depth::ScanCutoff;
 use crate::store::postgres::read::{DecodedRow, ReadTx};
-use crate::store::service::dead_letters::ERROR_TEXT_LENGTH;
 use crate::store::service::filters;
 use crate::store::service::filters::verdict_filter::{self, AdmittedCases};
 use crate::store::service::fragments::on_work_rows;
@@ -94,8 +93,7 @@ pub async fn list(
         .bind(after.map(|after| after.created_at))
         .bind(after.map(|after| after.message_id))
         .bind(inclusive)
-        .bind(limit)
-        .bind(ERROR_TEXT_LENGTH);
+        .bind(limit);
     query = if by_attempts {
         query.bind(after.and_then(|after| after.tries))
     } else {
@@ -199,8 +197,7 @@ pub async fn count(
     let count = filters::bind_work_filter_with_cutoff(HISTOGRAM, filter, &admitted, tx.now(), cut)
         .bind(<&'static str>::from(by))
         .bind(age_bounds(tx.now()))
-        .bind(by == FailedRowCountBy::Error)
-        .bind(ERROR_TEXT_LENGTH);
+        .bind(by == FailedRowCountBy::Error);
 
     tx.for_each_row("count the failed rows", count, &mut on_group)
         .await

@@ -1,7 +1,7 @@
 -- The candidates for a canary, with their errors. Only the first member of a stream qualifies, which preserves order.
 -- Streams from an earlier canary come last, because its failures may block them.
--- $1 operation  $2 length of the error text
-SELECT m.ordinal, left(d.error_text, $2) AS text
+-- $1 operation
+SELECT m.ordinal, error_start(d.error_text) AS text
 FROM whizbang_operator.members AS m
 LEFT JOIN wh_dead_letters AS d ON d.dead_letter_id = m.id
 WHERE m.operation_id = $1

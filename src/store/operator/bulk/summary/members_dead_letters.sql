@@ -1,13 +1,9 @@
 -- The dead letter members of an operation, with the attributes that a plan groups by. The program counts them, because
 -- only it can compute error signatures. Errors repeat in most outages, so a text is omitted if one of the previous four
--- rows has it. Only long texts are truncated, because truncating has to count characters.
--- $1 operation  $2 length of the error text
+-- rows has it.
+-- $1 operation
 SELECT m.source_table, m.failure_reason, m.message_type, m.at, m.recovery_status, m.disposition, m.recovered, m.due, m.hash,
-       CASE
-           WHEN m.hash IN (m.hash_1, m.hash_2, m.hash_3, m.hash_4) THEN NULL
-           WHEN octet_length(m.error) > $2 THEN left(m.error, $2)
-           ELSE m.error
-       END AS error_text
+       CASE WHEN m.hash IN (m.hash_1, m.hash_2, m.hash_3, m.hash_4) THEN NULL ELSE error_start(m.error) END AS error_text
 FROM (
     SELECT m.*, lag(m.hash, 1) OVER () AS hash_1, lag(m.hash, 2) OVER () AS hash_2, lag(m.hash, 3) OVER () AS hash_3,
            lag(m.hash, 4) OVER () AS hash_4

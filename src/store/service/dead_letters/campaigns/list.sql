@@ -1,6 +1,6 @@
 -- Lists canary campaigns, and errors with held dead letters but no campaign, latest first (facts §1.11). Campaigns skip
 -- dead letters with an operator decision (facts §2).
--- $1 row limit  $2 length of the error text
+-- $1 row limit
 WITH held AS (
     SELECT d.error_fingerprint::text AS fingerprint, count(*) AS held, max(d.dead_lettered_at) AS newest,
            (array_agg(d.dead_letter_id ORDER BY d.dead_lettered_at DESC, d.dead_letter_id))[1] AS sample
@@ -17,7 +17,7 @@ WITH held AS (
     ORDER BY c.started_at DESC NULLS LAST, h.held DESC NULLS LAST, 1, c.generation
     LIMIT $1
 )
-SELECT f.*, left(d.error_text, $2) AS error
+SELECT f.*, error_start(d.error_text) AS error
 FROM found AS f
 LEFT JOIN wh_dead_letters AS d ON d.dead_letter_id = f.sample
 ORDER BY f.started_at DESC NULLS LAST, f.held DESC, f.fingerprint, f.generation

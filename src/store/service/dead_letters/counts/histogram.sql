@@ -1,7 +1,7 @@
 -- Counts dead letters by the attribute in $20. There are only two keys, a number and a text, because each extra key
 -- slows the grouping down.
--- $20 what to group by  $21 age bucket bounds  $22 group by error texts  $23 their length
--- $24 maximum groups, largest first (null: all)
+-- $20 what to group by  $21 age bucket bounds  $22 group by error texts
+-- $23 maximum groups, largest first (null: all)
 SELECT CASE WHEN NOT $22 THEN coalesce(g.number::text, g.word) END AS key, CASE WHEN $22 THEN g.word END AS error,
        g.count, g.needs_decision, g.oldest, g.newest,
        count(*) OVER () AS groups, (sum(g.count) OVER ())::bigint AS total
@@ -27,11 +27,11 @@ FROM (
                 WHEN 'stream' THEN coalesce(
                     d.stream_id, (SELECT s.sent_stream_id FROM streamless_letters AS s WHERE s.dead_letter_id = d.dead_letter_id)
                 )::text
-                WHEN 'error' THEN left(d.error_text, $23)
+                WHEN 'error' THEN error_start(d.error_text)
             END AS word
         FROM letters AS d
     ) AS k
     GROUP BY k.number, k.word
 ) AS g
-ORDER BY CASE WHEN $24::bigint IS NOT NULL THEN g.count END DESC
-LIMIT $24
+ORDER BY CASE WHEN $23::bigint IS NOT NULL THEN g.count END DESC
+LIMIT $23

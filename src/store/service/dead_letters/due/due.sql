@@ -2,10 +2,10 @@
 -- fetch_dead_letters_due (facts §3.1) without the time check. A dead letter with no retry time is due from its creation,
 -- or immediately if that is in the future.
 -- $20 after this due time (null: from the start)  $21 .. this id  $22 inclusive  $23 limit
--- $24 length of the error text  $25 status 1 means that the message is back in its queue (facts §6.31)
+-- $24 status 1 means that the message is back in its queue (facts §6.31)
 SELECT due.at AS due_at,
        d.dead_letter_id, d.source_table, d.source_id, d.stream_id, d.message_type, d.destination, d.perspective_name,
-       d.failure_reason, left(d.error_text, $24) AS error_text, d.attempts_when_dlq AS attempts,
+       d.failure_reason, error_start(d.error_text) AS error_text, d.attempts_when_dlq AS attempts,
        d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,
        d.recovered_at, d.generation, d.operator_disposition AS disposition, d.error_fingerprint::text
 FROM passing AS d
@@ -13,7 +13,7 @@ CROSS JOIN LATERAL (
     SELECT coalesce(d.next_recovery_at, CASE WHEN d.dead_lettered_at > now() THEN '-infinity' ELSE d.dead_lettered_at END) AS at
 ) AS due
 WHERE d.recovered_at IS NULL
-  AND (d.recovery_status = 0 OR d.recovery_status = 1 AND NOT $25)
+  AND (d.recovery_status = 0 OR d.recovery_status = 1 AND NOT $24)
   AND d.operator_disposition NOT IN (2, 3)
   AND ($20::timestamptz IS NULL OR due.at >= $20)
   AND ($20::timestamptz IS NULL OR (due.at, d.dead_letter_id) > ($20, $21::uuid)

@@ -1,10 +1,9 @@
 -- Groups dead letters by error, using whizbang's mapping of texts to groups. A group's figures come only from its
 -- own rows, and its sample is the newest of them.
--- The CASE is for speed: left() counts characters even in a text that is short enough.
--- $20 hashes of error texts  $21 the numbers of their groups  $22 length of the error text
--- $23 maximum groups, largest first; rows with other texts form one unnumbered group
+-- $20 hashes of error texts  $21 the numbers of their groups
+-- $22 maximum groups, largest first; rows with other texts form one unnumbered group
 SELECT g.number, g.count, g.needs_decision, g.streams, g.oldest, g.newest, g.sample_id, g.fingerprints, g.groups, g.total,
-       left(s.error_text, $22) AS error
+       error_start(s.error_text) AS error
 FROM (
     SELECT m.number, count(*) AS count, count(*) FILTER (WHERE d.needs_decision) AS needs_decision, count(DISTINCT d.stream_id) AS streams,
            min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest,
@@ -13,7 +12,7 @@ FROM (
            count(*) OVER () AS groups, (sum(count(*)) OVER ())::bigint AS total
     FROM (
         SELECT l.dead_letter_id, l.stream_id, l.dead_lettered_at, l.error_fingerprint, l.needs_decision,
-               hashtextextended(CASE WHEN octet_length(l.error_text) > $22 THEN left(l.error_text, $22) ELSE l.error_text END, 0) AS hash
+               hashtextextended(error_start(l.error_text), 0) AS hash
         FROM letters AS l
         -- Hash the texts first, so that a large join does not write them to temporary files.
         OFFSET 0
@@ -21,7 +20,7 @@ FROM (
     LEFT JOIN unnest($20::bigint[], $21::int[]) AS m (hash, number) ON m.hash = d.hash
     GROUP BY m.number
     ORDER BY count(*) DESC, max(d.dead_lettered_at) DESC, m.number
-    LIMIT $23
+    LIMIT $22
 ) AS g
 JOIN wh_dead_letters AS s ON s.dead_letter_id = g.sample_id
 ORDER BY g.count DESC, g.newest DESC, g.number

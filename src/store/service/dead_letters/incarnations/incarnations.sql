@@ -1,16 +1,16 @@
 -- Reads all dead letters of some messages, newest first, without bodies. A dead letter id stands for its message. The
 -- source tables are listed because the index starts with that column. stack_id is unqualified so that it falls back to
 -- the null in "absent" on older schemas.
--- $1 ids of messages or dead letters  $2 length of the error text  $3 the whole error as well
+-- $1 ids of messages or dead letters  $2 the whole error as well
 SELECT row.*
 FROM (SELECT NULL::text AS stack_id) AS absent
 CROSS JOIN LATERAL (
     SELECT d.dead_letter_id, d.source_table, d.source_id, coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
            d.destination, d.perspective_name,
-           d.failure_reason, left(d.error_text, $2) AS error_text, d.attempts_when_dlq AS attempts,
+           d.failure_reason, error_start(d.error_text) AS error_text, d.attempts_when_dlq AS attempts,
            d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,
            d.recovered_at, d.generation, d.operator_disposition AS disposition, d.error_fingerprint::text,
-           CASE WHEN $3 THEN d.error_text END AS whole_error, d.last_recovery_at, d.retried_on_generations,
+           CASE WHEN $2 THEN d.error_text END AS whole_error, d.last_recovery_at, d.retried_on_generations,
            d.operator_notes, d.operator_actor,
            CASE WHEN d.source_table = 'wh_perspective_events' THEN d.envelope ->> 'event_id' END AS event_id,
            CASE WHEN concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'

@@ -1,7 +1,7 @@
 -- Reads from our before-images the dead letters that we replayed and the service has since deleted (facts §6.11).
--- $1 messages  $2 service  $3 length of the error text
+-- $1 messages  $2 service
 SELECT i.message_id, i.before ->> 'source_table' AS source_table, i.before ->> 'generation' AS generation,
-       left(i.before ->> 'error_text', $3) AS error_text,
+       error_start(i.before ->> 'error_text') AS error_text,
        i.dead_letter_id, (i.before ->> 'attempts_when_dlq')::int AS attempts
 FROM unnest($1::uuid[]) AS asked (message_id)
 CROSS JOIN LATERAL (

@@ -1,10 +1,11 @@
--- Lists the distinct cases of dead letters for whizbang to judge. `key` identifies a case in passing.sql.
--- The CASE is for speed: left() counts characters even in a text that is short enough.
-SELECT concat(md5(c.error), ' ', c.failure_reason, ' ', c.attempts, ' ', c.message_type) AS key, c.*
+-- Lists the distinct cases of dead letters for whizbang to judge, once for each generation. `key` identifies a case in
+-- passing.sql, and `hash` identifies its error in groups.sql.
+SELECT concat(md5(c.error), ' ', c.failure_reason, ' ', c.attempts, ' ', c.message_type) AS key,
+       hashtextextended(c.error, 0) AS hash, c.*
 FROM (
-    SELECT CASE WHEN octet_length(d.error_text) > 4000 THEN left(d.error_text, 4000) ELSE d.error_text END AS error,
-           d.failure_reason, d.attempts_when_dlq AS attempts,
-           coalesce(d.perspective_name, d.message_type) AS message_type, count(*) AS count
+    SELECT error_start(d.error_text) AS error, d.failure_reason, d.attempts_when_dlq AS attempts,
+           coalesce(d.perspective_name, d.message_type) AS message_type, d.generation,
+           count(*) AS count, min(d.dead_lettered_at) AS first_at
     FROM passing AS d
-    GROUP BY 1, 2, 3, 4
+    GROUP BY 1, 2, 3, 4, 5
 ) AS c

@@ -4,7 +4,7 @@
     SELECT n.id AS position, hit.*
     FROM next AS n
     LEFT JOIN LATERAL (
-        SELECT n.id, n.stream_id, n.message_type, n.at, left(n.error, 4000) AS error, n.body, n.metadata, n.scope
+        SELECT n.id, n.stream_id, n.message_type, n.at, error_start(n.error) AS error, n.body, n.metadata, n.scope
         WHERE lower(concat(n.error, n.body, n.metadata, n.scope) COLLATE "C") LIKE ALL ($5::text[])
           AND (n.error COLLATE "default" ~* $3 OR n.body::text ~* $4 OR n.metadata::text ~* $4 OR n.scope::text ~* $4)
         OFFSET 0

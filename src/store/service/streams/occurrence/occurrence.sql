@@ -1,6 +1,6 @@
 -- The schedule of an occurrence and the run that failed (facts §1.13).
 -- $1 schedule (as text)  $2 occurrence
-SELECT s.schedule_key, s.next_fire_at, r.fired_at, left(r.error_message, 4000) AS run_error
+SELECT s.schedule_key, s.next_fire_at, r.fired_at, error_start(r.error_message) AS run_error
 FROM (SELECT) AS one
 LEFT JOIN wh_schedules AS s ON s.schedule_id::text = lower($1)
 LEFT JOIN LATERAL (

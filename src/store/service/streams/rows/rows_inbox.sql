@@ -15,7 +15,7 @@ FROM (
         'wh_inbox' AS source_table, w.message_id, w.stream_id, w.message_type::text, NULL::text AS destination,
         w.handler_name::text, NULL::text AS perspective_name, NULL::uuid AS event_id,
         w.status, w.attempts, NULL::int AS failures,
-        left(w.error, 4000) AS error, w.failure_reason,
+        error_start(w.error) AS error, w.failure_reason,
         w.instance_id, w.lease_expiry, w.scheduled_for, w.received_at AS created_at, w.processed_at,
         w.partition_number, NULL::text AS coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, w.state_missing, w.is_unstored, NULL::timestamptz AS claimed_at
     FROM inbox_rows AS w

@@ -14,7 +14,7 @@ FROM (
     SELECT
         'wh_outbox' AS source_table, w.message_id, w.stream_id, w.message_type::text, w.destination::text,
         NULL::text AS handler_name, NULL::text AS perspective_name, NULL::uuid AS event_id,
-        w.status, w.attempts, NULL::int AS failures, left(w.error, 4000) AS error, w.failure_reason,
+        w.status, w.attempts, NULL::int AS failures, error_start(w.error) AS error, w.failure_reason,
         w.instance_id, w.lease_expiry, w.scheduled_for, w.created_at, w.processed_at, w.partition_number,
         w.coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, false AS state_missing, false AS is_unstored, NULL::timestamptz AS claimed_at
     FROM outbox_rows AS w

@@ -20,7 +20,7 @@ CROSS JOIN LATERAL (
         'wh_perspective_events' AS source_table, w.event_work_id AS message_id, w.stream_id,
         NULL::text AS message_type, NULL::text AS destination, NULL::text AS handler_name,
         w.perspective_name::text, w.event_id,
-        w.status, w.attempts, w.failures, left(w.error, 4000) AS error, w.failure_reason,
+        w.status, w.attempts, w.failures, error_start(w.error) AS error, w.failure_reason,
         w.instance_id, w.lease_expiry, w.scheduled_for, w.created_at, w.processed_at, w.partition_number,
         NULL::text AS coalesce_group, NULL::jsonb AS schedule,
         false AS state_missing, false AS is_unstored, w.claimed_at

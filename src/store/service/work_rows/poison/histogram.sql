@@ -1,5 +1,5 @@
 -- Counts the failed rows of one work table by the attribute in $18. A number becomes text only once for each group.
--- $18 what to group by  $19 age bucket bounds  $20 group by error texts as well  $21 their length
+-- $18 what to group by  $19 age bucket bounds  $20 group by error texts as well
 SELECT coalesce(row.number::text, row.word) AS key, row.error,
        count(*) AS count, min(row.created_at) AS oldest, max(row.created_at) AS newest
 FROM (
@@ -16,7 +16,7 @@ FROM (
             WHEN 'table' THEN p.source_table
             WHEN 'tenant' THEN p.tenant
         END AS word,
-        CASE WHEN $20 THEN left(p.error, $21) END AS error
+        CASE WHEN $20 THEN error_start(p.error) END AS error
     FROM passing AS p
     WHERE (p.status & 32768) = 32768
 ) AS row

@@ -1,17 +1,17 @@
 -- Lists the poison candidates of one work table: most tries first, then oldest. It can use a partial index on attempts
 -- above 5, because the minimum is known at planning time. Long texts are truncated only for the rows returned.
 -- $18 $19 time and id of the last row shown  $20 tables in which a row with the same tries, time and id is still to come
--- $21 limit  $22 length of the error text  $23 tries of the last row shown
+-- $21 limit  $22 tries of the last row shown
 SELECT row.source_table, row.tries, row.message_id, row.stream_id, row.message_type, row.destination,
        row.handler_name, row.perspective_name, row.event_id, row.status, row.attempts, row.failures,
-       left(row.error, $22) AS error, row.failure_reason, row.instance_id, row.lease_expiry, row.scheduled_for,
+       error_start(row.error) AS error, row.failure_reason, row.instance_id, row.lease_expiry, row.scheduled_for,
        row.created_at, row.processed_at, row.partition_number, row.coalesce_group,
        CASE WHEN row.metadata::text ILIKE '%scheduleid%' THEN row.metadata END AS schedule, row.state_missing
 FROM (
     SELECT p.*
     FROM passing AS p
-    WHERE $19::uuid IS NULL OR p.tries <= $23::int AND (
-              p.tries < $23 OR (p.created_at, p.message_id) > ($18::timestamptz, $19)
+    WHERE $19::uuid IS NULL OR p.tries <= $22::int AND (
+              p.tries < $22 OR (p.created_at, p.message_id) > ($18::timestamptz, $19)
               OR (p.created_at, p.message_id) = ($18, $19) AND p.source_table = ANY ($20::text[])
           )
     ORDER BY p.tries DESC, p.created_at, p.message_id

@@ -1,21 +1,21 @@
 -- Lists the poison candidates of one work table, newest or oldest first. Long texts are truncated only for the rows
 -- returned.
 -- $18 $19 time and id of the last row shown  $20 tables in which a row with the same time and id is still to come
--- $21 limit  $22 length of the error text  $23 newest first
+-- $21 limit  $22 newest first
 SELECT row.source_table, row.tries, row.message_id, row.stream_id, row.message_type, row.destination,
        row.handler_name, row.perspective_name, row.event_id, row.status, row.attempts, row.failures,
-       left(row.error, $22) AS error, row.failure_reason, row.instance_id, row.lease_expiry, row.scheduled_for,
+       error_start(row.error) AS error, row.failure_reason, row.instance_id, row.lease_expiry, row.scheduled_for,
        row.created_at, row.processed_at, row.partition_number, row.coalesce_group,
        CASE WHEN row.metadata::text ILIKE '%scheduleid%' THEN row.metadata END AS schedule, row.state_missing
 FROM (
     SELECT p.*
     FROM passing AS p
     WHERE $19::uuid IS NULL
-       OR CASE WHEN $23 THEN (p.created_at, p.message_id) < ($18::timestamptz, $19)
+       OR CASE WHEN $22 THEN (p.created_at, p.message_id) < ($18::timestamptz, $19)
                ELSE (p.created_at, p.message_id) > ($18, $19) END
        OR (p.created_at, p.message_id) = ($18, $19) AND p.source_table = ANY ($20::text[])
     -- The direction is known at planning time, so the unused keys become constants and need no sorting.
-    ORDER BY CASE WHEN $23 THEN p.created_at END DESC, CASE WHEN $23 THEN p.message_id END DESC,
+    ORDER BY CASE WHEN $22 THEN p.created_at END DESC, CASE WHEN $22 THEN p.message_id END DESC,
              p.created_at, p.message_id
     LIMIT $21
 ) AS row
