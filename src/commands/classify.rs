@@ -9,9 +9,10 @@ use uuid::Uuid;
 
 use super::message::show::fetch_operation_message_ids;
 use crate::base::instant::Instant;
-use crate::base::text::first_line;
+use crate::base::text::first_chars;
 use crate::base::time_input::parse_time;
 use crate::domain::dead_letter::DeadLetter;
+use crate::domain::error_text::MAX_CHARS_READ;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::{
     CircuitBreaker, FailureCase, Judge, Judgement, JudgementLimits, TriedRule,
@@ -24,18 +25,17 @@ use crate::flags::ids::{IdArgs, lookup_status};
 use crate::flags::named_value::NamedValueParser;
 use crate::invocation::suggest::command;
 use crate::output::format::{Cell, Column, Field, NestedRows, ReportKind, ReportShape, Summary};
+use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::next_steps::{self, NextStep};
 use crate::reporting::other_ids;
 use crate::reporting::verdicts::{ATTEMPTS_USED_UP, attempts_used_up_cell, rule_cell};
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::filters::verdict_filter::{
+use crate::store::service::filters::row_verdicts::{
     JudgedRow, fetch_past_failures, mark_at_most_once,
 };
 use crate::store::service::messages;
 
-/// The number of leading characters of an error text that are classified. Lists use the same limit.
-const MAX_JUDGED_CHARS: usize = 4_000;
 /// The maximum number of bytes to read from standard input.
 const MAX_INPUT_BYTES: u64 = 16 * 1024 * 1024;
 
@@ -206,10 +206,7 @@ impl ClassifyArgs {
             })?;
 
         let text = String::from_utf8_lossy(&bytes);
-        let end = text
-            .char_indices()
-            .nth(MAX_JUDGED_CHARS)
-            .map_or(text.len(), |(end, _)| end);
+        let error = first_chars(&text, MAX_CHARS_READ);
         let RetryConstraints { deadline, breaker } = self.parse_constraints(context.now())?;
         let case = FailureCase {
             message_type: self.facts.message_type.as_deref(),
@@ -220,7 +217,7 @@ impl ClassifyArgs {
             breaker,
             // The user is asking about an error, so assume that something has failed.
             is_dead_lettered: true,
-            ..FailureCase::from_error(Some(&text[..end]), context.now())
+            ..FailureCase::from_error(Some(error), context.now())
         };
 
         if case.error.is_none() && case.reason.is_none() {
@@ -228,10 +225,10 @@ impl ClassifyArgs {
                 .hint("pipe in the error text, or pass --failure-reason"));
         }
 
-        if end < text.len() {
+        if error.len() < text.len() {
             context
                 .console
-                .note("classification only uses the first 4,000 characters of an error");
+                .note("classification only uses the first 20,000 characters of an error");
         }
 
         let row = ClassificationRow::new(context.settings.judge.or_default(), &case);
@@ -460,7 +457,7 @@ impl ClassificationRow {
                 .map(|kind| (*kind).to_owned())
                 .collect(),
             signature: case.signature.map(|signature| signature.to_string()),
-            error: case.error.map(first_line).map(str::to_owned),
+            error: case.error.map(str::to_owned),
             attempts: case.attempts,
             same_error_count: case.same_error_count(),
             deadline: case.deadline,
@@ -574,7 +571,8 @@ pub static KIND: ReportKind<ClassificationRow> = ReportKind {
         )
         .with_cell(exceptions_cell),
         Column::new("signature", "error signature").with_cell(|row| row.signature.clone().into()),
-        Column::new("error", "first line of the error").with_cell(|row| row.error.clone().into()),
+        Column::new("error", "first line of the error")
+            .with_cell(|row| first_line_cell(row.error.as_deref())),
         Column::new(
             "attempts",
             "number of attempts; for a projection, the number of failures, if tracked",

@@ -10,6 +10,7 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::invocation::suggest::{SuggestedCommand, quote};
 use crate::output::format::{Cell, Column, Field, InService, ReportKind, ReportShape, Summary};
+use crate::reporting::error_cells::group_error_cell;
 use crate::reporting::next_steps;
 use crate::session::context::Context;
 
@@ -74,7 +75,7 @@ const COLUMNS: &[Field<InService<HistogramBar>>] = &[
         "when grouping by signature, the first error's type and message with IDs and numbers \
          removed",
     )
-    .with_cell(|bar| bar.group.example.clone().into()),
+    .with_cell(|bar| group_error_cell(bar.group.example.as_deref())),
     Column::new(
         "needs_you",
         "number of dead letters awaiting an operator's decision because the service won't recover \

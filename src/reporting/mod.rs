@@ -1,5 +1,6 @@
 //! Code that the read-only commands share: paging, histograms, payloads and suggested commands.
 
+pub mod error_cells;
 pub mod histogram;
 pub mod listing;
 pub mod next_steps;

@@ -3,11 +3,10 @@
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};
-use crate::domain::signature::signature;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::output::format::{Cell, Column, ColumnLookup, TimedStatus};
-use crate::store::service::filters::verdict_filter::{JudgedRow, judge};
+use crate::store::service::filters::row_verdicts::{JudgedRow, judge};
 use crate::store::{DecodedRow, ReadTx};
 
 /// The result of judging a work row. The default stands for a row that was not judged.
@@ -100,13 +99,6 @@ pub fn rule_cell(judgement: Option<&Judgement>) -> Cell {
 
 pub fn attempts_used_up_cell(judgement: Option<&Judgement>) -> Cell {
     judgement.map(|judgement| judgement.attempts_used_up).into()
-}
-
-pub fn signature_cell(error: Option<&str>) -> Cell {
-    error
-        .and_then(signature)
-        .map(|signature| signature.to_string())
-        .into()
 }
 
 pub const VERDICT: Column = Column::new(

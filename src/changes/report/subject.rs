@@ -1,8 +1,9 @@
 //! Describes an item by its type and error, so that an operator can recognize it.
 
-use crate::base::text::{escape_terminal, first_line, truncate_width};
+use crate::base::text::{escape_terminal, truncate_width};
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::signature::{ErrorSignature, normalize_error, signature};
+use crate::domain::error_text::headline;
+use crate::domain::signature::{ErrorSignature, signature};
 use crate::domain::work_row::WorkRow;
 use crate::output::format::{short_error, short_type};
 
@@ -38,10 +39,11 @@ impl ItemSubject {
         }
     }
 
-    /// Formats the type without its namespace and assembly, and the first line of the error.
+    /// Formats the type without its namespace and assembly, and the headline of the error.
     pub fn describe(&self) -> String {
         let name = escape_terminal(short_type(&self.name));
-        let error_line = escape_terminal(first_line(self.error.as_deref().unwrap_or_default()));
+        let headline = headline(self.error.as_deref().unwrap_or_default());
+        let error_line = escape_terminal(&headline);
         let error = truncate_width(short_error(&error_line), MAX_ERROR_WIDTH);
 
         let mut parts = vec![name, error];
@@ -49,10 +51,10 @@ impl ItemSubject {
         parts.join(", ")
     }
 
-    /// The signature of the error and its normalized text.
+    /// The signature of the error and its headline.
     pub fn signature(&self) -> Option<(ErrorSignature, String)> {
         let error = self.error.as_deref()?;
-        Some((signature(error)?, normalize_error(error)))
+        Some((signature(error)?, headline(error)))
     }
 }
 
@@ -61,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_message_is_described_by_its_type_and_the_first_line_of_its_error() {
+    fn a_message_is_described_by_its_type_and_the_headline_of_its_error() {
         let describe = |name: &str, error: Option<&str>| {
             ItemSubject {
                 name: name.to_owned(),

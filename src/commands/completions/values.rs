@@ -9,7 +9,6 @@ use std::time::Duration;
 use clap_complete::engine::{ArgValueCandidates, CompletionCandidate};
 use tokio::time::Instant;
 
-use crate::base::text::first_line;
 use crate::base::time_input::parse_duration;
 use crate::domain::diagnosis::diagnose_row;
 use crate::domain::failure_reason::FailureReason;
@@ -18,7 +17,8 @@ use crate::domain::invariant::BuiltInInvariant;
 use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
-use crate::output::format::{short_error, short_type};
+use crate::output::format::short_type;
+use crate::reporting::error_cells::short_headline;
 use crate::settings::{
     ConnectionArgs, Env, Settings, load_fleet_names, load_profile_names, resolve,
 };
@@ -224,7 +224,7 @@ async fn read_dead_letter_candidates(tx: &mut ReadTx<'_>) -> Result<Vec<Completi
         let error = letter
             .error_text
             .as_deref()
-            .map(error_summary)
+            .map(short_headline)
             .unwrap_or_default();
         let age = letter.dead_lettered_at.ago(now);
         let help = format!("{age}, {}: {error}", short_type(&letter.message_type));
@@ -253,7 +253,8 @@ async fn read_stuck_candidates(
             ValueKind::Streams => stream_id?,
             _ => head.row.message_id,
         };
-        let help = match head.row.error.as_deref().map(error_summary) {
+        let error = head.row.error.as_deref().map(short_headline);
+        let help = match error.as_deref() {
             None | Some("") => diagnose_row(&head, &circumstances).name(),
             Some(error) => error,
         };
@@ -299,10 +300,6 @@ async fn read_operation_candidates(
         candidate(operation.operation_id.to_string(), &help)
     });
     Ok(candidates.collect())
-}
-
-fn error_summary(text: &str) -> &str {
-    short_error(first_line(text))
 }
 
 /// Appends all other failure reasons after those that current dead letters have.

@@ -3,11 +3,12 @@
 
 use clap::Args;
 
-use crate::base::text::{first_line, truncate_width};
+use crate::base::text::truncate_width;
 use crate::domain::campaign::{Campaign, HeldCohort};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::{Cell, Column, InService, ReportKind, ReportShape, Summary};
+use crate::reporting::error_cells::{first_line_cell, short_headline};
 use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
 
@@ -100,8 +101,8 @@ impl DlqCampaignsArgs {
 
 fn describe_status_with_error(cohort: &HeldCohort) -> String {
     let status = cohort.describe();
-    match cohort.error.as_deref().map(first_line) {
-        Some(error) => format!("{status} ({})", truncate_width(error, ERROR_WIDTH)),
+    match cohort.error.as_deref().map(short_headline) {
+        Some(error) => format!("{status} ({})", truncate_width(&error, ERROR_WIDTH)),
         None => status,
     }
 }
@@ -170,7 +171,7 @@ pub static KIND: ReportKind<InService<HeldCohort>> = ReportKind {
             "first line of the error from one of the held dead letters",
         )
         .wide_only()
-        .with_cell(|cohort| cohort.error.as_deref().map(first_line).into()),
+        .with_cell(|cohort| first_line_cell(cohort.error.as_deref())),
         Column::new(
             "stands",
             "description of the current status and the next step",

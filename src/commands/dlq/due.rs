@@ -18,6 +18,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::command;
 use crate::output::format::{self, Column, ColumnSelection, InService, ReportKind, ReportShape};
+use crate::reporting::error_cells::error_cell;
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::verdicts::judge_dead_letters;
 use crate::session::context::Context;
@@ -348,7 +349,7 @@ pub static KIND: ReportKind<InService<DueDeadLetterRow>> = ReportKind {
         .with_cell(|due| due.letter.generation.clone().into()),
         Column::new("error", "first 4,000 characters of the error")
             .wide_only()
-            .with_cell(|due| due.letter.error_text.clone().into()),
+            .with_cell(|due| error_cell(due.letter.error_text.as_deref())),
     ],
     id: "dead_letter_id",
     shape: ReportShape::List,

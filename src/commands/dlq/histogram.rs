@@ -9,7 +9,7 @@ use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::{
     HistogramBuilder, HistogramGroup, HistogramOrder, RowHistogram, age_bucket_name,
 };
-use crate::domain::signature::{normalize_error, signature};
+use crate::domain::signature::signature;
 use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -187,12 +187,12 @@ async fn read_histogram(
 fn to_histogram_group(counted: DeadLetterCount, group_by: DeadLetterGroupBy) -> HistogramGroup {
     let (key, example) = match group_by {
         DeadLetterGroupBy::Signature => {
-            let error = counted.error.as_deref();
-            let key = error
+            let key = counted
+                .error
+                .as_deref()
                 .and_then(signature)
                 .map(|signature| signature.to_string());
-            let example = error.map(normalize_error).filter(|text| !text.is_empty());
-            (key, example)
+            (key, counted.error)
         }
         _ => (counted.key, None),
     };

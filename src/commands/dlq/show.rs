@@ -6,7 +6,7 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::list::{next_at, next_cell};
-use crate::base::text::{counted, first_line};
+use crate::base::text::counted;
 use crate::changes::ItemSubject;
 use crate::changes::verbs::replay::{ReplayOutlook, predict_replays};
 use crate::domain::campaign::HeldCohort;
@@ -17,15 +17,14 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, NamedIds, lookup_status};
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, Summary, short_error,
-    short_type,
+    Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, Summary, short_type,
 };
 use crate::output::terminal::output_error;
+use crate::reporting::error_cells::{short_headline, signature_cell};
 use crate::reporting::listing::placeholder_cells;
 use crate::reporting::next_steps::{self, NextStep};
 use crate::reporting::other_ids;
 use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
-use crate::reporting::verdicts::signature_cell;
 use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
@@ -288,15 +287,14 @@ impl DeadLetterDetails {
             ItemSubject::from_dead_letter(letter, letter.error_text.clone());
         let error = error
             .as_deref()
-            .map(first_line)
+            .map(short_headline)
             .filter(|line| !line.is_empty())
-            .unwrap_or("no error text");
+            .unwrap_or_else(|| "no error text".to_owned());
         let attempts = counted(letter.attempts, "attempt", "attempts");
 
         format!(
-            "{} was dead-lettered after {attempts}: {}",
-            short_type(&name),
-            short_error(error)
+            "{} was dead-lettered after {attempts}: {error}",
+            short_type(&name)
         )
     }
 
@@ -522,11 +520,8 @@ pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
         )
         .wide_only()
         .with_cell(|row| row.incarnation.body_bytes.into()),
-        Column::new(
-            "signature",
-            "error signature, computed from the first 4,000 characters",
-        )
-        .with_cell(|row| signature_cell(row.letter().error_text.as_deref())),
+        Column::new("signature", "error signature, for use with `--signature`")
+            .with_cell(|row| signature_cell(row.letter().error_text.as_deref())),
         Column::new("fingerprint", "error fingerprint computed by the service")
             .wide_only()
             .with_cell(|row| row.letter().error_fingerprint.clone().into()),

@@ -16,6 +16,7 @@ use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, Field, InService, NestedRows, ReportKind, ReportShape, Summary, short_type,
 };
+use crate::reporting::error_cells::truncate_error;
 use crate::reporting::other_ids;
 use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
 use crate::reporting::view_log::ViewedMessages;
@@ -455,7 +456,7 @@ const WORK_ROW_COLUMNS: &[Field<WorkRow>] = &[
         .wide_only()
         .with_cell(|row| row.at_most_once_schedule.clone().into()),
     Column::new("error", "the latest error, truncated to 4,000 characters")
-        .with_cell(|row| row.error.clone().into()),
+        .with_cell(|row| row.error.as_deref().map(truncate_error).into()),
 ];
 
 const TIMELINE_COLUMNS: &[Field<TimelineEntry>] = &[

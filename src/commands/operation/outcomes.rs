@@ -6,13 +6,15 @@ use std::collections::BTreeMap;
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::base::text::{escape_terminal, first_line, truncate_width};
+use crate::base::text::{escape_terminal, truncate_width};
+use crate::domain::error_text::headline;
 use crate::domain::outcome::MessageFate;
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{Cell, Column, Format, ReportKind, ReportShape, Summary, TimedStatus};
 use crate::output::terminal::Console;
+use crate::reporting::error_cells::error_cell;
 use crate::session::context::Context;
 use crate::store::operator::bulk::OperationProgress;
 use crate::store::operator::outcomes::{self, ItemFate};
@@ -56,8 +58,8 @@ pub fn summarize(items: &[ItemFate]) -> String {
 /// Prints the new errors of the first few messages that failed again, with commands that show more.
 pub fn print_repeated_failures(console: &mut Console, operation: Uuid, failures: &[&ItemFate]) {
     for item in failures.iter().take(MAX_LISTED_FAILURES) {
-        let error = item.error.as_deref().map(first_line).unwrap_or_default();
-        let error = truncate_width(&escape_terminal(error), ERROR_WIDTH).into_owned();
+        let error = item.error.as_deref().map(headline).unwrap_or_default();
+        let error = truncate_width(&escape_terminal(&error), ERROR_WIDTH).into_owned();
         console.warn(&format!("{} failed again: {error}", item.message_id));
         console.note(&format!("  details: {}", details_command(item).line()));
     }
@@ -221,7 +223,7 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
             "error",
             "the first message's new error, truncated to 4,000 characters",
         )
-        .with_cell(|group| new_error(&group.first).into()),
+        .with_cell(|group| error_cell(new_error(&group.first))),
         Column::new("message_id", "the first message in the group")
             .with_cell(|group| group.first.message_id.into()),
         Column::new(

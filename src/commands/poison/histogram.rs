@@ -4,7 +4,7 @@ use clap::{Args, ValueEnum};
 
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::histogram::{HistogramBuilder, HistogramGroup, HistogramOrder, age_bucket_name};
-use crate::domain::signature::{normalize_error, signature};
+use crate::domain::signature::signature;
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::WorkFilterArgs;
@@ -151,12 +151,12 @@ impl PoisonHistogramArgs {
 fn to_histogram_group(counted: FailedRowCount, group_by: PoisonGroupBy) -> HistogramGroup {
     let (key, example) = match group_by {
         PoisonGroupBy::Signature => {
-            let error = counted.error.as_deref();
-            let key = error
+            let key = counted
+                .error
+                .as_deref()
                 .and_then(signature)
                 .map(|signature| signature.to_string());
-            let example = error.map(normalize_error).filter(|text| !text.is_empty());
-            (key, example)
+            (key, counted.error)
         }
         _ => (counted.key, None),
     };

@@ -23,11 +23,12 @@ use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, ColumnLookup, ColumnSelection, InService, ReportKind, ReportShape,
 };
+use crate::reporting::error_cells::{error_cell, signature_cell};
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::next_steps::NextStep;
 use crate::reporting::verdicts::{
     ATTEMPTS_USED_UP, RULE, RowJudgement, VERDICT, attempts_used_up_cell, judge_rows, rule_cell,
-    signature_cell, verdict_cell,
+    verdict_cell,
 };
 use crate::session::context::Context;
 use crate::store::service::streams;
@@ -495,7 +496,7 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
             .with_cell(|row| signature_cell(row.work.error.as_deref())),
         Column::new("error", "the latest error, truncated to 4,000 characters")
             .overflow_below()
-            .with_cell(|row| row.work.error.clone().into()),
+            .with_cell(|row| error_cell(row.work.error.as_deref())),
         Column::new("created_at", "when it was stored")
             .low_priority()
             .with_cell(|row| row.work.created_at.into()),

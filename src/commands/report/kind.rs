@@ -149,7 +149,7 @@ const ERROR_COLUMNS: &[Field<ErrorGroup>] = &[
         "error",
         "the error type and message, with ids and numbers removed",
     )
-    .with_cell(|row| row.error.clone().into()),
+    .with_cell(|row| row.pattern.clone().into()),
     Column::new("command", "the command that shows the latest one")
         .with_cell(|row| row.command.clone().into()),
 ];

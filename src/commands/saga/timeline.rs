@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::base::text::{counted, first_line};
+use crate::base::text::counted;
 use crate::commands::stream::show::entry_status;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::diagnosis::{ServiceCircumstances, diagnose_row};
@@ -15,7 +15,8 @@ use crate::domain::saga::steps::SagaStep;
 use crate::domain::tables::short_table_name;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::{SuggestedCommand, command};
-use crate::output::format::{Column, Field, short_error, short_type};
+use crate::output::format::{Column, Field, short_type};
+use crate::reporting::error_cells::short_headline;
 use crate::store::DecodedRow;
 use crate::store::service::sagas::messages::{SagaEvent, SagaMessages};
 use crate::store::service::streams::{self, EntryContent};
@@ -293,7 +294,7 @@ fn dead_letter_entry(dead_letter: &DeadLetter, state: &str) -> SagaTimelineEntry
 
 fn error_suffix(error: Option<&str>) -> String {
     match error {
-        Some(text) => format!(": {}", short_error(first_line(text))),
+        Some(text) => format!(": {}", short_headline(text)),
         None => String::new(),
     }
 }

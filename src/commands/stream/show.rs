@@ -9,7 +9,6 @@ use crate::base::cursor::CursorKey;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
-use crate::base::text::first_line;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::diagnosis::{ServiceCircumstances, WaitCause, diagnose_row, is_blocking};
 use crate::domain::tables::short_table_name;
@@ -21,6 +20,7 @@ use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, ColumnSelection, InService, ReportKind, ReportShape, TimedStatus,
 };
+use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::other_ids;
 use crate::session::context::Context;
@@ -310,7 +310,6 @@ impl ExplainedEntry {
             |dead_letter| &dead_letter.error_text,
         )?
         .as_deref()
-        .map(first_line)
     }
 
     fn state_cell(&self) -> Cell {
@@ -465,7 +464,7 @@ pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
         .with_cell(|row| row.status.next_at.into()),
         Column::new("error", "first line of the last error")
             .overflow_below()
-            .with_cell(|row| row.error().into()),
+            .with_cell(|row| first_line_cell(row.error())),
         Column::new("instance_id", "instance that holds the lease")
             .wide_only()
             .with_cell(|row| {

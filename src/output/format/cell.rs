@@ -45,8 +45,15 @@ pub struct TimedStatus {
 pub enum Cell {
     /// A missing value: `null` in JSON, empty in CSV, `-` in a table.
     None,
+    /// A missing value for which a table has a word.
+    Absent(&'static str),
     /// Untrusted text, which is escaped before it reaches a terminal.
     Text(String),
+    /// Untrusted text, of which people see only the summary unless they pass `--wide`.
+    Summarized {
+        value: String,
+        summary: String,
+    },
     Int(i64),
     /// A fraction of 1, shown as a percentage in a table.
     Share(f64),

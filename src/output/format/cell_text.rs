@@ -15,7 +15,9 @@ const BAR_WIDTH: usize = 24;
 /// Formats a list cell: only the first line, and without namespaces on a terminal.
 pub(super) fn format_abbreviated(column: &Column, cell: &Cell, layout: &Layout) -> String {
     match cell {
-        Cell::Text(text) if !layout.wide && !column.is_untruncated => {
+        Cell::Text(text) | Cell::Summarized { summary: text, .. }
+            if !layout.wide && !column.is_untruncated =>
+        {
             let line = escape_terminal(first_line(text));
             if layout.width.is_none() {
                 line.into_owned()
@@ -33,7 +35,11 @@ pub(super) fn format_abbreviated(column: &Column, cell: &Cell, layout: &Layout) 
 pub(super) fn format_one_line(column: &Column, cell: &Cell, layout: &Layout) -> String {
     match cell {
         Cell::None => "-".to_owned(),
-        Cell::Text(text) => escape_terminal(text).into_owned(),
+        Cell::Absent(word) => (*word).to_owned(),
+        Cell::Summarized { summary, .. } if !layout.wide => escape_terminal(summary).into_owned(),
+        Cell::Text(text) | Cell::Summarized { value: text, .. } => {
+            escape_terminal(text).into_owned()
+        }
         Cell::List(list) => escape_terminal(&list.join(", ")).into_owned(),
         Cell::Flag(true) => "yes".to_owned(),
         Cell::Flag(false) => "no".to_owned(),

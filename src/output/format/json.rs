@@ -31,8 +31,10 @@ impl Serialize for JsonRow<'_> {
 impl Serialize for Cell {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {
-            Self::None => serializer.serialize_unit(),
-            Self::Text(text) => serializer.serialize_str(text),
+            Self::None | Self::Absent(_) => serializer.serialize_unit(),
+            Self::Text(text) | Self::Summarized { value: text, .. } => {
+                serializer.serialize_str(text)
+            }
             Self::Int(number) => serializer.serialize_i64(*number),
             Self::Share(share) | Self::Bar(share) => {
                 // Round to four decimal places.
@@ -69,8 +71,8 @@ impl Serialize for NestedRows {
 /// Formats one cell without JSON string quotes. A missing value is empty.
 pub fn to_plain_text(cell: &Cell) -> String {
     match cell {
-        Cell::None => String::new(),
-        Cell::Text(text) => text.clone(),
+        Cell::None | Cell::Absent(_) => String::new(),
+        Cell::Text(text) | Cell::Summarized { value: text, .. } => text.clone(),
         Cell::Raw(value) => value.get().to_owned(),
         _ => match serde_json::to_value(cell).unwrap_or_default() {
             Value::String(text) => text,

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 
 use serde_json::json;
 
-use super::{DlqGroupsArgs, ErrorLine, ServiceGroups, error_text, fetch_groups};
+use super::{DlqGroupsArgs, ErrorLine, ServiceGroups, fetch_groups};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::{Column, Field, NestedRows, ReportKind, ReportShape, Summary};
+use crate::reporting::error_cells::group_error_cell;
 use crate::reporting::{next_steps, partial_reads};
 use crate::session::fleet::{self, Fleet, FleetAnswer};
 use crate::store::service::dead_letters::groups::SignatureGroup;
@@ -48,8 +49,7 @@ impl DlqGroupsArgs {
             Ok(groups_by_schema)
         });
 
-        let shorten_errors = layout.is_human_readable() && !layout.wide;
-        let mut groups = merge_by_signature(answers, shorten_errors);
+        let mut groups = merge_by_signature(answers);
         let group_count = groups.len();
         let total = groups.iter().map(FleetGroup::count).sum::<i64>();
         groups.truncate(self.groups.limit as usize);
@@ -92,12 +92,11 @@ impl DlqGroupsArgs {
 /// Merges the groups of all services by signature, largest first.
 fn merge_by_signature(
     answers: Vec<FleetAnswer<BTreeMap<String, ServiceGroups>>>,
-    shorten_errors: bool,
 ) -> Vec<FleetGroup> {
     let mut by_signature: BTreeMap<_, Vec<ServiceShare>> = BTreeMap::new();
     for answer in answers {
         for (service, groups) in answer.value {
-            for line in groups.into_lines(shorten_errors).lines {
+            for line in groups.into_lines().lines {
                 by_signature
                     .entry(line.signature)
                     .or_default()
@@ -231,10 +230,10 @@ pub static KIND: ReportKind<FleetGroup> = ReportKind {
             .with_cell(|group| group.format_service_counts().into()),
         Column::new(
             "error",
-            "error type and message, with IDs and numbers removed",
+            "error type and message, with everything masked that doesn't identify the cause",
         )
         .no_truncate()
-        .with_cell(|group| error_text(group.largest_line()).into()),
+        .with_cell(|group| group_error_cell(group.largest_line().error.as_deref())),
         Column::nested(
             "services",
             "affected services, highest count first",

@@ -9,14 +9,16 @@ use std::collections::BTreeMap;
 use clap::Args;
 use serde_json::json;
 
-use crate::base::text::{counted, truncate_width};
+use crate::base::text::counted;
+use crate::domain::error_text::headline;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
-use crate::domain::signature::{ErrorGroupKey, ErrorSignature, normalize_error, signature};
+use crate::domain::signature::{ErrorGroupKey, ErrorSignature, signature};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, Summary, short_error,
+    Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, Summary,
 };
+use crate::reporting::error_cells::group_error_cell;
 use crate::reporting::histogram::GroupLimitArgs;
 use crate::reporting::next_steps;
 use crate::session::context::Context;
@@ -59,9 +61,10 @@ impl DlqGroupsArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let limit = self.groups.limit;
         let layout = context.console.layout();
-        let with_verdicts = layout.select_columns(&KIND)?.needs(ColumnLookup::Verdict);
         let is_human_readable = layout.is_human_readable();
-        let shorten_errors = is_human_readable && !layout.wide;
+        // People are warned about mixed verdicts even if the column is hidden.
+        let with_verdicts =
+            layout.select_columns(&KIND)?.needs(ColumnLookup::Verdict) || is_human_readable;
 
         let filter = self.filter.clone().into_filter(&context.settings)?;
         let groups_by_schema =
@@ -100,7 +103,7 @@ impl DlqGroupsArgs {
             let ErrorLines {
                 mut lines,
                 total_groups,
-            } = service_groups.into_lines(shorten_errors);
+            } = service_groups.into_lines();
             group_count += total_groups;
             lines.truncate(limit as usize);
             shown_count += i64::try_from(lines.len()).unwrap_or(i64::MAX);
@@ -126,6 +129,9 @@ impl DlqGroupsArgs {
                 format!("{subject} a decision, out of {total}")
             };
             context.console.note(&note);
+        }
+        if is_human_readable && let Some(warning) = describe_mixed_groups(&rows) {
+            context.console.warn(&warning);
         }
         for note in filter.messages.local_time_notes() {
             context.console.note(&note);
@@ -225,7 +231,7 @@ struct ErrorLines {
 
 impl ServiceGroups {
     /// Converts the groups to report lines. Errors that occur only in work rows come last.
-    fn into_lines(self, shorten_errors: bool) -> ErrorLines {
+    fn into_lines(self) -> ErrorLines {
         let SignatureGroups {
             groups,
             group_count,
@@ -245,7 +251,6 @@ impl ServiceGroups {
                 error: group.error.clone(),
                 dead_letters: Some(group),
                 work_rows: counts_work.then_some(failed_count),
-                shorten_errors,
             });
         }
 
@@ -265,7 +270,6 @@ impl ServiceGroups {
             error: failed.error,
             dead_letters: None,
             work_rows: Some(failed.count),
-            shorten_errors,
         }));
 
         ErrorLines {
@@ -282,8 +286,6 @@ pub struct ErrorLine {
     /// `None` if only work rows have the error.
     dead_letters: Option<SignatureGroup>,
     work_rows: Option<i64>,
-    /// Whether the error is shortened to fit a table.
-    shorten_errors: bool,
 }
 
 impl ErrorLine {
@@ -295,10 +297,12 @@ impl ErrorLine {
         self.dead_letters.as_ref().map_or(0, |group| group.streams)
     }
 
-    /// Formats the signature. A table shows a missing one as `none`, which `--signature` accepts.
-    fn signature_text(&self) -> Option<String> {
-        (self.shorten_errors || self.signature.is_some())
-            .then(|| ErrorGroupKey(self.signature).to_string())
+    /// A table shows a missing signature as `none`, which `--signature` accepts.
+    fn signature_cell(&self) -> Cell {
+        match self.signature {
+            Some(signature) => signature.to_string().into(),
+            None => Cell::Absent("none"),
+        }
     }
 
     /// Returns a cell with one field of the dead-letter group, or null if there is no such group.
@@ -308,24 +312,6 @@ impl ErrorLine {
     ) -> Cell {
         self.dead_letters.as_ref().map(field).into()
     }
-}
-
-/// The width to which an error is truncated in a table.
-const ERROR_WIDTH: usize = 160;
-
-/// Returns the normalized error. Tables truncate the end, since errors differ most at the start.
-fn error_text(line: &ErrorLine) -> Option<String> {
-    let text = line
-        .error
-        .as_deref()
-        .map(normalize_error)
-        .filter(|text| !text.is_empty())?;
-
-    Some(if line.shorten_errors {
-        truncate_width(short_error(&text), ERROR_WIDTH).into_owned()
-    } else {
-        text
-    })
 }
 
 /// Formats a group's verdicts, as in `quarantine` or `quarantine 12, retry 2`.
@@ -341,6 +327,28 @@ fn format_verdicts(group: &SignatureGroup) -> Option<String> {
             Some(parts.join(", "))
         }
     }
+}
+
+/// Warns that acting on a whole group would treat messages alike that need different handling.
+fn describe_mixed_groups(rows: &[InService<ErrorLine>]) -> Option<String> {
+    let mut mixed = rows
+        .iter()
+        .filter_map(|line| line.dead_letters.as_ref())
+        .filter(|group| group.verdicts.len() > 1);
+    let first = mixed.next()?;
+    let key = ErrorGroupKey(first.signature);
+    let verdicts = format_verdicts(first)?;
+
+    Some(match mixed.count() {
+        0 => format!(
+            "group {key} has mixed verdicts ({verdicts}). Use --verdict to act on a part of it."
+        ),
+        others => format!(
+            "{} groups have mixed verdicts, such as {key} ({verdicts}). --wide shows them all, \
+             and --verdict selects a part of a group.",
+            others + 1
+        ),
+    })
 }
 
 /// Returns whether the error first appeared in the latest generation, if that is known.
@@ -363,7 +371,7 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
             "error signature, for use with `--signature`; null if there is no usable error text \
              (match these with `--signature none`)",
         )
-        .with_cell(|line| line.signature_text().into()),
+        .with_cell(|line| line.signature_cell()),
         Column::new("count", "number of dead letters that match the filter")
             .align_right()
             .with_cell(|line| line.count().into()),
@@ -397,10 +405,10 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
         .with_cell(|line| line.dead_letters_cell(|group| group.new_in.clone())),
         Column::new(
             "error",
-            "error type and message, with IDs and numbers removed",
+            "error type and message, with everything masked that doesn't identify the cause",
         )
         .no_truncate()
-        .with_cell(|line| error_text(line).into()),
+        .with_cell(|line| group_error_cell(line.error.as_deref())),
         Column::new("sample_id", "ID of the newest dead letter")
             .wide_only()
             .with_cell(|line| line.dead_letters_cell(|group| group.sample_id)),
@@ -429,6 +437,12 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
         .with_label("To decide")
         .align_right()
         .with_cell(|line| line.dead_letters_cell(|group| group.needs_decision)),
+        Column::new(
+            "headline",
+            "the exception and message that explain the newest error, with its real values",
+        )
+        .wide_only()
+        .with_cell(|line| line.error.as_deref().map(headline).into()),
     ],
     id: "signature",
     shape: ReportShape::List,

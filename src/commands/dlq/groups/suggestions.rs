@@ -77,9 +77,17 @@ pub(super) async fn for_groups(
     }
 
     if group.needs_decision > 0 {
+        // Giving up all of a mixed group could lose messages that a replay would deliver.
+        let (verdict_flag, replaced_flags): (_, &[&str]) = match lasting_verdict(group) {
+            Some(verdict) => (
+                format!(" --verdict {verdict}"),
+                &["--signature", "--status", "--verdict"],
+            ),
+            None => (String::new(), &["--signature", "--status"]),
+        };
         let selection = format!(
-            "--status needs-decision{} {signature_flag}",
-            flags.format_flags(&["--signature", "--status"])
+            "--status needs-decision{} {signature_flag}{verdict_flag}",
+            flags.format_flags(replaced_flags)
         );
         steps.extend([
             ("hold", command!("dlq hold {selection}")),
@@ -91,6 +99,16 @@ pub(super) async fn for_groups(
         .into_iter()
         .map(|(label, command)| (label, command.for_service(service)))
         .collect()
+}
+
+/// The most frequent verdict other than `retry`, if the group has several verdicts.
+fn lasting_verdict(group: &SignatureGroup) -> Option<Verdict> {
+    if group.verdicts.len() < 2 {
+        return None;
+    }
+
+    let mut verdicts = group.verdicts.iter().map(|(verdict, _)| *verdict);
+    verdicts.find(|verdict| *verdict != Verdict::Retry)
 }
 
 async fn judge_samples(

@@ -19,11 +19,12 @@ use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, ColumnLookup, ColumnSelection, InService, ReportKind, ReportShape, TimedStatus,
 };
+use crate::reporting::error_cells::{error_cell, signature_cell};
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::next_steps::NextStep;
 use crate::reporting::verdicts::{
     ATTEMPTS_USED_UP, RULE, VERDICT, attempts_used_up_cell, judge_dead_letters, rule_cell,
-    signature_cell, verdict_cell,
+    verdict_cell,
 };
 use crate::session::context::Context;
 use crate::store::service::dead_letters;
@@ -327,7 +328,7 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
             .with_cell(|row| signature_cell(row.letter.error_text.as_deref())),
         Column::new("error", "first 4,000 characters of the error")
             .overflow_below()
-            .with_cell(|row| row.letter.error_text.clone().into()),
+            .with_cell(|row| error_cell(row.letter.error_text.as_deref())),
         Column::new(
             "message_id",
             "message ID (event_work_id for a perspective event)",

@@ -5,7 +5,6 @@ use std::borrow::Borrow;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::base::text::first_line;
 use crate::domain::diagnosis::{
     LaneDiagnosis, LaneRemedy, LaneStatus, RowFacts, ScheduleOccurrence, WaitCause,
 };
@@ -14,6 +13,7 @@ use crate::domain::work_row::WorkRow;
 use crate::output::format::{
     Abbreviation, Cell, Column, ColumnLookup, Field, InService, NestedRows, ReportKind, ReportShape,
 };
+use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::verdicts::{rule_cell, verdict_cell};
 
 /// Selects the remedies worth showing. If the message neither fails nor blocks others, these are
@@ -69,8 +69,7 @@ impl LaneReport {
         self.subject()?
             .error
             .as_deref()
-            .map(first_line)
-            .filter(|line| !line.is_empty())
+            .filter(|error| !error.trim().is_empty())
     }
 
     /// The number of rows behind a blocking head, and whether that number is exact.
@@ -116,7 +115,7 @@ impl LaneReport {
     }
 
     fn run_error(&self) -> Option<&str> {
-        self.occurrence()?.run_error.as_deref().map(first_line)
+        self.occurrence()?.run_error.as_deref()
     }
 
     fn later_occurrences(&self) -> Option<i64> {
@@ -179,7 +178,7 @@ const FURTHER_BLOCKER_COLUMNS: &[Field<(RowFacts, WaitCause)>] = &[
         .align_right()
         .with_cell(|(facts, _)| facts.row.attempts.into()),
     Column::new("error", "first line of its last error")
-        .with_cell(|(facts, _)| facts.row.error.as_deref().map(first_line).into()),
+        .with_cell(|(facts, _)| first_line_cell(facts.row.error.as_deref())),
 ];
 
 const REMEDY_COLUMNS: &[Field<LaneRemedy>] = &[
@@ -311,7 +310,8 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
         .with_cell(|lane| lane.subject().and_then(|row| row.failures).into()),
         Column::new("failure_reason", "reason for the last failure")
             .with_cell(|lane| lane.failure_reason().into()),
-        Column::new("error", "first line of its last error").with_cell(|lane| lane.error().into()),
+        Column::new("error", "first line of its last error")
+            .with_cell(|lane| first_line_cell(lane.error())),
         Column::new("instance_id", "instance that holds the lease")
             .with_cell(|lane| lane.subject().and_then(|row| row.instance_id).into()),
         Column::new("leased_at", "when it was claimed, for projections")
@@ -343,7 +343,7 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
             .future_time()
             .with_cell(|lane| lane.occurrence().and_then(|run| run.next_fire_at).into()),
         Column::new("run_error", "error from the failed run")
-            .with_cell(|lane| lane.run_error().into()),
+            .with_cell(|lane| first_line_cell(lane.run_error())),
         Column::new(
             "later_occurrences",
             "number of later occurrences of the schedule waiting in the stream",

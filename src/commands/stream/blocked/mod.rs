@@ -16,7 +16,6 @@ use crate::base::cursor::CursorKey;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
-use crate::base::text::first_line;
 use crate::base::time_input::parse_duration;
 use crate::domain::diagnosis::{
     LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, diagnose_row,
@@ -31,6 +30,7 @@ use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, ColumnLookup, ColumnSelection, InService, ReportKind, ReportShape, Summary,
 };
+use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::verdicts::{RULE, VERDICT, judge_rows, rule_cell, verdict_cell};
 use crate::session::context::Context;
@@ -448,7 +448,7 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
             .with_cell(|head| head.facts.row.message_type.clone().into()),
         Column::new("error", "first line of the head's last error")
             .overflow_below()
-            .with_cell(|head| head.facts.row.error.as_deref().map(first_line).into()),
+            .with_cell(|head| first_line_cell(head.facts.row.error.as_deref())),
         Column::new("instance_id", "instance that holds the head's lease")
             .wide_only()
             .with_cell(|head| head.facts.row.instance_id.into()),

@@ -4,10 +4,10 @@ use serde_json::Value;
 
 use super::row::{DeadLetterGroupTarget, KeyTarget, RowDetails, TriageRow};
 use crate::base::instant::Instant;
-use crate::base::text::first_line;
 use crate::base::time_input::parse_time;
 use crate::invocation::suggest::quote;
-use crate::output::format::{short_error, short_type};
+use crate::output::format::short_type;
+use crate::reporting::error_cells::short_headline;
 
 /// The maximum number of rows in one list. Longer lists are better handled on the command line.
 const MAX_ROWS: u32 = 200;
@@ -211,7 +211,10 @@ fn error_group_row(row: JsonFields<'_>, status: &'static str, read_at: Instant) 
     let count = row.0["count"].as_u64().unwrap_or_default();
     let facts = if row.0["new"] == true { "new" } else { "" };
     TriageRow {
-        text: format!("{count:>2}  {}", row.error().unwrap_or("no error text")),
+        text: format!(
+            "{count:>2}  {}",
+            row.error().as_deref().unwrap_or("no error text")
+        ),
         facts: facts.to_owned(),
         wide_facts: format!("{}  {signature}", row.text("verdict")),
         at: row.time("last_seen"),
@@ -325,8 +328,10 @@ impl<'r> JsonFields<'r> {
         )
     }
 
-    fn error(self) -> Option<&'r str> {
-        Some(short_error(first_line(self.text("error")))).filter(|error| !error.is_empty())
+    fn error(self) -> Option<String> {
+        // The `error` of a group is masked.
+        let error = self.0["headline"].as_str().unwrap_or(self.text("error"));
+        Some(short_headline(error)).filter(|error| !error.is_empty())
     }
 
     fn summary(self) -> String {

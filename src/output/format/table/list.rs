@@ -207,7 +207,7 @@ impl<'r> FormattedColumn<'r> {
 /// copied.
 fn is_sentence(cell: &Cell, text: &str) -> bool {
     match cell {
-        Cell::Text(_) => text.contains(' '),
+        Cell::Text(_) | Cell::Summarized { .. } => text.contains(' '),
         Cell::List(_) | Cell::Json(_) | Cell::Raw(_) => true,
         _ => false,
     }

@@ -1,0 +1,64 @@
+//! Puts error texts into reports. People see an error's headline, and scripts get the form of it
+//! that the field documents.
+
+use crate::base::text::{first_chars, first_line, truncate_width};
+use crate::domain::error_text::headline;
+use crate::domain::signature::{normalize_error, signature};
+use crate::output::format::{Cell, short_error};
+
+/// How many characters of an error a field holds.
+const MAX_FIELD_CHARS: usize = 4_000;
+/// The width to which the example of a group is truncated.
+const EXAMPLE_WIDTH: usize = 160;
+
+/// The part of an error that a field holds.
+pub fn truncate_error(error: &str) -> &str {
+    first_chars(error, MAX_FIELD_CHARS)
+}
+
+/// A cell whose value is the beginning of the error.
+pub fn error_cell(error: Option<&str>) -> Cell {
+    error
+        .map(|error| summarize(error, truncate_error(error)))
+        .into()
+}
+
+/// A cell whose value is the first line of the error.
+pub fn first_line_cell(error: Option<&str>) -> Cell {
+    error
+        .map(|error| summarize(error, first_line(truncate_error(error))))
+        .into()
+}
+
+/// A cell for a group of errors, whose value is what they have in common with `example`.
+pub fn group_error_cell(example: Option<&str>) -> Cell {
+    let example = example.unwrap_or_default();
+    let pattern = normalize_error(example);
+    if pattern.is_empty() {
+        return Cell::None;
+    }
+
+    Cell::Summarized {
+        value: pattern,
+        summary: truncate_width(&short_headline(example), EXAMPLE_WIDTH).into_owned(),
+    }
+}
+
+pub fn signature_cell(error: Option<&str>) -> Cell {
+    error
+        .and_then(signature)
+        .map(|signature| signature.to_string())
+        .into()
+}
+
+/// The headline of an error, without the namespace of its exception.
+pub fn short_headline(error: &str) -> String {
+    short_error(&headline(error)).to_owned()
+}
+
+fn summarize(error: &str, value: &str) -> Cell {
+    Cell::Summarized {
+        value: value.to_owned(),
+        summary: headline(error),
+    }
+}
