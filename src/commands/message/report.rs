@@ -146,7 +146,8 @@ fn render(message: TracedMessage, payload: &PayloadFormatter, redactor: &Redacto
 
     let mut text = String::new();
     for (name, value) in summary_fields(&message, error) {
-        let _ = writeln!(text, "- {name}: {}", redactor.redact_text(&value));
+        let value = markdown::text(&redactor.redact_text(&value));
+        let _ = writeln!(text, "- {name}: {value}");
     }
     // The link is not redacted, because a trace id looks like a secret.
     if let Some(url) = &message.trace_url {

@@ -17,8 +17,7 @@ pub fn text(line: &str) -> String {
     let parts: Vec<&str> = line.split('`').collect();
 
     // `escape_word` makes code spans too, which could merge with a neighbouring one.
-    let quotes_are_balanced = parts.len() % 2 == 1;
-    if !quotes_are_balanced || parts.iter().step_by(2).any(|part| may_autolink(part)) {
+    if !backticks_mark_code(&parts) || parts.iter().step_by(2).any(|part| may_autolink(part)) {
         return escape_prose(&line);
     }
 
@@ -31,6 +30,18 @@ pub fn text(line: &str) -> String {
         }
     }
     escaped
+}
+
+/// Whether the backticks between `parts` come in pairs around whole words. Those of .NET's generic
+/// types, as in ``List`1``, are within a word.
+fn backticks_mark_code(parts: &[&str]) -> bool {
+    let are_balanced = parts.len() % 2 == 1;
+    let has_adjacent_backticks = parts.len() > 2 && parts[1..parts.len() - 1].contains(&"");
+    let is_within_word = |span: &[&str]| {
+        span[0].ends_with(char::is_alphanumeric) || span[2].starts_with(char::is_alphanumeric)
+    };
+
+    are_balanced && !has_adjacent_backticks && !parts.windows(3).step_by(2).any(is_within_word)
 }
 
 /// Whether the text may become a mention or an automatic link, which a backslash doesn't prevent.
@@ -87,6 +98,7 @@ pub fn block(title: &str, language: &str, content: &str) -> String {
     }
 
     let fence = choose_fence(content, 3);
+    let title = text(title);
     let content = escape_lines(content);
     format!("\n**{title}**\n\n{fence}{language}\n{content}\n{fence}\n")
 }
@@ -269,6 +281,14 @@ mod tests {
             table(&["A", "N:"], [vec![code("a|`b"), "1".to_owned()]]),
             "| A | N |\n| --- | --: |\n| `` a\\|`b `` | 1 |\n"
         );
+    }
+
+    #[test]
+    fn generic_types_keep_their_backticks() {
+        assert_eq!(text("Batch`1[[Page`1]]"), r"Batch\`1\[\[Page\`1\]\]");
+        assert_eq!(text("Map``2 failed"), r"Map\`\`2 failed");
+        assert_eq!(text("`a``b`"), r"\`a\`\`b\`");
+        assert_eq!(text("`a` (or `b`)"), "`a` (or `b`)");
     }
 
     #[test]

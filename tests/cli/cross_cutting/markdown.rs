@@ -114,3 +114,50 @@ async fn the_report_opens_with_what_is_open_and_on_hold() {
         );
     }
 }
+
+#[tokio::test]
+async fn names_from_the_database_stay_text_in_a_message_report() {
+    const NAME: &str = "X ![i](x.png) <b>y</b> @team \u{1b}[31m\n\n# heading";
+    const ESCAPED: &str = r"X !\[i\](x.png) \<b\>y\</b\> `@team` \\u{1b}\[31m\\n\\n\# heading";
+
+    let db = TestDatabase::new(Era::EPlus).await;
+    let letter = DeadLetter::outbox().message_type(NAME).generation(NAME);
+    let projection = Row::perspective_event().perspective(NAME).failed("boom");
+
+    for (row, prefixes) in [
+        (letter, &["- type: ", "- service build: "][..]),
+        (projection, &["**Error (projection "]),
+    ] {
+        let id = db.insert(row).await.to_string();
+        let output = Whizbang::new(&db)
+            .args(["message", "report", &id])
+            .run()
+            .expect_status(0);
+
+        for prefix in prefixes {
+            output.assert_stdout_contains(&format!("{prefix}{ESCAPED}"));
+        }
+        assert!(!output.stdout.contains('\u{1b}'), "{}", output.stdout);
+    }
+}
+
+#[tokio::test]
+async fn generic_types_keep_their_backticks() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let id = db
+        .insert(DeadLetter::outbox().message_type("Shop.Batch`1[[Shop.Page`1[[Shop.Item]]]]"))
+        .await
+        .to_string();
+
+    for args in [
+        &["dlq", "list"][..],
+        &["dlq", "show", &id],
+        &["message", "report", &id],
+    ] {
+        Whizbang::new(&db)
+            .args(args)
+            .args(["-o", "markdown"])
+            .run()
+            .assert_stdout_contains(r"Shop.Batch\`1\[\[Shop.Page\`1");
+    }
+}
