@@ -7,6 +7,7 @@ pub mod glob;
 pub mod ids;
 pub mod instant;
 pub mod json_diff;
+pub mod json_escape;
 pub mod json_path;
 pub mod text;
 pub mod time_bound;

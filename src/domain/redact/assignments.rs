@@ -12,6 +12,8 @@ const CREDENTIAL_URL_PARAMETERS: [&str; 4] = ["sig", "signature", "key", "code"]
 /// The sequences that end an unquoted value. A space does not, because passwords and names may
 /// contain one.
 const VALUE_TERMINATORS: [&str; 5] = [";", ", ", "\n", "\r", " ---> "];
+/// The sequences that end a cookie header, whose cookies are separated by semicolons or commas.
+const COOKIE_TERMINATORS: [&str; 3] = ["\n", "\r", " ---> "];
 
 /// If the character at `at` separates a sensitive key from its value, returns the range of the
 /// value.
@@ -47,7 +49,7 @@ pub(super) fn find_sensitive_value(
             let end = rest.find(|c: char| c.is_whitespace() || "&\"'".contains(c));
             0..end.unwrap_or(rest.len())
         }
-        _ => quoted_range(rest).unwrap_or_else(|| 0..unquoted_length(rest)),
+        _ => quoted_range(rest).unwrap_or_else(|| 0..unquoted_length(rest, key)),
     };
 
     let start = text.len() - rest.len();
@@ -99,20 +101,22 @@ fn quoted_range(text: &str) -> Option<Range<usize>> {
     Some(quote.len()..at)
 }
 
-/// Measures the unquoted value at the start of `text`. A value that begins with a bracket runs at
-/// least to the matching bracket.
-fn unquoted_length(text: &str) -> usize {
+/// Measures the unquoted value of `key` at the start of `text`. A value that begins with a bracket
+/// runs at least to the matching bracket.
+fn unquoted_length(text: &str, key: &str) -> usize {
     let is_bracketed = text.starts_with(['{', '[', '(']);
+    let terminators: &[&str] = if key.to_ascii_lowercase().contains("cookie") && !is_bracketed {
+        &COOKIE_TERMINATORS
+    } else {
+        &VALUE_TERMINATORS
+    };
+
     let mut depth = 0_usize;
     for (at, c) in text.char_indices() {
         match c {
             '{' | '[' | '(' if is_bracketed => depth += 1,
             '}' | ']' | ')' if depth > 0 => depth -= 1,
-            _ if depth == 0
-                && VALUE_TERMINATORS
-                    .iter()
-                    .any(|end| text[at..].starts_with(end)) =>
-            {
+            _ if depth == 0 && terminators.iter().any(|end| text[at..].starts_with(end)) => {
                 return at;
             }
             _ => {}

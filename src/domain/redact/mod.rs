@@ -10,9 +10,11 @@ mod formats;
 mod keys;
 mod personal;
 mod text;
+mod webhooks;
 
 use serde_json::{Map, Value};
 
+use crate::base::json_escape::escape_layers;
 use keys::KeyRules;
 pub use text::redact_formats;
 
@@ -20,7 +22,7 @@ pub use text::redact_formats;
 pub const REDACTED: &str = "[redacted]";
 
 /// The names that are sensitive unless configured otherwise.
-pub const DEFAULT_KEYS: [&str; 21] = [
+pub const DEFAULT_KEYS: [&str; 25] = [
     "password",
     "passwd",
     "passphrase",
@@ -30,10 +32,14 @@ pub const DEFAULT_KEYS: [&str; 21] = [
     "secret",
     "authorization",
     "credential",
+    "cookie",
     "api-key",
     "access-key",
     "account-key",
     "private-key",
+    "subscription-key",
+    "functions-key",
+    "webhook-url",
     "access-signature",
     "amz-signature",
     "goog-signature",
@@ -160,12 +166,17 @@ impl Redactor {
             }
             // The text is truncated, nested too deeply or not quite JSON, so its keys cannot be
             // told from its values.
-            _ if self.rules.occur_in(text) || personal::occurs_in(text) => {
+            _ if self.mentions_sensitive_key(text) => {
                 REDACTED.clone_into(text);
                 1
             }
             _ => self.redact_string(text),
         }
+    }
+
+    fn mentions_sensitive_key(&self, text: &str) -> bool {
+        escape_layers(text)
+            .any(|layer| self.rules.occur_in(layer.text()) || personal::occurs_in(layer.text()))
     }
 
     fn redact_string(&self, text: &mut String) -> usize {
@@ -304,6 +315,20 @@ mod tests {
             "]".repeat(300)
         );
         assert_eq!(redacted(json!(nested)), json!(REDACTED));
+    }
+
+    #[test]
+    fn escapes_in_a_body_hide_no_secret() {
+        assert_eq!(
+            redacted(json!({
+                "note": r"sent {\u0022pwd\u0022:\u0022made up\u0022}",
+                "truncated": r#"{"p\u0061ssword":"made"#,
+            })),
+            json!({
+                "note": r"sent {\u0022pwd\u0022:\u0022[redacted]\u0022}",
+                "truncated": REDACTED,
+            })
+        );
     }
 
     #[test]

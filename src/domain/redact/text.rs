@@ -2,40 +2,67 @@
 
 use std::ops::Range;
 
-use super::{REDACTED, Redactor, assignments, formats};
+use super::{REDACTED, Redactor, assignments, formats, webhooks};
+use crate::base::json_escape::escape_layers;
 
 impl Redactor {
     /// Redacts passwords in URLs, the values of sensitive keys, and everything that
     /// [`redact_formats`] recognizes.
     pub fn redact_text(&self, text: &str) -> String {
-        let text = redact_ranges(text, formats::find_url_password);
+        // This comes first, because the `@` in a Teams URL looks like the end of a password.
+        let text = redact_ranges(text, webhooks::find_webhook_path);
+        let text = redact_ranges(&text, formats::find_url_password);
         let text = redact_ranges(&text, |text, at| {
             assignments::find_sensitive_value(text, at, self)
         });
-        redact_formats(&text)
+        redact_ranges(&text, formats::find_secret)
     }
 }
 
-/// Redacts values that are recognizable without a key: tokens, access keys, email addresses, IBANs
-/// and card numbers.
+/// Redacts values that are recognizable without a key: webhook URLs, tokens, access keys, email
+/// addresses, IBANs and card numbers.
 pub fn redact_formats(text: &str) -> String {
-    redact_ranges(text, formats::find_secret)
+    let text = redact_ranges(text, webhooks::find_webhook_path);
+    redact_ranges(&text, formats::find_secret)
 }
 
-/// Calls `find` at each position, redacts the range that it returns, and continues after that.
+/// Redacts what `find` recognizes in the text, or under any layer of JSON escapes. The rest of the
+/// text keeps its spelling.
+///
+/// The innermost layer alone isn't enough, because there a quote within a password would end it.
 fn redact_ranges(text: &str, find: impl Fn(&str, usize) -> Option<Range<usize>>) -> String {
+    let mut secrets = Vec::new();
+    for layer in escape_layers(text) {
+        let found = find_ranges(layer.text(), &find);
+        secrets.extend(found.into_iter().map(|range| layer.original_range(range)));
+    }
+    secrets.sort_by_key(|secret| secret.start);
+
     let mut result = String::with_capacity(text.len());
     let mut copied_until = 0;
-    for (at, _) in text.char_indices() {
-        if at >= copied_until
-            && let Some(secret) = find(text, at).filter(|secret| !secret.is_empty())
-        {
-            result.push_str(&text[copied_until..secret.start.max(copied_until)]);
+    for secret in secrets {
+        // A range that overlaps the previous one only extends it.
+        if secret.start >= copied_until {
+            result.push_str(&text[copied_until..secret.start]);
             result.push_str(REDACTED);
-            copied_until = secret.end;
         }
+        copied_until = copied_until.max(secret.end);
     }
     result + &text[copied_until..]
+}
+
+/// Calls `find` at each position, and continues after each range that it returns.
+fn find_ranges(
+    text: &str,
+    find: impl Fn(&str, usize) -> Option<Range<usize>>,
+) -> Vec<Range<usize>> {
+    let mut ranges: Vec<Range<usize>> = Vec::new();
+    for (at, _) in text.char_indices() {
+        if ranges.last().is_none_or(|last| at >= last.end) {
+            ranges.extend(find(text, at).filter(|range| !range.is_empty()));
+        }
+    }
+    ranges
 }
 
 #[cfg(test)]
@@ -109,6 +136,64 @@ mod tests {
                 "paid with ⟦4111111111111111⟧, ⟦5555-5555-5555-4444⟧ and \
                  ⟦3782 822463 10005⟧ 12 times",
                 "カード⟦4111 1111 1111 1111⟧は無効です",
+            ],
+        );
+    }
+
+    #[test]
+    fn json_escapes_hide_no_secret() {
+        assert_redacts(
+            &Redactor::default(),
+            &[
+                r#"{"a":"B\u00F6hm","b":"{\u0022password\u0022:\u0022⟦made up⟧\u0022}"}"#,
+                r"{\\u0022pwd\\u0022:\\u0022⟦made up⟧\\u0022,\\u0022n\\u0022:7}",
+                r"{\u0022pwd\u0022:\u0022⟦a\\u0022b⟧\u0022,\u0022n\u0022:7}",
+                r#"{"pwd":"⟦a\u0022b⟧","n":7}"#,
+                r"Password=⟦\u0027a;b⟧\u0027;Port=5432",
+                r"https://blob.example/a?sv=2024\u0026sig=⟦bWFkZQ⟧ failed",
+                r"sent Bearer ⟦bWFkZSB1\u002BcA\u002bxy⟧ twice",
+                r"mail to \u003C⟦j\u00f6rg\u002Bshop\u0040example.com⟧\u003E \uD83D\uDE00",
+                r"\u003Ccvv\u003E⟦123⟧\u003C/cvv\u003E",
+                r"paid with \u0022⟦4111111111111111⟧\u0022",
+            ],
+        );
+
+        assert_redacts(
+            &Redactor::new(["contraseña"]),
+            &[r#"{"contrase\u00F1a":"⟦made up⟧"}"#],
+        );
+    }
+
+    #[test]
+    fn cookies_and_subscription_keys_are_redacted() {
+        assert_redacts(
+            &Redactor::default(),
+            &[
+                "Cookie: ⟦theme=dark; session=made-up⟧\nAccept: text/plain",
+                "Set-Cookie: ⟦a=1; Expires=Wed, 21 Oct 2026 07:28:00 GMT, b=2⟧ ---> A.Exception",
+                r#"{"Cookie":"⟦a=1; b=2⟧","order":7}"#,
+                r#"{"Set-Cookie": ⟦["a=1; Path=/", "b=2"]⟧, "order": 7}"#,
+                "Ocp-Apim-Subscription-Key: ⟦0a1b⟧; x-functions-key: ⟦2c3d⟧; Accept: */*",
+                "GET https://api.example/a?subscription-key=⟦0a1b⟧&id=7",
+            ],
+        );
+    }
+
+    #[test]
+    fn webhook_urls_are_redacted_except_for_their_host() {
+        assert_redacts(
+            &Redactor::default(),
+            &[
+                "POST https://hooks.slack.com/⟦services/T0/B0/madeUp⟧: 404",
+                "(HOOKS.SLACK.COM/⟦triggers/T0/1/madeUp⟧).",
+                r#""https:\/\/hooks.slack.com\/⟦services\/T0\/B0\/madeUp⟧""#,
+                "https://shop.webhook.office.com:443/⟦webhookb2/a@b/IncomingWebhook/c/d⟧ failed",
+                "https://outlook.office.com/⟦webhook/a@b/IncomingWebhook/c/d⟧",
+                r"https://prod-1.logic.azure.com/⟦workflows/a/invoke?sv=1\u0026sig=b⟧ is off",
+                "https://a.environment.api.powerplatform.com/⟦powerautomate/workflows/b?sig=c⟧",
+                "'https://discord.com/⟦api/v10/webhooks/1/made-up⟧'",
+                "WebhookUrl=⟦https://chat.example/hooks/madeUp⟧; Tries=3",
+                "https://discord.com/channels/1 and https://myhooks.slack.com/services",
             ],
         );
     }

@@ -91,6 +91,30 @@ async fn reports_carry_no_secrets_in_any_format() {
     }
 }
 
+#[tokio::test]
+async fn reports_carry_no_escaped_secrets_cookies_or_webhook_urls() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let error = concat!(
+        r#"Shop.ApiException: {"request":"{\u0022password\u0022:\u0022mauve\u0022}"} "#,
+        "https://hooks.slack.com/services/T/B/mauve Ocp-Apim-Subscription-Key: mauve; ",
+        "Cookie: theme=dark; session=mauve",
+    );
+    let body = json!({"p": {"note": error, "headers": {"Set-Cookie": ["session=mauve"]}}});
+    let id = db
+        .insert(DeadLetter::outbox().at("-1h").body(body).error(error))
+        .await
+        .to_string();
+
+    for args in [
+        &["message", "report", &id][..],
+        &["report", "--within", "1m", "-o", "json"],
+    ] {
+        let output = Whizbang::new(&db).args(args).run().expect_status(0);
+        output.assert_stdout_contains("Shop.ApiException");
+        assert!(!output.stdout.contains("mauve"), "{}", output.stdout);
+    }
+}
+
 #[test]
 fn checking_a_runbook_redacts_configured_keys() {
     let dir = tempfile::tempdir().unwrap();
