@@ -1,12 +1,20 @@
 //! Searches for text in errors and message envelopes (facts §3.6), and locates the match.
 //!
-//! The search ignores case, and numbers only match whole: `4711` does not match `14711`.
+//! The search ignores case, and numbers only match whole: `4711` does not match `14711`. It also
+//! matches text that is spelled with JSON escapes, such as `B\u00F6hm`.
+
+use std::collections::BTreeSet;
 
 use serde_json::Value;
 use uuid::Uuid;
 
+use crate::base::json_escape::escape_layers;
 use crate::base::json_path::format_path;
 use crate::base::time_input::TimeInput;
+
+/// The printable ASCII characters that JSON serializers escape. The others are only matched as they
+/// are, which keeps the search for ordinary words and ids cheap.
+const ESCAPED_PUNCTUATION: &str = "\"&'+/<=>@\\`";
 
 /// A text to search for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -119,47 +127,58 @@ impl SearchText {
 
     /// Builds the pattern for PostgreSQL's `~*` operator.
     pub fn pattern(&self) -> String {
-        self.pattern_for(&self.text)
+        self.pattern_for(String::from)
     }
 
     /// Builds the pattern for `~*` on serialized JSON.
     pub fn pattern_in_json(&self) -> String {
-        // Escape the text as JSON does, and drop the quotes.
-        let quoted = Value::from(self.text.as_str()).to_string();
-        self.pattern_for(&quoted[1..quoted.len() - 1])
+        self.pattern_for(|c| {
+            // Escape the character as JSON does, and drop the quotes.
+            let quoted = Value::from(c.to_string()).to_string();
+            quoted[1..quoted.len() - 1].to_owned()
+        })
     }
 
-    /// The longest part that every match contains, in JSON or not, once its ASCII letters are in
-    /// lower case. It may be empty.
-    pub fn longest_plain_part(&self) -> String {
+    /// The parts that every match contains in this order, however it is escaped, once its ASCII
+    /// letters are in lower case. There may be none.
+    pub fn plain_parts(&self) -> Vec<String> {
         self.text
-            .split(|c: char| !c.is_ascii() || c.is_control() || matches!(c, '"' | '\\'))
-            .max_by_key(|part| part.len())
-            .unwrap_or_default()
-            .to_ascii_lowercase()
+            .split(may_be_escaped)
+            .filter(|part| !part.is_empty())
+            .map(str::to_ascii_lowercase)
+            .collect()
     }
 
-    /// Escapes a spelling of the text, and keeps a number at either end from matching within a
-    /// longer one.
-    fn pattern_for(&self, spelling: &str) -> String {
+    /// Matches each character as `spell` writes it or as an escape, and keeps a number at either
+    /// end from matching within a longer one.
+    fn pattern_for(&self, spell: impl Fn(char) -> String) -> String {
         let mut pattern = String::new();
         if starts_with_digit(&self.text) {
-            pattern.push_str("(^|[^0-9])");
+            // The digits of a preceding escape, such as `\u0022`, are not part of the number.
+            pattern.push_str(r"(^|[^0-9]|\\u[0-9a-f]{4})");
         }
-        for c in spelling.chars() {
-            if c.is_ascii_punctuation() {
-                pattern.push('\\');
+
+        for c in self.text.chars() {
+            let literal = literal_pattern(&spell(c));
+            if may_be_escaped(c) {
+                pattern += &format!("(?:{literal}|{})", escape_patterns(c).join("|"));
+            } else {
+                pattern += &literal;
             }
-            pattern.push(c);
         }
+
         if ends_with_digit(&self.text) {
             pattern.push_str("([^0-9]|$)");
         }
         pattern
     }
 
-    /// Whether `text` contains the search text.
+    /// Whether `text` contains the search text, as it is or under any layer of JSON escapes.
     pub fn is_in(&self, text: &str) -> bool {
+        escape_layers(text).any(|layer| self.is_literally_in(layer.text()))
+    }
+
+    fn is_literally_in(&self, text: &str) -> bool {
         let text = text.to_lowercase();
         text.match_indices(&self.lowercase)
             .any(|(offset, matched)| {
@@ -247,6 +266,48 @@ impl MatchingLeaf {
     }
 }
 
+fn may_be_escaped(c: char) -> bool {
+    !c.is_ascii() || c.is_control() || ESCAPED_PUNCTUATION.contains(c)
+}
+
+fn literal_pattern(text: &str) -> String {
+    let mut pattern = String::new();
+    for c in text.chars() {
+        if c.is_ascii_punctuation() {
+            pattern.push('\\');
+        }
+        pattern.push(c);
+    }
+    pattern
+}
+
+/// Builds a pattern for each JSON escape of `c`. They accept any number of backslashes, because
+/// each embedding in a JSON string doubles them.
+fn escape_patterns(c: char) -> Vec<String> {
+    // `~*` ignores the case of the hexadecimal digits, but not of the character that they encode.
+    let cases = BTreeSet::from([
+        c.to_string(),
+        c.to_lowercase().to_string(),
+        c.to_uppercase().to_string(),
+    ]);
+
+    // A case such as the `SS` of `ß` would never be written as escapes.
+    let mut patterns: Vec<String> = cases
+        .iter()
+        .filter(|case| case.chars().count() == 1)
+        .map(|case| {
+            case.encode_utf16()
+                .map(|unit| format!(r"\\+u{unit:04x}"))
+                .collect()
+        })
+        .collect();
+
+    if matches!(c, '"' | '/' | '\\') {
+        patterns.push(format!(r"\\+\{c}"));
+    }
+    patterns
+}
+
 fn starts_with_digit(text: &str) -> bool {
     text.starts_with(|c: char| c.is_ascii_digit())
 }
@@ -298,6 +359,10 @@ mod tests {
             ("so-47", "SO-4711", false),
             ("CARD DECL", "402 card declined", true),
             ("é", "É", true),
+            ("böhm", r"B\u00D6HM", true),
+            ("4711", r"\\u00224711\\u0022", true),
+            ("4711", r"\u002214711\u0022", false),
+            (r"B\u00F6hm", r"B\u00F6hm", true),
         ] {
             assert_eq!(
                 search_text(text).is_in(haystack),
@@ -342,8 +407,20 @@ mod tests {
     #[test]
     fn search_text_is_matched_literally() {
         assert_eq!(search_text("a.b*").pattern(), r"a\.b\*");
-        assert_eq!(search_text("7\"").pattern_in_json(), "(^|[^0-9])7\\\\\\\"");
-        assert_eq!(search_text("47").pattern(), "(^|[^0-9])47([^0-9]|$)");
+        assert_eq!(search_text("a\tb").pattern_in_json(), r"a(?:\\t|\\+u0009)b");
+        assert_eq!(
+            search_text("47").pattern(),
+            r"(^|[^0-9]|\\u[0-9a-f]{4})47([^0-9]|$)"
+        );
         assert_eq!(SearchText::new(" \t"), None);
+    }
+
+    #[test]
+    fn only_characters_that_may_be_escaped_are_left_out_of_the_plain_search() {
+        assert_eq!(search_text("SO-47.1 a_b").plain_parts(), ["so-47.1 a_b"]);
+        assert_eq!(
+            search_text("Jörg+a@b.c").plain_parts(),
+            ["j", "rg", "a", "b.c"]
+        );
     }
 }

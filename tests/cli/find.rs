@@ -359,3 +359,57 @@ async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
         );
     }
 }
+
+#[tokio::test]
+async fn text_is_found_behind_json_escapes() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let escaped = concat!(
+        r#"{"name":"B\u00F6hm \u0026 S\u00f6hne \uD83D\uDE00","mail":"ann\u002Bshop\u0040x.de","#,
+        r#""user":"SHOP\\ann","inner":"{\u0022order\u0022:\u00225813\u0022,\\u00C9clair}"}"#,
+    );
+    db.insert(DeadLetter::outbox().error(escaped)).await;
+    db.insert(Row::outbox().body(json!({"p": {"request": escaped}})))
+        .await;
+
+    for text in [
+        "Böhm",
+        "BÖHM & SÖHNE",
+        "😀",
+        "ann+shop@x.de",
+        r"shop\ann",
+        "5813",
+        r#""order":"5813""#,
+        "éclair",
+        r"B\u00F6hm",
+    ] {
+        assert_eq!(
+            match_locations(&find_rows(&db, &[text])),
+            [
+                "1 dead-letters service error",
+                "1 outbox waiting payload.request"
+            ],
+            "{text}"
+        );
+    }
+
+    for text in ["Bähm", "581"] {
+        assert_eq!(find_rows(&db, &[text]), Vec::<Value>::new(), "{text}");
+    }
+}
+
+#[tokio::test]
+async fn the_suggested_filter_selects_escaped_errors_too() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    for error in ["no Böhm", r"no B\u00F6hm", "no Bahm"] {
+        db.insert(DeadLetter::outbox().error(error)).await;
+    }
+
+    let rows = find_rows(&db, &["Böhm"]);
+    let command = shlex::split(rows[0]["next"][0].as_str().unwrap()).unwrap();
+    let listed = Whizbang::new(&db)
+        .args(&command[1..])
+        .args(["-o", "ids"])
+        .run()
+        .expect_status(0);
+    assert_eq!(listed.stdout.lines().count(), 2, "{command:?}");
+}

@@ -255,7 +255,7 @@ pub async fn search(
         .words
         .iter()
         .chain(&tenant)
-        .map(|word| substring_pattern(&word.longest_plain_part()))
+        .map(plain_parts_pattern)
         .collect();
 
     let mut outcome = SearchOutcome::default();
@@ -303,6 +303,15 @@ pub async fn search(
 
     outcome.reached_max_hits = true;
     Ok(outcome)
+}
+
+/// Builds a LIKE pattern that every match of `text` passes, however it is escaped.
+fn plain_parts_pattern(text: &SearchText) -> String {
+    let parts = text.plain_parts();
+    if parts.is_empty() {
+        return "%".to_owned();
+    }
+    parts.iter().map(|part| substring_pattern(part)).collect()
 }
 
 fn next_batch_size(size: i64, elapsed: Duration) -> i64 {
