@@ -265,9 +265,10 @@ impl Notifier<'_> {
 
         alert.redact(&load_redactor(env).unwrap_or_default());
 
-        let url = webhook.resolve_url(env)?;
+        let endpoint = webhook.resolve_endpoint(env)?;
         let body = message::render_body(webhook.format(), &alert, event);
-        post::post(&url, &body, previous.not_before)
+        let retrying_run = post::RetryingRun::for_alert(&alert, event);
+        post::post(&endpoint, &body, previous.not_before, retrying_run)
     }
 
     /// Runs `work` on a new connection. For a fleet, this connects to the first profile, whose

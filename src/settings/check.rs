@@ -194,6 +194,7 @@ fn check_configuration(
     findings.extend(check_profile_references(flags, configuration, display_path));
     findings.extend(check_profiles(env, configuration, display_path));
     findings.extend(check_invariants(configuration, display_path));
+    findings.extend(check_webhooks(configuration));
     findings
 }
 
@@ -309,6 +310,16 @@ fn check_invariants(configuration: &Configuration, display_path: &str) -> Vec<Co
         }
     }
     findings
+}
+
+/// Checks every webhook without running its commands.
+fn check_webhooks(configuration: &Configuration) -> Vec<ConfigFinding> {
+    configuration
+        .webhooks
+        .iter()
+        .flat_map(|(name, webhook)| webhook.problems(name).into_all())
+        .map(|problem| ConfigFinding::from_error(&problem))
+        .collect()
 }
 
 /// Collects the errors that a command would report if it used this profile.

@@ -1,4 +1,4 @@
-//! Runs a command that prints a secret: `url_command` or `password_command`.
+//! Runs a command that prints a secret: `url_command`, `password_command` or a header's `command`.
 //!
 //! Its standard output is never shown. On a terminal it may prompt. Otherwise its standard error is
 //! shown only if it fails, with passwords masked.

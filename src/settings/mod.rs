@@ -61,4 +61,4 @@ pub use servers::{Host, ServerEndpoint, WantedServer};
 pub use target::ConnectTarget;
 pub use tls::{RootCertificates, SslMode};
 pub use variables::{COMPLETION_VARIABLE, PARENT_OPERATION, PARENT_SERVER, VARIABLES};
-pub use webhook::{Webhook, WebhookFormat};
+pub use webhook::{Webhook, WebhookEndpoint, WebhookFormat};

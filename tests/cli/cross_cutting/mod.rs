@@ -37,4 +37,5 @@ mod stopped_instance;
 mod suggested_commands;
 mod view_log;
 mod visibility;
+mod webhook_delivery;
 pub mod work_rows;

@@ -1,8 +1,12 @@
 //! Webhooks for `--notify`, written as `[notify.NAME]`.
 
+mod headers;
+
 use serde::Deserialize;
 use toml::de::{DeTable, DeValue};
+use ureq::http::{HeaderMap, Uri};
 
+use self::headers::WebhookHeaders;
 use super::command::SecretCommand;
 use super::env::Env;
 use super::file::{self, ConfigFault, require_exactly_one_key, validate_keys, wrong_type_fault};
@@ -27,6 +31,49 @@ pub(super) struct WebhookFile {
     url_command: Option<Secret>,
     #[serde(default)]
     format: WebhookFormat,
+    #[serde(default)]
+    headers: WebhookHeaders,
+}
+
+impl WebhookFile {
+    /// Collects the problems that can be found without running a command.
+    ///
+    /// They don't make the file invalid, because only a command that posts here needs the values.
+    pub(super) fn problems(&self, name: &str) -> ConfigProblems {
+        let origin = section_origin(name);
+        let mut problems = ConfigProblems::default();
+
+        if let Some(url) = &self.url {
+            problems.ok_or_record(parse_url(url, &origin));
+        }
+        if let Some(command) = &self.url_command
+            && command.reveal().trim().is_empty()
+        {
+            problems.push(Error::config(format!(
+                "the url_command of {origin} is empty"
+            )));
+        }
+
+        self.headers.check(&origin, &mut problems);
+        problems
+    }
+}
+
+/// Where and with which headers to post. It doesn't implement `Debug`, because both are secrets.
+pub struct WebhookEndpoint {
+    pub url: Uri,
+    pub headers: HeaderMap,
+}
+
+impl WebhookEndpoint {
+    /// Returns the URL and the values of the headers.
+    pub fn secrets(&self) -> Vec<Secret> {
+        let values = self
+            .headers
+            .values()
+            .map(|value| Secret::new(String::from_utf8_lossy(value.as_bytes())));
+        values.chain([Secret::new(self.url.to_string())]).collect()
+    }
 }
 
 pub struct Webhook {
@@ -46,6 +93,10 @@ impl Webhook {
         let file = webhooks.remove(name).ok_or_else(|| {
             Error::config(format!("the configuration file has no [notify.{name}]"))
         })?;
+        if let Some(problem) = file.problems(name).into_first() {
+            return Err(problem);
+        }
+
         Ok(Self {
             name: name.to_owned(),
             file,
@@ -56,13 +107,21 @@ impl Webhook {
         self.file.format
     }
 
-    /// Returns the webhook's URL, running its `url_command` if it has one.
-    pub fn resolve_url(&self, env: &Env) -> Result<Secret> {
+    /// Returns the webhook's URL and headers, running the commands that print them.
+    pub fn resolve_endpoint(&self, env: &Env) -> Result<WebhookEndpoint> {
+        let origin = section_origin(&self.name);
+        Ok(WebhookEndpoint {
+            url: parse_url(&self.resolve_url(env)?, &origin)?,
+            headers: self.file.headers.resolve(&origin, env)?,
+        })
+    }
+
+    fn resolve_url(&self, env: &Env) -> Result<Secret> {
         if let Some(url) = &self.file.url {
             return Ok(url.clone());
         }
 
-        let origin = Origin::Section(format!("notify.{}", self.name));
+        let origin = section_origin(&self.name);
         let Some(command) = &self.file.url_command else {
             return Err(Error::config(format!("{origin} has no url")));
         };
@@ -74,6 +133,31 @@ impl Webhook {
         };
         command.run()
     }
+}
+
+fn section_origin(name: &str) -> Origin {
+    Origin::Section(format!("notify.{name}"))
+}
+
+fn parse_url(url: &Secret, webhook: &Origin) -> Result<Uri> {
+    let url_error = |problem: &str| {
+        Error::config(format!("the URL of {webhook} {problem}"))
+            .hint("use the webhook's full address, which starts with https://")
+    };
+
+    let text = url.reveal().trim();
+    if text.is_empty() {
+        return Err(url_error("is empty"));
+    }
+
+    let is_http = |url: &Uri| {
+        matches!(url.scheme_str(), Some("http" | "https"))
+            && url.host().is_some_and(|host| !host.is_empty())
+    };
+    text.parse()
+        .ok()
+        .filter(is_http)
+        .ok_or_else(|| url_error("is not a valid HTTP or HTTPS URL"))
 }
 
 /// Validates the `[notify.NAME]` sections.
