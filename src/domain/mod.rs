@@ -5,6 +5,7 @@ pub mod approval;
 pub mod audit_chain;
 pub mod backoff;
 pub mod campaign;
+pub mod cause;
 pub mod change;
 pub mod check;
 pub mod conclusion;

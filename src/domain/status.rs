@@ -114,6 +114,8 @@ impl RecoveryStatus {
     pub const HELD_BY_OPERATOR: Self = Self(-3);
     /// Only for filters, never stored: not recovered, not given up, and not held by an operator.
     pub const UNDECIDED: Self = Self(-1);
+    /// Only for filters, never stored: undecided, and the service won't retry it.
+    pub const NEEDS_DECISION: Self = Self(-2);
 }
 
 /// The `operator_disposition` of a dead letter.

@@ -1,5 +1,6 @@
 //! Access to the service's tables. Only `writes` changes them.
 
+pub mod causes;
 pub mod configured;
 pub mod dead_letters;
 pub mod filters;
