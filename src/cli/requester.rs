@@ -15,6 +15,7 @@ use crate::domain::request::CommandParts;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::innermost_command;
 use crate::invocation::catalog;
+use crate::invocation::catalog::ACKNOWLEDGE_FLAGS;
 use crate::session::context::{ChangeRoute, Context};
 use crate::settings::{Origin, Sourced};
 use crate::store::operator::requests;
@@ -86,7 +87,7 @@ pub(super) fn to_request(mut parts: CommandParts) -> Result<CommandParts> {
 fn find_unrequestable(parts: &CommandParts) -> Option<&str> {
     let can_be_requested = catalog::find(&parts.path)
         .is_some_and(|command| command.can_be_requested)
-        && (parts.path != "check" || parts.has_flag("--ack"));
+        && (parts.path != "check" || ACKNOWLEDGE_FLAGS.iter().any(|flag| parts.has_flag(flag)));
 
     if can_be_requested {
         DIRECT_ACCESS_FLAGS

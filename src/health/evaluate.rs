@@ -1,10 +1,10 @@
-//! Turns a check's measurements into a state, applying thresholds and acknowledgements.
+//! Turns a check's measurements into a state by applying its thresholds.
 
 use std::collections::BTreeMap;
 
+use super::cache::CheckOptions;
 use super::checks::{CHECKS, CheckAdvice, CheckReading, HealthCheck, MeasureDefinition};
-use crate::base::instant::Instant;
-use crate::base::time_input::parse_time;
+use crate::domain::cause::FailedMessages;
 use crate::domain::check::{
     AcknowledgedCheck, CheckState, MeasuredValue, Measurement, ThresholdRange, Thresholds,
 };
@@ -77,6 +77,10 @@ pub struct CheckResult {
     pub profile: Option<String>,
     pub service: String,
     pub name: &'static str,
+    /// What was counted. See [`HealthCheck::subject`].
+    pub subject: String,
+    /// The failed messages that were counted, if the check is about those.
+    pub failed_messages: Option<FailedMessages>,
     /// The state regardless of any acknowledgement.
     pub state: CheckState,
     pub measurements: Vec<Measurement>,
@@ -98,6 +102,7 @@ impl CheckResult {
     pub fn new(
         service: &str,
         check: &'static HealthCheck,
+        options: &CheckOptions,
         overrides: &ThresholdOverrides,
         reading: Result<CheckReading>,
     ) -> Self {
@@ -108,6 +113,7 @@ impl CheckResult {
                 .iter()
                 .map(|_| MeasuredValue::Unknown)
                 .collect(),
+            is_omitted: false,
             message: error.message_with_causes(),
             command: "doctor".to_owned(),
             advice: None,
@@ -133,6 +139,8 @@ impl CheckResult {
             profile: None,
             service: service.to_owned(),
             name: check.name,
+            subject: check.subject(options),
+            failed_messages: check.failed_messages(options),
             state,
             measurements: measured,
             message: reading.message,
@@ -150,6 +158,8 @@ impl CheckResult {
             profile: Some(profile.to_owned()),
             service: String::new(),
             name: "connection",
+            subject: String::new(),
+            failed_messages: None,
             state,
             measurements: Vec::new(),
             message: error.message_with_causes(),
@@ -179,13 +189,14 @@ impl CheckResult {
         self.message = qualify_as_partial(&self.message);
         if let Some(advice) = &mut self.advice {
             advice.text = qualify_as_partial(&advice.text);
+            advice.alert_text = advice.alert_text.as_deref().map(qualify_as_partial);
         }
         if self.state == CheckState::Unknown {
             self.mark_not_fully_counted();
         }
     }
 
-    fn mark_not_fully_counted(&mut self) {
+    pub(super) fn mark_not_fully_counted(&mut self) {
         self.state = CheckState::Unknown;
         self.message = "not fully counted".to_owned();
         self.command = "check --thorough".to_owned();
@@ -209,31 +220,6 @@ impl CheckResult {
             self.state
         }
     }
-
-    /// Applies this check's latest acknowledgement if it still holds.
-    pub fn apply_acknowledgement(&mut self, acknowledgements: &[Acknowledgement], now: Instant) {
-        let Some(record) = acknowledgements
-            .iter()
-            .find(|record| record.parameters["check"] == self.name)
-        else {
-            return;
-        };
-        let Some(terms) = decode_terms(record) else {
-            return;
-        };
-        if self.state == CheckState::Ok {
-            return;
-        }
-
-        if self.is_partial && now < terms.expires_at {
-            // Only a full count would show whether the problem has grown since the acknowledgement.
-            self.mark_not_fully_counted();
-            self.advice = None;
-            self.message.insert_str(0, "acknowledged; ");
-        } else if terms.is_in_effect(now, self.state, &self.measurements) {
-            self.acknowledgement = Some((record.clone(), terms));
-        }
-    }
 }
 
 fn worst_state(measured: &[Measurement]) -> CheckState {
@@ -251,18 +237,6 @@ fn qualify_as_partial(text: &str) -> String {
         _ if text.starts_with("at least") => text.to_owned(),
         _ => format!("{text} (in the rows read)"),
     }
-}
-
-/// Decodes a recorded acknowledgement. An unreadable one yields `None` and silences nothing.
-fn decode_terms(acknowledgement: &Acknowledgement) -> Option<AcknowledgedCheck> {
-    let parameters = &acknowledgement.parameters;
-    let time = |key: &str| parse_time(parameters[key].as_str()?, Instant::Infinity).ok();
-    Some(AcknowledgedCheck {
-        state: CheckState::from_json_name(parameters["state"].as_str()?)?,
-        numbers: serde_json::from_value(parameters["numbers"].clone()).ok()?,
-        acknowledged_at: time("at")?,
-        expires_at: time("until")?,
-    })
 }
 
 /// Selects the named checks in their standard order, or all checks if `names` is empty.

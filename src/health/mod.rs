@@ -3,6 +3,7 @@
 //! To add a check, write a file in `checks` and list it in `CHECKS`. The file defines only the
 //! check's measures and their default ranges; everything else is shared.
 
+pub mod acknowledgements;
 pub mod attention;
 pub mod cache;
 pub mod checks;

@@ -5,13 +5,14 @@
 
 use std::collections::VecDeque;
 
+use super::acknowledgements;
 use super::cache::{CheckOptions, ServiceCache};
 use super::checks::{CHECKS, HealthCheck, standby};
 use super::evaluate::{CheckResult, ThresholdOverrides};
 use crate::base::instant::Instant;
 use crate::domain::check::CheckState;
 use crate::error::Result;
-use crate::store::operator::checks;
+use crate::store::operator::checks::{self, Acknowledgement};
 use crate::store::service::partial_reads::{self, TablePart};
 use crate::store::{ReadTx, Store};
 
@@ -22,6 +23,9 @@ pub struct CheckRound {
     pub now: Instant,
     pub cache: ServiceCache,
     pub results: Vec<CheckResult>,
+    /// The results that are not reported, because their checks found nothing.
+    omitted: Vec<CheckResult>,
+    acknowledgements: Vec<Acknowledgement>,
     remaining: VecDeque<&'static HealthCheck>,
     is_finished: bool,
 }
@@ -59,6 +63,10 @@ pub async fn run_checks(
             };
             store.read_service(&service, resume).await?;
         }
+
+        if options.ends_acknowledgements {
+            round.end_cleared_acknowledgements(store).await;
+        }
     }
 
     Ok(rounds)
@@ -76,6 +84,8 @@ impl CheckRound {
             now: tx.now(),
             cache: ServiceCache::new(options.clone()),
             results: Vec::new(),
+            omitted: Vec::new(),
+            acknowledgements: Vec::new(),
             remaining: selected.iter().copied().collect(),
             is_finished: false,
         };
@@ -113,14 +123,16 @@ impl CheckRound {
     async fn run_remaining(&mut self, tx: &mut ReadTx<'_>, overrides: &ThresholdOverrides) {
         while let Some(check) = self.remaining.pop_front() {
             let reading = (check.run)(tx, &mut self.cache).await;
-            if reading
-                .as_ref()
-                .is_ok_and(|reading| reading.values.is_empty())
-            {
+            let is_omitted = reading.as_ref().is_ok_and(|reading| reading.is_omitted);
+            let options = &self.cache.options;
+            let mut result = CheckResult::new(&self.service, check, options, overrides, reading);
+            if is_omitted {
+                if !result.measurements.is_empty() {
+                    self.omitted.push(result);
+                }
                 continue;
             }
 
-            let mut result = CheckResult::new(&self.service, check, overrides, reading);
             let is_partial = check
                 .table_part()
                 .is_some_and(|part| self.cache.partial_tables.contains(&part));
@@ -140,18 +152,26 @@ impl CheckRound {
     }
 
     async fn apply_acknowledgements(&mut self, tx: &mut ReadTx<'_>) {
-        if self
-            .results
-            .iter()
-            .all(|result| result.state == CheckState::Ok)
-        {
-            return;
-        }
-
         // If the acknowledgements cannot be read, nothing is silenced.
-        if let Ok(acknowledgements) = checks::fetch_acknowledgements(tx).await {
-            for result in &mut self.results {
-                result.apply_acknowledgement(&acknowledgements, tx.now());
+        self.acknowledgements = checks::fetch_acknowledgements(tx).await.unwrap_or_default();
+        for result in &mut self.results {
+            if result.state != CheckState::Ok {
+                acknowledgements::apply(tx, result, &self.acknowledgements).await;
+            }
+        }
+    }
+
+    /// Records which acknowledged problems are gone, so that the next problem isn't silenced.
+    async fn end_cleared_acknowledgements(&self, store: &mut Store) {
+        for result in self.results.iter().chain(&self.omitted) {
+            if let Some(cleared) =
+                acknowledgements::find_cleared(result, &self.acknowledgements, self.now)
+                && let Err(error) = store
+                    .mark_acknowledgement_cleared(cleared.operation_id)
+                    .await
+            {
+                // A standby can't store this, and its result must not depend on that.
+                tracing::debug!("the acknowledgement stays: {}", error.message_with_causes());
             }
         }
     }
@@ -165,7 +185,7 @@ impl CheckRound {
             .iter()
             .any(|result| is_standby_check(result) && result.state != CheckState::Ok);
 
-        for result in &mut self.results {
+        for result in self.results.iter_mut().chain(&mut self.omitted) {
             if is_standby_check(result) || result.error_status.is_some() {
                 continue;
             }

@@ -73,6 +73,9 @@ const fn local(path: &'static str) -> CommandSpec {
     CommandSpec::new(path, CommandEffect::Local)
 }
 
+/// The flags that turn `check` into a change.
+pub const ACKNOWLEDGE_FLAGS: [&str; 2] = ["--ack", "--unack"];
+
 /// All commands by topic, in the order of `help all`.
 pub const TOPICS: &[(&str, &[CommandSpec])] = &[
     (
@@ -173,7 +176,7 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
     (
         "Monitoring, automation, set-up",
         &[
-            // Requestable only with `--ack`.
+            // Requestable only with one of `ACKNOWLEDGE_FLAGS`.
             answers("check").requestable(),
             reads("metrics"),
             answers("runbook"),

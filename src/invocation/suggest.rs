@@ -9,7 +9,7 @@ use std::path::Path;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::catalog::{self, CommandEffect};
+use super::catalog::{self, ACKNOWLEDGE_FLAGS, CommandEffect};
 use super::shell::CommandLine;
 pub use super::shell::quote;
 
@@ -191,8 +191,9 @@ impl SuggestedCommand {
             &connection.format_flags(self.service.as_deref()),
         );
 
-        let needs_reason = (effect == CommandEffect::Changes || line.has_flag("--ack"))
-            && !line.has_flag("--dry-run");
+        let acknowledges = ACKNOWLEDGE_FLAGS.iter().any(|flag| line.has_flag(flag));
+        let needs_reason =
+            (effect == CommandEffect::Changes || acknowledges) && !line.has_flag("--dry-run");
         if needs_reason && !line.has_flag("--reason") && !PROMPTS_FOR_REASON.load(Ordering::Relaxed)
         {
             line.push("--reason '..'");

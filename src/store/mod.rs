@@ -51,6 +51,7 @@
 //! - `outbox_part`, `dead_letters_part`: the table's rows up to the scan cutoff, if there is
 //!   one (see `service::partial_reads`).
 //! - `recorded_items`, `recorded_operations`: the audit log, or no rows before `migrate run`.
+//! - `job_states`: what monitoring jobs remember between runs, or no rows if that is unreadable.
 //! - `dated_operations`, `plan_applications`: operations with when and by whom they ran, and the
 //!   records that say this for plans.
 //! - `work`: the state of all three work tables.

@@ -1,65 +1,81 @@
-//! `whizbang check --ack`: silences one check until a given time, unless it gets worse.
+//! `whizbang check --ack` and `--unack`: silence one problem until a given time, and end that early.
 //!
 //! An acknowledgement exists only as its audit record, so nothing can be silenced without leaving
 //! one.
 
-use clap::Args;
+use clap::{ArgGroup, Args};
 use serde_json::json;
 
 use super::run::check_name_parser;
+use crate::base::instant::Instant;
 use crate::changes::{OneStepChange, PromptPolicy};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
-use crate::domain::check::{CheckState, numbers_by_label};
+use crate::domain::check::{AcknowledgedCheck, AcknowledgedProblem, CheckState};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::flags::time::FutureTime;
+use crate::health::acknowledgements;
 use crate::health::evaluate::CheckResult;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::checks;
+use crate::store::service::causes::{self, CauseDetail};
 
 #[derive(Args, Clone, Debug)]
-#[command(next_help_heading = "Acknowledge")]
+#[command(next_help_heading = "Acknowledge", group = ArgGroup::new("acknowledgement"))]
 pub(super) struct AckArgs {
-    /// Silence this check unless it gets worse
+    /// Silence this check until its problem clears, gets worse or has a new cause
     #[arg(
         long,
         value_name = "NAME",
         value_parser = check_name_parser(),
+        group = "acknowledgement",
         requires = "until",
         hide_possible_values = true
     )]
     ack: Option<String>,
     /// When the silence ends: an RFC 3339 time, or an offset such as +2h
-    #[arg(long, value_name = "TIME", requires = "ack")]
+    #[arg(long, value_name = "TIME", requires = "ack", conflicts_with = "unack")]
     until: Option<String>,
+    /// End the silence of this check now
+    #[arg(
+        long,
+        value_name = "NAME",
+        value_parser = check_name_parser(),
+        group = "acknowledgement",
+        hide_possible_values = true
+    )]
+    unack: Option<String>,
     /// Reason to record in the audit log [env: WHIZBANG_REASON]
     #[arg(
         long = "reason",
         id = "ack_reason",
         value_name = "TEXT",
-        requires = "ack"
+        requires = "acknowledgement"
     )]
     reason: Option<String>,
     /// Incident ticket to record in the audit log [env: WHIZBANG_TICKET]
-    #[arg(long, value_name = "TEXT", requires = "ack")]
+    #[arg(long, value_name = "TEXT", requires = "acknowledgement")]
     ticket: Option<String>,
-    /// Show what would be silenced without changing anything
-    #[arg(long, requires = "ack")]
+    /// Preview the change without making it
+    #[arg(long, requires = "acknowledgement")]
     dry_run: bool,
     /// Skip the confirmation prompt
-    #[arg(long, requires = "ack")]
+    #[arg(long, requires = "acknowledgement")]
     yes: bool,
 }
 
 impl AckArgs {
     pub fn check_name(&self) -> Option<&str> {
-        self.ack.as_deref()
+        self.ack.as_deref().or(self.unack.as_deref())
     }
 
-    /// Validates the flags and converts them to a request, or returns `None` without `--ack`.
+    /// Validates the flags and converts them to a request, or returns `None` without
+    /// `--ack` and `--unack`.
     pub fn to_request(&self, context: &Context<'_>) -> Result<Option<AckRequest>> {
-        if self.ack.is_none() {
+        if self.check_name().is_none() {
             return Ok(None);
         }
 
@@ -85,6 +101,7 @@ impl AckArgs {
 }
 
 pub(super) struct AckRequest {
+    /// Has no time for `--unack`.
     until: FutureTime,
     change: OneStepChange,
 }
@@ -92,50 +109,98 @@ pub(super) struct AckRequest {
 impl AckRequest {
     pub async fn run(self, context: &mut Context<'_>, result: &CheckResult) -> Result<Conclusion> {
         let now = context.store.server_now().unwrap_or_else(|| context.now());
-        let until = self
-            .until
-            .resolve(now)?
-            .ok_or_else(|| Error::bug("the acknowledgement has no end time"))?;
-
-        let name = result.name;
-        if result.state == CheckState::Ok {
-            return Err(Error::conflict(format!(
-                "{name} is OK, so there is nothing to acknowledge"
-            )));
+        match self.until.resolve(now)? {
+            Some(until) => acknowledge(context, self.change, result, now, until).await,
+            None => end_early(context, self.change, result, now).await,
         }
-
-        let parameters = json!({
-            "check": name,
-            "until": until,
-            "at": now,
-            "state": result.state.json_name(),
-            "numbers": numbers_by_label(&result.measurements),
-        });
-
-        let state = result.state.name();
-        let message = format!(
-            "{state}, silenced until {until} unless it gets worse: {}",
-            result.message
-        );
-        let item = ItemOutcome {
-            after: parameters.clone(),
-            ..ItemOutcome::new(name, ItemResult::Pending, message)
-        };
-        let change = self
-            .change
-            .items(vec![item])
-            .selection(json!({"check": name}))
-            .parameters(parameters);
-        // The audit record is the only write.
-        let conclusion = change.write(context, async |_| Ok(())).await?;
-
-        if conclusion.operation_id.is_some() {
-            let end_early = command!("check --ack {name} --until +1s");
-            context
-                .console
-                .note(&format!("to end the silence early: {end_early}"));
-        }
-
-        Ok(conclusion)
     }
+}
+
+async fn acknowledge(
+    context: &mut Context<'_>,
+    change: OneStepChange,
+    result: &CheckResult,
+    now: Instant,
+    until: Instant,
+) -> Result<Conclusion> {
+    let name = result.name;
+    if result.state == CheckState::Ok {
+        return Err(Error::conflict(format!(
+            "{name} is OK, so there is nothing to acknowledge"
+        )));
+    }
+
+    let causes = match (result.failed_messages, result.error_status) {
+        (Some(messages), None) => {
+            let find =
+                async |tx: &mut ReadTx<'_>| causes::find(tx, messages, CauseDetail::Counts).await;
+            Some(context.store.read_service(&result.service, find).await?)
+        }
+        _ => None,
+    };
+    let measurements = &result.measurements;
+    let problem = AcknowledgedProblem::new(result.subject.clone(), measurements, causes.as_deref());
+    let terms = AcknowledgedCheck::new(result.state, measurements, problem, now..until);
+
+    let state = result.state.name();
+    let message = format!(
+        "{state}, silenced until {until} unless it clears or gets worse: {}",
+        result.message
+    );
+    let conclusion = record(context, change, name, &terms, message).await?;
+
+    if conclusion.operation_id.is_some() {
+        let end_early = command!("check --unack {name}");
+        context
+            .console
+            .note(&format!("to end the silence early: {end_early}"));
+    }
+    Ok(conclusion)
+}
+
+/// Replaces the check's acknowledgement with one that has already expired.
+async fn end_early(
+    context: &mut Context<'_>,
+    change: OneStepChange,
+    result: &CheckResult,
+    now: Instant,
+) -> Result<Conclusion> {
+    let name = result.name;
+    let fetch = async |tx: &mut ReadTx<'_>| checks::fetch_acknowledgements(tx).await;
+    let records = context.store.read_service(&result.service, fetch).await?;
+    let Some((current, terms)) = acknowledgements::find_current(&records, name, now) else {
+        return Err(Error::conflict(format!("{name} is not acknowledged")));
+    };
+
+    let message = format!(
+        "no longer silenced (acknowledged by {}: {})",
+        current.actor, current.reason
+    );
+    let expired = AcknowledgedCheck {
+        expires_at: now,
+        ..terms
+    };
+    record(context, change, name, &expired, message).await
+}
+
+async fn record(
+    context: &mut Context<'_>,
+    change: OneStepChange,
+    check: &str,
+    terms: &AcknowledgedCheck,
+    message: String,
+) -> Result<Conclusion> {
+    let parameters = terms.to_parameters(check);
+    let item = ItemOutcome {
+        after: parameters.clone(),
+        ..ItemOutcome::new(check, ItemResult::Pending, message)
+    };
+
+    // The audit record is the only write.
+    change
+        .items(vec![item])
+        .selection(json!({"check": check}))
+        .parameters(parameters)
+        .write(context, async |_| Ok(()))
+        .await
 }

@@ -145,7 +145,10 @@ impl MetricsArgs {
 
     async fn collect(&self, context: &mut Context<'_>) -> Result<(Exposition, ExitStatus)> {
         let mut services = Vec::new();
-        let options = CheckOptions::new(context, self.min_attempts);
+        let options = CheckOptions {
+            ends_acknowledgements: true,
+            ..CheckOptions::new(context, self.min_attempts)
+        };
         for vitals in ServiceVitals::fetch(&mut context.store, &options).await? {
             services.push(self.fetch_service_metrics(&mut context.store, vitals).await);
         }

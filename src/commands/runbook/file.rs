@@ -428,7 +428,9 @@ fn step_access(matches: &ArgMatches) -> StepAccess {
     let flag = |id| arguments.try_get_one::<bool>(id).ok().flatten().copied();
 
     let makes_changes = is_change(&path);
-    let acknowledges = arguments.try_contains_id("ack").unwrap_or(false);
+    let acknowledges = arguments
+        .try_contains_id("acknowledgement")
+        .unwrap_or(false);
     let dry_run_flag = if makes_changes || acknowledges {
         (flag("dry_run") != Some(true)).then_some("--dry-run")
     } else {

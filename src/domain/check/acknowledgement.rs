@@ -1,9 +1,15 @@
-//! Acknowledgements, which silence a check until they expire or the check gets worse.
+//! Acknowledgements, which silence one problem until they expire or the problem changes.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
-use super::{CheckState, Measurement, MeasurementUnit};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::{CheckState, Measurement, MeasurementUnit, ThresholdRange, numbers_by_label};
 use crate::base::instant::Instant;
+use crate::base::time_input::parse_time;
+use crate::domain::cause::FailureCause;
 
 /// A snapshot of a check at the time it was acknowledged.
 #[derive(Clone, Debug, PartialEq)]
@@ -13,10 +19,132 @@ pub struct AcknowledgedCheck {
     pub numbers: BTreeMap<String, f64>,
     pub acknowledged_at: Instant,
     pub expires_at: Instant,
+    /// `None` in the records of whizbang 0.1 and 0.2.
+    pub problem: Option<AcknowledgedProblem>,
+}
+
+/// What tells the acknowledged problem from a later one.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
+#[serde(default)]
+pub struct AcknowledgedProblem {
+    /// What the check counted, such as the names of the configured sagas. A run that counts
+    /// something else can't tell whether the problem has cleared.
+    subject: String,
+    /// The warning and critical ranges that applied, by label.
+    ranges: BTreeMap<String, Vec<String>>,
+    /// The number of messages by error signature, if the check counts failed messages.
+    causes: Option<BTreeMap<String, i64>>,
+}
+
+impl AcknowledgedProblem {
+    pub fn new(
+        subject: String,
+        measurements: &[Measurement],
+        causes: Option<&[FailureCause]>,
+    ) -> Self {
+        let ranges = measurements.iter().map(|measurement| {
+            let ranges = measurement.thresholds.ranges().map(ToString::to_string);
+            (measurement.label.clone(), ranges.collect())
+        });
+        let count_by_key = |causes: &[FailureCause]| {
+            causes
+                .iter()
+                .map(|cause| (cause.key.to_string(), cause.count))
+                .collect()
+        };
+
+        Self {
+            subject,
+            ranges: ranges.collect(),
+            causes: causes.map(count_by_key),
+        }
+    }
+
+    /// Whether a value would have been OK with the ranges that applied then.
+    fn would_be_ok(&self, measurement: &Measurement) -> bool {
+        let ranges = self.ranges.get(&measurement.label).into_iter().flatten();
+        let mut ranges = ranges.filter_map(|text| text.parse::<ThresholdRange>().ok());
+        ranges.all(|range| {
+            measurement
+                .value
+                .number()
+                .is_some_and(|number| !range.alerts(number))
+        })
+    }
 }
 
 impl AcknowledgedCheck {
-    /// Whether the acknowledgement still silences the check.
+    pub fn new(
+        state: CheckState,
+        measurements: &[Measurement],
+        problem: AcknowledgedProblem,
+        period: Range<Instant>,
+    ) -> Self {
+        Self {
+            state,
+            numbers: numbers_by_label(measurements),
+            acknowledged_at: period.start,
+            expires_at: period.end,
+            problem: Some(problem),
+        }
+    }
+
+    /// Decodes the parameters of an audit record. An unreadable record silences nothing.
+    pub fn from_parameters(parameters: &Value) -> Option<Self> {
+        let time = |key: &str| parse_time(parameters[key].as_str()?, Instant::Infinity).ok();
+        Some(Self {
+            state: CheckState::from_json_name(parameters["state"].as_str()?)?,
+            numbers: serde_json::from_value(parameters["numbers"].clone()).ok()?,
+            acknowledged_at: time("at")?,
+            expires_at: time("until")?,
+            problem: serde_json::from_value(parameters["problem"].clone()).ok()?,
+        })
+    }
+
+    /// Encodes the parameters of the audit record.
+    pub fn to_parameters(&self, check: &str) -> Value {
+        json!({
+            "check": check,
+            "until": self.expires_at,
+            "at": self.acknowledged_at,
+            "state": self.state.json_name(),
+            "numbers": self.numbers,
+            "problem": self.problem,
+        })
+    }
+
+    /// Whether a run that found `measurements` OK shows that the acknowledged problem is gone.
+    ///
+    /// It doesn't if that run counts something else or only has laxer thresholds.
+    pub fn is_cleared_by(&self, subject: &str, measurements: &[Measurement]) -> bool {
+        self.problem.as_ref().is_some_and(|problem| {
+            problem.subject == subject
+                && measurements
+                    .iter()
+                    .all(|measurement| problem.would_be_ok(measurement))
+        })
+    }
+
+    /// Whether each of these causes was acknowledged, with at least as many messages.
+    pub fn covers_causes(&self, causes: &[FailureCause]) -> bool {
+        let problem = self.problem.as_ref();
+        let Some(acknowledged) = problem.and_then(|problem| problem.causes.as_ref()) else {
+            return true;
+        };
+
+        causes
+            .iter()
+            .all(|cause| acknowledged.get(&cause.key.to_string()) >= Some(&cause.count))
+    }
+
+    /// Whether any of the messages that were there when the check was acknowledged is left.
+    pub fn has_messages_left(&self, causes: &[FailureCause]) -> bool {
+        causes
+            .iter()
+            .any(|cause| cause.oldest <= self.acknowledged_at)
+    }
+
+    /// Whether the acknowledgement has not expired, and the check has not become worse.
     pub fn is_in_effect(
         &self,
         now: Instant,
@@ -51,11 +179,7 @@ impl AcknowledgedCheck {
             return false;
         }
 
-        let ranges = [
-            &measurement.thresholds.warning,
-            &measurement.thresholds.critical,
-        ];
-        ranges.into_iter().flatten().any(|range| {
+        measurement.thresholds.ranges().any(|range| {
             range.distance(number) > baseline.and_then(|baseline| range.distance(*baseline))
         })
     }
@@ -66,7 +190,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::domain::check::{MeasuredValue, Thresholds, numbers_by_label};
+    use crate::domain::check::{MeasuredValue, Thresholds};
 
     fn measurements(unit: MeasurementUnit, number: f64) -> Vec<Measurement> {
         let thresholds = Thresholds {
@@ -91,6 +215,7 @@ mod tests {
             numbers: numbers_by_label(&measurements(unit, before)),
             acknowledged_at: at,
             expires_at: until,
+            problem: None,
         };
 
         let later = at.saturating_add(Duration::from_secs(elapsed_seconds));

@@ -7,7 +7,7 @@ mod range;
 
 use std::collections::BTreeMap;
 
-pub use acknowledgement::AcknowledgedCheck;
+pub use acknowledgement::{AcknowledgedCheck, AcknowledgedProblem};
 pub use perfdata::{escape_plugin_output, format_perfdata};
 pub use range::ThresholdRange;
 
@@ -110,6 +110,10 @@ pub struct Thresholds {
 }
 
 impl Thresholds {
+    fn ranges(&self) -> impl Iterator<Item = &ThresholdRange> {
+        self.warning.iter().chain(&self.critical)
+    }
+
     /// Returns the state of a value, which is OK if there are no ranges.
     ///
     /// A lower bound is UNKNOWN unless all greater values have the same state.
@@ -156,7 +160,7 @@ impl Measurement {
 }
 
 /// Collects the measured numbers by label, to be recorded with an acknowledgement.
-pub fn numbers_by_label(measurements: &[Measurement]) -> BTreeMap<String, f64> {
+fn numbers_by_label(measurements: &[Measurement]) -> BTreeMap<String, f64> {
     measurements
         .iter()
         .filter_map(|measurement| Some((measurement.label.clone(), measurement.value.number()?)))

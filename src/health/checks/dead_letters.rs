@@ -46,7 +46,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
                 "dead letter needs a decision",
                 "dead letters need a decision",
             );
-            reading.with_advice(advice, Some("dlq groups --status needs-decision"))
+            let share = counted(count, "needs", "need");
+            let alert_text = format!("{}, of which {share} a decision", reading.message);
+            reading
+                .with_advice(advice, Some("dlq groups --status needs-decision"))
+                .with_alert_text(alert_text)
         }
     })
 }

@@ -92,6 +92,6 @@ async fn run(
             topic.all_clear_message().to_owned(),
             "doctor",
         ),
-        None => CheckReading::omitted(),
+        None => CheckReading::nothing_found(),
     })
 }

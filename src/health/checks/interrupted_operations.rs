@@ -20,7 +20,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let Some(latest) = operations.first() else {
         // There are usually none, so only say so if this check was requested by name.
         if !cache.options.requested_by_name {
-            return Ok(CheckReading::omitted());
+            return Ok(CheckReading::nothing_found());
         }
         let message = "no interrupted operations".to_owned();
         return Ok(CheckReading::new(values, message, "operation list"));

@@ -23,8 +23,10 @@ use std::pin::Pin;
 
 use super::cache::{CheckOptions, SagaCounts, ServiceCache};
 use crate::base::text::counted;
+use crate::domain::cause::FailedMessages;
 use crate::domain::check::{MeasuredValue, MeasurementUnit};
 use crate::domain::diagnosis::HealthProblem;
+use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
 use crate::store::service::partial_reads::TablePart;
 use crate::store::{ReadTx, Statement};
@@ -76,6 +78,43 @@ impl HealthCheck {
             _ => None,
         }
     }
+
+    /// The failed messages that the check counts, if it does.
+    pub fn failed_messages(&self, options: &CheckOptions) -> Option<FailedMessages> {
+        match self.name {
+            "dead-letters" => Some(FailedMessages::DeadLetters {
+                status: RecoveryStatus::UNDECIDED,
+                within: options.new_within,
+            }),
+            "poison" => Some(FailedMessages::PoisonCandidates {
+                min_attempts: options.min_attempts,
+            }),
+            _ => None,
+        }
+    }
+
+    /// Describes what the check counts, as far as that depends on flags and configuration.
+    pub fn subject(&self, options: &CheckOptions) -> String {
+        if let Some(messages) = self.failed_messages(options) {
+            return messages.filter_flags();
+        }
+
+        let names: Vec<&str> = match self.name {
+            "stuck-sagas" | "compensation-failed" => {
+                let sagas = options.saga_definitions.get().into_iter().flatten();
+                sagas.map(|saga| saga.name.as_str()).collect()
+            }
+            "invariants" => {
+                let invariants = options.invariants.get().into_iter().flatten();
+                invariants
+                    .map(|invariant| invariant.name.as_str())
+                    .collect()
+            }
+            "event-bodies" | "rewinds" if options.requested_by_name => vec!["all rows"],
+            _ => Vec::new(),
+        };
+        names.join(",")
+    }
 }
 
 pub type CheckFuture<'l> = Pin<Box<dyn Future<Output = Result<CheckReading>> + 'l>>;
@@ -113,8 +152,10 @@ impl MeasureDefinition {
 
 /// The result of a check, before thresholds are applied.
 pub struct CheckReading {
-    /// One value per measure. If there are none, the check is omitted from the report.
+    /// One value per measure, or none if the check doesn't apply.
     pub values: Vec<MeasuredValue>,
+    /// Whether the check is left out of the report.
+    pub is_omitted: bool,
     pub message: String,
     /// A command that shows or fixes the problem, without the program name.
     pub command: String,
@@ -131,16 +172,24 @@ pub struct CheckAdvice {
     pub command: String,
     /// How to fix the problem, if running the command is not enough.
     pub remedy: Option<String>,
+    /// A longer description for an alert, if `text` leaves out the number that the check reports.
+    pub alert_text: Option<String>,
 }
 
 impl CheckReading {
     /// The result for a feature that is not in use.
     fn omitted() -> Self {
         Self {
-            values: Vec::new(),
-            message: String::new(),
-            command: String::new(),
-            advice: None,
+            is_omitted: true,
+            ..Self::new([], String::new(), "")
+        }
+    }
+
+    /// The result of a check that is only reported if it finds something.
+    fn nothing_found() -> Self {
+        Self {
+            values: vec![MeasuredValue::from_count(0)],
+            ..Self::omitted()
         }
     }
 
@@ -151,6 +200,7 @@ impl CheckReading {
     ) -> Self {
         Self {
             values: values.into(),
+            is_omitted: false,
             message,
             command: command.into(),
             advice: None,
@@ -165,6 +215,7 @@ impl CheckReading {
                 text: problem.summary,
                 command: problem.command,
                 remedy,
+                alert_text: None,
             }),
             ..reading
         }
@@ -178,9 +229,18 @@ impl CheckReading {
                 text: text.into(),
                 command,
                 remedy: None,
+                alert_text: None,
             }),
             ..self
         }
+    }
+
+    /// Sets how an alert words the advice.
+    fn with_alert_text(mut self, text: String) -> Self {
+        if let Some(advice) = &mut self.advice {
+            advice.alert_text = Some(text);
+        }
+        self
     }
 }
 

@@ -17,14 +17,7 @@ queries! {
     PARKED = [include_str!("checks/parked.sql")];
     APPROVALS = [include_str!("checks/approvals.sql")];
     INTERRUPTED = [include_str!("checks/interrupted.sql")];
-
-    // The latest acknowledgement of each of a service's checks.
-    // $1 service
-    ACKNOWLEDGED = ["
-        SELECT DISTINCT ON (o.parameters ->> 'check') o.actor, o.reason, o.parameters
-        FROM whizbang_operator.operations AS o
-        WHERE o.service = $1 AND o.action = 'acknowledge' AND o.state = 'settled'
-        ORDER BY o.parameters ->> 'check', o.started_at DESC, o.operation_id DESC"];
+    ACKNOWLEDGED = [include_str!("checks/acknowledged.sql")];
 }
 
 /// Parked rows that are still unclaimed although they are due.
@@ -152,11 +145,14 @@ where
 /// A record that an operator silenced a check.
 #[derive(Clone, Debug, FromRow)]
 pub struct Acknowledgement {
+    pub operation_id: Uuid,
     pub actor: String,
     pub reason: String,
     /// The check and its state at the time.
     #[sqlx(json)]
     pub parameters: Value,
+    /// Whether a later run of the check found the problem gone.
+    pub has_cleared: bool,
 }
 
 /// Fetches the latest acknowledgement of each check, or none if this role may not read the audit

@@ -1,6 +1,8 @@
-//! Remembers what `--notify` has posted (migration 14).
+//! What monitoring jobs remember between runs (migration 14): the alerts that they have posted, and
+//! the acknowledged problems that they have seen clear. Read-only roles can store both.
 
 use sqlx::types::Json;
+use uuid::Uuid;
 
 use crate::domain::alert::PostedAlerts;
 use crate::error::{ExitStatus, Result};
@@ -25,6 +27,14 @@ impl Store {
         posted: &PostedAlerts,
     ) -> Result<()> {
         self.update_notification_state(job, Some(posted))
+            .await
+            .map(drop)
+    }
+
+    /// Records that the problem of an acknowledgement has cleared. `checks/acknowledged.sql` looks
+    /// for this row.
+    pub async fn mark_acknowledgement_cleared(&mut self, operation: Uuid) -> Result<()> {
+        self.update_notification_state(&format!("cleared {operation}"), None)
             .await
             .map(drop)
     }

@@ -46,6 +46,8 @@ pub struct Capabilities {
     pub operations_readable: bool,
     /// Our schema has `requests`, and this role may read it.
     pub requests_readable: bool,
+    /// Whether this role may read what monitoring jobs remember between runs.
+    pub job_states_readable: bool,
     /// This role may submit requests to a runner, and can't make changes itself.
     pub is_requester: bool,
     /// The service's tables that this role may read, and the functions that it may call.

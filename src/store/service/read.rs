@@ -215,6 +215,7 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
         has_operator_erasure: exists("erase_items()"),
         operations_readable: may_use("operations") && may_use("items"),
         requests_readable: may_use("requests"),
+        job_states_readable: may_use("notifications"),
         is_requester: may_use("submit_request()")
             && find("operations").is_some_and(|operations| !operations.is_insertable),
         ..Capabilities::default()

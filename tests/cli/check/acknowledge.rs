@@ -5,9 +5,10 @@ use serde_json::Value;
 use super::{json_report, run_check};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
-use crate::support::data::WorkTable;
+use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 on_every_era!(an_acknowledgement_silences_a_check_until_it_gets_worse);
@@ -95,10 +96,13 @@ async fn an_acknowledgement_silences_a_check_until_it_gets_worse(db: TestDatabas
     .await;
     assert_eq!(run_check(&db, &["poison"]).status, 0);
 
-    // The latest acknowledgement wins, and it expires.
-    acknowledge(&["--until", "+1s", "--reason", "r"]).expect_status(0);
-    tokio::time::sleep(std::time::Duration::from_millis(1100)).await;
+    let end_early = || {
+        let whizbang = Whizbang::new(&db).args(["check", "--unack", "poison", "--reason", "r"]);
+        whizbang.run()
+    };
+    screens.add(&end_early().expect_status(0));
     assert_eq!(run_check(&db, &["poison"]).status, 1);
+    screens.add(&end_early().expect_status(3));
 
     db.execute(&format!(
         "DELETE FROM wh_inbox WHERE message_id = '{first}'"
@@ -131,4 +135,76 @@ async fn an_acknowledgement_is_recorded_only_after_a_yes() {
             "SELECT count(*) FROM whizbang_operator.operations WHERE action = 'acknowledge'";
         assert_eq!(db.scalar::<i64>(count_sql).await, recorded, "{answer}");
     }
+}
+
+fn acknowledge(db: &TestDatabase, args: &[&str]) {
+    Whizbang::new(db)
+        .args(["check", "--until", "+1h", "--reason", "known", "--ack"])
+        .args(args)
+        .run()
+        .expect_status(0);
+}
+
+#[tokio::test]
+async fn an_acknowledgement_covers_only_its_own_causes_and_outage() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let status = || run_check(&db, &["dead-letters"]).status;
+    let add =
+        async |error: &str, when: &str| db.insert(DeadLetter::outbox().error(error).at(when)).await;
+    let remove = async |id| {
+        let delete = format!("DELETE FROM wh_dead_letters WHERE dead_letter_id = '{id}'");
+        db.execute(&delete).await;
+    };
+
+    let mut acknowledged = Vec::new();
+    for _ in 0..3 {
+        acknowledged.push(add("no answer", "-1h").await);
+    }
+    acknowledge(&db, &["dead-letters"]);
+    remove(acknowledged[0]).await;
+    remove(acknowledged[1]).await;
+    assert_eq!(status(), 0);
+
+    let other = add("ledger rejected", "1m").await;
+    assert_eq!(status(), 1, "the count is lower, but the cause is new");
+
+    remove(other).await;
+    add("no answer", "1m").await;
+    assert_eq!(status(), 0, "the same outage goes on");
+
+    remove(acknowledged[2]).await;
+    assert_eq!(status(), 1, "all acknowledged messages are gone");
+}
+
+#[tokio::test]
+async fn an_acknowledgement_ends_when_a_read_only_job_sees_its_problem_clear() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let (role, url) = db.create_role().await;
+    let grants = Whizbang::new(&db)
+        .by_owner()
+        .args(["migrate", "grants", "--read-only", "--role", &role])
+        .run();
+    db.psql(&grants.stdout).expect_status(0);
+    let monitor = |args: &[&str]| {
+        Whizbang::without_database()
+            .env("WHIZBANG_DATABASE_URL", &url)
+            .args(["check", "instances"])
+            .args(args)
+            .run()
+            .expect_status(0);
+    };
+
+    // No instance is alive, so the check is critical.
+    acknowledge(&db, &["instances"]);
+    monitor(&["-c", "0:"]);
+    assert_eq!(
+        run_check(&db, &["instances"]).status,
+        0,
+        "a job with a laxer threshold doesn't end it"
+    );
+
+    db.insert(Row::live_instance()).await;
+    monitor(&[]);
+    db.execute("DELETE FROM wh_service_instances").await;
+    assert_eq!(run_check(&db, &["instances"]).status, 2);
 }

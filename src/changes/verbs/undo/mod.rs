@@ -179,7 +179,7 @@ fn suggest_alternative(action: ChangeAction, id: Uuid, parameters: &Value) -> St
         ChangeAction::Runbook => format!("list them with {list}, then undo them in reverse order"),
         ChangeAction::Acknowledge => {
             let name = parameters["check"].as_str().unwrap_or("NAME");
-            format!("{} ends it now", command!("check --ack {name} --until +1s"))
+            format!("{} ends it now", command!("check --unack {name}"))
         }
         ChangeAction::Migrate => "to remove it, restore a database backup".to_owned(),
         _ => format!("{show} shows what was decided"),

@@ -12,6 +12,7 @@ use super::keys::{BINDINGS, TriageSelection};
 use super::page::TriagePage;
 use super::row::{KeyTarget, ListBand, LoadedDetails, Section, TriageRow};
 use crate::base::instant::Instant;
+use crate::invocation::catalog::ACKNOWLEDGE_FLAGS;
 use crate::invocation::catalog::{self, CommandEffect};
 use crate::invocation::suggest::{PROGRAM_NAMES, SuggestedCommand};
 
@@ -330,7 +331,8 @@ impl Board {
         }
 
         let has_flag = |flag: &str| args.iter().any(|word| word.split('=').next() == Some(flag));
-        let is_change = command.effect == CommandEffect::Changes || has_flag("--ack");
+        let is_change =
+            command.effect == CommandEffect::Changes || ACKNOWLEDGE_FLAGS.into_iter().any(has_flag);
         if is_change && !has_flag("--reason") && !has_flag("--dry-run") {
             self.input = Input::default();
             self.mode = InputMode::Reason(args);

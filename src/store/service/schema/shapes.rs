@@ -78,6 +78,8 @@ fn shape_definition(
             "whizbang_operator.operations".to_owned()
         }
         "recorded_operations" => subquery(NO_OPERATIONS),
+        "job_states" if schema.job_states_readable => "whizbang_operator.notifications".to_owned(),
+        "job_states" => subquery("SELECT NULL::bytea AS job WHERE false"),
         "dated_operations" => subquery(include_str!("shapes/dated_operations.sql")),
         "plan_applications" => subquery(include_str!("shapes/applications.sql")),
         _ => return optional_shape(name, schema),
