@@ -5,8 +5,9 @@ use std::cmp::Reverse;
 
 use serde_json::{Value, json};
 
-use crate::base::text::{counted, escape_terminal};
-use crate::domain::alert::{Alert, AlertEvent};
+use crate::base::text::{counted, escape_terminal, first_chars};
+use crate::domain::alert::{Alert, AlertCause, AlertEvent, AlertPlace, AlertProblem};
+use crate::output::format::short_error;
 use crate::settings::WebhookFormat;
 
 /// The size limit of a message. Teams has the lowest limit, at about 28 KB.
@@ -14,10 +15,16 @@ const MAX_BODY_BYTES: usize = 24_000;
 /// The length limit of one text. Escaping makes a text up to five times as long, and a Slack
 /// section holds 3,000 characters.
 const MAX_TEXT_CHARS: usize = 500;
-/// The maximum number of problems to show, and likewise of notes. A Slack message has at most 50
-/// blocks. Each problem takes two, and each note one.
+/// The length limits of the lines about one cause, which share a section.
+const MAX_ERROR_CHARS: usize = 250;
+const MAX_LIST_CHARS: usize = 120;
+const MAX_SLACK_BLOCKS: usize = 50;
+/// The maximum number of problems to show, and likewise of notes.
 const MAX_ENTRIES: usize = 14;
-const MAX_TENANTS: usize = 5;
+/// The maximum number of causes to show for one problem.
+const MAX_CAUSES: usize = 5;
+/// The maximum number of tenants or message types in a list.
+const MAX_LISTED: usize = 5;
 
 enum MessageBlock {
     Text(String),
@@ -31,23 +38,51 @@ pub(super) fn render_body(format: WebhookFormat, alert: &Alert, event: AlertEven
     alert.tenants.retain(|(_, count)| *count > 0);
     alert.tenants.sort_by_key(|(_, count)| Reverse(*count));
 
-    let render = |max_entries: usize| match format {
-        WebhookFormat::Slack => render_slack(
-            &format_title(&alert, event),
-            &build_blocks(&alert, max_entries),
-        ),
-        WebhookFormat::Teams => render_teams(
-            &format_title(&alert, event),
-            &build_blocks(&alert, max_entries),
-        ),
-        WebhookFormat::Json => render_json(&alert, event, max_entries),
+    let title = format_title(&alert, event);
+    let render = |limits: MessageLimits| match format {
+        WebhookFormat::Slack => render_slack(&title, &build_blocks(&alert, limits)),
+        WebhookFormat::Teams => render_teams(&title, &build_blocks(&alert, limits)),
+        WebhookFormat::Json => render_json(&alert, event, limits),
     };
 
-    (0..=MAX_ENTRIES)
-        .rev()
-        .map(|max_entries| render(max_entries).to_string())
+    MessageLimits::from_largest()
+        .map(render)
+        .filter(|body| body["blocks"].as_array().map_or(0, Vec::len) <= MAX_SLACK_BLOCKS)
+        .map(|body| body.to_string())
         .find(|body| body.len() <= MAX_BODY_BYTES)
         .unwrap_or_default()
+}
+
+/// How much of an alert a message shows.
+#[derive(Clone, Copy)]
+struct MessageLimits {
+    /// The maximum number of problems, and likewise of notes.
+    entries: usize,
+    /// The maximum number of causes for each problem.
+    causes: usize,
+}
+
+impl MessageLimits {
+    /// Lists ever smaller limits. Causes are left out before problems are.
+    fn from_largest() -> impl Iterator<Item = Self> {
+        let fewer_causes = (2..=MAX_CAUSES).rev().map(|causes| Self {
+            entries: MAX_ENTRIES,
+            causes,
+        });
+        let fewer_entries = (0..=MAX_ENTRIES)
+            .rev()
+            .map(|entries| Self { entries, causes: 1 });
+        fewer_causes.chain(fewer_entries)
+    }
+
+    fn causes_of(self, problem: &AlertProblem) -> &[AlertCause] {
+        let causes = problem.causes.as_deref().unwrap_or_default();
+        &causes[..causes.len().min(self.causes)]
+    }
+
+    fn omitted_causes(self, problem: &AlertProblem) -> usize {
+        problem.causes.iter().flatten().skip(self.causes).count()
+    }
 }
 
 fn format_title(alert: &Alert, event: AlertEvent) -> String {
@@ -55,70 +90,148 @@ fn format_title(alert: &Alert, event: AlertEvent) -> String {
     let source = alert.source;
     let problems = counted(alert.problems.len(), "problem", "problems");
     let state = alert.state().name();
+    let has_new_cause = alert.problems.iter().any(AlertProblem::has_new_cause);
 
     let title = match event {
+        AlertEvent::Problem | AlertEvent::Worse if has_new_cause => {
+            format!("{state}, new error: {problems} in {subject} (whizbang {source})")
+        }
         AlertEvent::Problem => format!("{state}: {problems} in {subject} (whizbang {source})"),
         AlertEvent::Worse => {
             format!("{state}, getting worse: {problems} in {subject} (whizbang {source})")
         }
-        AlertEvent::Resolved => {
+        AlertEvent::Acknowledged => {
+            let silenced = counted(alert.acknowledged.len(), "problem", "problems");
+            format!("Acknowledged, not fixed: {silenced} in {subject} (whizbang {source})")
+        }
+        AlertEvent::Resolved if alert.acknowledged.is_empty() => {
             format!("Resolved: whizbang {source} no longer reports problems in {subject}")
+        }
+        AlertEvent::Resolved => {
+            format!("Resolved: whizbang {source} reports only acknowledged problems in {subject}")
         }
         AlertEvent::Report => format!("Report on {subject}: {problems} open"),
     };
-    to_short_line(&title)
+
+    // The title is all that a phone's notification shows.
+    let AlertPlace {
+        environment,
+        profile,
+        server,
+    } = &alert.place;
+    match [environment, profile, server].into_iter().flatten().next() {
+        Some(place) => to_short_line(&format!("[{place}] {title}")),
+        None => to_short_line(&title),
+    }
 }
 
 /// Escapes control characters, and truncates the text to [`MAX_TEXT_CHARS`].
 fn to_short_line(text: &str) -> String {
+    to_line(text, MAX_TEXT_CHARS)
+}
+
+fn to_line(text: &str, max_chars: usize) -> String {
     let text = escape_terminal(text);
-    match text.char_indices().nth(MAX_TEXT_CHARS) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.into_owned(),
+    let kept = first_chars(&text, max_chars);
+    if kept.len() < text.len() {
+        format!("{kept}…")
+    } else {
+        kept.to_owned()
     }
 }
 
-fn build_blocks(alert: &Alert, max_entries: usize) -> Vec<MessageBlock> {
+fn build_blocks(alert: &Alert, limits: MessageLimits) -> Vec<MessageBlock> {
     let mut blocks = Vec::new();
-    for problem in alert.problems.iter().take(max_entries) {
-        let text = format!("{}: {}", problem.state.name(), problem.text);
-        blocks.push(MessageBlock::Text(to_short_line(&text)));
-        if let Some(command) = &problem.command {
-            blocks.push(MessageBlock::Command(to_short_line(command)));
-        }
+    for problem in alert.problems.iter().take(limits.entries) {
+        blocks.extend(problem_blocks(problem, limits));
     }
 
-    if !alert.tenants.is_empty() {
-        blocks.push(MessageBlock::Text(to_short_line(&format_tenants(alert))));
+    let mut causes = alert
+        .problems
+        .iter()
+        .flat_map(|problem| limits.causes_of(problem));
+    if !alert.tenants.is_empty() && causes.all(|cause| cause.tenants.is_empty()) {
+        let tenants = format_counts(&alert.tenants);
+        let text = format!("Tenants with recent dead letters: {tenants}");
+        blocks.push(MessageBlock::Text(to_short_line(&text)));
     }
-    for note in alert.notes.iter().take(max_entries) {
+    for note in alert.notes.iter().take(limits.entries) {
         blocks.push(MessageBlock::Text(to_short_line(note)));
     }
 
-    let omitted = count_omitted(alert, max_entries);
+    let omitted = count_omitted(alert, limits.entries);
     if omitted > 0 {
         let text = format!("{omitted} more not shown. See the command's output.");
         blocks.push(MessageBlock::Text(text));
     }
+    blocks.extend(format_place(&alert.place).map(MessageBlock::Text));
     blocks
 }
 
-fn format_tenants(alert: &Alert) -> String {
-    let tenants: Vec<String> = alert
-        .tenants
+fn problem_blocks(problem: &AlertProblem, limits: MessageLimits) -> Vec<MessageBlock> {
+    let text = format!("{}: {}", problem.state.name(), problem.text);
+    let mut blocks = vec![MessageBlock::Text(to_short_line(&text))];
+
+    let causes = limits.causes_of(problem);
+    for cause in causes {
+        blocks.push(MessageBlock::Text(format_cause(cause)));
+        blocks.push(MessageBlock::Command(to_short_line(&cause.command)));
+    }
+
+    let omitted = limits.omitted_causes(problem);
+    if omitted > 0 {
+        let errors = counted(omitted, "more error is", "more errors are");
+        blocks.push(MessageBlock::Text(format!("{errors} not shown:")));
+    }
+    if let Some(command) = &problem.command
+        && (causes.is_empty() || omitted > 0)
+    {
+        blocks.push(MessageBlock::Command(to_short_line(command)));
+    }
+    blocks
+}
+
+fn format_cause(cause: &AlertCause) -> String {
+    let prefix = if cause.is_new { "New: " } else { "" };
+    let error = to_line(short_error(&cause.error), MAX_ERROR_CHARS);
+    let mut lines = vec![if error.is_empty() {
+        format!("{prefix}{} failed without an error text.", cause.count)
+    } else {
+        format!("{prefix}{} failed with {error}", cause.count)
+    }];
+
+    for (label, counts) in [("Types", &cause.message_types), ("Tenants", &cause.tenants)] {
+        if !counts.is_empty() {
+            let list = to_line(&format_counts(counts), MAX_LIST_CHARS);
+            lines.push(format!("{label}: {list}"));
+        }
+    }
+
+    lines.push(cause.advice.clone());
+    lines.join("\n")
+}
+
+/// Formats the first few names with their counts, as in `acme (9), globex (2) and others`.
+fn format_counts(counts: &[(String, i64)]) -> String {
+    let listed: Vec<String> = counts
         .iter()
-        .take(MAX_TENANTS)
+        .take(MAX_LISTED)
         .map(|(name, count)| format!("{name} ({count})"))
         .collect();
-    let suffix = if alert.tenants.len() > MAX_TENANTS {
-        " and others"
+
+    if counts.len() > MAX_LISTED {
+        format!("{} and others", listed.join(", "))
     } else {
-        ""
-    };
-    format!(
-        "Tenants with recent dead letters: {}{suffix}",
-        tenants.join(", ")
-    )
+        listed.join(", ")
+    }
+}
+
+fn format_place(place: &AlertPlace) -> Option<String> {
+    let server = place.server.as_ref()?;
+    Some(to_short_line(&match &place.profile {
+        Some(profile) => format!("The database is at {server} (profile {profile})."),
+        None => format!("The database is at {server}."),
+    }))
 }
 
 fn count_omitted(alert: &Alert, max_entries: usize) -> usize {
@@ -162,10 +275,12 @@ fn slack_escape(text: &str) -> String {
 fn render_teams(title: &str, blocks: &[MessageBlock]) -> Value {
     let mut body = vec![teams_text(title, "weight", "Bolder")];
     for block in blocks {
-        body.push(match block {
-            MessageBlock::Text(text) => teams_text(text, "fontType", "Default"),
-            MessageBlock::Command(command) => teams_text(command, "fontType", "Monospace"),
-        });
+        let (text, font) = match block {
+            MessageBlock::Text(text) => (text, "Default"),
+            MessageBlock::Command(command) => (command, "Monospace"),
+        };
+        // Not every Teams client shows a line break inside a paragraph.
+        body.extend(text.lines().map(|line| teams_text(line, "fontType", font)));
     }
 
     json!({
@@ -185,23 +300,26 @@ fn teams_text(text: &str, style_key: &str, style_value: &str) -> Value {
     })
 }
 
-fn render_json(alert: &Alert, event: AlertEvent, max_entries: usize) -> Value {
-    let problems = alert.problems.iter().take(max_entries).map(|problem| {
+fn render_json(alert: &Alert, event: AlertEvent, limits: MessageLimits) -> Value {
+    let problems = alert.problems.iter().take(limits.entries).map(|problem| {
+        let causes = limits.causes_of(problem).iter().map(cause_to_json);
         json!({
             "state": problem.state.json_name(),
             "text": to_short_line(&problem.text),
             "command": problem.command.as_deref().map(to_short_line),
+            "causes": causes.collect::<Vec<_>>(),
+            "omitted_causes": limits.omitted_causes(problem),
         })
     });
     let tenants = alert
         .tenants
         .iter()
-        .take(MAX_TENANTS)
+        .take(MAX_LISTED)
         .map(|(name, count)| json!({"tenant": to_short_line(name), "dead_letters": count}));
     let notes = alert
         .notes
         .iter()
-        .take(max_entries)
+        .take(limits.entries)
         .map(|note| to_short_line(note));
 
     json!({
@@ -210,34 +328,67 @@ fn render_json(alert: &Alert, event: AlertEvent, max_entries: usize) -> Value {
         "event": <&str>::from(event),
         "source": alert.source,
         "subject": to_short_line(&alert.subject),
+        "environment": alert.place.environment.as_deref().map(to_short_line),
+        "profile": alert.place.profile.as_deref().map(to_short_line),
+        "server": alert.place.server.as_deref().map(to_short_line),
         "state": alert.state().json_name(),
         "title": format_title(alert, event),
         "problems": problems.collect::<Vec<_>>(),
         "tenants": tenants.collect::<Vec<_>>(),
         "notes": notes.collect::<Vec<_>>(),
-        "omitted": count_omitted(alert, max_entries),
+        "omitted": count_omitted(alert, limits.entries),
+    })
+}
+
+fn cause_to_json(cause: &AlertCause) -> Value {
+    let list = |counts: &[(String, i64)]| -> Vec<Value> {
+        counts
+            .iter()
+            .take(MAX_LISTED)
+            .map(|(name, count)| json!({"name": to_line(name, MAX_LIST_CHARS), "count": count}))
+            .collect()
+    };
+
+    json!({
+        "signature": cause.key.0,
+        "new": cause.is_new,
+        "count": cause.count,
+        "error": to_short_line(&cause.error),
+        "verdict": cause.verdict,
+        "message_types": list(&cause.message_types),
+        "tenants": list(&cause.tenants),
+        "advice": cause.advice,
+        "command": to_short_line(&cause.command),
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::alert::AlertProblem;
     use crate::domain::check::CheckState;
+    use crate::domain::signature::ErrorGroupKey;
 
     #[test]
     fn a_huge_alert_fits_every_service_and_says_what_it_omits() {
         for character in ["&", "😀", "a"] {
             let text = character.repeat(5000);
+            let tenants = vec![(text.clone(), 1); 100];
+            let cause = AlertCause {
+                key: ErrorGroupKey(None),
+                is_new: true,
+                count: 1,
+                error: text.clone(),
+                verdict: None,
+                message_types: tenants.clone(),
+                tenants: tenants.clone(),
+                advice: "Find and fix the cause. After that, replay them:".to_owned(),
+                command: text.clone(),
+            };
             let problem = AlertProblem {
-                key: None,
-                state: CheckState::Warning,
-                count: 0,
-                text: text.clone(),
-                command: Some(text.clone()),
+                causes: Some(vec![cause; 10]),
+                ..AlertProblem::new(CheckState::Warning, text.clone(), Some(text.clone()))
             };
 
-            let tenants = vec![(text.clone(), 1); 100];
             let alert = Alert {
                 problems: vec![problem; 100],
                 notes: vec![text.clone(); 100],

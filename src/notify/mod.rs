@@ -3,14 +3,16 @@
 //! This runs after the command has printed its result and disconnected. Whatever goes wrong here is
 //! only a warning, so it never changes that result or the exit code.
 
+mod causes;
 mod message;
 mod post;
 
 use std::time::Duration;
 
+use self::causes::CausePurpose;
 use self::post::PostFailure;
 use crate::base::time_window::TimeWindow;
-use crate::domain::alert::{Alert, AlertEvent, AlertProblem, PostedAlerts};
+use crate::domain::alert::{Alert, AlertEvent, AlertPlace, AlertProblem, PostedAlerts};
 use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
@@ -23,6 +25,8 @@ use crate::store::service::health::incident;
 
 /// The timeout for each connection to the database.
 const DATABASE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The timeout for finding the causes of one problem.
+const CAUSES_TIMEOUT: Duration = Duration::from_secs(8);
 /// The timeout for counting the affected tenants. The message is sent without them if it expires.
 const TENANTS_TIMEOUT: Duration = Duration::from_secs(2);
 /// How far back dead letters count toward the affected tenants.
@@ -66,6 +70,7 @@ pub fn send(
                 )),
                 _ => notifier.load_state(options.source, job),
             };
+            notifier.read_causes(&mut alert, CausePurpose::Compare);
             notifier.prepare_update(&mut alert, previous)
         }
     };
@@ -91,18 +96,23 @@ fn alert_for(
 /// Builds the alert for a command that could not run.
 fn failure_alert(options: &NotifyOptions, error: &Error, launch: &Launch) -> Alert {
     let flags = &launch.globals.connection;
-    let subject = flags
-        .fleet
-        .as_deref()
-        .or(flags.profile.as_deref())
-        .or(launch.env.var("WHIZBANG_PROFILE"));
+    let profile = match flags.fleet {
+        Some(_) => None,
+        None => flags
+            .profile
+            .as_deref()
+            .or(launch.env.var("WHIZBANG_PROFILE")),
+    };
+    let subject = flags.fleet.as_deref().or(profile);
 
+    let command = command!("doctor").in_profile(profile).line();
     let problem = AlertProblem {
         key: Some("error".to_owned()),
-        state: CheckState::Unknown,
-        count: 0,
-        text: error.message_with_causes(),
-        command: Some(command!("doctor").line()),
+        ..AlertProblem::new(
+            CheckState::Unknown,
+            error.message_with_causes(),
+            Some(command),
+        )
     };
 
     Alert {
@@ -167,16 +177,76 @@ impl Notifier<'_> {
         }
     }
 
+    /// Adds its causes to each problem that has some. The alert is still useful without them.
+    fn read_causes(&mut self, alert: &mut Alert, purpose: CausePurpose) {
+        for problem in &mut alert.problems {
+            let Some(search) = &problem.cause_search else {
+                continue;
+            };
+
+            let fetched = self.with_profile(search.profile.as_deref(), async |context| {
+                context.store.set_statement_timeout(CAUSES_TIMEOUT);
+                causes::fetch(context, search, purpose).await
+            });
+            match fetched {
+                Ok(causes) => problem.causes = Some(causes),
+                Err(error) => {
+                    let note = format!(
+                        "whizbang can't tell which errors these are: {}",
+                        error.message_with_causes()
+                    );
+                    self.console.warn(&note);
+                    alert.notes.push(note);
+
+                    // A second attempt in this run would only add to the load.
+                    problem.cause_search = None;
+                }
+            }
+        }
+    }
+
+    /// Adds what only a post needs, because finding it out takes time.
+    fn add_details(&mut self, alert: &mut Alert, previous: &PostedAlerts) {
+        self.read_causes(alert, CausePurpose::Post);
+        previous.mark_new_causes(alert);
+
+        if self.launch.globals.connection.fleet.is_some() {
+            return;
+        }
+
+        let describe_place = async |context: &mut Context<'_>| {
+            let environment = context.settings.environment.as_ref();
+            Ok(AlertPlace {
+                environment: environment.map(|environment| environment.value.clone()),
+                profile: context.profile_name().map(str::to_owned),
+                server: Some(context.settings.target.hosts_and_ports()),
+            })
+        };
+        alert.place = self.with_connection(describe_place).unwrap_or_default();
+
+        let is_about_dead_letters = alert
+            .problems
+            .iter()
+            .flat_map(|problem| &problem.key)
+            .any(|key| key.ends_with("dead-letters"));
+        if is_about_dead_letters && alert.source == "check" {
+            alert.tenants = self
+                .with_connection(fetch_affected_tenants)
+                .unwrap_or_default();
+        }
+    }
+
     /// Determines what is new since the last post. If that post is unknown, every problem counts as
     /// new, and a note in the alert explains why.
     fn prepare_update(&mut self, alert: &mut Alert, previous: Result<PostedAlerts>) -> AlertUpdate {
         match previous {
             Ok(previous) => {
-                let (event, next) = alert.compare_with(&previous);
+                previous.mark_new_causes(alert);
+                let event = previous.event_for(alert);
                 AlertUpdate {
                     event,
+                    next: previous.after(alert, event),
                     previous,
-                    next,
                 }
             }
             Err(error) => {
@@ -191,8 +261,7 @@ impl Notifier<'_> {
                      {cause}"
                 ));
 
-                let (event, _) = alert.compare_with(&PostedAlerts::default());
-                AlertUpdate::untracked(event)
+                AlertUpdate::untracked(PostedAlerts::default().event_for(alert))
             }
         }
     }
@@ -241,7 +310,7 @@ impl Notifier<'_> {
     }
 
     fn post(
-        &self,
+        &mut self,
         mut alert: Alert,
         event: AlertEvent,
         previous: &PostedAlerts,
@@ -249,20 +318,7 @@ impl Notifier<'_> {
         let env = &self.launch.env;
         let webhook = Webhook::load(self.webhook, env)?;
 
-        let is_about_dead_letters = alert
-            .problems
-            .iter()
-            .flat_map(|problem| &problem.key)
-            .any(|key| key.ends_with("dead-letters"));
-        if is_about_dead_letters
-            && alert.source == "check"
-            && self.launch.globals.connection.fleet.is_none()
-        {
-            alert.tenants = self
-                .with_connection(fetch_affected_tenants)
-                .unwrap_or_default();
-        }
-
+        self.add_details(&mut alert, previous);
         alert.redact(&load_redactor(env).unwrap_or_default());
 
         let endpoint = webhook.resolve_endpoint(env)?;
@@ -277,6 +333,15 @@ impl Notifier<'_> {
         &self,
         work: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>,
     ) -> Result<T> {
+        self.with_profile(None, work)
+    }
+
+    /// Runs `work` on a new connection to one member of a fleet, or to the only database.
+    fn with_profile<T>(
+        &self,
+        member: Option<&str>,
+        work: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>,
+    ) -> Result<T> {
         let mut launch = Launch {
             hard_limit: None,
             ..self.launch.clone()
@@ -284,7 +349,10 @@ impl Notifier<'_> {
         let flags = &mut launch.globals.connection;
         flags.timeout = Some(DATABASE_TIMEOUT);
         if let Some(fleet) = flags.fleet.take() {
-            flags.profile = load_fleet_profiles(&fleet, &launch.env)?.into_iter().next();
+            flags.profile = match member {
+                Some(member) => Some(member.to_owned()),
+                None => load_fleet_profiles(&fleet, &launch.env)?.into_iter().next(),
+            };
         }
 
         // The command has already printed the warnings about the connection.

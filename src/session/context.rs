@@ -100,6 +100,12 @@ impl Context<'_> {
         }
     }
 
+    /// The active profile, however it was selected. Commands that are read elsewhere must name it.
+    pub fn profile_name(&self) -> Option<&str> {
+        let profile = self.settings.profile.as_ref()?;
+        Some(&profile.value)
+    }
+
     /// The name of the profile, if this database is queried as part of a fleet.
     pub fn fleet_member(&self) -> Option<&str> {
         let flags = &self.globals.connection;

@@ -56,6 +56,12 @@ impl ConnectTarget {
         std::iter::once(&self.server).chain(&self.fallback_servers)
     }
 
+    /// Lists the servers as `host:port`, separated by commas.
+    pub fn hosts_and_ports(&self) -> String {
+        let servers: Vec<_> = self.servers().map(host_and_port).collect();
+        servers.join(",")
+    }
+
     /// Restricts the target to one server, which is accepted whatever its role.
     #[must_use]
     pub fn with_only_server(&self, server: &ServerEndpoint) -> Self {
@@ -216,12 +222,11 @@ impl ConnectTarget {
 
 impl fmt::Display for ConnectTarget {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let servers: Vec<_> = self.servers().map(host_and_port).collect();
         write!(
             f,
             "{}@{}/{}",
             self.user.value,
-            servers.join(","),
+            self.hosts_and_ports(),
             self.database.value
         )?;
 

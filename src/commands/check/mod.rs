@@ -1,6 +1,7 @@
 //! `whizbang check`: reports to a monitoring system, following the Monitoring Plugins guidelines.
 
 mod acknowledge;
+mod alert;
 mod report;
 mod run;
 

@@ -5,10 +5,8 @@ use std::cmp::Reverse;
 use serde_json::json;
 
 use crate::base::instant::Instant;
-use crate::domain::alert::{Alert, AlertProblem};
 use crate::domain::check::{
-    CheckState, MeasuredValue, Measurement, MeasurementUnit, ThresholdRange, escape_plugin_output,
-    format_perfdata,
+    CheckState, MeasuredValue, Measurement, ThresholdRange, escape_plugin_output, format_perfdata,
 };
 use crate::error::{Error, ExitStatus, Result};
 use crate::health::evaluate::CheckResult;
@@ -60,67 +58,6 @@ pub(super) fn print_fleet(fleet: &mut Fleet<'_>, results: Vec<CheckResult>) -> R
     Ok(exit_status(worst))
 }
 
-/// Builds the alert for `--notify`: the unacknowledged problems, each with a command to run first.
-pub(super) fn build_alert(
-    subject: String,
-    several_services: bool,
-    results: &[CheckResult],
-) -> Alert {
-    let problems = results
-        .iter()
-        .filter(|result| result.effective_state() != CheckState::Ok)
-        .map(|result| to_alert_problem(result, several_services))
-        .collect();
-    let notes = results
-        .iter()
-        .filter(|result| result.acknowledgement.is_some())
-        .map(|result| describe_result(result, several_services))
-        .collect();
-
-    Alert {
-        problems,
-        notes,
-        ..Alert::new("check", subject)
-    }
-}
-
-fn to_alert_problem(result: &CheckResult, several_services: bool) -> AlertProblem {
-    let (message, first_command, remedy) = match &result.advice {
-        Some(advice) => (&advice.text, &advice.command, advice.remedy.as_ref()),
-        None => (&result.message, &result.command, None),
-    };
-
-    let mut text = format!("{}{message}", origin_prefix(result, several_services, ' '));
-    if let Some(remedy) = remedy {
-        text = format!("{text}. {remedy}");
-    }
-
-    let count = result
-        .measurements
-        .iter()
-        .filter(|measurement| {
-            measurement.unit == MeasurementUnit::Count && measurement.state() != CheckState::Ok
-        })
-        .filter_map(whole_number)
-        .sum();
-    let command = SuggestedCommand::new(first_command)
-        .for_service(result.service.as_str())
-        .in_profile(result.profile.as_deref())
-        .line();
-
-    AlertProblem {
-        key: Some(format!(
-            "{}{}",
-            origin_prefix(result, several_services, '/'),
-            result.name
-        )),
-        state: result.state,
-        count,
-        text,
-        command: Some(command),
-    }
-}
-
 pub(super) fn worst_state(results: &[CheckResult]) -> CheckState {
     results
         .iter()
@@ -138,7 +75,11 @@ pub(super) fn state_for_error(error: &Error, unreachable: CheckState) -> CheckSt
 
 /// Formats the profile and service of a result, each followed by `separator`. The service is
 /// omitted if there is only one.
-fn origin_prefix(result: &CheckResult, several_services: bool, separator: char) -> String {
+pub(super) fn origin_prefix(
+    result: &CheckResult,
+    several_services: bool,
+    separator: char,
+) -> String {
     let mut prefix = String::new();
     if let Some(profile) = &result.profile {
         prefix.push_str(profile);
@@ -320,7 +261,7 @@ fn format_result_line(result: &CheckResult, several_services: bool) -> String {
     }
 }
 
-fn describe_result(result: &CheckResult, several_services: bool) -> String {
+pub(super) fn describe_result(result: &CheckResult, several_services: bool) -> String {
     let service = escape_plugin_output(&origin_prefix(result, several_services, ' '));
     let acknowledged = result.acknowledgement.as_ref().map(|(record, terms)| {
         format!(
@@ -369,7 +310,7 @@ fn summary(worst: CheckState, results: &[CheckResult]) -> Summary {
     clippy::cast_possible_truncation,
     reason = "a count of rows or seconds"
 )]
-fn whole_number(measurement: &Measurement) -> Option<i64> {
+pub(super) fn whole_number(measurement: &Measurement) -> Option<i64> {
     measurement.value.number().map(|number| number as i64)
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 
-use super::{acknowledge, report};
+use super::{acknowledge, alert, report};
 use crate::base::time_input::parse_duration;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::CheckState;
@@ -56,7 +56,7 @@ pub struct CheckArgs {
     )]
     unreachable: String,
     /// Post to the webhook configured as `[notify.NAME]` when problems appear, get worse or clear
-    #[arg(long, value_name = "NAME", conflicts_with = "ack")]
+    #[arg(long, value_name = "NAME", conflicts_with = "acknowledgement")]
     pub notify: Option<String>,
     #[command(flatten)]
     acknowledge: acknowledge::AckArgs,
@@ -84,9 +84,21 @@ impl CheckArgs {
 
     /// Returns a key that distinguishes this job from other checks that post to the same webhook.
     pub fn job_key(&self) -> String {
-        [&self.names, &self.warning, &self.critical]
+        let mut key = [&self.names, &self.warning, &self.critical]
             .map(|values| values.join(","))
-            .join(" ")
+            .join(" ");
+
+        // Defaults add nothing, so that a job keeps the state that an earlier version stored.
+        if let Some(within) = self.new_within {
+            key += &format!(" within {}", within.as_secs());
+        }
+        if self.min_attempts != DEFAULT_MAX_ATTEMPTS {
+            key += &format!(" attempts {}", self.min_attempts);
+        }
+        if self.unreachable() != CheckState::Unknown {
+            key += &format!(" unreachable {}", self.unreachable);
+        }
+        key
     }
 
     /// Runs the checks or acknowledges one. The caller reports any error as UNKNOWN.
@@ -94,7 +106,7 @@ impl CheckArgs {
         let ack_name = self.acknowledge.check_name();
         if ack_name.is_some() && !self.names.is_empty() {
             return Err(Error::usage(
-                "--ack can't be combined with other check names",
+                "--ack and --unack can't be combined with other check names",
             ));
         }
 
@@ -131,7 +143,8 @@ impl CheckArgs {
             services.join(", "),
             context.settings.target.database.value
         );
-        let alert = report::build_alert(subject, context.store.scope().covers_several(), &results);
+        let several_services = context.store.scope().covers_several();
+        let alert = alert::build(subject, context.profile_name(), several_services, &results);
         Ok(Conclusion::from(report::print(context, results)?).with_alert(alert))
     }
 
@@ -167,8 +180,9 @@ impl CheckArgs {
         }
 
         fleet.print_remarks();
-        let alert = report::build_alert(
+        let alert = alert::build(
             format!("fleet {}", fleet.name()),
+            None,
             fleet.console.layout().has_several_services,
             &results,
         );
@@ -203,6 +217,7 @@ impl CheckArgs {
         let options = CheckOptions {
             new_within: self.new_within,
             requested_by_name: checks.len() < CHECKS.len(),
+            ends_acknowledgements: !self.is_acknowledgement(),
             ..CheckOptions::new(context, self.min_attempts)
         };
         let rounds = run::run_checks(&mut context.store, &options, checks, overrides).await?;

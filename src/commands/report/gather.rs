@@ -500,6 +500,7 @@ impl IncidentReader<'_> {
                 state: need.result.state.json_name(),
                 text: need.text.to_owned(),
                 command: need.command.line(),
+                suggestion: need.command,
             });
         Some(problems.collect())
     }

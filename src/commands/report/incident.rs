@@ -8,6 +8,7 @@ use crate::base::time_window::{PeriodCounts, TimeWindow};
 use crate::domain::change::ChangeAction;
 use crate::domain::redact::Redactor;
 use crate::domain::tables::WorkTable;
+use crate::invocation::suggest::SuggestedCommand;
 use crate::store::service::health::incident::{AffectedCustomer, DeadLetterSeries};
 
 /// The report on one service. A part that is `None` is not known, and `gaps` says why.
@@ -115,7 +116,9 @@ pub struct ReportedProblem {
     pub check: &'static str,
     pub state: &'static str,
     pub text: String,
+    /// The command line, with the flags of the connection that the problem was found on.
     pub command: String,
+    pub suggestion: SuggestedCommand,
 }
 
 /// Work that an operator has postponed.

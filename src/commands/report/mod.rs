@@ -24,10 +24,13 @@ use std::time::Duration;
 use clap::Args;
 
 use crate::base::time_input::parse_duration;
-use crate::domain::alert::{Alert, AlertProblem};
+use crate::domain::alert::{Alert, AlertProblem, CauseSearch};
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::cause::FailedMessages;
 use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::Redactor;
+use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
 use crate::output::format::{Format, Layout, RecordedReport, Summary};
 use crate::output::terminal::{AtomicFile, Console};
@@ -197,7 +200,7 @@ fn build_alert(incidents: &[Incident], unreachable: &[String]) -> Alert {
     for why in unreachable {
         alert
             .problems
-            .push(alert_problem(CheckState::Unknown, why.clone(), None));
+            .push(AlertProblem::new(CheckState::Unknown, why.clone(), None));
     }
 
     for (incident, name) in incidents.iter().zip(&names) {
@@ -216,15 +219,24 @@ fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
     for problem in incident.problems.iter().flatten() {
         let state = CheckState::from_json_name(problem.state).unwrap_or(CheckState::Unknown);
         let text = format!("{prefix}{}", problem.text);
-        alert
-            .problems
-            .push(alert_problem(state, text, Some(problem.command.clone())));
+        let command = problem
+            .suggestion
+            .clone()
+            .in_profile(incident.profile.as_deref());
+        alert.problems.push(AlertProblem {
+            cause_search: failed_messages(problem.check).map(|messages| CauseSearch {
+                profile: incident.profile.clone(),
+                service: incident.service.clone(),
+                messages,
+            }),
+            ..AlertProblem::new(state, text, Some(command.line()))
+        });
     }
     for gap in incident.failures() {
         let text = format!("{prefix}{}", gap.explanation);
         alert
             .problems
-            .push(alert_problem(CheckState::Unknown, text, None));
+            .push(AlertProblem::new(CheckState::Unknown, text, None));
     }
 
     for hold in &incident.on_hold {
@@ -245,13 +257,17 @@ fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
     }
 }
 
-fn alert_problem(state: CheckState, text: String, command: Option<String>) -> AlertProblem {
-    AlertProblem {
-        key: None,
-        state,
-        count: 0,
-        text,
-        command,
+/// The failed messages that the report counts for a check, if it is about those.
+fn failed_messages(check: &str) -> Option<FailedMessages> {
+    match check {
+        "dead-letters" => Some(FailedMessages::DeadLetters {
+            status: RecoveryStatus::NEEDS_DECISION,
+            within: None,
+        }),
+        "poison" => Some(FailedMessages::PoisonCandidates {
+            min_attempts: DEFAULT_MAX_ATTEMPTS,
+        }),
+        _ => None,
     }
 }
 

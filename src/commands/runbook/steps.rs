@@ -126,13 +126,20 @@ impl RunbookRun<'_> {
         let mut alert = Alert::new("runbook", format!("{} on {database}", self.runbook.name));
         for (step, report) in self.runbook.steps.iter().zip(reports) {
             if report.result == StepResult::Failed {
-                alert.problems.push(self.build_problem(step, report));
+                alert
+                    .problems
+                    .push(self.build_problem(context, step, report));
             }
         }
         alert
     }
 
-    fn build_problem(&self, step: &RunbookStep, report: &StepReport) -> AlertProblem {
+    fn build_problem(
+        &self,
+        context: &Context<'_>,
+        step: &RunbookStep,
+        report: &StepReport,
+    ) -> AlertProblem {
         let name = &report.name;
         let output = report.output.as_ref();
         let count = output
@@ -170,12 +177,11 @@ impl RunbookRun<'_> {
 
         // New matches are reported only once, so their problem gets no key to track it by.
         let is_only_new = found_matches && repeatable.args != step.args;
+        let command = SuggestedCommand::new(args.join(" ")).in_profile(context.profile_name());
         AlertProblem {
             key: (!is_only_new).then(|| name.clone()),
-            state: CheckState::Critical,
             count,
-            text,
-            command: Some(SuggestedCommand::new(args.join(" ")).line()),
+            ..AlertProblem::new(CheckState::Critical, text, Some(command.line()))
         }
     }
 

@@ -69,7 +69,8 @@ impl RetryingRun {
     }
 }
 
-/// Posts `body`, no earlier than `not_before`. Any run retries after a short `Retry-After`.
+/// Posts `body`, no earlier than `not_before` if a later run can post it instead. Any run retries
+/// after a short `Retry-After`.
 pub(super) fn post(
     endpoint: &WebhookEndpoint,
     body: &str,
@@ -77,7 +78,10 @@ pub(super) fn post(
     retrying_run: RetryingRun,
 ) -> Result<(), PostFailure> {
     let mut wait = not_before.map_or(Duration::ZERO, time_until);
-    if wait > MAX_WAIT {
+    if wait > MAX_WAIT && retrying_run == RetryingRun::This {
+        // An early attempt may be refused, but without one the message is certainly lost.
+        wait = Duration::ZERO;
+    } else if wait > MAX_WAIT {
         let message = "the webhook asked an earlier run to try again later";
         return Err(PostFailure {
             error: Error::new(ExitStatus::Failed, message),

@@ -1,5 +1,6 @@
 //! Rules that hold for many commands.
 
+mod alert_causes;
 mod change_report;
 mod connections;
 mod conventions;

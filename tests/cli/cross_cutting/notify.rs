@@ -14,15 +14,15 @@ use crate::support::era::Era;
 
 const SECRET: &str = "T000-s3cret";
 
-struct Webhook {
-    url: String,
+pub(super) struct Webhook {
+    pub url: String,
     posts: Arc<Mutex<Vec<Value>>>,
     /// The status lines and headers of the next responses. Once they run out, the response is 200.
     answers: Arc<Mutex<VecDeque<&'static str>>>,
 }
 
 impl Webhook {
-    fn start() -> Self {
+    pub fn start() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}/{SECRET}", listener.local_addr().unwrap());
         let webhook = Self {
@@ -67,7 +67,7 @@ impl Webhook {
     }
 
     /// Runs a command, and returns its output with what it posted.
-    fn run(&self, program: Whizbang, format: &str, args: &[&str]) -> (Output, Vec<Value>) {
+    pub fn run(&self, program: Whizbang, format: &str, args: &[&str]) -> (Output, Vec<Value>) {
         let config = format!(
             "[notify.team]\nurl_command = 'echo {}'\nformat = '{format}'",
             self.url
@@ -83,7 +83,11 @@ impl Webhook {
             output.stderr
         );
 
-        (output, std::mem::take(&mut self.posts.lock().unwrap()))
+        (output, self.take_posts())
+    }
+
+    pub fn take_posts(&self) -> Vec<Value> {
+        std::mem::take(&mut self.posts.lock().unwrap())
     }
 
     /// Checks the dead letters, and returns the exit code with the events that were posted.
@@ -230,6 +234,7 @@ async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
     Whizbang::new(&db).args(acknowledge).run().expect_status(0);
 
     let (_, posts) = webhook.run(Whizbang::new(&db), "json", &["check", "dead-letters"]);
+    assert_eq!(posts[0]["event"], "acknowledged");
     assert!(
         posts[0]["notes"][0]
             .as_str()
@@ -237,6 +242,10 @@ async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
             .contains("acknowledged by ada"),
         "{posts:?}"
     );
+
+    assert_eq!(webhook.check(Whizbang::new(&db)), (0, vec![]));
+    db.execute("DELETE FROM wh_dead_letters").await;
+    assert_eq!(webhook.check(Whizbang::new(&db)).1, [json!("resolved")]);
 }
 
 #[tokio::test]
@@ -271,6 +280,14 @@ async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
     }
 
     assert_eq!(run(), Vec::<Value>::new());
+
+    // No later run would post the message, so a stored `Retry-After` doesn't hold it back.
+    db.execute(
+        "UPDATE whizbang_operator.notifications SET posted = '{\"not_before\": 99999999999}'",
+    )
+    .await;
+    add_dead_letters(&db, 1).await;
+    assert_eq!(run().len(), 1);
 }
 
 #[tokio::test]

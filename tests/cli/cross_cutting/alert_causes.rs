@@ -1,0 +1,154 @@
+//! What `--notify` says about the causes of a problem, and about where it is.
+
+use serde_json::{Value, json};
+
+use super::notify::Webhook;
+use crate::support::command::Whizbang;
+use crate::support::data::{DeadLetter, WorkTable};
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+
+const TIMEOUT: &str = "System.TimeoutException: no answer";
+const REJECTION: &str = "Shop.PaymentException: status 422 for 'Erika'";
+
+async fn add_dead_letters(db: &TestDatabase, count: usize, error: &str, tenant: &str) {
+    let hop = json!({"sc": {"v": {"Sc": {"t": tenant}}}});
+    let envelope = json!({"event_data": {"h": [hop]}, "metadata": {}});
+    for _ in 0..count {
+        let letter = DeadLetter::outbox_without_stream()
+            .status(2)
+            .attempts(1)
+            .reason(99)
+            .at("-1h")
+            .error(error)
+            .message_type("Shop.ParcelSent, Shop")
+            .column("envelope", envelope.clone());
+        db.insert(letter).await;
+    }
+}
+
+fn check(db: &TestDatabase, webhook: &Webhook, args: &[&str]) -> Vec<Value> {
+    let args = [&["check"], args].concat();
+    let (_, posts) = webhook.run(Whizbang::new(db), "json", &args);
+    posts
+}
+
+/// Runs a command from a post, and returns how many messages it changed.
+fn run_posted(db: &TestDatabase, command: &Value) -> Value {
+    let words = command.as_str().unwrap().split(' ').skip(1);
+    let output = Whizbang::new(db)
+        .args(words.map(|word| word.replace("'..'", "fixed")))
+        .args(["--yes", "-o", "json"])
+        .run()
+        .expect_status(0);
+    output.json()["summary"]["done"].clone()
+}
+
+#[tokio::test]
+async fn a_new_cause_is_posted_with_the_command_that_deals_with_it() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let webhook = Webhook::start();
+    add_dead_letters(&db, 3, TIMEOUT, "small").await;
+    assert_eq!(check(&db, &webhook, &["dead-letters"]).len(), 1);
+
+    add_dead_letters(&db, 2, REJECTION, "big").await;
+    let post = check(&db, &webhook, &["dead-letters"]).remove(0);
+    assert_eq!(post["event"], "worse");
+    assert!(check(&db, &webhook, &["dead-letters"]).is_empty());
+
+    let [new, old] = &post["problems"][0]["causes"].as_array().unwrap()[..] else {
+        panic!("{post}");
+    };
+    assert_eq!([&new["new"], &old["new"]], [true, false]);
+    assert_eq!(
+        new["error"],
+        "Shop.PaymentException: status 422 for <quoted>"
+    );
+    assert_eq!(new["tenants"], json!([{"name": "big", "count": 2}]));
+    assert_eq!(
+        new["message_types"],
+        json!([{"name": "ParcelSent", "count": 2}])
+    );
+
+    assert_eq!(run_posted(&db, &new["command"]), 2);
+    assert_eq!(run_posted(&db, &old["command"]), 3);
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 3);
+    assert_eq!(
+        check(&db, &webhook, &["dead-letters"])[0]["event"],
+        "resolved"
+    );
+}
+
+#[tokio::test]
+async fn poison_messages_are_posted_by_cause_too() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let webhook = Webhook::start();
+    let add_poison = async |error: &str| {
+        let row = WorkTable::Outbox.row().attempts(12).failed(error);
+        db.insert(row.scheduled_in("4m")).await;
+    };
+
+    // `promote` takes the service's generation from a dead letter.
+    db.insert(DeadLetter::outbox()).await;
+    add_poison(TIMEOUT).await;
+    add_poison(TIMEOUT).await;
+    assert_eq!(check(&db, &webhook, &["poison"]).len(), 1);
+
+    add_poison(REJECTION).await;
+    let post = check(&db, &webhook, &["poison"]).remove(0);
+    let cause = &post["problems"][0]["causes"][0];
+    assert_eq!(cause["new"], true);
+    assert_eq!(run_posted(&db, &cause["command"]), 1);
+}
+
+#[tokio::test]
+async fn a_post_says_where_it_is_from_and_has_the_number_of_its_check() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let webhook = Webhook::start();
+    add_dead_letters(&db, 2, TIMEOUT, "small").await;
+    db.insert(DeadLetter::outbox().status(0).reason(2)).await;
+
+    let config = format!(
+        "[profile.eu]\nurl = '{}'\nenvironment = 'staging'\n\n\
+         [notify.team]\nurl = '{}'\nformat = 'json'",
+        db.url(),
+        webhook.url
+    );
+    Whizbang::without_database()
+        .config(&config)
+        .env("WHIZBANG_PROFILE", "eu")
+        .args(["check", "dead-letters", "--notify", "team"])
+        .run()
+        .expect_status(1);
+
+    let post = webhook.take_posts().remove(0);
+    assert_eq!([&post["environment"], &post["profile"]], ["staging", "eu"]);
+    assert!(post["title"].as_str().unwrap().starts_with("[staging] "));
+
+    let problem = &post["problems"][0];
+    assert_eq!(
+        problem["text"],
+        "3 undecided dead letters, of which 2 need a decision"
+    );
+    for command in [&problem["command"], &problem["causes"][0]["command"]] {
+        assert!(command.as_str().unwrap().contains(" --profile eu"));
+    }
+}
+
+#[tokio::test]
+async fn jobs_that_count_differently_keep_their_own_state() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let webhook = Webhook::start();
+    add_dead_letters(&db, 1, TIMEOUT, "small").await;
+    let row = WorkTable::Outbox.row().attempts(12).failed(TIMEOUT);
+    db.insert(row.scheduled_in("4m")).await;
+
+    for (name, flags) in [
+        ("dead-letters", ["--new-within", "10m"]),
+        ("poison", ["--min-attempts", "20"]),
+    ] {
+        assert_eq!(check(&db, &webhook, &[name]).len(), 1);
+        assert!(check(&db, &webhook, &[name, flags[0], flags[1]]).is_empty());
+        assert!(check(&db, &webhook, &[name]).is_empty());
+    }
+}
