@@ -359,3 +359,79 @@ async fn groups_of_several_services_stay_apart(db: TestDatabase) {
     assert_eq!(services, expected);
     assert!(found.iter().all(|group| group["count"] == 1));
 }
+
+fn http_error(status: u16) -> String {
+    format!(
+        "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
+         {status}.\n   at Shop.Carrier.Send(Parcel p)"
+    )
+}
+
+/// The signature that whizbang 0.2.0 printed for [`http_error`], whatever the status.
+const RELEASED_SIGNATURE: &str = "bb30414226a8b9ae";
+
+#[tokio::test]
+async fn a_released_signature_still_selects_all_that_it_did() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    for error in [http_error(400), http_error(503), timeout_error(1)] {
+        db.insert(DeadLetter::outbox().error(&error)).await;
+        db.insert(WorkTable::Outbox.row().attempts(12).failed(&error))
+            .await;
+    }
+
+    let selection = ["--signature", RELEASED_SIGNATURE];
+    assert_eq!(fetch_groups(&db, &selection).len(), 2);
+
+    let select = |command: &[&str]| {
+        let whizbang = Whizbang::new(&db).args(command).args(selection);
+        whizbang.args(["-o", "json"]).run().expect_status(0).json()
+    };
+    for list in [["dlq", "list"], ["poison", "list"]] {
+        assert_eq!(select(&list)["data"].as_array().unwrap().len(), 2);
+    }
+
+    let held = select(&["dlq", "hold", "--reason", "r", "--yes"]);
+    assert_eq!(held["summary"]["done"], 2);
+}
+
+#[tokio::test]
+async fn a_long_trace_is_grouped_by_its_application_frames() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    for frame_count in [1, 100] {
+        let frames =
+            "   at System.Net.Http.HttpConnectionPool.ConnectAsync()\n".repeat(frame_count);
+        let error = format!("A.RefusedException: no\n{frames}   at Shop.Carrier.Send()");
+        db.insert(DeadLetter::outbox().error(&error)).await;
+    }
+
+    let groups = fetch_groups(&db, &[]);
+    assert_eq!(groups.len(), 1);
+
+    let signature = groups[0]["signature"].as_str().unwrap();
+    let listed = Whizbang::new(&db)
+        .args(["dlq", "list", "--signature", signature, "-o", "json"])
+        .run()
+        .json();
+    let mut lengths: Vec<usize> = (listed["data"].as_array().unwrap().iter())
+        .map(|letter| letter["error"].as_str().unwrap().len())
+        .collect();
+    lengths.sort_unstable();
+    assert_eq!(lengths[1..], [4_000]);
+}
+
+#[tokio::test]
+async fn people_see_a_real_error_and_are_warned_about_mixed_verdicts() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let error = "Shop.LabelException: no label for parcel 17";
+    // A transport exception is transient, and a validation error is not.
+    for reason in [2, 2, 4] {
+        let letter = DeadLetter::outbox().status(2).reason(reason).error(error);
+        db.insert(letter).await;
+    }
+
+    assert_eq!(
+        fetch_groups(&db, &[])[0]["error"],
+        "Shop.LabelException: no label for parcel <n>"
+    );
+    Screens::new().add(&Whizbang::new(&db).args(["dlq", "groups"]).run());
+}
