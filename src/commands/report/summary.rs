@@ -112,10 +112,10 @@ pub(super) fn no_holds_message(incident: &Incident) -> &'static str {
 }
 
 pub(super) fn error_text(group: &ErrorGroup) -> &str {
-    if group.example.is_empty() {
+    if group.error.is_empty() {
         "No error text"
     } else {
-        short_error(&group.example)
+        short_error(&group.error)
     }
 }
 
@@ -197,11 +197,11 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
         .errors
         .as_ref()
         .and_then(|errors| errors.rows.first());
-    if let Some(group) = most_frequent.filter(|group| !group.example.is_empty()) {
+    if let Some(group) = most_frequent.filter(|group| !group.error.is_empty()) {
         let count = format_count(group.count, "dead letter", "dead letters");
         facts.push((
             "Most frequent error",
-            format!("{} ({count})", short_error(&group.example)),
+            format!("{} ({count})", short_error(&group.error)),
         ));
     }
 

@@ -124,13 +124,17 @@ pub(super) fn parse(text: &str) -> ErrorText<'_> {
         let mut chain = ExceptionChain::parse(chain_text);
         error.wrappers.extend(chain.take_wrappers());
 
-        let messages = split_aggregate_message(chain.innermost.message);
-        if chain.innermost.type_name.is_some() || messages.is_empty() {
-            error.chains.push(chain);
-        } else {
+        // Without its inner exceptions, an aggregate still lists their messages.
+        let innermost = chain.innermost;
+        let may_be_aggregate = innermost.type_name.is_none() || innermost.is("AggregateException");
+        let messages = split_aggregate_message(innermost.message);
+        if may_be_aggregate && !messages.is_empty() && !text.contains(END_OF_CHAIN) {
+            error.wrappers.extend(chain.outer);
             error
                 .chains
                 .extend(messages.into_iter().map(ExceptionChain::parse));
+        } else {
+            error.chains.push(chain);
         }
     }
 

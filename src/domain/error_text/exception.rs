@@ -43,10 +43,8 @@ impl<'a> DotNetException<'a> {
 
     /// The SQLSTATE, if this is an error from PostgreSQL.
     pub fn sqlstate(&self) -> Option<&'a str> {
-        if self.type_name.is_some() && !self.is("PostgresException") {
-            return None;
-        }
-        standard_messages::leading_sqlstate(self.message)
+        let state = standard_messages::leading_sqlstate(self.message)?;
+        (self.known_type().map(simple_name) == Some("PostgresException")).then_some(state)
     }
 }
 

@@ -27,7 +27,8 @@ const FINAL_LINES: [&str; 5] = [
 ];
 
 /// Texts that start the positions, diagnostics or general advice at the end of a line.
-const LINE_ENDINGS: [&str; 9] = [
+const LINE_ENDINGS: [&str; 10] = [
+    " DETAIL: ",
     " | LineNumber: ",
     ", DebugException=",
     " Severity: Error",

@@ -2,12 +2,27 @@
 //!
 //! A projection stores only the message of the exception that it failed with.
 
-const POSTGRES_EXCEPTION: &str = "Npgsql.PostgresException";
-
-/// The classes of SQLSTATEs that applications meet: their first two characters.
-const SQLSTATE_CLASSES: [&str; 18] = [
-    "08", "0A", "21", "22", "23", "25", "26", "28", "3D", "3F", "40", "42", "53", "54", "55", "57",
-    "P0", "XX",
+/// The beginnings of the PostgreSQL errors that applications meet. Other services have five-digit
+/// codes too, so an error that would be retried must match in full.
+const POSTGRES_ERRORS: [&str; 18] = [
+    "0800",
+    "08P01",
+    "22",
+    "23",
+    "25006: cannot execute",
+    "28",
+    "3D000",
+    "3F000",
+    "40001: canceling statement",
+    "40001: could not serialize",
+    "40P01",
+    "42",
+    "53100: could not",
+    "53200: out of",
+    "53300",
+    "55P03",
+    "57014: canceling",
+    "57P0",
 ];
 const SQLSTATE_LENGTH: usize = 5;
 
@@ -144,7 +159,6 @@ const STANDARD_MESSAGES: &[(&str, &[&str])] = &[
             "Exception while reading from stream",
             "Exception while writing to stream",
             "The connection pool has been exhausted",
-            "Failed to connect to ",
         ],
     ),
     (
@@ -239,8 +253,15 @@ const STANDARD_MESSAGES: &[(&str, &[&str])] = &[
 
 /// Returns the type of exception that has this message, if it is a standard message.
 pub(super) fn infer_type(message: &str) -> Option<&'static str> {
-    if leading_sqlstate(message).is_some() {
-        return Some(POSTGRES_EXCEPTION);
+    if leading_sqlstate(message).is_some()
+        && POSTGRES_ERRORS
+            .iter()
+            .any(|start| message.starts_with(start))
+    {
+        return Some("Npgsql.PostgresException");
+    }
+    if is_failed_connection(message) {
+        return Some("Npgsql.NpgsqlException");
     }
 
     STANDARD_MESSAGES
@@ -249,13 +270,18 @@ pub(super) fn infer_type(message: &str) -> Option<&'static str> {
         .map(|(type_name, _)| *type_name)
 }
 
+/// Recognizes Npgsql's `Failed to connect to 10.0.0.7:5432`.
+fn is_failed_connection(message: &str) -> bool {
+    message
+        .strip_prefix("Failed to connect to ")
+        .and_then(|address| address.rsplit_once(':'))
+        .is_some_and(|(host, port)| !host.contains(' ') && port.parse::<u16>().is_ok())
+}
+
 /// Returns the SQLSTATE with which Npgsql starts a message, as in `23505: duplicate key value`.
 pub(super) fn leading_sqlstate(message: &str) -> Option<&str> {
     let (state, rest) = message.split_at_checked(SQLSTATE_LENGTH)?;
     let is_sqlstate = (rest.is_empty() || rest.starts_with(':'))
-        && SQLSTATE_CLASSES
-            .iter()
-            .any(|class| state.starts_with(class))
         && state
             .bytes()
             .all(|byte| byte.is_ascii_digit() || byte.is_ascii_uppercase());

@@ -39,7 +39,7 @@ const REASON_PHRASES: [(u16, &str); 28] = [
 const SLOW_DOWN: &str = "slow down";
 
 /// Words that introduce a status, ignoring spaces, quotes and punctuation.
-const INTRODUCTIONS: [&str; 13] = [
+const INTRODUCTIONS: [&str; 14] = [
     "status",
     "status code",
     "statuscode",
@@ -51,6 +51,7 @@ const INTRODUCTIONS: [&str; 13] = [
     "response code",
     "responded with",
     "returned",
+    "returned an error",
     "was not expected",
     "does not indicate success",
 ];
@@ -232,16 +233,42 @@ fn find_name(exception_type: Option<&str>, message: &str) -> Option<u16> {
                 continue;
             };
 
-            // An order or an account can have such a status too.
-            let is_ambiguous = matches!(introduction, "status" | "returned")
-                && matches!(*phrase, "conflict" | "gone" | "locked" | "not found")
-                && !after.starts_with("notfound");
-            if is_about_http || !is_ambiguous {
+            // An order or a job has a status too, which may be `Locked` or `NotFound`.
+            let is_clear = match introduction {
+                "status" => is_status_of_request(&message[..at]) && is_dotnet_name(after, phrase),
+                "returned" => is_dotnet_name(after, phrase),
+                _ => true,
+            };
+            if is_clear || is_about_http {
                 return Some(*status);
             }
         }
     }
     None
+}
+
+/// Whether the word `status` after the text `before` is about a request.
+fn is_status_of_request(before: &str) -> bool {
+    let before = before.trim_end_matches(' ');
+    !before.ends_with(char::is_alphabetic)
+        || [
+            "failed with",
+            "http",
+            "responded with",
+            "response",
+            "returned",
+        ]
+        .iter()
+        .any(|words| before.ends_with(words))
+}
+
+/// Whether `text` starts with a reason phrase in a form that only a status has.
+fn is_dotnet_name(text: &str, phrase: &str) -> bool {
+    match text.strip_prefix(phrase) {
+        // It is written without spaces.
+        None => true,
+        Some(rest) => matches!(phrase, "forbidden" | "unauthorized") && !rest.starts_with(' '),
+    }
 }
 
 #[cfg(test)]
@@ -290,6 +317,13 @@ mod tests {
             ("Status(StatusCode=Unavailable, Detail=\"\")", Some(503)),
             ("A.HttpRequestException: status Conflict", Some(409)),
             ("The order's status is Locked", None),
+            ("Job status: not implemented", None),
+            ("Can't refund a payment in status GatewayTimeout", None),
+            (
+                "The remote server returned an error: (503) Server Unavailable.",
+                Some(503),
+            ),
+            ("Order returned: unauthorized use of coupon", None),
             ("The status code gonePostal is unknown", None),
             ("Order 409 not found", None),
         ] {

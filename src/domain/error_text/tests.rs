@@ -98,6 +98,10 @@ fn an_aggregate_says_that_it_holds_other_errors() {
             "A.XException: x (and 1 other error)",
         ),
         (
+            "System.AggregateException: One or more errors occurred. (Late.) (No customer.)",
+            "Late. (and 1 other error)",
+        ),
+        (
             "One or more errors occurred. (Status 503 (Service Unavailable).) (Late.)",
             "Status 503 (Service Unavailable). (and 1 other error)",
         ),

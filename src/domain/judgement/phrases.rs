@@ -46,4 +46,5 @@ pub(super) const TRANSIENT: &[&str] = &[
     "too many connections",
     "too many requests",
     "rate limit",
+    "deadlock victim",
 ];

@@ -11,9 +11,9 @@ use super::values::merge_mixed_ids;
 use crate::domain::error_text::{DotNetException, status};
 
 /// Words after which a quotation is a name from the code, the schema or the configuration.
-const NAME_INTRODUCTIONS: [&str; 27] = [
+const NAME_INTRODUCTIONS: [&str; 28] = [
+    "' for key",
     "(parameter",
-    "assembly",
     "column",
     "column name",
     "constraint",
@@ -21,24 +21,25 @@ const NAME_INTRODUCTIONS: [&str; 27] = [
     "environment variable",
     "error code",
     "errorcode",
-    "exchange",
+    "file or assembly",
     "for type",
     "function",
     "in object",
-    "including",
-    "index",
+    "in table",
+    "no exchange",
     "no queue",
     "object name",
     "of type",
+    "on table",
     "relation",
+    "required properties including",
     "required property",
-    "setting",
     "status code",
     "statuscode",
-    "table",
     "to activate",
     "to type",
     "token type",
+    "unique index",
 ];
 
 /// Words after which a number is an error code.
@@ -90,14 +91,16 @@ fn identifier(range: Range<usize>, text: String) -> MessageSpan {
 
 /// Whether a number after this lower-case text would be an error code.
 pub(super) fn introduces_code(before: &str) -> bool {
-    ends_with_words(before, &CODE_INTRODUCTIONS)
+    // An HRESULT is negative.
+    ends_with_words(before.trim_end_matches('-'), &CODE_INTRODUCTIONS)
 }
 
 fn ends_with_words(text: &str, endings: &[&str]) -> bool {
     let text = text.trim_end_matches([' ', ':', '=']);
     endings.iter().any(|ending| {
-        text.strip_suffix(ending)
-            .is_some_and(|rest| !rest.ends_with(|c: char| c.is_alphanumeric()))
+        text.strip_suffix(ending).is_some_and(|rest| {
+            !(rest.ends_with(char::is_alphanumeric) && ending.starts_with(char::is_alphanumeric))
+        })
     })
 }
 
@@ -142,7 +145,13 @@ fn find_quoted_names(message: &str, lowercase: &str) -> impl Iterator<Item = Mes
             let (quoted, _) = message[at + 1..].split_once(quote)?;
             // The version of an assembly changes with each build.
             let (name, _) = quoted.split_once(", ").unwrap_or((quoted, ""));
-            let name = mask_name(name)?;
+            let name = match name.split_once('.') {
+                // Each tenant may have its own schema.
+                Some((_, table)) if ends_with_words(&lowercase[..at], &["relation"]) => {
+                    format!("<schema>.{}", mask_name(table)?)
+                }
+                _ => mask_name(name)?,
+            };
             Some(identifier(
                 at..at + quoted.len() + 2,
                 format!("{quote}{name}{quote}"),

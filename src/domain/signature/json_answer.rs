@@ -47,17 +47,32 @@ const ERROR_KEYS: [&str; 6] = [
     "innererror",
     "result",
 ];
+/// Keys that show that an object describes an error, rather than a request.
+const TELLTALE_KEYS: [&str; 11] = [
+    "declinecode",
+    "detail",
+    "error",
+    "errorcode",
+    "errordescription",
+    "errormessage",
+    "errors",
+    "errortype",
+    "fault",
+    "message",
+    "title",
+];
 /// Keys whose value only says what kind of error it is, like an HTTP status.
 const GENERAL_KEYS: [&str; 2] = ["status", "statuscode"];
 
 const MAX_CODES: usize = 6;
-const MAX_NUMERIC_CODE: u64 = 999_999;
+/// A longer number is more likely an id or a one-time password.
+const MAX_NUMERIC_CODE: u64 = 99_999;
 
 /// A JSON object in a message.
 pub(super) struct JsonAnswer {
     pub span: MessageSpan,
-    /// The object's explanation of the error, if it has no specific code.
-    pub explanation: Option<String>,
+    /// Texts that may tell causes apart, but must not be shown.
+    pub explanations: Vec<String>,
 }
 
 /// Unescapes the quotation marks of JSON that was itself written as a JSON string.
@@ -72,7 +87,8 @@ pub(super) fn unescape(message: &str) -> Cow<'_, str> {
     }
 }
 
-pub(super) fn find_all(message: &str) -> Vec<JsonAnswer> {
+/// Finds the objects in a message. `has_status` says whether the message names an error status.
+pub(super) fn find_all(message: &str, has_status: bool) -> Vec<JsonAnswer> {
     let mut answers = Vec::new();
     let mut searched_until = 0;
     for (start, _) in message.match_indices('{') {
@@ -86,7 +102,10 @@ pub(super) fn find_all(message: &str) -> Vec<JsonAnswer> {
             continue;
         };
 
-        let mut summary = AnswerSummary::default();
+        let mut summary = AnswerSummary {
+            is_about_error: has_status,
+            ..AnswerSummary::default()
+        };
         summary.add_object(&object);
         answers.push(summary.into_answer(start..searched_until));
     }
@@ -122,6 +141,11 @@ fn take_object(text: &str) -> (usize, Cow<'_, str>) {
 
 #[derive(Default)]
 struct AnswerSummary {
+    /// Whether this is known to be an error's description. Otherwise it may be the request, whose
+    /// `code` and `status` are the customer's.
+    is_about_error: bool,
+    /// The members that look like codes, but may be the customer's.
+    doubtful_codes: Vec<String>,
     /// The members that identify the cause, such as `"code":"card_declined"`.
     codes: Vec<String>,
     has_specific_code: bool,
@@ -135,6 +159,10 @@ impl AnswerSummary {
             .map(|(key, value)| (key.to_ascii_lowercase().replace(['_', '-'], ""), key, value))
             .collect();
 
+        self.is_about_error |= members
+            .iter()
+            .any(|(name, ..)| TELLTALE_KEYS.contains(&name.as_str()));
+
         for (name, key, value) in &members {
             match value {
                 // Some services pass on another service's answer as a string.
@@ -145,13 +173,7 @@ impl AnswerSummary {
                 Value::Object(_) | Value::Array(_) if ERROR_KEYS.contains(&name.as_str()) => {
                     self.add_nested(value);
                 }
-                _ if CODE_KEYS.contains(&name.as_str()) => {
-                    if let Some(code) = format_code(value) {
-                        self.add_code(format!("\"{key}\":{code}"));
-                        self.has_specific_code |=
-                            !GENERAL_KEYS.contains(&name.as_str()) && !is_http_status(value);
-                    }
-                }
+                _ if CODE_KEYS.contains(&name.as_str()) => self.add_member(name, key, value),
                 _ => {}
             }
         }
@@ -162,6 +184,21 @@ impl AnswerSummary {
         });
         if self.explanation.is_none() {
             self.explanation = explanation.map(str::to_owned);
+        }
+    }
+
+    /// Adds a member whose value may be a code. `name` is the normalized `key`.
+    fn add_member(&mut self, name: &str, key: &str, value: &Value) {
+        let Some(code) = format_code(value) else {
+            return;
+        };
+
+        let is_in_words = !code.contains(|c: char| c.is_ascii_digit());
+        if self.is_about_error || (name == "code" && is_in_words) {
+            self.add_code(format!("\"{key}\":{code}"));
+            self.has_specific_code |= !GENERAL_KEYS.contains(&name) && !is_http_status(value);
+        } else if is_in_words {
+            self.doubtful_codes.push(code.replace('"', ""));
         }
     }
 
@@ -205,13 +242,14 @@ impl AnswerSummary {
             SpanMeaning::Identifier(format!("{{{}}}", self.codes.join(",")))
         };
 
-        if self.has_specific_code {
-            self.explanation = None;
+        let mut explanations = self.doubtful_codes;
+        if !self.has_specific_code {
+            explanations.extend(self.explanation);
         }
 
         JsonAnswer {
             span: MessageSpan { range, meaning },
-            explanation: self.explanation,
+            explanations,
         }
     }
 }
@@ -237,6 +275,12 @@ fn format_code(value: &Value) -> Option<String> {
     let digits = text.trim_start_matches(|c: char| c.is_ascii_uppercase() || "_-".contains(c));
     if digits.parse().is_ok_and(is_small) {
         return Some(format!("\"{text}\""));
+    }
+
+    // Codes are written as `card_declined`, `CARD_DECLINED` or `CardDeclined`.
+    let has_both_cases = text.contains(char::is_uppercase) && text.contains(char::is_lowercase);
+    if has_both_cases && text.contains(['_', '-']) && !text.contains('.') {
+        return None;
     }
     mask_name(text).map(|name| format!("\"{name}\""))
 }

@@ -20,7 +20,7 @@ use std::str::FromStr;
 use serde::{Serialize, Serializer};
 use sha2::{Digest, Sha256};
 
-use self::pattern::ErrorCause;
+use self::pattern::MaskedChain;
 pub use self::template::ErrorTemplateCache;
 use super::error_text::{ErrorText, mention_other_errors};
 
@@ -96,9 +96,9 @@ pub fn exception_type(text: &str) -> Option<&str> {
 }
 
 /// Lists the different causes of an error, in an order that doesn't depend on the text's.
-fn distinct_causes<'e, 'a>(error: &'e ErrorText<'a>) -> Vec<ErrorCause<'e, 'a>> {
-    let mut causes: Vec<ErrorCause<'_, '_>> = error.chains.iter().map(ErrorCause::new).collect();
-    causes.sort_by_cached_key(ErrorCause::key);
+fn distinct_causes<'e, 'a>(error: &'e ErrorText<'a>) -> Vec<MaskedChain<'e, 'a>> {
+    let mut causes: Vec<MaskedChain<'_, '_>> = error.chains.iter().map(MaskedChain::new).collect();
+    causes.sort_by_cached_key(MaskedChain::key);
     causes.dedup_by(|a, b| a.key() == b.key());
     causes
 }

@@ -3,19 +3,23 @@
 
 use std::ops::Range;
 
-use super::scrub::{MAX_CHARS_READ, scrub};
+use super::scrub::{MAX_MESSAGE_CHARS, scrub};
 use super::{identifiers, json_answer, values};
 use crate::base::text::first_chars;
 use crate::domain::error_text::{
-    DotNetException, ExceptionChain, join_type_and_message, useful_parts,
+    DotNetException, ExceptionChain, join_type_and_message, status, useful_parts,
 };
 
 /// Characters without a meaning in Unicode. They stand in for spans while a message is scrubbed.
 const STAND_INS: Range<char> = '\u{e000}'..'\u{e040}';
 /// The maximum number of validation failures in a pattern.
 const MAX_PARTS: usize = 5;
-/// How gRPC introduces the server's explanation.
-const GRPC_DETAIL: &str = "Detail=\"";
+/// What precedes the quoted explanation in the messages of gRPC, RabbitMQ and SQLite.
+const EXPLANATION_INTRODUCTIONS: [&str; 3] = ["Detail=\"", ", text='", "SQLite Error "];
+/// Words after which an explanation may name someone.
+const PERSON_WORDS: [&str; 7] = [
+    "account", "customer", "for", "login", "member", "tenant", "user",
+];
 
 /// A part of a message that is not left to [`scrub`].
 pub(super) struct MessageSpan {
@@ -31,7 +35,7 @@ pub(super) enum SpanMeaning {
 }
 
 /// What one chain of exceptions has in common with all others of the same cause.
-pub(super) struct ErrorCause<'e, 'a> {
+pub(super) struct MaskedChain<'e, 'a> {
     pub chain: &'e ExceptionChain<'a>,
     /// The exception's type and masked message.
     pub pattern: String,
@@ -40,7 +44,7 @@ pub(super) struct ErrorCause<'e, 'a> {
     explanations: Vec<String>,
 }
 
-impl<'e, 'a> ErrorCause<'e, 'a> {
+impl<'e, 'a> MaskedChain<'e, 'a> {
     pub fn new(chain: &'e ExceptionChain<'a>) -> Self {
         let exception = chain.cause();
         let mut explanations = Vec::new();
@@ -72,18 +76,22 @@ impl<'e, 'a> ErrorCause<'e, 'a> {
 }
 
 fn mask_message(type_name: Option<&str>, message: &str, explanations: &mut Vec<String>) -> String {
-    let message = first_chars(message, MAX_CHARS_READ).replace(|c| STAND_INS.contains(&c), " ");
+    let message = first_chars(message, MAX_MESSAGE_CHARS).replace(|c| STAND_INS.contains(&c), "?");
     let message = json_answer::unescape(&message);
 
+    let has_status = status::find_status(type_name, &message.to_ascii_lowercase()).is_some();
     let mut spans = Vec::new();
-    for answer in json_answer::find_all(&message) {
-        explanations.extend(answer.explanation.as_deref().map(mask_explanation));
+    for answer in json_answer::find_all(&message, has_status) {
+        explanations.extend(
+            answer
+                .explanations
+                .iter()
+                .map(|text| mask_explanation(text)),
+        );
         spans.push(answer.span);
     }
-    if spans.is_empty()
-        && let Some((_, detail)) = message.split_once(GRPC_DETAIL)
-    {
-        explanations.push(mask_explanation(detail.trim_end_matches(['"', ')'])));
+    if spans.is_empty() {
+        explanations.extend(find_quoted_explanation(&message).map(mask_explanation));
     }
 
     spans.extend(identifiers::find_all(DotNetException {
@@ -94,8 +102,27 @@ fn mask_message(type_name: Option<&str>, message: &str, explanations: &mut Vec<S
     mask(&message, spans)
 }
 
+fn find_quoted_explanation(message: &str) -> Option<&str> {
+    let start = EXPLANATION_INTRODUCTIONS
+        .iter()
+        .find_map(|introduction| message.find(introduction))?;
+    let (_, quoted) = message[start..].split_once(['"', '\''])?;
+    Some(quoted.trim_end_matches(['"', '\'', ')', '.']))
+}
+
+/// Masks more than [`mask_message`] does, because nobody has to read the result.
 fn mask_explanation(text: &str) -> String {
-    mask(text, values::find_all(text))
+    let masked = mask(text, values::find_all(text)).to_lowercase();
+
+    let mut words = Vec::new();
+    let mut previous = "";
+    for word in masked.split(' ') {
+        if !PERSON_WORDS.contains(&previous) {
+            words.push(word);
+        }
+        previous = word;
+    }
+    words.join(" ")
 }
 
 /// Scrubs a message, except for its spans.

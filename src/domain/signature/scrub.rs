@@ -5,7 +5,7 @@
 use crate::domain::error_text::localized::is_east_asian;
 
 /// How many characters of a message are read.
-pub(super) const MAX_CHARS_READ: usize = 4_096;
+pub(super) const MAX_MESSAGE_CHARS: usize = 4_096;
 /// How many characters of the result are kept.
 const MAX_CHARS_KEPT: usize = 400;
 const UUID_LENGTH: usize = 36;
@@ -31,7 +31,7 @@ const QUOTES: [(char, &[char]); 11] = [
 /// network addresses, paths and e-mail addresses become `<quoted>`, `<url>`, `<address>`, `<path>`
 /// and `<email>`.
 pub(super) fn scrub(message: &str) -> String {
-    let chars: Vec<char> = message.chars().take(MAX_CHARS_READ).collect();
+    let chars: Vec<char> = message.chars().take(MAX_MESSAGE_CHARS).collect();
     let mut result = String::new();
 
     // Remember unclosed quotes, because searching again from a later position would fail too.

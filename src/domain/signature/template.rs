@@ -11,7 +11,7 @@ use super::identifiers::introduces_code;
 
 /// Only this many bytes are blanked, because a text may be cut off after as many characters, even
 /// within an id.
-const MAX_BLANKED_BYTES: usize = super::version_1::MAX_CHARS_READ;
+const MAX_BLANKED_BYTES: usize = super::version_1::RELEASED_CHARS_READ;
 /// How much of the text before a number is examined.
 const LOOKBEHIND_BYTES: usize = 32;
 const BLANK_UUID: &str = "00000000-0000-0000-0000-000000000000";
@@ -108,12 +108,15 @@ fn push_blanked(word: &str, template: &mut String) {
 fn may_identify_cause(before: &str, number: &str) -> bool {
     let may_be_status = number.len() == 3 && number.starts_with(['4', '5']);
 
-    let after_punctuation = !before.trim_end().ends_with(char::is_alphanumeric);
-    let may_be_sqlstate = number.len() == 5 && (after_punctuation || before.ends_with('\n'));
+    // The lines of a message are joined, so the words before the number may be on any earlier line.
+    let line = before.rsplit('\n').next().unwrap_or_default();
+    let words = line.trim_end_matches(|c: char| !c.is_alphabetic());
+    let starts_line = !words.trim_start().contains(' ');
+    let follows_punctuation = line.trim_end().len() > words.len();
+    let may_be_sqlstate = number.len() == 5 && follows_punctuation;
 
-    let recent =
-        &before[before.floor_char_boundary(before.len().saturating_sub(LOOKBEHIND_BYTES))..];
-    may_be_status || may_be_sqlstate || introduces_code(&recent.to_ascii_lowercase())
+    let recent = &words[words.floor_char_boundary(words.len().saturating_sub(LOOKBEHIND_BYTES))..];
+    may_be_status || starts_line || may_be_sqlstate || introduces_code(&recent.to_ascii_lowercase())
 }
 
 #[cfg(test)]
@@ -147,6 +150,8 @@ mod tests {
             "Npgsql.PostgresException: 23505: x",
             "23505: x",
             "Error code: 50009",
+            "Gateway error code:\n1001",
+            "Gateway error\ncode 1001",
             r#"refused: {"code": 4711}"#,
             "x\n   at Handler 12()",
         ] {
@@ -175,7 +180,7 @@ mod tests {
                              |net_http_message_not_success_statuscode, |timed out|, last error: \
                              | ---> |\n ---> |\n   at |\n   bei |\n|\r\n\
                              |(Inner Exception #|(内部例外 \
-                             |error code|Error Number:|{\"code\":|}|constraint \"|Path: $.|IDX\
+                             |error code|error\ncode|errno:\n|hresult - |Error Number:|{\"code\":|}|constraint \"|Path: $.|IDX\
                              |One or more errors occurred. (|for Erika Muster|Detail=\"\
                              |: |:|.|,|-|/|=|(|)|'|\"|„|“|キー|://|@|0x|db|ms";
 

@@ -23,21 +23,59 @@ fn signature_hex(text: &str) -> String {
 
 /// Texts with the signatures that whizbang 0.2.0 printed for them, and those of version 2.
 const PINNED: &[(&str, &str, &str)] = &[
-    (TRACE, "c193c66497bd5535", ""),
-    ("boom", "a1664e7602f91954", ""),
+    (TRACE, "c193c66497bd5535", "b4f1af69eb337e9c"),
+    ("boom", "a1664e7602f91954", "a56b0ccdc59da99d"),
     (
         "Attempt 3 ended without a reported outcome",
         "1ea63975c9bc7837",
-        "",
+        "ddc21cd5c05d215b",
     ),
     (
         "Npgsql.PostgresException (0x80004005): 23505: duplicate key value violates unique \
          constraint \"uq\"",
         "85844c3918b88003",
-        "",
+        "934743e9d14d2b10",
     ),
-    ("接続できません: 10.0.0.7:5432", "75fd4b435438f181", ""),
-    ("System.TimeoutException", "c4d18db4e0f58a50", ""),
+    (
+        "接続できません: 10.0.0.7:5432",
+        "75fd4b435438f181",
+        "6841db25bdc17ff6",
+    ),
+    (
+        "System.TimeoutException",
+        "c4d18db4e0f58a50",
+        "f1dbeb3340a2a12e",
+    ),
+    (
+        "System.Text.Json.JsonException: Not a number. Path: $.Lines[0].Price | LineNumber: \
+         0\n ---> System.InvalidOperationException: no\n   at InvokeStub_A.Run()\n   at \
+         Shop.A.Run()",
+        "3c084ca97803b3a5",
+        "f98a88c080ae4ab8",
+    ),
+    (
+        "A.ApiException: status 402: {\"code\":\"card_declined\",\"message\":\"No\"}",
+        "a19b732465cfb649",
+        "dc8558b6e61b7b01",
+    ),
+    (
+        "Grpc.Core.RpcException: Status(StatusCode=\"NotFound\", Detail=\"no user \
+         erika\")\n   at Whizbang.Worker.Run()",
+        "ae866868370f8cb1",
+        "63b0b2141a27c8fd",
+    ),
+    (
+        "System.AggregateException: x\n ---> A.BException: b\n   at System.A.B()\n   --- \
+         End of inner exception stack trace ---\n ---> (Inner Exception #1) A.CException: \
+         c<---",
+        "57e71f6b2e417057",
+        "ebc212b861aeb51b",
+    ),
+    (
+        "A.BException: Kunde „Erika“ ist gesperrt.\n   bei Shop.A.Run()",
+        "d796ff1ae0ffeb1c",
+        "d726fbc01ce2ff2d",
+    ),
 ];
 
 #[test]
@@ -97,6 +135,17 @@ const CAUSES: &[&str] = &[
     r#"{"code":"cut_off","customer":"{}"#,
     "Throttled. Error code : 50009.",
     "Throttled. Error code : 50002.",
+    "Duplicate entry '{}' for key 'users.ix_email'",
+    "Duplicate entry '{}' for key 'users.ix_phone'",
+    "SQLite Error 19: 'UNIQUE constraint failed: Users.Email'.",
+    "SQLite Error 19: 'UNIQUE constraint failed: Users.Login'.",
+    "23502: null value in column \"city\" DETAIL: Failing row contains (7, {}, null).",
+    "HResult: -2146233088",
+    "HResult: -2146233079",
+    "No answer for Payment Gateway",
+    "No answer for Shipping Service",
+    r#"{"reason":"expired","holder":"{}"}"#,
+    r#"{"reason":"closed","holder":"{}"}"#,
     "AADSTS7000215: failed for {}",
     "AADSTS700016: failed for {}",
 ];
@@ -112,6 +161,16 @@ fn signatures_follow_the_cause_and_patterns_hide_the_customer() {
         assert_eq!(seen.insert(signature(&first), message), None, "{message}");
         assert!(!normalize_error(&first).contains("Erika"), "{message}");
     }
+}
+
+#[test]
+fn a_user_name_in_another_services_explanation_does_not_matter() {
+    let not_found = |user: &str| {
+        signature(&format!(
+            r#"Status(StatusCode="NotFound", Detail="user {user} not found")"#
+        ))
+    };
+    assert_eq!(not_found("erika"), not_found("jan"));
 }
 
 #[test]
@@ -138,8 +197,16 @@ fn a_pattern_keeps_what_identifies_the_cause() {
             r#"Detail="Erika got status 404 twice""#,
             "Detail=<quoted> (404)",
         ),
+        (
+            r#"42P01: relation "acme.invoices" does not exist"#,
+            r#"42P01: relation "<schema>.invoices" does not exist"#,
+        ),
         ("no charge ch_3Nk7q", "no charge ch_<id>"),
-        ("table 'T 12' is taken", "table <quoted> is taken"),
+        ("table 'Mueller' is taken", "table <quoted> is taken"),
+        (
+            r#"Can't verify {"code":"482913","status":"pregnant","type":"https://x/erika"}"#,
+            "Can't verify <json>",
+        ),
     ] {
         assert_eq!(normalize_error(text), pattern);
     }

@@ -15,8 +15,11 @@ const VALUE_POSITIONS: [(&str, &str); 7] = [
 ];
 
 /// Words after which several capitalized words are taken for the name of a person or company.
-const NAME_INTRODUCTIONS: [&str; 8] = [
-    "by", "customer", "for", "from", "of", "tenant", "to", "user",
+const NAME_INTRODUCTIONS: [&str; 5] = ["by", "customer", "for", "tenant", "user"];
+/// Words in the name of a system, which does identify the cause.
+const SYSTEM_WORDS: [&str; 14] = [
+    "Api", "Bus", "Cache", "Client", "Database", "Gateway", "Manager", "Provider", "Queue",
+    "Server", "Service", "Storage", "System", "Vault",
 ];
 
 pub(super) fn find_all(message: &str) -> Vec<MessageSpan> {
@@ -75,7 +78,8 @@ fn name_length(text: &str) -> Option<usize> {
         }
     }
 
-    (words.len() >= 2).then(|| words.join(" ").len())
+    let is_system = words.iter().any(|word| SYSTEM_WORDS.contains(word));
+    (words.len() >= 2 && !is_system).then(|| words.join(" ").len())
 }
 
 /// Replaces each run of letters and numbers such as `N<n>xq<n>z` in a scrubbed text with `<id>`.

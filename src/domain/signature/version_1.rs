@@ -1,5 +1,7 @@
-//! The signatures that whizbang 0.1 and 0.2 printed. They are only computed for filters and rules,
-//! which must keep selecting the same errors. Nothing here may change.
+//! The signatures that whizbang 0.2.0 printed, which for English errors are those of 0.1.0 too.
+//!
+//! They are only computed for filters and rules, which must keep selecting the same errors. Nothing
+//! here may change.
 
 use super::ErrorSignature;
 use super::scrub::scrub;
@@ -11,7 +13,7 @@ use crate::domain::error_text::exception::{
 use crate::domain::error_text::{DotNetException, join_type_and_message, last_error, localized};
 
 /// How many characters of an error these releases read.
-pub(super) const MAX_CHARS_READ: usize = 4_000;
+pub(super) const RELEASED_CHARS_READ: usize = 4_000;
 const HASHED_FRAMES: usize = 3;
 /// The line that ends the frames of an inner exception.
 const END_OF_INNER: &str = "--- End of inner exception stack trace ---";
@@ -19,7 +21,7 @@ const FRAMEWORK_PREFIXES: [&str; 4] = ["System.", "Microsoft.", "Npgsql.", "Whiz
 
 /// Hashes the innermost exception's type and scrubbed message, and the innermost frames.
 pub(super) fn signature(text: &str) -> Option<ErrorSignature> {
-    let text = last_error(first_chars(text, MAX_CHARS_READ));
+    let text = last_error(first_chars(text, RELEASED_CHARS_READ));
     let start = innermost_start(text).unwrap_or_default();
     let text = strip_inner_label(&text[start..]).trim_start();
 

@@ -189,3 +189,15 @@ fn an_aggregate_is_only_transient_if_all_of_its_errors_are() {
         assert_eq!(judgement.verdict, verdict, "{text}");
     }
 }
+
+#[test]
+fn messages_that_only_resemble_standard_ones_are_unknown() {
+    for text in [
+        "Failed to connect to the account: invalid API key",
+        "40001: invalid credential",
+        "53111: postcode not served",
+    ] {
+        let judgement = Judge::default().judge(&case(text, 1)).unwrap();
+        assert_eq!(judgement.rule, "unknown", "{text}");
+    }
+}
