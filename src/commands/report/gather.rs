@@ -18,7 +18,6 @@ use crate::base::time_window::{PeriodCounts, TimeWindow};
 use crate::commands::audit::list::format_item_counts;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::ChangeAction;
-use crate::domain::error_text::headline;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::redact::Redactor;
 use crate::domain::replay::holder;
@@ -347,20 +346,17 @@ impl IncidentReader<'_> {
             })
             .await?;
 
-        let rows = grouped.groups.into_iter().map(|group| {
-            let error = self.redactor.redact_text(&group.error.unwrap_or_default());
-            ErrorGroup {
-                signature: group.signature.map(|signature| signature.to_string()),
-                pattern: normalize_error(&error),
-                example: headline(&error),
-                count: group.count,
-                needs_decision: group.needs_decision,
-                first_seen: group.oldest,
-                last_seen: group.newest,
-                command: command!("dlq show {}", group.sample_id)
-                    .for_service(self.service)
-                    .line(),
-            }
+        let rows = grouped.groups.into_iter().map(|group| ErrorGroup {
+            signature: group.signature.map(|signature| signature.to_string()),
+            // A report is made to be shared, so it has no real example.
+            error: normalize_error(&self.redactor.redact_text(&group.error.unwrap_or_default())),
+            count: group.count,
+            needs_decision: group.needs_decision,
+            first_seen: group.oldest,
+            last_seen: group.newest,
+            command: command!("dlq show {}", group.sample_id)
+                .for_service(self.service)
+                .line(),
         });
 
         Some(TopRows {

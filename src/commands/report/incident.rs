@@ -50,10 +50,7 @@ pub struct StuckStreamSeries {
 
 pub struct ErrorGroup {
     pub signature: Option<String>,
-    /// The error with its values masked.
-    pub pattern: String,
-    /// The redacted headline of the latest error.
-    pub example: String,
+    pub error: String,
     pub count: i64,
     pub needs_decision: i64,
     pub first_seen: Instant,

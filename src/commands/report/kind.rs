@@ -147,9 +147,9 @@ const ERROR_COLUMNS: &[Field<ErrorGroup>] = &[
         .with_cell(|row| row.last_seen.into()),
     Column::new(
         "error",
-        "the error type and message, with ids and numbers removed",
+        "the error type and message, with everything masked that doesn't identify the cause",
     )
-    .with_cell(|row| row.pattern.clone().into()),
+    .with_cell(|row| row.error.clone().into()),
     Column::new("command", "the command that shows the latest one")
         .with_cell(|row| row.command.clone().into()),
 ];
