@@ -78,7 +78,9 @@ impl<T> Default for CountsByValue<T> {
 impl<T: Ord + Clone> CountsByValue<T> {
     /// Counts `count` messages, unless they have no value.
     pub fn add(&mut self, value: Option<T>, count: i64) {
-        if let Some(value) = value {
+        if let Some(value) = value
+            && count > 0
+        {
             *self.0.entry(value).or_default() += count;
         }
     }

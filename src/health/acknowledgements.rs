@@ -57,9 +57,7 @@ async fn has_same_causes(
         return false;
     };
 
-    // With a threshold such as `1:`, the problem is that there are no messages.
-    let is_same_outage =
-        causes.is_empty() || messages.has_time_window() || terms.has_messages_left(&causes);
+    let is_same_outage = messages.has_time_window() || terms.has_messages_left(&causes);
     is_same_outage && terms.covers_causes(&causes)
 }
 

@@ -6,7 +6,7 @@ use crate::domain::judgement::Verdict;
 use crate::domain::redact::Redactor;
 use crate::domain::signature::normalize_error;
 use crate::error::Result;
-use crate::invocation::suggest::command;
+use crate::invocation::suggest::SuggestedCommand;
 use crate::output::format::short_type;
 use crate::session::context::Context;
 use crate::store::service::causes::{self, CauseDetail};
@@ -69,8 +69,8 @@ impl CauseDescriber<'_> {
             cause.key
         );
         if let [(verdict, count), _, ..] = verdicts[..] {
-            advice =
-                format!("Their verdicts differ, so this is only for {count} of them. {advice}");
+            let total = cause.count;
+            advice = format!("Verdicts are mixed, so this is for {count} of {total}. {advice}");
             selection += &format!(" --verdict {verdict}");
         }
 
@@ -89,7 +89,7 @@ impl CauseDescriber<'_> {
             message_types: message_types.most_frequent_first(),
             tenants: cause.tenants.most_frequent_first(),
             advice,
-            command: command!("{verb} {selection}")
+            command: SuggestedCommand::new(format!("{verb} {selection}"))
                 .for_service(self.search.service.as_str())
                 .in_profile(self.search.profile.as_deref())
                 .line(),
@@ -101,7 +101,8 @@ impl CauseDescriber<'_> {
         match (self.search.messages, verdict) {
             (FailedMessages::DeadLetters { .. }, verdict) => remedy_for_dead_letters(verdict),
             (FailedMessages::PoisonCandidates { .. }, _) if self.has_dead_letters => (
-                "To let the messages behind them run, move them to the dead letters:",
+                "Moving them to the dead letters unblocks their streams. They stay on hold until \
+                 you replay them:",
                 "promote",
             ),
             (FailedMessages::PoisonCandidates { .. }, Some(Verdict::Retry)) => (

@@ -4,6 +4,7 @@
 //! only a warning, so it never changes that result or the exit code.
 
 mod causes;
+mod details;
 mod message;
 mod post;
 
@@ -11,8 +12,7 @@ use std::time::Duration;
 
 use self::causes::CausePurpose;
 use self::post::PostFailure;
-use crate::base::time_window::TimeWindow;
-use crate::domain::alert::{Alert, AlertEvent, AlertPlace, AlertProblem, PostedAlerts};
+use crate::domain::alert::{Alert, AlertEvent, AlertProblem, PostedAlerts};
 use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
@@ -21,17 +21,9 @@ use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::session::launch::Launch;
 use crate::settings::{Webhook, load_fleet_profiles, load_redactor};
-use crate::store::service::health::incident;
 
 /// The timeout for each connection to the database.
 const DATABASE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The timeout for finding the causes of one problem.
-const CAUSES_TIMEOUT: Duration = Duration::from_secs(8);
-/// The timeout for counting the affected tenants. The message is sent without them if it expires.
-const TENANTS_TIMEOUT: Duration = Duration::from_secs(2);
-/// How far back dead letters count toward the affected tenants.
-const TENANTS_PERIOD: Duration = Duration::from_secs(24 * 3600);
-const MAX_TENANTS: i64 = 20;
 
 /// Where to post a command's result, and how to avoid posting it twice.
 pub struct NotifyOptions {
@@ -50,7 +42,7 @@ pub fn send(
     launch: &Launch,
     console: &mut Console,
 ) {
-    let Some(mut alert) = alert_for(options, result, launch) else {
+    let Some(mut alert) = alert_for(options, result, launch, console) else {
         return;
     };
     let mut notifier = Notifier {
@@ -78,16 +70,19 @@ pub fn send(
 }
 
 /// Builds the alert for a command's result. Returns `None` if there is nothing to post, or if the
-/// command was misused or stopped by the user.
+/// user stopped the command or is there to see its mistake.
 fn alert_for(
     options: &NotifyOptions,
     result: &Result<Conclusion>,
     launch: &Launch,
+    console: &Console,
 ) -> Option<Alert> {
     match result {
         Ok(conclusion) => conclusion.alert.as_deref().cloned(),
         Err(error) => match error.status() {
-            ExitStatus::Usage | ExitStatus::Interrupted | ExitStatus::Declined => None,
+            ExitStatus::Interrupted | ExitStatus::Declined => None,
+            // A job that used to work can become ambiguous, for example when a schema is added.
+            ExitStatus::Usage if console.is_on_terminal() => None,
             _ => Some(failure_alert(options, error, launch)),
         },
     }
@@ -121,12 +116,11 @@ fn failure_alert(options: &NotifyOptions, error: &Error, launch: &Launch) -> Ale
     }
 }
 
-/// What to post, and how that changes the record of what the job has posted.
+/// What to post, given what the job has posted before.
 struct AlertUpdate {
     /// The event to post, or `None` if nothing has changed since the last post.
     event: Option<AlertEvent>,
     previous: PostedAlerts,
-    next: PostedAlerts,
 }
 
 impl AlertUpdate {
@@ -135,7 +129,6 @@ impl AlertUpdate {
         Self {
             event,
             previous: PostedAlerts::default(),
-            next: PostedAlerts::default(),
         }
     }
 }
@@ -177,75 +170,14 @@ impl Notifier<'_> {
         }
     }
 
-    /// Adds its causes to each problem that has some. The alert is still useful without them.
-    fn read_causes(&mut self, alert: &mut Alert, purpose: CausePurpose) {
-        for problem in &mut alert.problems {
-            let Some(search) = &problem.cause_search else {
-                continue;
-            };
-
-            let fetched = self.with_profile(search.profile.as_deref(), async |context| {
-                context.store.set_statement_timeout(CAUSES_TIMEOUT);
-                causes::fetch(context, search, purpose).await
-            });
-            match fetched {
-                Ok(causes) => problem.causes = Some(causes),
-                Err(error) => {
-                    let note = format!(
-                        "whizbang can't tell which errors these are: {}",
-                        error.message_with_causes()
-                    );
-                    self.console.warn(&note);
-                    alert.notes.push(note);
-
-                    // A second attempt in this run would only add to the load.
-                    problem.cause_search = None;
-                }
-            }
-        }
-    }
-
-    /// Adds what only a post needs, because finding it out takes time.
-    fn add_details(&mut self, alert: &mut Alert, previous: &PostedAlerts) {
-        self.read_causes(alert, CausePurpose::Post);
-        previous.mark_new_causes(alert);
-
-        if self.launch.globals.connection.fleet.is_some() {
-            return;
-        }
-
-        let describe_place = async |context: &mut Context<'_>| {
-            let environment = context.settings.environment.as_ref();
-            Ok(AlertPlace {
-                environment: environment.map(|environment| environment.value.clone()),
-                profile: context.profile_name().map(str::to_owned),
-                server: Some(context.settings.target.hosts_and_ports()),
-            })
-        };
-        alert.place = self.with_connection(describe_place).unwrap_or_default();
-
-        let is_about_dead_letters = alert
-            .problems
-            .iter()
-            .flat_map(|problem| &problem.key)
-            .any(|key| key.ends_with("dead-letters"));
-        if is_about_dead_letters && alert.source == "check" {
-            alert.tenants = self
-                .with_connection(fetch_affected_tenants)
-                .unwrap_or_default();
-        }
-    }
-
     /// Determines what is new since the last post. If that post is unknown, every problem counts as
     /// new, and a note in the alert explains why.
     fn prepare_update(&mut self, alert: &mut Alert, previous: Result<PostedAlerts>) -> AlertUpdate {
         match previous {
             Ok(previous) => {
                 previous.mark_new_causes(alert);
-                let event = previous.event_for(alert);
                 AlertUpdate {
-                    event,
-                    next: previous.after(alert, event),
+                    event: previous.event_for(alert),
                     previous,
                 }
             }
@@ -267,30 +199,30 @@ impl Notifier<'_> {
     }
 
     /// Posts the alert if there is an event, and saves the new state.
-    fn deliver(&mut self, alert: Alert, update: AlertUpdate) {
-        let AlertUpdate {
-            event,
-            previous,
-            mut next,
-        } = update;
+    fn deliver(&mut self, mut alert: Alert, update: AlertUpdate) {
+        let AlertUpdate { event, previous } = update;
         let webhook = self.webhook;
 
-        match event {
-            None => self.validate_webhook(),
-            Some(event) => match self.post(alert, event, &previous) {
-                Ok(()) => self.console.note(&format!("posted to {webhook}")),
-                Err(PostFailure { error, not_before }) => {
-                    let cause = error.message_with_causes();
-                    self.console
-                        .warn(&format!("could not post to {webhook}: {cause}"));
-                    // The next run still sees the old state, so it tries again.
-                    next = PostedAlerts {
-                        not_before,
-                        ..previous.clone()
-                    };
+        let next = match event.map(|event| self.post(&mut alert, event, &previous)) {
+            None => {
+                self.validate_webhook();
+                previous.after(&alert, event)
+            }
+            Some(Ok(())) => {
+                self.console.note(&format!("posted to {webhook}"));
+                previous.after(&alert, event)
+            }
+            Some(Err(PostFailure { error, not_before })) => {
+                let cause = error.message_with_causes();
+                self.console
+                    .warn(&format!("could not post to {webhook}: {cause}"));
+                // The next run still sees the old state, so it tries again.
+                PostedAlerts {
+                    not_before,
+                    ..previous.clone()
                 }
-            },
-        }
+            }
+        };
 
         if next != previous {
             self.save_state(&next);
@@ -311,20 +243,20 @@ impl Notifier<'_> {
 
     fn post(
         &mut self,
-        mut alert: Alert,
+        alert: &mut Alert,
         event: AlertEvent,
         previous: &PostedAlerts,
     ) -> Result<(), PostFailure> {
         let env = &self.launch.env;
         let webhook = Webhook::load(self.webhook, env)?;
 
-        self.add_details(&mut alert, previous);
+        self.add_details(alert, previous);
         alert.redact(&load_redactor(env).unwrap_or_default());
 
         let endpoint = webhook.resolve_endpoint(env)?;
-        let body = message::render_body(webhook.format(), &alert, event);
-        let retrying_run = post::RetryingRun::for_alert(&alert, event);
-        post::post(&endpoint, &body, previous.not_before, retrying_run)
+        let body = message::render_body(webhook.format(), alert, event);
+        let policy = post::RetryPolicy::for_alert(alert, event);
+        post::post(&endpoint, &body, previous.not_before, policy)
     }
 
     /// Runs `work` on a new connection. For a fleet, this connects to the first profile, whose
@@ -359,26 +291,4 @@ impl Notifier<'_> {
         let mut silent_console = Console::recording(self.console.layout().clone(), Vec::new());
         launch.run(&mut silent_console, work)
     }
-}
-
-/// Fetches the tenants that have the most recent dead letters, with their unrecovered counts.
-async fn fetch_affected_tenants(context: &mut Context<'_>) -> Result<Vec<(String, i64)>> {
-    context.store.set_statement_timeout(TENANTS_TIMEOUT);
-    let affected = context
-        .store
-        .read_each(async |tx| {
-            match TimeWindow::new(tx.now().saturating_sub(TENANTS_PERIOD), tx.now()) {
-                Some(window) => incident::list_affected_customers(tx, &window, MAX_TENANTS).await,
-                None => Ok(Vec::new()),
-            }
-        })
-        .await?;
-
-    Ok(affected
-        .into_iter()
-        .flatten()
-        // A row without a customer is the total for its tenant.
-        .filter(|row| row.customer.is_none())
-        .filter_map(|row| Some((row.tenant?, row.not_recovered)))
-        .collect())
 }

@@ -70,7 +70,7 @@
 //! `FROM (SELECT NULL::int AS flags) AS absent CROSS JOIN LATERAL (..)`. If the table has no such
 //! column, the name resolves to the outer null. A table that some schemas lack needs its own query.
 //!
-//! Read an error as `error_start(d.error_text)`. This cuts it at the length that signatures and
+//! Read an error as `error_start(d.error_text)`, with no parentheses in the argument. This cuts it at the length that signatures and
 //! verdicts are computed from, so that all commands agree on them.
 //!
 //! Write `COLLATE "default"` after a service's column in `LIKE`, `~` and substring searches, which

@@ -4,7 +4,7 @@
 //! one.
 
 use clap::{ArgGroup, Args};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::run::check_name_parser;
 use crate::base::instant::Instant;
@@ -72,6 +72,15 @@ impl AckArgs {
         self.ack.as_deref().or(self.unack.as_deref())
     }
 
+    /// The flag that names the check.
+    pub fn flag(&self) -> &'static str {
+        if self.unack.is_some() {
+            "--unack"
+        } else {
+            "--ack"
+        }
+    }
+
     /// Validates the flags and converts them to a request, or returns `None` without
     /// `--ack` and `--unack`.
     pub fn to_request(&self, context: &Context<'_>) -> Result<Option<AckRequest>> {
@@ -91,27 +100,35 @@ impl AckArgs {
         // An acknowledgement applies to one service, so reject any wider scope.
         context.store.scope().single_schema()?;
 
+        if self.unack.is_some() {
+            return Ok(Some(AckRequest::End(change)));
+        }
+
         let until = FutureTime::new(
             "--until",
             self.until.clone(),
             "use a time in the future, such as +4h",
         )?;
-        Ok(Some(AckRequest { until, change }))
+        Ok(Some(AckRequest::Start(change, until)))
     }
 }
 
-pub(super) struct AckRequest {
-    /// Has no time for `--unack`.
-    until: FutureTime,
-    change: OneStepChange,
+pub(super) enum AckRequest {
+    Start(OneStepChange, FutureTime),
+    End(OneStepChange),
 }
 
 impl AckRequest {
     pub async fn run(self, context: &mut Context<'_>, result: &CheckResult) -> Result<Conclusion> {
         let now = context.store.server_now().unwrap_or_else(|| context.now());
-        match self.until.resolve(now)? {
-            Some(until) => acknowledge(context, self.change, result, now, until).await,
-            None => end_early(context, self.change, result, now).await,
+        match self {
+            Self::Start(change, until) => {
+                let until = until
+                    .resolve(now)?
+                    .ok_or_else(|| Error::bug("the acknowledgement has no end time"))?;
+                acknowledge(context, change, result, now, until).await
+            }
+            Self::End(change) => end_early(context, change, result, now).await,
         }
     }
 }
@@ -147,7 +164,7 @@ async fn acknowledge(
         "{state}, silenced until {until} unless it clears or gets worse: {}",
         result.message
     );
-    let conclusion = record(context, change, name, &terms, message).await?;
+    let conclusion = record(context, change, name, terms.to_parameters(name), message).await?;
 
     if conclusion.operation_id.is_some() {
         let end_early = command!("check --unack {name}");
@@ -180,17 +197,18 @@ async fn end_early(
         expires_at: now,
         ..terms
     };
-    record(context, change, name, &expired, message).await
+    let mut parameters = expired.to_parameters(name);
+    parameters["ends"] = json!(current.operation_id);
+    record(context, change, name, parameters, message).await
 }
 
 async fn record(
     context: &mut Context<'_>,
     change: OneStepChange,
     check: &str,
-    terms: &AcknowledgedCheck,
+    parameters: Value,
     message: String,
 ) -> Result<Conclusion> {
-    let parameters = terms.to_parameters(check);
     let item = ItemOutcome {
         after: parameters.clone(),
         ..ItemOutcome::new(check, ItemResult::Pending, message)

@@ -1,11 +1,13 @@
 //! The arguments and entry point of `check`.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 
-use super::{acknowledge, alert, report};
+use super::alert::{self, CheckedScope};
+use super::{acknowledge, report};
 use crate::base::time_input::parse_duration;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::CheckState;
@@ -143,14 +145,20 @@ impl CheckArgs {
             services.join(", "),
             context.settings.target.database.value
         );
-        let several_services = context.store.scope().covers_several();
-        let alert = alert::build(subject, context.profile_name(), several_services, &results);
+        let scope = CheckedScope {
+            subject,
+            profile: context.profile_name(),
+            environments: BTreeMap::new(),
+            has_several_services: context.store.scope().covers_several(),
+        };
+        let alert = alert::build(&scope, &results);
         Ok(Conclusion::from(report::print(context, results)?).with_alert(alert))
     }
 
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<Conclusion> {
         if self.is_acknowledgement() {
-            return Err(fleet.unsupported_error("check --ack"));
+            let command = format!("check {}", self.acknowledge.flag());
+            return Err(fleet.unsupported_error(&command));
         }
 
         let checks = select_checks(&self.names);
@@ -163,12 +171,17 @@ impl CheckArgs {
                 .evaluate_conclusively(context, &checks, &overrides)
                 .await;
             partial_reads::warn(context);
-            results
+            Ok((results?, context.settings.environment.clone()))
         });
 
         let mut results = Vec::new();
+        let mut environments = BTreeMap::new();
         for FleetAnswer { profile, value } in answers {
-            results.extend(value.into_iter().map(|result| CheckResult {
+            let (member_results, environment) = value;
+            if let Some(environment) = environment {
+                environments.insert(profile.clone(), environment.value);
+            }
+            results.extend(member_results.into_iter().map(|result| CheckResult {
                 profile: Some(profile.clone()),
                 ..result
             }));
@@ -180,12 +193,13 @@ impl CheckArgs {
         }
 
         fleet.print_remarks();
-        let alert = alert::build(
-            format!("fleet {}", fleet.name()),
-            None,
-            fleet.console.layout().has_several_services,
-            &results,
-        );
+        let scope = CheckedScope {
+            subject: format!("fleet {}", fleet.name()),
+            profile: None,
+            environments,
+            has_several_services: fleet.console.layout().has_several_services,
+        };
+        let alert = alert::build(&scope, &results);
         Ok(Conclusion::from(report::print_fleet(fleet, results)?).with_alert(alert))
     }
 

@@ -129,6 +129,12 @@ impl RunbookRun<'_> {
                 alert
                     .problems
                     .push(self.build_problem(context, step, report));
+            } else if has_acknowledged_checks(report) {
+                let name = &report.name;
+                alert.acknowledged.push(name.clone());
+                alert.notes.push(format!(
+                    "Step `{name}` passed, but has checks that are only acknowledged."
+                ));
             }
         }
         alert
@@ -450,4 +456,11 @@ fn to_item_outcome(report: &StepReport) -> ItemOutcome {
         warnings: Vec::new(),
         after: report.to_audit_json(),
     }
+}
+
+/// Whether the step ran `check`, and an acknowledgement silenced part of its result.
+fn has_acknowledged_checks(report: &StepReport) -> bool {
+    let summary = report.output.as_ref().map(|output| &output.summary);
+    let count = summary.and_then(|summary| summary.get("acknowledged")?.as_i64());
+    count > Some(0)
 }

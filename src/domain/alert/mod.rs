@@ -92,6 +92,13 @@ impl AlertProblem {
         }
     }
 
+    /// Whether the messages are still being tried. Their errors may then alternate, which is not
+    /// news each time.
+    fn has_changing_errors(&self) -> bool {
+        let messages = self.cause_search.as_ref().map(|search| search.messages);
+        matches!(messages, Some(FailedMessages::PoisonCandidates { .. }))
+    }
+
     pub fn has_new_cause(&self) -> bool {
         self.causes.iter().flatten().any(|cause| cause.is_new)
     }

@@ -8,10 +8,9 @@ use super::{Alert, AlertEvent, AlertProblem};
 use crate::domain::check::CheckState;
 use crate::domain::signature::ErrorGroupKey;
 
-// The state of a job may take 64 KB.
-
-/// The causes of a problem are not tracked while it has more than this.
-const MAX_TRACKED_CAUSES: usize = 1_000;
+/// How many causes a job tracks in all, so that its state fits into 64 KB. A problem whose causes
+/// don't fit is tracked without them.
+const MAX_TRACKED_CAUSES: usize = 3_000;
 /// How many digits of a signature are stored.
 const STORED_DIGITS: usize = 8;
 
@@ -21,7 +20,7 @@ const STORED_DIGITS: usize = 8;
 pub struct PostedAlerts {
     /// The state and count of each open problem, against which the next run is compared.
     pub problems: BTreeMap<String, (String, i64)>,
-    /// The posted problems that were acknowledged since, and have not cleared.
+    /// The problems that were posted as acknowledged, and have not cleared.
     pub acknowledged: BTreeSet<String>,
     /// The causes that each open or acknowledged problem had when they were last read.
     pub causes: BTreeMap<String, BTreeSet<String>>,
@@ -84,18 +83,23 @@ impl PostedAlerts {
             next.problems
                 .insert(key.clone(), (state.json_name().to_owned(), count));
 
+            let tracked_count: usize = next.causes.values().map(BTreeSet::len).sum();
             match &problem.causes {
-                Some(causes) if causes.len() > MAX_TRACKED_CAUSES => {}
+                Some(causes) if tracked_count + causes.len() > MAX_TRACKED_CAUSES => {}
                 Some(causes) => {
                     let keys = causes.iter().map(|cause| stored_form(cause.key));
-                    next.causes.insert(key.clone(), keys.collect());
+                    if problem.has_changing_errors() {
+                        next.keep_causes(self, key);
+                    }
+                    next.causes.entry(key.clone()).or_default().extend(keys);
                 }
                 None => next.keep_causes(self, key),
             }
         }
 
         for key in &alert.acknowledged {
-            if self.problems.contains_key(key) || self.acknowledged.contains(key) {
+            // Every post mentions the acknowledged problems.
+            if event.is_some() || self.acknowledged.contains(key) {
                 next.acknowledged.insert(key.clone());
                 next.keep_causes(self, key);
             }

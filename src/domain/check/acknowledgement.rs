@@ -137,11 +137,12 @@ impl AcknowledgedCheck {
             .all(|cause| acknowledged.get(&cause.key.to_string()) >= Some(&cause.count))
     }
 
-    /// Whether any of the messages that were there when the check was acknowledged is left.
+    /// Whether each cause still has a message from before the acknowledgement. If one has none, it
+    /// has cleared and come back.
     pub fn has_messages_left(&self, causes: &[FailureCause]) -> bool {
         causes
             .iter()
-            .any(|cause| cause.oldest <= self.acknowledged_at)
+            .all(|cause| cause.oldest <= self.acknowledged_at)
     }
 
     /// Whether the acknowledgement has not expired, and the check has not become worse.

@@ -30,10 +30,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     }
 
     let totals = cache.dead_letters(tx).await?;
-    let count = totals.undecided_count();
-    let summary = counted(count, "undecided dead letter", "undecided dead letters");
+    let total = totals.undecided_count();
+    let summary = counted(total, "undecided dead letter", "undecided dead letters");
     let reading = CheckReading::new(
-        [MeasuredValue::from_count(count)],
+        [MeasuredValue::from_count(total)],
         format!("{summary}{period_suffix}"),
         command,
     );
@@ -46,8 +46,12 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
                 "dead letter needs a decision",
                 "dead letters need a decision",
             );
-            let share = counted(count, "needs", "need");
-            let alert_text = format!("{}, of which {share} a decision", reading.message);
+            let share = match count {
+                1 if total == 1 => "which needs".to_owned(),
+                _ if count == total => "which all need".to_owned(),
+                _ => format!("of which {}", counted(count, "needs", "need")),
+            };
+            let alert_text = format!("{}, {share} a decision", reading.message);
             reading
                 .with_advice(advice, Some("dlq groups --status needs-decision"))
                 .with_alert_text(alert_text)

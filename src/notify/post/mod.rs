@@ -51,20 +51,20 @@ impl From<Error> for PostFailure {
 
 /// Which run tries again after a failure that may be temporary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum RetryingRun {
+pub(super) enum RetryPolicy {
     /// No later run would post the same message.
-    This,
+    InThisRun,
     /// The next run finds the same problems, and sees that they weren't posted.
-    Next,
+    InNextRun,
 }
 
-impl RetryingRun {
+impl RetryPolicy {
     pub(super) fn for_alert(alert: &Alert, event: AlertEvent) -> Self {
         let is_reported_once = alert.problems.iter().any(|problem| problem.key.is_none());
         if event == AlertEvent::Report || is_reported_once {
-            Self::This
+            Self::InThisRun
         } else {
-            Self::Next
+            Self::InNextRun
         }
     }
 }
@@ -75,10 +75,10 @@ pub(super) fn post(
     endpoint: &WebhookEndpoint,
     body: &str,
     not_before: Option<i64>,
-    retrying_run: RetryingRun,
+    policy: RetryPolicy,
 ) -> Result<(), PostFailure> {
     let mut wait = not_before.map_or(Duration::ZERO, time_until);
-    if wait > MAX_WAIT && retrying_run == RetryingRun::This {
+    if wait > MAX_WAIT && policy == RetryPolicy::InThisRun {
         // An early attempt may be refused, but without one the message is certainly lost.
         wait = Duration::ZERO;
     } else if wait > MAX_WAIT {
@@ -102,7 +102,7 @@ pub(super) fn post(
         };
 
         attempts += 1;
-        match wait_before_retry(failure.outlook, retrying_run, attempts, start.elapsed()) {
+        match wait_before_retry(failure.outlook, policy, attempts, start.elapsed()) {
             Some(next_wait) => wait = next_wait,
             None => return Err(give_up(failure, attempts)),
         }
@@ -112,14 +112,16 @@ pub(super) fn post(
 /// Decides how long to wait for the next attempt. Returns `None` if this run makes no more.
 fn wait_before_retry(
     outlook: RetryOutlook,
-    retrying_run: RetryingRun,
+    policy: RetryPolicy,
     attempts: u32,
     elapsed: Duration,
 ) -> Option<Duration> {
-    let wait = match (outlook, retrying_run) {
+    let wait = match (outlook, policy) {
         (RetryOutlook::NotBefore(time), _) => time_until(time),
-        (RetryOutlook::Transient, RetryingRun::This) => BACKOFF * attempts,
-        (RetryOutlook::Transient, RetryingRun::Next) | (RetryOutlook::Permanent, _) => return None,
+        (RetryOutlook::Transient, RetryPolicy::InThisRun) => BACKOFF * attempts,
+        (RetryOutlook::Transient, RetryPolicy::InNextRun) | (RetryOutlook::Permanent, _) => {
+            return None;
+        }
     };
 
     let is_brief = attempts < MAX_ATTEMPTS && wait <= MAX_WAIT && elapsed + wait <= RETRY_PERIOD;
@@ -228,7 +230,7 @@ mod tests {
         let wait = |attempts, elapsed| {
             wait_before_retry(
                 RetryOutlook::Transient,
-                RetryingRun::This,
+                RetryPolicy::InThisRun,
                 attempts,
                 elapsed,
             )

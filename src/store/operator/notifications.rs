@@ -1,5 +1,7 @@
 //! What monitoring jobs remember between runs (migration 14): the alerts that they have posted, and
 //! the acknowledged problems that they have seen clear. Read-only roles can store both.
+//!
+//! Deleting a row causes one more post, or revives an acknowledgement until it expires.
 
 use sqlx::types::Json;
 use uuid::Uuid;

@@ -1,6 +1,7 @@
 //! What `--notify` says about the causes of a problem, and about where it is.
 
 use serde_json::{Value, json};
+use uuid::Uuid;
 
 use super::notify::Webhook;
 use crate::support::command::Whizbang;
@@ -99,6 +100,13 @@ async fn poison_messages_are_posted_by_cause_too() {
     let cause = &post["problems"][0]["causes"][0];
     assert_eq!(cause["new"], true);
     assert_eq!(run_posted(&db, &cause["command"]), 1);
+
+    assert!(check(&db, &webhook, &["poison"]).is_empty());
+    add_poison(REJECTION).await;
+    assert!(
+        check(&db, &webhook, &["poison"]).is_empty(),
+        "errors may alternate between attempts"
+    );
 }
 
 #[tokio::test]
@@ -151,4 +159,17 @@ async fn jobs_that_count_differently_keep_their_own_state() {
         assert!(check(&db, &webhook, &[name, flags[0], flags[1]]).is_empty());
         assert!(check(&db, &webhook, &[name]).is_empty());
     }
+}
+
+#[tokio::test]
+async fn a_post_does_not_call_a_message_transient_that_must_run_only_once() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let webhook = Webhook::start();
+    let at_most_once = 1;
+    let letter = DeadLetter::outbox().error(TIMEOUT);
+    db.insert(letter.occurrence_of(Uuid::now_v7(), at_most_once))
+        .await;
+
+    let post = check(&db, &webhook, &["dead-letters"]).remove(0);
+    assert_eq!(post["problems"][0]["causes"][0]["verdict"], "probe");
 }

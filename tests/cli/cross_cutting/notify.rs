@@ -400,3 +400,36 @@ async fn a_runbook_posts_the_step_that_failed() {
     db.execute("DELETE FROM wh_dead_letters").await;
     assert_eq!(run()[0]["event"], "resolved");
 }
+
+#[tokio::test]
+async fn an_unattended_job_that_cannot_start_says_so() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let args = ["check", "poison", "-w", "many"];
+    let (_, posts) = Webhook::start().run(Whizbang::new(&db), "json", &args);
+    assert_eq!(posts[0]["state"], "unknown");
+}
+
+#[tokio::test]
+async fn a_runbook_does_not_post_an_acknowledged_check_as_resolved() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    add_dead_letters(&db, 1).await;
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("health.toml");
+    let step = "[[step]]\nname = 'health'\nrun = ['check', 'dead-letters']";
+    std::fs::write(&file, step).unwrap();
+
+    let webhook = Webhook::start();
+    let event = || {
+        let args = ["runbook", file.to_str().unwrap()];
+        let (_, posts) = webhook.run(Whizbang::new(&db), "json", &args);
+        posts[0]["event"].clone()
+    };
+    assert_eq!(event(), "problem");
+
+    Whizbang::new(&db)
+        .args(["check", "--ack", "dead-letters"])
+        .args(["--until", "+1h", "--reason", "known"])
+        .run()
+        .expect_status(0);
+    assert_eq!(event(), "acknowledged");
+}

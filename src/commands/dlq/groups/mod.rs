@@ -341,11 +341,11 @@ fn describe_mixed_groups(rows: &[InService<ErrorLine>]) -> Option<String> {
 
     Some(match mixed.count() {
         0 => format!(
-            "group {key} has mixed verdicts ({verdicts}). Use --verdict to act on a part of it."
+            "group {key} has mixed verdicts ({verdicts}). Use --verdict to act on part of it."
         ),
         others => format!(
             "{} groups have mixed verdicts, such as {key} ({verdicts}). --wide shows them all, \
-             and --verdict selects a part of a group.",
+             and --verdict selects part of a group.",
             others + 1
         ),
     })

@@ -1,8 +1,7 @@
--- Counts the filtered dead letters by everything that their signature and verdict depend on.
+-- Counts the filtered dead letters by error and message type.
 -- $20 count by tenant as well, which has to read the envelopes
-SELECT error_start(d.error_text) AS error, d.failure_reason, d.attempts_when_dlq AS attempts,
-       coalesce(d.perspective_name, d.message_type) AS message_type,
+SELECT error_start(d.error_text) AS error, coalesce(d.perspective_name, d.message_type) AS message_type,
        CASE WHEN $20 THEN left(d.scope ->> 't', 200) END AS tenant,
        count(*) AS count, min(d.dead_lettered_at) AS oldest
 FROM scoped AS d
-GROUP BY 1, 2, 3, 4, 5
+GROUP BY 1, 2, 3

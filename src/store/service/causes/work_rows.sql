@@ -1,8 +1,7 @@
--- Counts the filtered rows of one work table by everything that their signature and verdict depend on.
+-- Counts the filtered rows of one work table by error and message type.
 -- $18 count by tenant as well
-SELECT error_start(p.error) AS error, p.failure_reason, p.tries AS attempts,
-       coalesce(p.message_type, p.perspective_name) AS message_type,
+SELECT error_start(p.error) AS error, coalesce(p.message_type, p.perspective_name) AS message_type,
        CASE WHEN $18 THEN left(p.tenant, 200) END AS tenant,
        count(*) AS count, min(p.created_at) AS oldest
 FROM passing AS p
-GROUP BY 1, 2, 3, 4, 5
+GROUP BY 1, 2, 3

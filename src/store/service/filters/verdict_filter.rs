@@ -383,7 +383,7 @@ pub(in crate::store) async fn admitted_dead_letters(
     Ok(admitted)
 }
 
-/// Judges the work rows that pass the rest of the filter.
+/// Finds the cases of work rows that pass the conditions on signatures and verdicts.
 pub(in crate::store) async fn admitted_work_rows(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,
@@ -392,6 +392,17 @@ pub(in crate::store) async fn admitted_work_rows(
         return Ok(AdmittedCases::ANY);
     }
 
+    let count_verdicts = false;
+    let (admitted, _) = judge_work_rows(tx, filter, count_verdicts).await?;
+    Ok(admitted)
+}
+
+/// Like [`judge_dead_letters`], for work rows.
+pub(in crate::store) async fn judge_work_rows(
+    tx: &mut ReadTx<'_>,
+    filter: &WorkFilter,
+    count_verdicts: bool,
+) -> Result<(AdmittedCases, VerdictCounts)> {
     let now = tx.now();
     let cutoff = partial_reads::scan_cutoff(tx, TablePart::Outbox);
     let query = |sql, keys: AdmittedCases| {
@@ -399,7 +410,7 @@ pub(in crate::store) async fn admitted_work_rows(
     };
     let options = JudgingOptions {
         filter: &filter.messages,
-        count_verdicts: false,
+        count_verdicts,
         is_dead_lettered: false,
     };
 
@@ -414,7 +425,7 @@ pub(in crate::store) async fn admitted_work_rows(
     let members = |keys| query(WHICH_WORK_ROWS, keys);
     let scheduled = query(ONCE_WORK_ROWS, AdmittedCases::ANY);
     apply_exceptions(tx, &options, members, scheduled, &mut judged).await?;
-    Ok(judged.admitted(&filter.messages))
+    Ok((judged.admitted(&filter.messages), judged.verdicts))
 }
 
 /// Judges the rows that may be exceptions to their cases.
