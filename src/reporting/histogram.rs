@@ -72,8 +72,8 @@ const COLUMNS: &[Field<InService<HistogramBar>>] = &[
         .with_cell(|bar| bar.group.newest.into()),
     Column::new(
         "example",
-        "when grouping by signature, the first error's type and message with IDs and numbers \
-         removed",
+        "when grouping by signature, the error's type and message, with everything masked that \
+         doesn't identify the cause",
     )
     .with_cell(|bar| group_error_cell(bar.group.example.as_deref())),
     Column::new(

@@ -159,7 +159,6 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
         arguments.add(None::<Uuid>).unwrap();
         arguments.add(None::<Vec<String>>).unwrap();
         arguments.add(51_i64).unwrap();
-        arguments.add(4_000).unwrap();
 
         match newest {
             None => arguments.add(None::<i32>).unwrap(),
@@ -275,7 +274,6 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
         arguments.add(None::<Uuid>).unwrap();
         arguments.add(false).unwrap();
         arguments.add(51_i64).unwrap();
-        arguments.add(4_000).unwrap();
         arguments.add(is_newest_first).unwrap();
         arguments.add(false).unwrap();
 
@@ -299,7 +297,6 @@ async fn failed_rows_are_counted_by_the_index_of_failed_rows(db: TestDatabase) {
     arguments.add("reason").unwrap();
     arguments.add(Vec::<DateTime<Utc>>::new()).unwrap();
     arguments.add(false).unwrap();
-    arguments.add(4_000).unwrap();
 
     let plan = explain_query(&db, find_query("poison::HISTOGRAM"), arguments).await;
 
@@ -390,7 +387,7 @@ async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Pg
 
     let mut statements = vec![
         (sql("replay_owners::EVIDENCE"), arguments![few]),
-        (sql("FORMER_DEATHS"), arguments![few, "s", 4_000]),
+        (sql("FORMER_DEATHS"), arguments![few, "s"]),
         (sql("CLAIM"), arguments![operation, 10_000, 500, i32::MAX]),
         (
             sql("REMOVE_MEMBERS"),

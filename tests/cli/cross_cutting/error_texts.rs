@@ -27,7 +27,7 @@ async fn errors_that_differ_only_in_a_number_can_have_different_verdicts() {
             .args(["dlq", "groups", "-o", "json"]);
         program.args(extra_args).run().expect_status(0).json()["data"].clone()
     };
-    assert_eq!(groups(&[])[0]["count"], 4);
+    assert_eq!(groups(&[])[0]["count"], 3);
 
     for (verdict, count) in [("retry", 2), ("compensate", 1), ("probe", 1)] {
         assert_eq!(

@@ -172,7 +172,7 @@ fn fill_placeholders(command: &str) -> String {
         let value = match previous_word {
             // A placeholder that is attached to a word holds optional flags.
             None => "",
-            Some("check" | "--ack") => "poison",
+            Some("check" | "--ack" | "--unack") => "poison",
             Some("--in") => "work",
             Some("--signature") => "f330e5307ef2f8c2",
             Some("--since" | "--within") => "30s",
