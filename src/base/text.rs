@@ -125,6 +125,21 @@ pub fn first_line(text: &str) -> &str {
         .unwrap_or_default()
 }
 
+/// Like [`str::find`], but several times faster if the text usually lacks `needle`.
+pub fn find_rare(text: &str, needle: &str) -> Option<usize> {
+    if text.contains(needle) {
+        text.find(needle)
+    } else {
+        None
+    }
+}
+
+/// Like [`str::match_indices`], but several times faster if the text usually lacks `needle`.
+pub fn rare_matches(text: &str, needle: &str) -> impl Iterator<Item = usize> {
+    let matches = text.contains(needle).then(|| text.match_indices(needle));
+    matches.into_iter().flatten().map(|(at, _)| at)
+}
+
 /// Returns the first `count` characters of a text.
 pub fn first_chars(text: &str, count: usize) -> &str {
     if text.len() <= count {
@@ -176,6 +191,37 @@ pub fn counted<N: std::fmt::Display + PartialEq + From<u8>>(
         plural
     };
     format!("{count} {noun}")
+}
+
+/// Splits a name into lower-case words, at non-letters and at camel-case boundaries.
+pub fn split_words(name: &str) -> Vec<String> {
+    let chars: Vec<char> = name.chars().collect();
+    let is_lowercase_at = |index: usize| chars.get(index).is_some_and(|c| c.is_lowercase());
+
+    let mut words = Vec::new();
+    let mut word = String::new();
+    let mut previous = ' ';
+    for (index, &c) in chars.iter().enumerate() {
+        // The last capital of a run starts the next word (`IDCard`), unless only a plural `s`
+        // follows (`SSNs`).
+        let is_plural = chars.get(index + 1) == Some(&'s') && !is_lowercase_at(index + 2);
+        let begins_word = c.is_uppercase()
+            && (previous.is_lowercase()
+                || (previous.is_uppercase() && is_lowercase_at(index + 1) && !is_plural));
+
+        if (begins_word || !c.is_alphabetic()) && !word.is_empty() {
+            words.push(std::mem::take(&mut word));
+        }
+        if c.is_alphabetic() {
+            word.extend(c.to_lowercase());
+        }
+        previous = c;
+    }
+
+    if !word.is_empty() {
+        words.push(word);
+    }
+    words
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use super::exception::{
     strip_inner_label,
 };
 use super::{ErrorText, frames};
+use crate::base::text::rare_matches;
 
 /// The maximum number of chains in a text, and of exceptions in a chain.
 const MAX_EXCEPTIONS: usize = 50;
@@ -46,14 +47,13 @@ impl<'a> ExceptionChain<'a> {
         let text = text.strip_suffix(END_OF_CHAIN).unwrap_or(text);
         let (messages, trace) = text.split_at(find_line(text, is_trace_line).unwrap_or(text.len()));
 
-        let arrows = messages
-            .match_indices(ARROW)
-            .filter(|(at, _)| starts_with_type(&messages[at + ARROW.len()..]))
+        let arrows = rare_matches(messages, ARROW)
+            .filter(|at| starts_with_type(&messages[at + ARROW.len()..]))
             .take(MAX_EXCEPTIONS);
 
         let mut outer = Vec::new();
         let mut start = 0;
-        for (at, _) in arrows {
+        for at in arrows {
             outer.push(DotNetException::parse(&messages[start..at]));
             start = at + ARROW.len();
         }
@@ -151,7 +151,7 @@ pub(super) fn parse(text: &str) -> ErrorText<'_> {
 fn split_chains(text: &str) -> Vec<&str> {
     let mut chains = Vec::new();
     let mut start = 0;
-    for (at, _) in text.match_indices(ARROW) {
+    for at in rare_matches(text, ARROW) {
         let after_label = strip_inner_label(&text[after_arrow(text, at)..]);
         let next_start = text.len() - after_label.len();
         let has_label = next_start > at + ARROW.len();

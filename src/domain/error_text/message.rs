@@ -1,6 +1,7 @@
 //! Reduces an exception's message to the part that says what went wrong.
 
 use super::DotNetException;
+use crate::base::text::find_rare;
 
 /// How FluentValidation starts its message, and each failure in it.
 const VALIDATION_FAILED: &str = "Validation failed:";
@@ -73,8 +74,7 @@ fn starts_with_any(line: &str, beginnings: &[&str]) -> bool {
 fn strip_ending(line: &str) -> &str {
     let end = LINE_ENDINGS
         .iter()
-        .filter(|ending| line.contains(*ending))
-        .filter_map(|ending| line.find(ending))
+        .filter_map(|ending| find_rare(line, ending))
         .min();
 
     // Cutting inside a quotation would leave it open, and its beginning would not be masked.

@@ -1,5 +1,6 @@
 //! Extracts an HTTP status, or the equivalent of a gRPC code, from an error text.
 
+use crate::base::text::{find_rare, rare_matches};
 use std::ops::Range;
 
 use super::simple_name;
@@ -203,8 +204,9 @@ fn starts_with_phrase(text: &str, phrase: &str) -> bool {
 
 /// Maps a gRPC code such as `StatusCode="Unavailable"` to its HTTP status.
 fn find_grpc_code(message: &str) -> Option<u16> {
-    let (_, after) = message.split_once("statuscode=")?;
-    let name = after
+    const INTRODUCTION: &str = "statuscode=";
+
+    let name = message[find_rare(message, INTRODUCTION)? + INTRODUCTION.len()..]
         .trim_start_matches('"')
         .split(|c: char| !c.is_ascii_alphabetic())
         .next()?;
@@ -219,7 +221,7 @@ fn find_name(exception_type: Option<&str>, message: &str) -> Option<u16> {
     let is_about_http = exception_type.is_some_and(|name| name.contains("Http"));
 
     for introduction in INTRODUCTIONS {
-        for (at, _) in message.match_indices(introduction) {
+        for at in rare_matches(message, introduction) {
             let after = &message[at + introduction.len()..];
             let after = after
                 .strip_prefix(" is ")

@@ -1,5 +1,7 @@
 //! Recognizes sensitive keys in any naming convention.
 
+use crate::base::text::split_words;
+
 /// Names up to this length must match a whole word, because `card` is also part of `discard`, and
 /// `ssn` of `classname`.
 const MAX_SHORT_NAME_LENGTH: usize = 4;
@@ -66,37 +68,6 @@ fn is_form_of(word: &str, name: &str) -> bool {
             .is_some_and(|rest| COMPOUND_PARTS.contains(&rest));
         begins_with_name || ends_with_name
     })
-}
-
-/// Splits a key into lower-case words, at non-letters and at camel-case boundaries.
-pub(super) fn split_words(key: &str) -> Vec<String> {
-    let chars: Vec<char> = key.chars().collect();
-    let is_lowercase_at = |index: usize| chars.get(index).is_some_and(|c| c.is_lowercase());
-
-    let mut words = Vec::new();
-    let mut word = String::new();
-    let mut previous = ' ';
-    for (index, &c) in chars.iter().enumerate() {
-        // The last capital of a run starts the next word (`IDCard`), unless only a plural `s`
-        // follows (`SSNs`).
-        let is_plural = chars.get(index + 1) == Some(&'s') && !is_lowercase_at(index + 2);
-        let begins_word = c.is_uppercase()
-            && (previous.is_lowercase()
-                || (previous.is_uppercase() && is_lowercase_at(index + 1) && !is_plural));
-
-        if (begins_word || !c.is_alphabetic()) && !word.is_empty() {
-            words.push(std::mem::take(&mut word));
-        }
-        if c.is_alphabetic() {
-            word.extend(c.to_lowercase());
-        }
-        previous = c;
-    }
-
-    if !word.is_empty() {
-        words.push(word);
-    }
-    words
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 //!
 //! Similar keys for products, events, types, tenants, hosts and queues must stay visible.
 
-use super::keys::split_words;
+use crate::base::text::split_words;
 
 /// Words for people: `customerName` is the name of a person.
 const PERSON_WORDS: [&str; 21] = [

@@ -8,6 +8,7 @@ use std::ops::Range;
 use super::pattern::{MessageSpan, SpanMeaning};
 use super::scrub::scrub;
 use super::values::merge_mixed_ids;
+use crate::base::text::{find_rare, rare_matches};
 use crate::domain::error_text::{DotNetException, status};
 
 /// Words after which a quotation is a name from the code, the schema or the configuration.
@@ -97,10 +98,14 @@ pub(super) fn introduces_code(before: &str) -> bool {
 
 fn ends_with_words(text: &str, endings: &[&str]) -> bool {
     let text = text.trim_end_matches([' ', ':', '=']);
+    let last_byte = text.as_bytes().last();
     endings.iter().any(|ending| {
-        text.strip_suffix(ending).is_some_and(|rest| {
-            !(rest.ends_with(char::is_alphanumeric) && ending.starts_with(char::is_alphanumeric))
-        })
+        // This runs for every number and quote, and the last byte usually decides.
+        ending.as_bytes().last() == last_byte
+            && text.strip_suffix(ending).is_some_and(|rest| {
+                !(rest.ends_with(char::is_alphanumeric)
+                    && ending.starts_with(char::is_alphanumeric))
+            })
     })
 }
 
@@ -129,9 +134,8 @@ fn find_error_codes(message: &str, lowercase: &str) -> Vec<Range<usize>> {
 
 /// Finds names such as `System.Int32`, whose digits are not a value.
 fn find_system_types(message: &str) -> impl Iterator<Item = Range<usize>> {
-    message
-        .match_indices(" System.")
-        .map(|(at, _)| extent(message, at + 1, |c| c.is_ascii_alphanumeric() || c == '.'))
+    rare_matches(message, " System.")
+        .map(|at| extent(message, at + 1, |c| c.is_ascii_alphanumeric() || c == '.'))
 }
 
 fn find_quoted_names(message: &str, lowercase: &str) -> impl Iterator<Item = MessageSpan> {
@@ -182,7 +186,7 @@ pub(super) fn mask_name(name: &str) -> Option<String> {
 fn find_json_path(message: &str) -> Option<MessageSpan> {
     let (at, introduction) = PATH_INTRODUCTIONS
         .iter()
-        .find_map(|introduction| Some((message.find(introduction)?, introduction)))?;
+        .find_map(|introduction| Some((find_rare(message, introduction)?, introduction)))?;
 
     let start = at + introduction.len();
     let rest = &message[start..];

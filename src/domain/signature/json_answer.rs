@@ -2,6 +2,9 @@
 //!
 //! Applications often quote the answer of another service. Its code identifies the cause, whereas
 //! its other fields, and even their number, differ between requests.
+//!
+//! A member called `code` may just as well hold a voucher or a password. So a code is only shown if
+//! it clearly describes an error. Other codes still separate groups, but stay masked.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -10,6 +13,7 @@ use serde_json::{Map, Value};
 
 use super::identifiers::mask_name;
 use super::pattern::{MessageSpan, SpanMeaning};
+use crate::base::text::split_words;
 
 // Keys are compared in lower case, and without `_` and `-`.
 
@@ -64,7 +68,18 @@ const TELLTALE_KEYS: [&str; 11] = [
 /// Keys whose value only says what kind of error it is, like an HTTP status.
 const GENERAL_KEYS: [&str; 2] = ["status", "statuscode"];
 
+/// Words that show a code to be about an error, each between spaces.
+const ERROR_WORDS: &str = " already bad blocked busy cancelled closed conflict declined denied \
+    disabled duplicate error exceeded exceeds exhausted exists expired failed failure forbidden \
+    incorrect insufficient internal invalid limit limited locked malformed mismatch missing no not \
+    refused rejected required revoked suspended throttled throttling timeout too unauthenticated \
+    unauthorized unavailable unknown unsupported validation ";
+
 const MAX_CODES: usize = 6;
+/// The longest prefix of a numeric code, such as `ERR_`.
+const MAX_CODE_PREFIX: usize = 4;
+/// A text whose words are shorter than this on average is a random token.
+const MIN_LETTERS_PER_WORD: usize = 3;
 /// A longer number is more likely an id or a one-time password.
 const MAX_NUMERIC_CODE: u64 = 99_999;
 
@@ -144,8 +159,8 @@ struct AnswerSummary {
     /// Whether this is known to be an error's description. Otherwise it may be the request, whose
     /// `code` and `status` are the customer's.
     is_about_error: bool,
-    /// The members that look like codes, but may be the customer's.
-    doubtful_codes: Vec<String>,
+    /// The values that look like codes, but may be the customer's.
+    hidden_codes: Vec<String>,
     /// The members that identify the cause, such as `"code":"card_declined"`.
     codes: Vec<String>,
     has_specific_code: bool,
@@ -189,16 +204,27 @@ impl AnswerSummary {
 
     /// Adds a member whose value may be a code. `name` is the normalized `key`.
     fn add_member(&mut self, name: &str, key: &str, value: &Value) {
-        let Some(code) = format_code(value) else {
-            return;
-        };
+        let is_specific = !GENERAL_KEYS.contains(&name) && !is_http_status(value);
+        match parse_code(value) {
+            Some(AnswerCode::Number(number)) if self.is_about_error => {
+                self.add_code(format!("\"{key}\":{number}"));
+                self.has_specific_code |= is_specific;
+            }
+            Some(AnswerCode::Words(words)) if has_error_word(&words) => {
+                self.add_code(format!("\"{key}\":\"{words}\""));
+                self.has_specific_code |= is_specific;
+            }
+            Some(AnswerCode::Words(words)) => {
+                self.hide_code(words);
+                self.has_specific_code |= is_specific && self.is_about_error;
+            }
+            _ => {}
+        }
+    }
 
-        let is_in_words = !code.contains(|c: char| c.is_ascii_digit());
-        if self.is_about_error || (name == "code" && is_in_words) {
-            self.add_code(format!("\"{key}\":{code}"));
-            self.has_specific_code |= !GENERAL_KEYS.contains(&name) && !is_http_status(value);
-        } else if is_in_words {
-            self.doubtful_codes.push(code.replace('"', ""));
+    fn hide_code(&mut self, code: String) {
+        if self.hidden_codes.len() < MAX_CODES && !self.hidden_codes.contains(&code) {
+            self.hidden_codes.push(code);
         }
     }
 
@@ -221,10 +247,17 @@ impl AnswerSummary {
     fn add_invalid_fields(&mut self, fields: &Map<String, Value>) {
         for field in fields.keys() {
             let without_indexes = field.replace(|c: char| c.is_ascii_digit(), "");
-            if let Some(name) = mask_name(without_indexes.trim_start_matches("$.")) {
+            let Some(name) = mask_name(without_indexes.trim_start_matches("$.")) else {
+                continue;
+            };
+
+            // A property is capitalized. Other services may use the key for a user name.
+            if name.starts_with(char::is_uppercase) {
                 self.add_code(format!("\"errors\":\"{name}\""));
-                self.has_specific_code = true;
+            } else {
+                self.hide_code(name);
             }
+            self.has_specific_code = true;
         }
     }
 
@@ -242,7 +275,8 @@ impl AnswerSummary {
             SpanMeaning::Identifier(format!("{{{}}}", self.codes.join(",")))
         };
 
-        let mut explanations = self.doubtful_codes;
+        let mut explanations = self.hidden_codes;
+        explanations.sort();
         if !self.has_specific_code {
             explanations.extend(self.explanation);
         }
@@ -260,27 +294,34 @@ fn is_http_status(value: &Value) -> bool {
         .is_some_and(|number| (400..600).contains(&number))
 }
 
-/// Formats a value as JSON, if it looks like a code rather than a sentence or an id.
-fn format_code(value: &Value) -> Option<String> {
+enum AnswerCode {
+    /// A short number in JSON syntax, such as `4711` or `"E4711"`.
+    Number(String),
+    /// Words such as `card_declined`, `CARD_DECLINED` or `CardDeclined`.
+    Words(String),
+}
+
+/// Parses a value that looks like a code, rather than a sentence or an id.
+fn parse_code(value: &Value) -> Option<AnswerCode> {
     let is_small = |number: i64| number.unsigned_abs() <= MAX_NUMERIC_CODE;
     let Some(text) = value.as_str() else {
-        return value
-            .as_i64()
-            .filter(|number| is_small(*number))
-            .map(|number| number.to_string());
+        let is_code = value.as_i64().is_some_and(is_small);
+        return is_code.then(|| AnswerCode::Number(value.to_string()));
     };
 
-    // The type of a problem is a URL, which ends in its name (RFC 9457).
-    let text = text.rsplit(['/', '#']).next().unwrap_or(text);
     let digits = text.trim_start_matches(|c: char| c.is_ascii_uppercase() || "_-".contains(c));
-    if digits.parse().is_ok_and(is_small) {
-        return Some(format!("\"{text}\""));
+    if text.len() - digits.len() <= MAX_CODE_PREFIX && digits.parse().is_ok_and(is_small) {
+        return Some(AnswerCode::Number(value.to_string()));
     }
 
-    // Codes are written as `card_declined`, `CARD_DECLINED` or `CardDeclined`.
-    let has_both_cases = text.contains(char::is_uppercase) && text.contains(char::is_lowercase);
-    if has_both_cases && text.contains(['_', '-']) && !text.contains('.') {
-        return None;
-    }
-    mask_name(text).map(|name| format!("\"{name}\""))
+    // The type of a problem is a URL, which ends in its name (RFC 9457).
+    let words = mask_name(text.rsplit(['/', '#']).next()?)?;
+    let is_random = words.len() < MIN_LETTERS_PER_WORD * split_words(&words).len();
+    (!is_random && !words.contains("<id>")).then_some(AnswerCode::Words(words))
+}
+
+fn has_error_word(code: &str) -> bool {
+    split_words(code)
+        .iter()
+        .any(|word| ERROR_WORDS.contains(&format!(" {word} ")))
 }

@@ -21,7 +21,7 @@ use serde::{Serialize, Serializer};
 use sha2::{Digest, Sha256};
 
 use self::pattern::MaskedChain;
-pub use self::template::ErrorTemplateCache;
+pub use self::template::{ErrorTemplateCache, SignatureCache};
 use super::error_text::{ErrorText, mention_other_errors};
 
 /// The version of the signature rules. It is part of the hashed input.
@@ -29,6 +29,8 @@ const VERSION: u8 = 2;
 
 /// How many of the application's frames are hashed.
 const HASHED_FRAMES: usize = 3;
+/// How many errors of an `AggregateException` its masked form lists.
+const MAX_LISTED_PATTERNS: usize = 3;
 
 /// The signature of an error: 16 hexadecimal digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -52,14 +54,16 @@ impl ErrorSignature {
 /// message masked, and the application's innermost frames.
 pub fn signature(text: &str) -> Option<ErrorSignature> {
     let error = ErrorText::parse(text);
-    let causes = distinct_causes(&error);
+    let mut causes = distinct_causes(&error);
 
-    // Only the first error of an aggregate is followed by the frames of the caller, and which one
-    // is first may be a matter of timing.
+    // The order of an aggregate's errors may be a matter of timing, and only the first is followed
+    // by the frames of the caller.
+    causes.sort_by(|a, b| a.key.cmp(&b.key));
     let frame_count = if causes.len() > 1 { 1 } else { HASHED_FRAMES };
+
     let mut lines = Vec::new();
     for cause in causes {
-        lines.push(cause.key());
+        lines.push(cause.key);
         lines.extend(cause.chain.origin(frame_count));
     }
 
@@ -78,10 +82,16 @@ pub fn group_keys(text: Option<&str>) -> [ErrorGroupKey; 2] {
 ///
 /// It is empty for blank text, and is not escaped for a terminal.
 pub fn normalize_error(text: &str) -> String {
-    match distinct_causes(&ErrorText::parse(text)).split_first() {
-        Some((first, others)) => first.pattern.clone() + &mention_other_errors(others.len()),
-        None => String::new(),
-    }
+    let error = ErrorText::parse(text);
+    let mut patterns: Vec<String> = distinct_causes(&error)
+        .into_iter()
+        .map(|cause| cause.pattern)
+        .collect();
+
+    // Any one error of an aggregate may be the reason for its verdict.
+    let omitted_count = patterns.len().saturating_sub(MAX_LISTED_PATTERNS);
+    patterns.truncate(MAX_LISTED_PATTERNS);
+    patterns.join(" + ") + &mention_other_errors(omitted_count)
 }
 
 /// Replaces ids, numbers and quoted text with placeholders, so that similar sentences can be
@@ -95,11 +105,14 @@ pub fn exception_type(text: &str) -> Option<&str> {
     ErrorText::parse(text).chains.first()?.cause().type_name
 }
 
-/// Lists the different causes of an error, in an order that doesn't depend on the text's.
+/// Masks the chains of an error, leaving out those that repeat an earlier one's cause.
 fn distinct_causes<'e, 'a>(error: &'e ErrorText<'a>) -> Vec<MaskedChain<'e, 'a>> {
-    let mut causes: Vec<MaskedChain<'_, '_>> = error.chains.iter().map(MaskedChain::new).collect();
-    causes.sort_by_cached_key(MaskedChain::key);
-    causes.dedup_by(|a, b| a.key() == b.key());
+    let mut causes: Vec<MaskedChain<'_, '_>> = Vec::new();
+    for cause in error.chains.iter().map(MaskedChain::new) {
+        if causes.iter().all(|earlier| earlier.key != cause.key) {
+            causes.push(cause);
+        }
+    }
     causes
 }
 

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::scrub::{MAX_MESSAGE_CHARS, scrub};
 use super::{identifiers, json_answer, values};
-use crate::base::text::first_chars;
+use crate::base::text::{find_rare, first_chars};
 use crate::domain::error_text::{
     DotNetException, ExceptionChain, join_type_and_message, status, useful_parts,
 };
@@ -14,8 +14,9 @@ use crate::domain::error_text::{
 const STAND_INS: Range<char> = '\u{e000}'..'\u{e040}';
 /// The maximum number of validation failures in a pattern.
 const MAX_PARTS: usize = 5;
-/// What precedes the quoted explanation in the messages of gRPC, RabbitMQ and SQLite.
-const EXPLANATION_INTRODUCTIONS: [&str; 3] = ["Detail=\"", ", text='", "SQLite Error "];
+/// What precedes the quoted explanation in the messages of gRPC, MongoDB, RabbitMQ and SQLite.
+const EXPLANATION_INTRODUCTIONS: [&str; 4] =
+    ["Detail=\"", "Message : \"", ", text='", "SQLite Error "];
 /// Words after which an explanation may name someone.
 const PERSON_WORDS: [&str; 7] = [
     "account", "customer", "for", "login", "member", "tenant", "user",
@@ -39,9 +40,10 @@ pub(super) struct MaskedChain<'e, 'a> {
     pub chain: &'e ExceptionChain<'a>,
     /// The exception's type and masked message.
     pub pattern: String,
-    /// The masked explanations that another service gave. They tell causes apart, but are never
-    /// shown, because they may name a customer in ways that we can't recognize.
-    explanations: Vec<String>,
+    /// The text that is hashed: the pattern, and the explanations that another service gave. Those
+    /// tell causes apart, but are never shown, because they may name a customer in ways that we
+    /// can't recognize.
+    pub key: String,
 }
 
 impl<'e, 'a> MaskedChain<'e, 'a> {
@@ -61,17 +63,14 @@ impl<'e, 'a> MaskedChain<'e, 'a> {
             }
         }
 
+        let pattern = join_type_and_message(exception.type_name, &parts.join(" "));
+        // A hexadecimal id may happen to look like a number.
+        let key = (pattern.clone() + &explanations.concat()).replace("<id>", "<n>");
         Self {
             chain,
-            pattern: join_type_and_message(exception.type_name, &parts.join(" ")),
-            explanations,
+            pattern,
+            key,
         }
-    }
-
-    /// The text that is hashed.
-    pub fn key(&self) -> String {
-        // A hexadecimal id may happen to look like a number.
-        (self.pattern.clone() + &self.explanations.concat()).replace("<id>", "<n>")
     }
 }
 
@@ -79,7 +78,8 @@ fn mask_message(type_name: Option<&str>, message: &str, explanations: &mut Vec<S
     let message = first_chars(message, MAX_MESSAGE_CHARS).replace(|c| STAND_INS.contains(&c), "?");
     let message = json_answer::unescape(&message);
 
-    let has_status = status::find_status(type_name, &message.to_ascii_lowercase()).is_some();
+    let has_status = message.contains('{')
+        && status::find_status(type_name, &message.to_ascii_lowercase()).is_some();
     let mut spans = Vec::new();
     for answer in json_answer::find_all(&message, has_status) {
         explanations.extend(
@@ -105,7 +105,7 @@ fn mask_message(type_name: Option<&str>, message: &str, explanations: &mut Vec<S
 fn find_quoted_explanation(message: &str) -> Option<&str> {
     let start = EXPLANATION_INTRODUCTIONS
         .iter()
-        .find_map(|introduction| message.find(introduction))?;
+        .find_map(|introduction| find_rare(message, introduction))?;
     let (_, quoted) = message[start..].split_once(['"', '\''])?;
     Some(quoted.trim_end_matches(['"', '\'', ')', '.']))
 }

@@ -108,7 +108,7 @@ fn follows_word(chars: &[char], at: usize) -> bool {
 
 fn is_delimiter(c: char) -> bool {
     if c.is_ascii() {
-        "()[]{}<>,;=|'\"`".contains(c)
+        !c.is_ascii_alphanumeric() && "()[]{}<>,;=|'\"`".contains(c)
     } else {
         QUOTES
             .iter()

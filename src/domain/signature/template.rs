@@ -8,6 +8,7 @@
 use std::collections::BTreeMap;
 
 use super::identifiers::introduces_code;
+use super::{ErrorSignature, signature};
 
 /// Only this many bytes are blanked, because a text may be cut off after as many characters, even
 /// within an id.
@@ -55,6 +56,17 @@ impl<Context: Ord, Value: Copy> ErrorTemplateCache<Context, Value> {
                 self.used_bytes += error.len() + ENTRY_OVERHEAD_BYTES;
                 compute()
             })
+    }
+}
+
+/// Computes signatures, but only once for each template.
+#[derive(Default)]
+pub struct SignatureCache(ErrorTemplateCache<(), Option<ErrorSignature>>);
+
+impl SignatureCache {
+    pub fn get(&mut self, error: Option<&str>) -> Option<ErrorSignature> {
+        let error = error?;
+        self.0.get_or_insert_with(error, (), || signature(error))
     }
 }
 

@@ -140,6 +140,8 @@ const CAUSES: &[&str] = &[
     "SQLite Error 19: 'UNIQUE constraint failed: Users.Email'.",
     "SQLite Error 19: 'UNIQUE constraint failed: Users.Login'.",
     "23502: null value in column \"city\" DETAIL: Failing row contains (7, {}, null).",
+    r#"Code : 11000, Message : "E11000 duplicate key index: email_1 dup key: { a: "{}" }""#,
+    r#"Code : 11000, Message : "E11000 duplicate key index: login_1 dup key: { a: "{}" }""#,
     "HResult: -2146233088",
     "HResult: -2146233079",
     "No answer for Payment Gateway",
@@ -200,6 +202,14 @@ fn a_pattern_keeps_what_identifies_the_cause() {
         (
             r#"42P01: relation "acme.invoices" does not exist"#,
             r#"42P01: relation "<schema>.invoices" does not exist"#,
+        ),
+        (
+            r#"status 400 {"error":"invalid_grant","code":"SUMMER-ERIKA","errors":{"erika":[]}}"#,
+            r#"status 400 {"error":"invalid_grant"}"#,
+        ),
+        (
+            "One or more errors occurred. (No customer.) (Late by 5 s.)",
+            "No customer. + Late by <n> s.",
         ),
         ("no charge ch_3Nk7q", "no charge ch_<id>"),
         ("table 'Mueller' is taken", "table <quoted> is taken"),

@@ -1,6 +1,7 @@
 //! Finds the values in a message that are neither quoted nor numbers.
 
 use super::pattern::{MessageSpan, SpanMeaning};
+use crate::base::text::find_rare;
 
 /// Standard messages that contain a value, as the texts before and after it. An empty text stands
 /// for the end of the message.
@@ -30,8 +31,8 @@ pub(super) fn find_all(message: &str) -> Vec<MessageSpan> {
 
 fn find_standard_value(message: &str) -> Option<MessageSpan> {
     VALUE_POSITIONS.iter().find_map(|(before, after)| {
-        let (_, rest) = message.split_once(before)?;
-        let start = message.len() - rest.len();
+        let start = find_rare(message, before)? + before.len();
+        let rest = &message[start..];
         Some(MessageSpan {
             range: start..start + rest.rfind(after)?,
             meaning: SpanMeaning::Value("<value>"),
