@@ -58,6 +58,7 @@ pub struct FailureCause {
     pub count: i64,
     /// When the oldest of them was dead-lettered or stored.
     pub oldest: Instant,
+    pub newest: Instant,
     /// One of their error texts.
     pub example: Option<String>,
     pub message_types: CountsByValue<String>,

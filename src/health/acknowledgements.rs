@@ -53,12 +53,9 @@ async fn has_same_causes(
     };
 
     // If the causes can't be read, there may be a new one.
-    let Ok(causes) = causes::find(tx, messages, CauseDetail::Counts).await else {
-        return false;
-    };
-
-    let is_same_outage = messages.has_time_window() || terms.has_messages_left(&causes);
-    is_same_outage && terms.covers_causes(&causes)
+    causes::find(tx, messages, CauseDetail::Counts)
+        .await
+        .is_ok_and(|causes| terms.covers_causes(messages, &causes))
 }
 
 /// Returns the acknowledgement whose problem this result shows to be gone.

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::{CheckState, Measurement, MeasurementUnit, ThresholdRange, numbers_by_label};
 use crate::base::instant::Instant;
 use crate::base::time_input::parse_time;
-use crate::domain::cause::FailureCause;
+use crate::domain::cause::{FailedMessages, FailureCause};
 
 /// A snapshot of a check at the time it was acknowledged.
 #[derive(Clone, Debug, PartialEq)]
@@ -125,24 +125,25 @@ impl AcknowledgedCheck {
         })
     }
 
-    /// Whether each of these causes was acknowledged, with at least as many messages.
-    pub fn covers_causes(&self, causes: &[FailureCause]) -> bool {
-        let problem = self.problem.as_ref();
-        let Some(acknowledged) = problem.and_then(|problem| problem.causes.as_ref()) else {
-            return true;
-        };
-
-        causes
-            .iter()
-            .all(|cause| acknowledged.get(&cause.key.to_string()) >= Some(&cause.count))
+    /// Whether these causes of `messages` are all part of the acknowledged outage.
+    pub fn covers_causes(&self, messages: FailedMessages, causes: &[FailureCause]) -> bool {
+        causes.iter().all(|cause| self.covers(messages, cause))
     }
 
-    /// Whether each cause still has a message from before the acknowledgement. If one has none, it
-    /// has cleared and come back.
-    pub fn has_messages_left(&self, causes: &[FailureCause]) -> bool {
-        causes
-            .iter()
-            .all(|cause| cause.oldest <= self.acknowledged_at)
+    fn covers(&self, messages: FailedMessages, cause: &FailureCause) -> bool {
+        // A cause without a message from before the acknowledgement has cleared and come back.
+        let is_same_outage = cause.oldest <= self.acknowledged_at || messages.has_time_window();
+        let Some(problem) = &self.problem else {
+            return is_same_outage;
+        };
+        let Some(counts) = &problem.causes else {
+            return is_same_outage;
+        };
+
+        // The count of other messages can't be compared, so none of them may be new.
+        let is_comparable =
+            problem.subject == messages.filter_flags() || cause.newest <= self.acknowledged_at;
+        is_same_outage && is_comparable && counts.get(&cause.key.to_string()) >= Some(&cause.count)
     }
 
     /// Whether the acknowledgement has not expired, and the check has not become worse.

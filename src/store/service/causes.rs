@@ -11,11 +11,13 @@ use crate::base::time_bound::TimeBound;
 use crate::domain::cause::{CountsByValue, FailedMessages, FailureCause};
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::judgement::Judge;
-use crate::domain::signature::{ErrorGroupKey, ErrorTemplateCache, signature};
+use crate::domain::signature::{ErrorGroupKey, SignatureCache};
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
-use crate::store::service::filters::verdict_filter::{self, AdmittedCases, VerdictCounts};
+use crate::store::service::filters::verdict_filter::{
+    self, AdmittedCases, VerdictCounting, VerdictCounts,
+};
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, SCOPED, on_work_rows};
 
@@ -44,6 +46,7 @@ struct CauseRow {
     tenant: Option<String>,
     count: i64,
     oldest: Instant,
+    newest: Instant,
 }
 
 /// Lists the causes of `messages`, the most frequent first.
@@ -66,17 +69,17 @@ pub async fn find(
     let with_tenants = matches!(detail, CauseDetail::Full(_));
 
     let mut causes = BTreeMap::new();
-    let mut signatures = ErrorTemplateCache::default();
+    let mut signatures = SignatureCache::default();
     tx.for_each_row(
         "find the causes",
         query.bind(with_tenants),
         |row: CauseRow| {
-            let error = row.error.as_deref().unwrap_or_default();
-            let key = ErrorGroupKey(signatures.get_or_insert_with(error, (), || signature(error)));
+            let key = ErrorGroupKey(signatures.get(row.error.as_deref()));
             let cause = causes.entry(key).or_insert_with(|| row.new_cause(key));
 
             cause.count += row.count;
             cause.oldest = cause.oldest.min(row.oldest);
+            cause.newest = cause.newest.max(row.newest);
             cause.message_types.add(row.message_type, row.count);
             cause.tenants.add(row.tenant, row.count);
         },
@@ -102,13 +105,13 @@ async fn count_verdicts(
     messages: FailedMessages,
     judge: &Arc<Judge>,
 ) -> Result<VerdictCounts> {
-    let count_verdicts = true;
+    let counting = VerdictCounting::Exact;
     let (_, verdicts) = match CauseFilter::new(messages, Arc::clone(judge), tx.now()) {
         CauseFilter::DeadLetters(filter) => {
-            verdict_filter::judge_dead_letters(tx, &filter, count_verdicts, |_, _, _| {}).await?
+            verdict_filter::judge_dead_letters(tx, &filter, counting, |_, _, _| {}).await?
         }
         CauseFilter::WorkRows(filter) => {
-            verdict_filter::judge_work_rows(tx, &filter, count_verdicts).await?
+            verdict_filter::judge_work_rows(tx, &filter, counting).await?
         }
     };
     Ok(verdicts)
@@ -155,6 +158,7 @@ impl CauseRow {
             key,
             count: 0,
             oldest: self.oldest,
+            newest: self.newest,
             example: self.error.clone(),
             message_types: CountsByValue::default(),
             tenants: CountsByValue::default(),

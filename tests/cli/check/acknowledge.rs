@@ -171,6 +171,11 @@ async fn an_acknowledgement_covers_only_its_own_causes_and_outage() {
     remove(other).await;
     add("no answer", "1m").await;
     assert_eq!(status(), 0, "the same outage goes on");
+    assert_eq!(
+        run_check(&db, &["dead-letters", "--new-within", "30m"]).status,
+        1,
+        "the acknowledgement didn't count recent dead letters"
+    );
 
     remove(acknowledged[2]).await;
     assert_eq!(status(), 1, "all acknowledged messages are gone");
