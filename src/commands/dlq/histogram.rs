@@ -9,7 +9,7 @@ use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::{
     HistogramBuilder, HistogramGroup, HistogramOrder, RowHistogram, age_bucket_name,
 };
-use crate::domain::signature::signature;
+use crate::domain::signature::SignatureCache;
 use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -159,6 +159,7 @@ async fn read_histogram(
     let query_limit = (group_by == DeadLetterGroupBy::Stream).then_some(i64::from(limit));
 
     let mut builder = HistogramBuilder::default();
+    let mut signatures = SignatureCache::default();
     let mut group_count = 0;
     let mut total = 0;
     match group_by.column() {
@@ -166,7 +167,7 @@ async fn read_histogram(
             let add = |counted: DeadLetterCount| {
                 group_count = counted.groups;
                 total = counted.total;
-                builder.add(to_histogram_group(counted, group_by));
+                builder.add(to_histogram_group(counted, group_by, &mut signatures));
             };
             counts::count(tx, filter, column, query_limit, add).await?;
         }
@@ -184,13 +185,15 @@ async fn read_histogram(
     Ok(histogram)
 }
 
-fn to_histogram_group(counted: DeadLetterCount, group_by: DeadLetterGroupBy) -> HistogramGroup {
+fn to_histogram_group(
+    counted: DeadLetterCount,
+    group_by: DeadLetterGroupBy,
+    signatures: &mut SignatureCache,
+) -> HistogramGroup {
     let (key, example) = match group_by {
         DeadLetterGroupBy::Signature => {
-            let key = counted
-                .error
-                .as_deref()
-                .and_then(signature)
+            let key = signatures
+                .get(counted.error.as_deref())
                 .map(|signature| signature.to_string());
             (key, counted.error)
         }

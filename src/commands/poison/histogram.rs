@@ -4,7 +4,7 @@ use clap::{Args, ValueEnum};
 
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::histogram::{HistogramBuilder, HistogramGroup, HistogramOrder, age_bucket_name};
-use crate::domain::signature::signature;
+use crate::domain::signature::SignatureCache;
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::WorkFilterArgs;
@@ -125,7 +125,9 @@ impl PoisonHistogramArgs {
             .store
             .read_each(async |tx| {
                 let mut builder = HistogramBuilder::default();
-                let add = |counted| builder.add(to_histogram_group(counted, group_by));
+                let mut signatures = SignatureCache::default();
+                let add =
+                    |counted| builder.add(to_histogram_group(counted, group_by, &mut signatures));
                 poison::count(tx, &filter, group_by.column(), add).await?;
 
                 let mut histogram = builder.build(group_by.order(), limit);
@@ -148,13 +150,15 @@ impl PoisonHistogramArgs {
     }
 }
 
-fn to_histogram_group(counted: FailedRowCount, group_by: PoisonGroupBy) -> HistogramGroup {
+fn to_histogram_group(
+    counted: FailedRowCount,
+    group_by: PoisonGroupBy,
+    signatures: &mut SignatureCache,
+) -> HistogramGroup {
     let (key, example) = match group_by {
         PoisonGroupBy::Signature => {
-            let key = counted
-                .error
-                .as_deref()
-                .and_then(signature)
+            let key = signatures
+                .get(counted.error.as_deref())
                 .map(|signature| signature.to_string());
             (key, counted.error)
         }

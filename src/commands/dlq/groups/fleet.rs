@@ -13,6 +13,7 @@ use crate::reporting::error_cells::group_error_cell;
 use crate::reporting::{next_steps, partial_reads};
 use crate::session::fleet::{self, Fleet, FleetAnswer};
 use crate::store::service::dead_letters::groups::SignatureGroup;
+use crate::store::service::filters::verdict_filter::VerdictCounting;
 
 /// The occurrences of one error across all services.
 pub struct FleetGroup {
@@ -39,9 +40,9 @@ impl DlqGroupsArgs {
 
             // An error that is rare in each service may be the most frequent of the fleet, so
             // `--limit` is applied after merging.
-            let with_verdicts = false;
+            let counting = VerdictCounting::Skip;
             let groups_by_schema =
-                fetch_groups(context, &filter, i64::MAX, self.work, with_verdicts).await?;
+                fetch_groups(context, &filter, i64::MAX, self.work, counting).await?;
             for note in filter.messages.local_time_notes() {
                 context.console.note(&note);
             }

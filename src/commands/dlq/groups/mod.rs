@@ -26,6 +26,7 @@ use crate::store::ReadTx;
 use crate::store::service::dead_letters::groups::{
     self, GroupDetails, SignatureGroup, SignatureGroups,
 };
+use crate::store::service::filters::verdict_filter::VerdictCounting;
 use crate::store::service::work_rows::poison;
 
 #[derive(Args, Clone, Debug)]
@@ -62,13 +63,18 @@ impl DlqGroupsArgs {
         let limit = self.groups.limit;
         let layout = context.console.layout();
         let is_human_readable = layout.is_human_readable();
-        // People are warned about mixed verdicts even if the column is hidden.
-        let with_verdicts =
-            layout.select_columns(&KIND)?.needs(ColumnLookup::Verdict) || is_human_readable;
+        let counting = if layout.select_columns(&KIND)?.needs(ColumnLookup::Verdict) {
+            VerdictCounting::Exact
+        } else if is_human_readable {
+            // People are warned about mixed verdicts even if the column is hidden.
+            VerdictCounting::Sample
+        } else {
+            VerdictCounting::Skip
+        };
 
         let filter = self.filter.clone().into_filter(&context.settings)?;
         let groups_by_schema =
-            fetch_groups(context, &filter, limit.into(), self.work, with_verdicts).await?;
+            fetch_groups(context, &filter, limit.into(), self.work, counting).await?;
         context.adopt_server_clock();
 
         let first_nonempty = groups_by_schema
@@ -148,7 +154,7 @@ async fn fetch_groups(
     filter: &DeadLetterFilter,
     limit: i64,
     with_work: bool,
-    with_verdicts: bool,
+    counting: VerdictCounting,
 ) -> Result<BTreeMap<String, ServiceGroups>> {
     if with_work && !(filter.statuses.is_empty() && filter.generations.is_empty()) {
         return Err(Error::usage(
@@ -165,7 +171,7 @@ async fn fetch_groups(
             let schema = tx.capabilities().dead_letter_schema().to_owned();
             if !groups_by_schema.contains_key(&schema) {
                 let details = GroupDetails {
-                    verdicts: with_verdicts,
+                    verdicts: counting,
                     first_appearance: true,
                 };
                 let dead_letters = groups::group_by_signature(tx, filter, limit, details).await?;
@@ -337,7 +343,12 @@ fn describe_mixed_groups(rows: &[InService<ErrorLine>]) -> Option<String> {
         .filter(|group| group.verdicts.len() > 1);
     let first = mixed.next()?;
     let key = ErrorGroupKey(first.signature);
-    let verdicts = format_verdicts(first)?;
+    let verdicts: Vec<&str> = first
+        .verdicts
+        .iter()
+        .map(|(verdict, _)| verdict.name())
+        .collect();
+    let verdicts = verdicts.join(", ");
 
     Some(match mixed.count() {
         0 => format!(

@@ -12,12 +12,12 @@ use crate::base::instant::Instant;
 use crate::domain::dead_letter::is_build;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::judgement::Verdict;
-use crate::domain::signature::{ErrorSignature, ErrorTemplateCache, exception_type, signature};
+use crate::domain::signature::{ErrorSignature, SignatureCache, exception_type};
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::filters::verdict_filter::{self, ErrorSighting};
+use crate::store::service::filters::verdict_filter::{self, ErrorSighting, VerdictCounting};
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, NEEDS_DECISION};
 use crate::store::service::partial_reads::{self, TablePart};
@@ -52,14 +52,14 @@ pub struct SignatureGroup {
     pub error: Option<String>,
     /// Up to ten of the service's own error fingerprints.
     pub fingerprints: Vec<String>,
-    /// Counts by verdict, most frequent first. Empty unless requested.
+    /// Counts by verdict, most frequent first, of as many rows as were requested.
     pub verdicts: Vec<(Verdict, i64)>,
 }
 
 /// Selects which of the expensive fields of a [`SignatureGroup`] to fill in.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct GroupDetails {
-    pub verdicts: bool,
+    pub verdicts: VerdictCounting,
     /// `new_in` and `is_new`, for which dead letters outside the filter must be read too.
     pub first_appearance: bool,
 }
@@ -196,12 +196,10 @@ async fn add_unfiltered_errors(
     let reads_all = patterns.is_none();
     let query = filters::bind_empty_filter(FIRST_SEEN, tx).bind(patterns);
 
-    let mut cache = ErrorTemplateCache::default();
+    let mut signatures = SignatureCache::default();
     tx.for_each_row("read the errors", query, |row: FirstSeenRow| {
         let text = row.text.as_deref();
-        let signature =
-            text.and_then(|text| cache.get_or_insert_with(text, (), || signature(text)));
-        index.add(text, signature, row.sighting);
+        index.add(text, signatures.get(text), row.sighting);
     })
     .await?;
 

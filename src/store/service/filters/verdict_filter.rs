@@ -5,7 +5,7 @@
 //! If other incarnations of a message change a row's verdict, that row is passed as an exception:
 //! the case key followed by the row's key.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use sqlx::FromRow;
 use uuid::Uuid;
@@ -74,6 +74,9 @@ queries! {
 
 /// How many messages to look up per query for earlier failures.
 const BATCH_SIZE: usize = 2_000;
+/// The bounds on the number of cases that [`VerdictCounting::Sample`] judges.
+const MIN_SAMPLE_SIZE: usize = 500;
+const MAX_SAMPLE_SIZE: usize = 5_000;
 
 /// The keys of the matching cases and their exceptions. `None` admits every case.
 #[derive(Clone, Debug, Default)]
@@ -86,6 +89,17 @@ impl AdmittedCases {
 
 /// Row counts by signature and verdict.
 pub type VerdictCounts = BTreeMap<Option<ErrorSignature>, BTreeMap<Verdict, i64>>;
+
+/// How the verdicts of the rows are counted.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum VerdictCounting {
+    #[default]
+    Skip,
+    /// Counts enough rows to tell which verdicts a signature has, which is several times faster.
+    /// It ignores earlier dead letters and at-most-once guarantees.
+    Sample,
+    Exact,
+}
 
 #[derive(FromRow)]
 struct CaseRow {
@@ -256,15 +270,15 @@ impl JudgedCases {
 /// The filter that cases are judged by, and the kind of rows that they consist of.
 struct JudgingOptions<'f> {
     filter: &'f MessageFilter,
-    /// Whether the verdicts are counted as well.
-    count_verdicts: bool,
+    counting: VerdictCounting,
     /// Whether the rows are dead letters rather than work rows.
     is_dead_lettered: bool,
 }
 
 impl JudgingOptions<'_> {
+    /// Whether every case has to be judged.
     fn needs_verdicts(&self) -> bool {
-        self.count_verdicts || !self.filter.verdicts.is_empty()
+        self.counting == VerdictCounting::Exact || !self.filter.verdicts.is_empty()
     }
 }
 
@@ -272,7 +286,10 @@ impl JudgingOptions<'_> {
 struct CaseJudge<'o> {
     options: &'o JudgingOptions<'o>,
     now: Instant,
-    cache: ErrorTemplateCache<CaseContext, CaseFindings>,
+    cache: ErrorTemplateCache<Option<CaseContext>, CaseFindings>,
+    /// The signatures of the sampled cases, with their contexts.
+    sampled: BTreeSet<(Option<ErrorSignature>, CaseContext)>,
+    sample_size: usize,
     judged: JudgedCases,
 }
 
@@ -297,6 +314,8 @@ impl<'o> CaseJudge<'o> {
             options,
             now,
             cache: ErrorTemplateCache::default(),
+            sampled: BTreeSet::new(),
+            sample_size: 0,
             judged: JudgedCases::default(),
         }
     }
@@ -306,12 +325,7 @@ impl<'o> CaseJudge<'o> {
         let options = self.options;
         let judge = &options.filter.judge;
         let error = row.error.as_deref().unwrap_or_default();
-        let context = CaseContext {
-            failure_reason: row.failure_reason,
-            attempts: row.attempts,
-            message_type: row.message_type.clone(),
-            text_conditions: judge.evaluate_text_conditions(error),
-        };
+        let context = options.needs_verdicts().then(|| self.context(row));
 
         let findings = self.cache.get_or_insert_with(error, context, || {
             let prospects = if options.needs_verdicts() {
@@ -329,20 +343,54 @@ impl<'o> CaseJudge<'o> {
         });
 
         if findings.has_wanted_signature {
-            self.judged.add_case(row, findings.prospects, options);
+            let mut prospects = findings.prospects;
+            if options.counting == VerdictCounting::Sample && !options.needs_verdicts() {
+                prospects.verdict = self.judge_if_sampled(row, prospects.signature);
+                prospects.if_at_most_once = prospects.verdict;
+            }
+            self.judged.add_case(row, prospects, options);
         }
         findings.prospects.signature
     }
+
+    /// Judges the first cases, and after that only the first of each signature and context.
+    fn judge_if_sampled(
+        &mut self,
+        row: &CaseRow,
+        signature: Option<ErrorSignature>,
+    ) -> Option<Verdict> {
+        if self.sample_size == MAX_SAMPLE_SIZE {
+            return None;
+        }
+
+        let is_first = self.sampled.insert((signature, self.context(row)));
+        if !is_first && self.sample_size >= MIN_SAMPLE_SIZE {
+            return None;
+        }
+
+        self.sample_size += 1;
+        let case = row.case(self.options.is_dead_lettered, self.now);
+        Some(self.options.filter.judge.judge(&case)?.verdict)
+    }
+
+    fn context(&self, row: &CaseRow) -> CaseContext {
+        let error = row.error.as_deref().unwrap_or_default();
+        CaseContext {
+            failure_reason: row.failure_reason,
+            attempts: row.attempts,
+            message_type: row.message_type.clone(),
+            text_conditions: self.options.filter.judge.evaluate_text_conditions(error),
+        }
+    }
 }
 
-/// Judges the dead letters that pass the rest of the filter. With `count_verdicts`, it also counts
-/// the verdicts.
+/// Judges the dead letters that pass the rest of the filter, and counts their verdicts.
 ///
 /// `on_error` gets each error text that was read, with its signature.
 pub(in crate::store) async fn judge_dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-    count_verdicts: bool,
+    counting: VerdictCounting,
     mut on_error: impl FnMut(Option<&str>, Option<ErrorSignature>, ErrorSighting),
 ) -> Result<(AdmittedCases, VerdictCounts)> {
     let context = FilterContext::from_tx(tx);
@@ -350,12 +398,13 @@ pub(in crate::store) async fn judge_dead_letters(
         |sql, keys: AdmittedCases| filters::bind_dead_letter_filter(sql, filter, &keys, context);
     let options = JudgingOptions {
         filter: &filter.messages,
-        count_verdicts,
+        counting,
         is_dead_lettered: true,
     };
 
     let mut judge = CaseJudge::new(&options, tx.now());
-    let cases = query(DEAD_LETTERS, AdmittedCases::ANY);
+    let needs_keys = options.needs_verdicts() || filter.messages.has_client_side_conditions();
+    let cases = query(DEAD_LETTERS, AdmittedCases::ANY).bind(needs_keys);
     tx.for_each_row("read the errors", cases, |row: DeadLetterCaseRow| {
         let signature = judge.add(&row.case);
         on_error(row.case.error.as_deref(), signature, row.sighting);
@@ -378,8 +427,7 @@ pub(in crate::store) async fn admitted_dead_letters(
         return Ok(AdmittedCases::ANY);
     }
 
-    let count_verdicts = false;
-    let (admitted, _) = judge_dead_letters(tx, filter, count_verdicts, |_, _, _| {}).await?;
+    let (admitted, _) = judge_dead_letters(tx, filter, VerdictCounting::Skip, |_, _, _| {}).await?;
     Ok(admitted)
 }
 
@@ -392,8 +440,7 @@ pub(in crate::store) async fn admitted_work_rows(
         return Ok(AdmittedCases::ANY);
     }
 
-    let count_verdicts = false;
-    let (admitted, _) = judge_work_rows(tx, filter, count_verdicts).await?;
+    let (admitted, _) = judge_work_rows(tx, filter, VerdictCounting::Skip).await?;
     Ok(admitted)
 }
 
@@ -401,7 +448,7 @@ pub(in crate::store) async fn admitted_work_rows(
 pub(in crate::store) async fn judge_work_rows(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,
-    count_verdicts: bool,
+    counting: VerdictCounting,
 ) -> Result<(AdmittedCases, VerdictCounts)> {
     let now = tx.now();
     let cutoff = partial_reads::scan_cutoff(tx, TablePart::Outbox);
@@ -410,7 +457,7 @@ pub(in crate::store) async fn judge_work_rows(
     };
     let options = JudgingOptions {
         filter: &filter.messages,
-        count_verdicts,
+        counting,
         is_dead_lettered: false,
     };
 
@@ -443,9 +490,10 @@ async fn apply_exceptions(
         apply_repeat_exceptions(tx, options, members(keys), judged).await?;
     }
 
+    let counts_verdicts = options.counting != VerdictCounting::Skip;
     judged
         .once
-        .retain(|_, exception| options.count_verdicts || exception.changes_match(options.filter));
+        .retain(|_, exception| counts_verdicts || exception.changes_match(options.filter));
     if !judged.once.is_empty() {
         apply_once_exceptions(tx, options, scheduled, judged).await?;
     }
