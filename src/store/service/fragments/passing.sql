@@ -5,7 +5,7 @@
 -- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 minimum $9 maximum attempts  $10 never attempted
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
 -- $14 source tables  $15 recovery statuses; -1: undecided, -2: needs a decision, -3: held by an operator  $16 generations
--- $17 matching cases, and rows that are exceptions to their case (null: any); see verdict_filter.rs
+-- $17 matching cases, and rows that are exceptions to their case (null: any); see verdict_filter/mod.rs
 -- $18 whether status 1 means that the message is back in its queue (facts §6.31)
 -- $19 how often the service retries each failure reason, from 0 on; the last entry applies to all others
 WITH passing AS NOT MATERIALIZED (

@@ -3,7 +3,7 @@
 -- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 minimum $9 maximum attempts  $10 never attempted
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
 -- $14 tables  $15 handlers (LIKE)  $16 only failed ones with a schedule
--- $17 matching cases, and rows that are exceptions to their case (null: any); see verdict_filter.rs
+-- $17 matching cases, and rows that are exceptions to their case (null: any); see verdict_filter/mod.rs
 , passing AS NOT MATERIALIZED (
     SELECT 'wh_inbox' AS source_table, w.message_id, w.stream_id, w.message_type::text, NULL::text AS destination,
            w.handler_name::text, NULL::text AS perspective_name, NULL::uuid AS event_id, w.status, w.attempts,

@@ -1,10 +1,12 @@
-//! Renders an alert for Slack, Teams or a program. Texts go into fields that are not interpreted as
-//! markup.
+//! Words an alert, and renders as much of it as fits into a message.
+
+mod chat;
+mod json;
 
 use std::cmp::Reverse;
 
-use serde_json::{Value, json};
-
+use self::chat::{render_slack, render_teams};
+use self::json::render_json;
 use crate::base::text::{counted, escape_terminal, first_chars};
 use crate::domain::alert::{Alert, AlertCause, AlertEvent, AlertPlace, AlertProblem};
 use crate::output::format::short_error;
@@ -238,132 +240,10 @@ fn count_omitted(alert: &Alert, max_entries: usize) -> usize {
     alert.problems.len().saturating_sub(max_entries) + alert.notes.len().saturating_sub(max_entries)
 }
 
-fn render_slack(title: &str, blocks: &[MessageBlock]) -> Value {
-    let mut sections = vec![slack_text(title)];
-    for block in blocks {
-        sections.push(match block {
-            // A backquote would end the code span.
-            MessageBlock::Command(command) if !command.contains('`') => slack_code(command),
-            MessageBlock::Text(text) | MessageBlock::Command(text) => slack_text(text),
-        });
-    }
-    json!({"text": slack_escape(title), "mrkdwn": false, "blocks": sections})
-}
-
-fn slack_text(text: &str) -> Value {
-    json!({
-        "type": "section",
-        "text": {"type": "plain_text", "text": slack_escape(text), "emoji": false},
-    })
-}
-
-fn slack_code(code: &str) -> Value {
-    let text = format!("`{}`", slack_escape(code));
-    // `verbatim` turns off automatic links and mentions.
-    json!({
-        "type": "section",
-        "text": {"type": "mrkdwn", "text": text, "verbatim": true},
-    })
-}
-
-fn slack_escape(text: &str) -> String {
-    text.replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('>', "&gt;")
-}
-
-fn render_teams(title: &str, blocks: &[MessageBlock]) -> Value {
-    let mut body = vec![teams_text(title, "weight", "Bolder")];
-    for block in blocks {
-        let (text, font) = match block {
-            MessageBlock::Text(text) => (text, "Default"),
-            MessageBlock::Command(command) => (command, "Monospace"),
-        };
-        // Not every Teams client shows a line break inside a paragraph.
-        body.extend(text.lines().map(|line| teams_text(line, "fontType", font)));
-    }
-
-    json!({
-        "type": "message",
-        "attachments": [{
-            "contentType": "application/vnd.microsoft.card.adaptive",
-            "content": {"type": "AdaptiveCard", "version": "1.4", "body": body},
-        }],
-    })
-}
-
-/// Renders a paragraph for Teams. It uses a `TextRun`, because a `TextBlock` would render Markdown.
-fn teams_text(text: &str, style_key: &str, style_value: &str) -> Value {
-    json!({
-        "type": "RichTextBlock",
-        "inlines": [{"type": "TextRun", "text": text, style_key: style_value}],
-    })
-}
-
-fn render_json(alert: &Alert, event: AlertEvent, limits: MessageLimits) -> Value {
-    let problems = alert.problems.iter().take(limits.entries).map(|problem| {
-        let causes = limits.causes_of(problem).iter().map(cause_to_json);
-        json!({
-            "state": problem.state.json_name(),
-            "text": to_short_line(&problem.text),
-            "command": problem.command.as_deref().map(to_short_line),
-            "causes": causes.collect::<Vec<_>>(),
-            "omitted_causes": limits.omitted_causes(problem),
-        })
-    });
-    let tenants = alert
-        .tenants
-        .iter()
-        .take(MAX_LISTED)
-        .map(|(name, count)| json!({"tenant": to_short_line(name), "dead_letters": count}));
-    let notes = alert
-        .notes
-        .iter()
-        .take(limits.entries)
-        .map(|note| to_short_line(note));
-
-    json!({
-        "kind": "notification",
-        "version": 1,
-        "event": <&str>::from(event),
-        "source": alert.source,
-        "subject": to_short_line(&alert.subject),
-        "environment": alert.place.environment.as_deref().map(to_short_line),
-        "profile": alert.place.profile.as_deref().map(to_short_line),
-        "server": alert.place.server.as_deref().map(to_short_line),
-        "state": alert.state().json_name(),
-        "title": format_title(alert, event),
-        "problems": problems.collect::<Vec<_>>(),
-        "tenants": tenants.collect::<Vec<_>>(),
-        "notes": notes.collect::<Vec<_>>(),
-        "omitted": count_omitted(alert, limits.entries),
-    })
-}
-
-fn cause_to_json(cause: &AlertCause) -> Value {
-    let list = |counts: &[(String, i64)]| -> Vec<Value> {
-        counts
-            .iter()
-            .take(MAX_LISTED)
-            .map(|(name, count)| json!({"name": to_line(name, MAX_LIST_CHARS), "count": count}))
-            .collect()
-    };
-
-    json!({
-        "signature": cause.key.0,
-        "new": cause.is_new,
-        "count": cause.count,
-        "error": to_short_line(&cause.error),
-        "verdict": cause.verdict,
-        "message_types": list(&cause.message_types),
-        "tenants": list(&cause.tenants),
-        "advice": cause.advice,
-        "command": to_short_line(&cause.command),
-    })
-}
-
 #[cfg(test)]
 mod tests {
+    use serde_json::Value;
+
     use super::*;
     use crate::domain::check::CheckState;
     use crate::domain::signature::ErrorGroupKey;

@@ -5,18 +5,21 @@
 //! If other incarnations of a message change a row's verdict, that row is passed as an exception:
 //! the case key followed by the row's key.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+mod case_judge;
+
+use std::collections::{BTreeMap, HashMap};
 
 use sqlx::FromRow;
 use uuid::Uuid;
 
+use self::case_judge::CaseJudge;
 use super::FilterContext;
 use super::row_verdicts::{OccurrenceRow, fetch_past_failures};
 use crate::base::instant::Instant;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::judgement::{FailureCase, Verdict, VerdictProspects};
-use crate::domain::signature::{ErrorSignature, ErrorTemplateCache, signature};
+use crate::domain::signature::ErrorSignature;
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
@@ -26,7 +29,7 @@ use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, on_work_rows};
 use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
-    DEAD_LETTERS = [FILTERED_DEAD_LETTERS, include_str!("verdict_filter/dead_letters.sql")],
+    DEAD_LETTERS = [FILTERED_DEAD_LETTERS, include_str!("dead_letters.sql")],
         needs: ["wh_dead_letters"];
 
     // Lists the dead letters of the given cases, with their case keys, so that each can be judged
@@ -52,7 +55,7 @@ queries! {
           AND concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'"],
         needs: ["wh_dead_letters"];
 
-    WORK_ROWS = on_work_rows(include_str!("verdict_filter/work_rows.sql"));
+    WORK_ROWS = on_work_rows(include_str!("work_rows.sql"));
 
     // Lists one work table's schedule occurrences that are parked forever, with their case keys.
     // The caller checks their metadata for an at-most-once guarantee.
@@ -74,9 +77,6 @@ queries! {
 
 /// How many messages to look up per query for earlier failures.
 const BATCH_SIZE: usize = 2_000;
-/// The bounds on the number of cases that [`VerdictCounting::Sample`] judges.
-const MIN_SAMPLE_SIZE: usize = 500;
-const MAX_SAMPLE_SIZE: usize = 5_000;
 
 /// The keys of the matching cases and their exceptions. `None` admits every case.
 #[derive(Clone, Debug, Default)]
@@ -279,108 +279,6 @@ impl JudgingOptions<'_> {
     /// Whether every case has to be judged.
     fn needs_verdicts(&self) -> bool {
         self.counting == VerdictCounting::Exact || !self.filter.verdicts.is_empty()
-    }
-}
-
-/// Judges cases as they are read.
-struct CaseJudge<'o> {
-    options: &'o JudgingOptions<'o>,
-    now: Instant,
-    cache: ErrorTemplateCache<Option<CaseContext>, CaseFindings>,
-    /// The signatures of the sampled cases, with their contexts.
-    sampled: BTreeSet<(Option<ErrorSignature>, CaseContext)>,
-    sample_size: usize,
-    judged: JudgedCases,
-}
-
-/// What a verdict depends on apart from the template of the error.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct CaseContext {
-    failure_reason: Option<i32>,
-    attempts: Option<i32>,
-    message_type: Option<String>,
-    text_conditions: Vec<[bool; 2]>,
-}
-
-#[derive(Clone, Copy)]
-struct CaseFindings {
-    prospects: VerdictProspects,
-    has_wanted_signature: bool,
-}
-
-impl<'o> CaseJudge<'o> {
-    fn new(options: &'o JudgingOptions<'o>, now: Instant) -> Self {
-        Self {
-            options,
-            now,
-            cache: ErrorTemplateCache::default(),
-            sampled: BTreeSet::new(),
-            sample_size: 0,
-            judged: JudgedCases::default(),
-        }
-    }
-
-    /// Judges a case, and returns its signature.
-    fn add(&mut self, row: &CaseRow) -> Option<ErrorSignature> {
-        let options = self.options;
-        let judge = &options.filter.judge;
-        let error = row.error.as_deref().unwrap_or_default();
-        let context = options.needs_verdicts().then(|| self.context(row));
-
-        let findings = self.cache.get_or_insert_with(error, context, || {
-            let prospects = if options.needs_verdicts() {
-                judge.prospects(&row.case(options.is_dead_lettered, self.now))
-            } else {
-                VerdictProspects {
-                    signature: signature(error),
-                    ..VerdictProspects::default()
-                }
-            };
-            CaseFindings {
-                prospects,
-                has_wanted_signature: options.filter.admits_error(Some(error)),
-            }
-        });
-
-        if findings.has_wanted_signature {
-            let mut prospects = findings.prospects;
-            if options.counting == VerdictCounting::Sample && !options.needs_verdicts() {
-                prospects.verdict = self.judge_if_sampled(row, prospects.signature);
-                prospects.if_at_most_once = prospects.verdict;
-            }
-            self.judged.add_case(row, prospects, options);
-        }
-        findings.prospects.signature
-    }
-
-    /// Judges the first cases, and after that only the first of each signature and context.
-    fn judge_if_sampled(
-        &mut self,
-        row: &CaseRow,
-        signature: Option<ErrorSignature>,
-    ) -> Option<Verdict> {
-        if self.sample_size == MAX_SAMPLE_SIZE {
-            return None;
-        }
-
-        let is_first = self.sampled.insert((signature, self.context(row)));
-        if !is_first && self.sample_size >= MIN_SAMPLE_SIZE {
-            return None;
-        }
-
-        self.sample_size += 1;
-        let case = row.case(self.options.is_dead_lettered, self.now);
-        Some(self.options.filter.judge.judge(&case)?.verdict)
-    }
-
-    fn context(&self, row: &CaseRow) -> CaseContext {
-        let error = row.error.as_deref().unwrap_or_default();
-        CaseContext {
-            failure_reason: row.failure_reason,
-            attempts: row.attempts,
-            message_type: row.message_type.clone(),
-            text_conditions: self.options.filter.judge.evaluate_text_conditions(error),
-        }
     }
 }
 
