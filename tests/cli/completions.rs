@@ -53,7 +53,7 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
         .insert(
             Row::outbox()
                 .stream(stream)
-                .failed("it's \"odd\": a\u{7}b\n   at A.B()")
+                .failed("it's \"odd\": a\tb\n   at A.B()")
                 .parked(),
         )
         .await;
@@ -67,7 +67,7 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
         let found = fetch_candidates(&db, line);
         assert_eq!(
             found,
-            [(stream.to_string(), r#"it's "odd": a\u{7}b"#.to_owned())],
+            [(stream.to_string(), r#"it's "odd": a b"#.to_owned())],
             "{line}"
         );
     }

@@ -5,7 +5,7 @@ use super::exception::{
     strip_inner_label,
 };
 use super::{ErrorText, frames};
-use crate::base::text::rare_matches;
+use crate::base::text::{find_rare, rare_matches};
 
 /// The maximum number of chains in a text, and of exceptions in a chain.
 const MAX_EXCEPTIONS: usize = 50;
@@ -44,8 +44,8 @@ pub struct ExceptionChain<'a> {
 impl<'a> ExceptionChain<'a> {
     fn parse(text: &'a str) -> Self {
         let text = strip_inner_label(text).trim();
-        let text = text.strip_suffix(END_OF_CHAIN).unwrap_or(text);
         let (messages, trace) = text.split_at(find_line(text, is_trace_line).unwrap_or(text.len()));
+        let messages = &messages[..find_rare(messages, END_OF_CHAIN).unwrap_or(messages.len())];
 
         let arrows = rare_matches(messages, ARROW)
             .filter(|at| starts_with_type(&messages[at + ARROW.len()..]))

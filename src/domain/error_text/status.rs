@@ -40,7 +40,8 @@ const REASON_PHRASES: [(u16, &str); 28] = [
 const SLOW_DOWN: &str = "slow down";
 
 /// Words that introduce a status, ignoring spaces, quotes and punctuation.
-const INTRODUCTIONS: [&str; 14] = [
+const INTRODUCTIONS: [&str; 15] = [
+    r#""error":{"code"#,
     "status",
     "status code",
     "statuscode",
@@ -319,6 +320,11 @@ mod tests {
             ("Status(StatusCode=Unavailable, Detail=\"\")", Some(503)),
             ("A.HttpRequestException: status Conflict", Some(409)),
             ("The order's status is Locked", None),
+            (r#"{"error":{"code":"TooManyRequests"}}"#, Some(429)),
+            (
+                r#"{"error":{"code":503,"status":"UNAVAILABLE"}}"#,
+                Some(503),
+            ),
             ("Job status: not implemented", None),
             ("Can't refund a payment in status GatewayTimeout", None),
             (

@@ -29,7 +29,7 @@ fn wrappers_are_skipped() {
         ),
         (
             "System.AggregateException: One or more errors occurred.\n ---> (Inner Exception #0) \
-             Shop.StockException: none left<---\n",
+             Shop.StockException: none left<---\n<---\n",
             "Shop.StockException: none left",
         ),
     ]);

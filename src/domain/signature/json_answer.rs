@@ -252,7 +252,10 @@ impl AnswerSummary {
             };
 
             // A property is capitalized. Other services may use the key for a user name.
-            if name.starts_with(char::is_uppercase) {
+            if name
+                .split('.')
+                .all(|part| part.starts_with(char::is_uppercase))
+            {
                 self.add_code(format!("\"errors\":\"{name}\""));
             } else {
                 self.hide_code(name);

@@ -204,7 +204,7 @@ fn a_pattern_keeps_what_identifies_the_cause() {
             r#"42P01: relation "<schema>.invoices" does not exist"#,
         ),
         (
-            r#"status 400 {"error":"invalid_grant","code":"SUMMER-ERIKA","errors":{"erika":[]}}"#,
+            r#"status 400 {"error":"invalid_grant","code":"SUMMER-ERIKA","errors":{"A.erika":[]}}"#,
             r#"status 400 {"error":"invalid_grant"}"#,
         ),
         (

@@ -148,11 +148,12 @@ fn build_blocks(alert: &Alert, limits: MessageLimits) -> Vec<MessageBlock> {
         blocks.extend(problem_blocks(problem, limits));
     }
 
-    let mut causes = alert
+    // Causes name their own tenants.
+    let has_causes = alert
         .problems
         .iter()
-        .flat_map(|problem| limits.causes_of(problem));
-    if !alert.tenants.is_empty() && causes.all(|cause| cause.tenants.is_empty()) {
+        .any(|problem| problem.causes.is_some());
+    if !alert.tenants.is_empty() && !has_causes {
         let tenants = format_counts(&alert.tenants);
         let text = format!("Tenants with recent dead letters: {tenants}");
         blocks.push(MessageBlock::Text(to_short_line(&text)));

@@ -89,10 +89,12 @@ pub(super) async fn for_groups(
             "--status needs-decision{} {signature_flag}{verdict_flag}",
             flags.format_flags(replaced_flags)
         );
-        steps.extend([
-            ("hold", command!("dlq hold {selection}")),
-            ("give up", command!("dlq give-up {selection}")),
-        ]);
+        steps.push(("hold", command!("dlq hold {selection}")));
+
+        let is_transient = matches!(group.verdicts[..], [(Verdict::Retry, _)]);
+        if !is_transient {
+            steps.push(("give up", command!("dlq give-up {selection}")));
+        }
     }
 
     steps
