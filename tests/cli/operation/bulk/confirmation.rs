@@ -130,7 +130,7 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
          SET recovery_status = change.status, operator_disposition = change.disposition,
              next_recovery_at = change.next_at, generation = change.generation,
              dead_lettered_by = change.instance
-         FROM (SELECT dead_letter_id, row_number() OVER (ORDER BY dead_letter_id) AS nth
+         FROM (SELECT dead_letter_id, row_number() OVER (ORDER BY stream_id DESC) AS nth
                FROM wh_dead_letters) AS one
          JOIN (VALUES (1, 2, 2, NULL, 'old', '{instance}'::uuid),
                       (2, 2, 0, NULL, 'old', NULL),
