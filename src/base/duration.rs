@@ -21,6 +21,11 @@ pub fn format_coarse(duration: Duration) -> String {
     render(duration, 10)
 }
 
+/// Formats with only the largest unit, rounded down: `1h`, `14h`.
+pub fn format_largest_unit(duration: Duration) -> String {
+    render(duration, 0)
+}
+
 /// Formats without rounding and without spaces, for use as a flag's value: `1h5m30s`.
 pub fn format_as_argument(duration: Duration) -> String {
     humantime::format_duration(duration)

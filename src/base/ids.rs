@@ -1,5 +1,7 @@
 //! Parses UUIDs in their common formats, and extracts the timestamp from a UUIDv7.
 
+use std::fmt;
+
 use uuid::{Uuid, Variant};
 
 use super::text::{abbreviate, escape_terminal, truncate_width};
@@ -54,8 +56,20 @@ pub fn parse_uuid(word: &str) -> Result<Uuid, MalformedId> {
     Uuid::try_parse(text).map_err(|_| malformed())
 }
 
+/// A set of ids in which a [`ShortId`] can be looked up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum IdSpace {
+    /// Dead letters, their messages and their streams.
+    DeadLetters,
+    /// Queued messages and their streams, and everything in [`DeadLetters`](Self::DeadLetters).
+    Messages,
+    Operations,
+    Findings,
+    Sagas,
+}
+
 /// The beginning or the end of a UUID: at least eight hexadecimal digits, with or without dashes.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ShortId {
     /// The hexadecimal digits in lower case, without dashes.
     digits: String,
@@ -70,6 +84,14 @@ impl ShortId {
         let is_hex = digits.bytes().all(|byte| byte.is_ascii_hexdigit());
         let is_short = (Self::MIN_DIGITS..UUID_DIGITS).contains(&digits.len());
         (is_hex && is_short && !word.starts_with('-')).then_some(Self { digits })
+    }
+
+    /// Abbreviates an id to its last digits. The first ones are a timestamp, which many ids share.
+    pub fn of(id: Uuid) -> Self {
+        let digits = id.simple().to_string();
+        Self {
+            digits: digits[UUID_DIGITS - Self::MIN_DIGITS..].to_owned(),
+        }
     }
 
     /// Returns two `LIKE` patterns for a hyphenated UUID: one that begins with these digits, and
@@ -88,6 +110,12 @@ impl ShortId {
     pub fn matches(&self, id: Uuid) -> bool {
         let all_digits = id.simple().to_string();
         all_digits.starts_with(&self.digits) || all_digits.ends_with(&self.digits)
+    }
+}
+
+impl fmt::Display for ShortId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(&self.digits)
     }
 }
 

@@ -18,6 +18,7 @@ use crate::domain::request::{
 };
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
+use crate::output::format::NextStep;
 use crate::session::context::{ChangeRoute, Context};
 use crate::store::operator::bulk::{OperationProgress, fetch_totals};
 use crate::store::operator::requests;
@@ -375,6 +376,12 @@ fn print_reply(context: &mut Context<'_>, reply: RunnerReply) -> Result<Conclusi
     let print_result = console.print(&reply.output);
     for note in &reply.notes {
         console.note(&note.replace(placeholder, ""));
+    }
+    for (line, purpose) in &reply.next_steps {
+        console.suggest_in_any_format(NextStep {
+            line: line.replace(placeholder, ""),
+            purpose: purpose.clone(),
+        });
     }
 
     let status = ExitStatus::ALL

@@ -24,6 +24,7 @@ use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::{GlobalArgs, innermost_command};
 use crate::invocation::catalog::{self, CommandEffect};
+use crate::invocation::short_ids::IdAbbreviations;
 use crate::invocation::suggest::{
     command, program_name, set_interactive, set_program_name, with_program_name,
 };
@@ -86,9 +87,11 @@ fn parse_and_run(argv: &[OsString], env: Env, streams: StandardStreams) -> ExitS
     cli.globals.connection.for_suggestions().set_for_thread();
     set_interactive(console.is_interactive());
 
-    clock
+    let status = clock
         .and_then(|clock| execute(cli, env, &mut console, argv, &short_ids, clock))
-        .unwrap_or_else(|error| report_error(&mut console, &error, if_unreachable, argv))
+        .unwrap_or_else(|error| report_error(&mut console, &error, if_unreachable, argv));
+    console.print_next_steps();
+    status
 }
 
 /// Returns the state that `check` reports if it can't reach the server, or `None` for any other
@@ -369,20 +372,7 @@ fn report_usage_error(
     let no_color = false;
     let quiet = false;
     let colour_notes = should_use_colour(no_color, env, streams.stderr_is_terminal);
-    let layout = Layout {
-        format: Format::Table,
-        columns: None,
-        wide: false,
-        exact_csv: false,
-        width: None,
-        height: None,
-        absolute_times: false,
-        colour: false,
-        local_times: false,
-        has_several_services: false,
-        now: Instant::Infinity,
-    };
-    let mut console = Console::new(streams, layout, quiet, colour_notes);
+    let mut console = Console::new(streams, Layout::default(), quiet, colour_notes);
 
     let error = unquoted_reason_error(error, argv)
         .unwrap_or_else(|| help::explain(&Cli::full_command(), error));
@@ -436,6 +426,14 @@ fn build_layout(
     now: Instant,
 ) -> Layout {
     let output = &globals.output;
+    let abbreviates_ids = streams.stdin_is_terminal
+        && streams.stdout_is_terminal
+        && streams.stderr_is_terminal
+        && output.format == Format::Table
+        && !output.wide
+        && output.columns.is_none()
+        && globals.connection.fleet.is_none();
+
     Layout {
         format: output.format,
         columns: output.columns.clone(),
@@ -454,7 +452,21 @@ fn build_layout(
         has_several_services: globals.connection.all_schemas
             || globals.connection.schemas.len() > 1,
         now,
+        is_ascii: !is_utf8_locale(env),
+        ids: if abbreviates_ids {
+            IdAbbreviations::enabled()
+        } else {
+            IdAbbreviations::default()
+        },
     }
+}
+
+/// Whether the locale uses UTF-8. As in the C library, the first variable that is set decides.
+fn is_utf8_locale(env: &Env) -> bool {
+    ["LC_ALL", "LC_CTYPE", "LANG"]
+        .into_iter()
+        .find_map(|name| env.var(name).filter(|locale| !locale.is_empty()))
+        .is_some_and(|locale| locale.to_lowercase().replace('-', "").contains("utf8"))
 }
 
 /// Decides whether to colour a stream. `NO_COLOR` and `--no-color` override `CLICOLOR_FORCE`, which

@@ -42,7 +42,7 @@ pub(super) async fn choose_route(context: &mut Context<'_>, argv: &[OsString]) -
         .store
         .read(async |tx| requests::fetch_runner_summary(tx).await)
         .await?;
-    context.adopt_server_clock();
+    context.update_layout();
 
     let parts = parse_parts(argv, context.now())?;
     let is_dry_run =

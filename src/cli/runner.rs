@@ -310,7 +310,7 @@ async fn execute(
     let earlier_attempt = load_operation(context, id).await?;
 
     // Relative times count from now, not from the runner's start.
-    context.adopt_server_clock();
+    context.update_layout();
     let mut command = validate_request(&submission.words, context)?;
 
     let actor = submission
@@ -486,6 +486,8 @@ fn build_reply(context: &mut Context<'_>, result: Result<Conclusion>) -> RunnerR
             reply.notes.push(text);
         }
     }
+    let steps = transcript.next_steps.into_iter();
+    reply.next_steps = steps.map(|step| (step.line, step.purpose)).collect();
 
     reply
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use clap::{ArgMatches, FromArgMatches, value_parser};
 use uuid::Uuid;
 
-use crate::base::ids::{ShortId, parse_uuid};
+use crate::base::ids::{IdSpace, ShortId, parse_uuid};
 use crate::cli::args::Cli;
 use crate::commands::saga::sources::{self, SagaFlags};
 use crate::error::{Error, ExitStatus, Result};
@@ -16,13 +16,10 @@ use crate::invocation::catalog;
 use crate::output::format::Format;
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::messages::short_ids::{self, IdSpace, MAX_CANDIDATES, ShortIdCandidate};
+use crate::store::service::messages::short_ids::{self, MAX_CANDIDATES, ShortIdCandidate};
 
 /// The time allowed for finding one id.
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// Changes that run without a confirmation prompt.
-const UNPROMPTED_CHANGES: [&str; 2] = ["operation cancel", "operation reject"];
 
 /// The abbreviated ids of a command line.
 #[derive(Default)]
@@ -62,7 +59,7 @@ impl ShortIds {
         let will_prompt = on_terminal
             && globals.output.format == Format::Table
             && !is_set(command_matches, "yes")
-            && !UNPROMPTED_CHANGES.contains(&path.as_str());
+            && catalog::prompts(&path);
         let is_safe =
             !catalog::is_change(&path) || is_set(command_matches, "dry_run") || will_prompt;
         if !is_safe || globals.connection.fleet.is_some() {
@@ -104,10 +101,8 @@ impl ShortIds {
     pub async fn expand(&self, context: &mut Context<'_>) -> Result<Vec<OsString>> {
         let mut full_ids = BTreeMap::new();
         for (word, short_id) in &self.abbreviations {
-            let mut candidates = match self.path.split(' ').next() {
-                Some("saga") => search_sagas(context, word, short_id).await?,
-                _ => search_id_spaces(context, id_spaces(&self.path), word, short_id).await?,
-            };
+            let mut candidates =
+                search(context, catalog::id_spaces(&self.path), word, short_id).await?;
             candidates.sort_by_key(|candidate| candidate.id);
             candidates.dedup_by_key(|candidate| candidate.id);
 
@@ -124,49 +119,45 @@ impl ShortIds {
     }
 }
 
-/// The kinds of object that a command's ids can refer to.
-fn id_spaces(path: &str) -> &'static [IdSpace] {
-    match path.split(' ').next() {
-        Some("undo" | "operation") => &[IdSpace::Operations],
-        Some("finding") => &[IdSpace::Findings],
-        Some("audit" | "message") => &[IdSpace::Operations, IdSpace::Messages],
-        _ if path == "dlq restore" => &[IdSpace::Operations],
-        _ => &[IdSpace::Messages],
-    }
-}
-
-async fn search_id_spaces(
+/// Returns the matches of the first space that has any.
+async fn search(
     context: &mut Context<'_>,
     spaces: &[IdSpace],
     word: &str,
     short_id: &ShortId,
 ) -> Result<Vec<ShortIdCandidate>> {
     let deadline = Instant::now() + SEARCH_TIMEOUT;
-    let mut candidates = Vec::new();
     for &space in spaces {
-        let search = async |tx: &mut ReadTx<'_>| {
+        let search_space = async |tx: &mut ReadTx<'_>| {
             let remaining = deadline
                 .saturating_duration_since(Instant::now())
                 .max(Duration::from_millis(1));
             let in_space = short_ids::find_candidates(tx, space, short_id, remaining).await?;
             in_space.ok_or_else(|| {
                 let message = format!("the search for '{word}' timed out");
-                Error::new(ExitStatus::Timeout, message).hint("use the whole id")
+                Error::new(ExitStatus::Timeout, message)
+                    .hint("use the whole id, which `--wide` shows")
             })
         };
 
-        match space {
-            IdSpace::Messages => {
-                candidates.extend(context.store.read_each(search).await?.into_iter().flatten());
+        let candidates = match space {
+            IdSpace::DeadLetters | IdSpace::Messages => {
+                context.store.read_each(search_space).await?.concat()
             }
             // The audit log can be read without a service.
             IdSpace::Operations | IdSpace::Findings => {
-                candidates.extend(context.store.read_without_service(search).await?);
+                context.store.read_without_service(search_space).await?
             }
+            IdSpace::Sagas => search_sagas(context, word, short_id).await?,
+        };
+
+        if let Some(first) = candidates.first() {
+            context.console.abbreviate(space, [first.id]);
+            return Ok(candidates);
         }
     }
 
-    Ok(candidates)
+    Ok(Vec::new())
 }
 
 /// Finds the sagas that match an abbreviation. Saga ids are free text, so a word that is itself a

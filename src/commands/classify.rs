@@ -24,9 +24,9 @@ use crate::flags::at_least::at_least;
 use crate::flags::ids::{IdArgs, lookup_status};
 use crate::flags::named_value::NamedValueParser;
 use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
 use crate::output::format::{Cell, Column, Field, NestedRows, ReportKind, ReportShape, Summary};
 use crate::reporting::error_cells::first_line_cell;
-use crate::reporting::next_steps::{self, NextStep};
 use crate::reporting::other_ids;
 use crate::reporting::verdicts::{ATTEMPTS_USED_UP, attempts_used_up_cell, rule_cell};
 use crate::session::context::Context;
@@ -145,7 +145,7 @@ impl MessageLocation {
                 ("see what a replay would do", command!("dlq show {id}"))
             }
         };
-        (label, command.for_service(self.service()))
+        NextStep::new(&command.for_service(self.service()), label)
     }
 }
 
@@ -279,7 +279,7 @@ impl ClassifyArgs {
         for warning in &warnings {
             context.console.warn(warning);
         }
-        next_steps::print(context.console, &steps);
+        context.console.suggest(steps);
         Ok(lookup_status(status, any_found, !warnings.is_empty()))
     }
 
@@ -314,7 +314,7 @@ impl ClassifyArgs {
             .store
             .read_each(async |tx| self.classify_in_service(tx, &judge, id).await)
             .await?;
-        context.adopt_server_clock();
+        context.update_layout();
 
         if per_service.iter().all(Option::is_none) {
             return Ok(None);

@@ -9,7 +9,7 @@ use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Summary};
 use crate::output::terminal::{self, AtomicFile, Console};
 use crate::settings::{ConnectTarget, DiscoveredConnection, Env, NewProfile, discover};
 use crate::store::{Store, StoreTimeouts};
@@ -120,9 +120,7 @@ impl ConnectArgs {
         };
         console.emit(&KIND, &[saved], None, &Summary::new())?;
 
-        if console.layout().is_human_readable() {
-            console.suggest(&format!("see what needs attention: {}", overview.line()));
-        }
+        console.suggest([NextStep::new(&overview, "see what needs attention")]);
 
         Ok(ExitStatus::Ok)
     }

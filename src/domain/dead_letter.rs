@@ -86,6 +86,11 @@ impl DeadLetter {
         self.stream_id.filter(|stream| !stream.is_nil())
     }
 
+    /// What people call the message: its type, or the name of its projection.
+    pub fn subject_name(&self) -> &str {
+        self.perspective_name.as_ref().unwrap_or(&self.message_type)
+    }
+
     /// The key that sorts dead letters from oldest to newest.
     pub fn chronological_key(&self) -> (Instant, Uuid) {
         (self.dead_lettered_at, self.dead_letter_id)

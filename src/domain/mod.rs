@@ -11,6 +11,7 @@ pub mod check;
 pub mod conclusion;
 pub mod correlation;
 pub mod dead_letter;
+pub mod dead_letter_state;
 pub mod diagnosis;
 pub mod error_text;
 pub mod failure_reason;

@@ -85,6 +85,8 @@ pub struct RunnerReply {
     pub output: String,
     pub warnings: Vec<String>,
     pub notes: Vec<String>,
+    /// The suggested command lines, each with its purpose.
+    pub next_steps: Vec<(String, String)>,
     /// The operation that the command recorded, if it changed anything.
     pub made: Option<Uuid>,
     pub error: Option<String>,

@@ -1,5 +1,7 @@
 //! Lists every command with its help topic, its effect, and its behaviour with `--fleet`.
 
+use crate::base::ids::IdSpace;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommandEffect {
     /// Only reads.
@@ -223,4 +225,29 @@ pub fn is_change(line: &str) -> bool {
         effect(line),
         CommandEffect::Changes | CommandEffect::Continues
     )
+}
+
+/// Whether a change asks for confirmation on a terminal.
+pub fn prompts(line: &str) -> bool {
+    !matches!(path(line), "operation cancel" | "operation reject")
+}
+
+/// Where a command looks up short ids. The first space that has a match decides.
+pub fn id_spaces(line: &str) -> &'static [IdSpace] {
+    let path = path(line);
+    match path.split(' ').next().unwrap_or_default() {
+        // Its argument is any text.
+        "find" => &[],
+        "saga" => &[IdSpace::Sagas],
+        "finding" => &[IdSpace::Findings],
+        "undo" | "operation" => &[IdSpace::Operations],
+        "audit" | "message" | "classify" => &[IdSpace::Operations, IdSpace::Messages],
+        "dlq" if path == "dlq restore" => &[IdSpace::Operations],
+        "dlq" | "replay" => &[IdSpace::DeadLetters, IdSpace::Messages],
+        _ => &[IdSpace::Messages],
+    }
+}
+
+fn path(line: &str) -> &'static str {
+    find(line).map_or("", |command| command.path)
 }

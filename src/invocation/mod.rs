@@ -2,5 +2,6 @@
 
 pub mod catalog;
 pub mod shell;
+pub mod short_ids;
 pub mod suggest;
 pub mod unquoted_reason;

@@ -117,7 +117,7 @@ impl CommandLine {
 
 /// Splits at spaces outside quotes, and keeps the quotes. This relies on [`quote`] never putting a
 /// `'` inside a quoted string.
-fn split_words(text: &str) -> Vec<&str> {
+pub fn split_words(text: &str) -> Vec<&str> {
     let mut in_quotes = false;
     let mut is_escaped = false;
     let is_separator = |c: char| {

@@ -9,9 +9,9 @@ use crate::domain::histogram::{HistogramGroup, RowHistogram};
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::invocation::suggest::{SuggestedCommand, quote};
+use crate::output::format::NextStep;
 use crate::output::format::{Cell, Column, Field, InService, ReportKind, ReportShape, Summary};
 use crate::reporting::error_cells::group_error_cell;
-use crate::reporting::next_steps;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Copy, Debug)]
@@ -150,10 +150,9 @@ pub fn print(
 
     let hidden_groups = group_count - bars.len() as i64;
     if hidden_groups > 0 {
-        let hidden_rows = total - bars.iter().map(|bar| bar.group.count).sum::<i64>();
         context
             .console
-            .note_omitted_groups(format!("{hidden_groups} (rows: {hidden_rows})"));
+            .note_omitted_groups(hidden_groups.unsigned_abs());
     }
     if group_by == "tenant"
         && let Some(bar) = bars.iter().find(|bar| bar.group.key.is_none())
@@ -172,7 +171,9 @@ pub fn print(
         context.console.note(&note);
     }
     if let Some(command) = list_command.for_first_group(&bars) {
-        next_steps::print(context.console, &[("list one group", command)]);
+        context
+            .console
+            .suggest([NextStep::new(&command, "list one group")]);
     }
 
     Ok(status)

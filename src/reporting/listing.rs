@@ -7,11 +7,11 @@ use clap::Args;
 use crate::base::cursor::{CursorKey, PageCursor};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
+use crate::output::format::NextStep;
 use crate::output::format::{
     Cell, Column, ColumnSelection, InService, PageInfo, ReportKind, Summary,
 };
 use crate::output::terminal::output_error;
-use crate::reporting::next_steps::{self, NextStep};
 use crate::session::context::{Context, add_omissions};
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{DecodedRow, ReadTx, Store, UnreadableRow};
@@ -137,6 +137,12 @@ pub trait PagedList {
         Vec::new()
     }
 
+    /// A sentence for people that sums up the rows shown. It is printed only if those are all the
+    /// rows that match.
+    fn footer(&self) -> Option<String> {
+        None
+    }
+
     /// Notes for standard error, printed after the rows.
     fn notes(&self) -> Vec<String> {
         Vec::new()
@@ -161,6 +167,15 @@ pub async fn run<L: PagedList>(
         steps,
     } = print_page(context, list, &mut pager, page_args.limit).await?;
 
+    let is_complete =
+        page_args.after.is_none() && page.next.is_none() && context.store.omissions().is_empty();
+    if is_complete
+        && page.count > 0
+        && context.console.layout().shows_screen()
+        && let Some(footer) = list.footer()
+    {
+        context.console.note(&footer);
+    }
     for warning in warnings {
         context.console.warn(&warning);
     }
@@ -173,7 +188,7 @@ pub async fn run<L: PagedList>(
         context.console.note(note);
     }
     context.console.offer_next_page(&page);
-    next_steps::print(context.console, &steps);
+    context.console.suggest(steps);
 
     Ok(page_args.exit_status(context, page.count))
 }
@@ -210,7 +225,7 @@ async fn print_page<L: PagedList>(
 ) -> Result<PrintedPage> {
     // The first chunk is fetched before the report begins, so that the server's clock is known.
     let mut rows = pager.fetch(&mut context.store, list).await?;
-    context.adopt_server_clock();
+    context.update_layout();
 
     let Context { console, store, .. } = context;
     let mut writer = console.begin_report(list.kind())?;
@@ -258,7 +273,7 @@ async fn print_page<L: PagedList>(
                         list.kind(),
                         &unreadable,
                         &service,
-                        known_cells,
+                        &known_cells,
                     ))
                 }
             };
@@ -321,23 +336,22 @@ pub fn placeholder_cells<R>(
     kind: &ReportKind<R>,
     unreadable: &UnreadableRow,
     service: &str,
-    mut known_cells: Vec<(&'static str, Cell)>,
+    known_cells: &[(&'static str, Cell)],
 ) -> Vec<Cell> {
-    let mut cell = |column: &Column| match column.key {
+    let cell = |column: &Column| match column.key {
         "service" => Cell::text(service),
         "error" => Cell::Text(format!(
             "(this row could not be read: {})",
             unreadable.reason
         )),
-        key => match known_cells.iter().position(|(column, _)| *column == key) {
-            Some(index) => known_cells.swap_remove(index).1,
+        key => match known_cells.iter().find(|(column, _)| *column == key) {
+            Some((_, cell)) => cell.clone(),
             None if key == kind.id => unreadable.id.into(),
             None => Cell::None,
         },
     };
 
-    kind.columns
-        .iter()
+    kind.all_columns()
         .map(|field| cell(&field.column))
         .collect()
 }

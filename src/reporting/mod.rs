@@ -1,9 +1,9 @@
 //! Code that the read-only commands share: paging, histograms, payloads and suggested commands.
 
+pub mod columns;
 pub mod error_cells;
 pub mod histogram;
 pub mod listing;
-pub mod next_steps;
 pub mod other_ids;
 pub mod partial_reads;
 pub mod payload;

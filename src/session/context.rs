@@ -12,10 +12,11 @@ use crate::domain::request::{CommandParts, ConfirmedPreview};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
 use crate::invocation::suggest::{SuggestedCommand, command};
-use crate::output::format::{ReportKind, Summary};
+use crate::output::format::{Layout, NextStep, ReportKind, Screen, Summary};
 use crate::output::terminal::{Console, Transcript};
 use crate::settings::{Env, PARENT_OPERATION, Settings};
 use crate::store::Store;
+use crate::store::service::messages::short_ids;
 
 /// The state that every database command runs with.
 pub struct Context<'a> {
@@ -91,12 +92,18 @@ impl Context<'_> {
         matches!(&self.route, ChangeRoute::OnRunner(request) if request.is_takeover)
     }
 
-    /// Makes relative times use the server's clock, which also produced the timestamps in the rows.
-    pub fn adopt_server_clock(&mut self) {
+    /// Tells the layout what the server has reported. Relative times use its clock, which also
+    /// produced the timestamps in the rows, and ids stay whole if its tables are large.
+    pub fn update_layout(&mut self) {
+        let layout = self.console.layout_mut();
+        layout
+            .ids
+            .set_slow_spaces(short_ids::slow_spaces(&self.store));
+
         if !self.clock_is_fixed
             && let Some(now) = self.store.server_now()
         {
-            self.console.layout_mut().now = now;
+            layout.now = now;
         }
     }
 
@@ -132,18 +139,34 @@ impl Context<'_> {
         rows: &[R],
         summary: &Summary,
     ) -> Result<ExitStatus> {
-        self.adopt_server_clock();
+        self.update_layout();
         let summary = add_omissions(summary.clone(), &self.store);
         self.console.emit(kind, rows, None, &summary)?;
         Ok(self.list_exit_status(rows.len() as u64))
     }
 
-    /// Suggests a command to run next. Machine-readable formats omit this.
-    pub fn suggest_next_step(&mut self, label: &str, command: &SuggestedCommand) {
-        if self.console.layout().is_human_readable() {
-            self.console
-                .suggest(&format!("{label}: {}", command.line()));
+    /// Like [`emit`](Self::emit), but shows people the screen that `draw` returns. `--wide` and
+    /// `--columns` still print the report.
+    pub fn show_or_emit<R>(
+        &mut self,
+        kind: &ReportKind<R>,
+        rows: &[R],
+        summary: &Summary,
+        draw: impl FnOnce(&Layout) -> Screen,
+    ) -> Result<ExitStatus> {
+        if !self.console.layout().shows_screen() {
+            return self.emit(kind, rows, summary);
         }
+
+        self.update_layout();
+        let screen = draw(self.console.layout());
+        self.console.show(&screen)?;
+        Ok(self.list_exit_status(rows.len() as u64))
+    }
+
+    /// Suggests a command to run next. Machine-readable formats omit this.
+    pub fn suggest(&mut self, command: &SuggestedCommand, purpose: impl Into<String>) {
+        self.console.suggest([NextStep::new(command, purpose)]);
     }
 
     /// Returns the exit status for a list of `count` rows: 0, or 4 if it is empty and

@@ -99,7 +99,7 @@ impl ChangeRun<'_> {
         };
 
         let proposal = context.store.read(assess).await?;
-        context.adopt_server_clock();
+        context.update_layout();
         Ok(proposal)
     }
 
@@ -132,7 +132,7 @@ impl ChangeRun<'_> {
             .start_operation(&self.spec, CommitMode::Apply, assess)
             .await?;
         drop(progress);
-        context.adopt_server_clock();
+        context.update_layout();
 
         let TxResult::RolledBack(proposal) = tx_result else {
             return Ok(Confirmation::Deferred(Box::new(

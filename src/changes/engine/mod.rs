@@ -325,7 +325,7 @@ impl<'a> ChangeRun<'a> {
         result: &OperationResult,
         consent: &Consent,
     ) -> Result<Conclusion> {
-        context.adopt_server_clock();
+        context.update_layout();
         let report = ItemReport {
             overrides: &consent.overrides,
             prints_warnings: !consent.was_prompted,

@@ -277,7 +277,7 @@ impl OneStepChange {
         action: ChangeAction,
         result: &OperationResult,
     ) -> Result<Conclusion> {
-        context.adopt_server_clock();
+        context.update_layout();
         ItemReport::new(action, ReportStage::Result, result).print(context)
     }
 
@@ -334,7 +334,7 @@ impl OneStepChange {
     }
 
     async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        context.adopt_server_clock();
+        context.update_layout();
         let id = self.spec.operation_id;
         let action = self.action();
         let ready = self.tally().pending;

@@ -168,7 +168,7 @@ impl ChangeRun<'_> {
         StoredPlan { plan, proposal }: &StoredPlan,
         consent: Option<&Consent>,
     ) -> Result<Conclusion> {
-        context.adopt_server_clock();
+        context.update_layout();
         let spec = &self.spec;
         let attribution = bulk::attribution(spec);
 

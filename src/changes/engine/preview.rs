@@ -39,7 +39,7 @@ impl ChangeRun<'_> {
             },
         };
 
-        context.adopt_server_clock();
+        context.update_layout();
         let assessment = proposal
             .assessment
             .ok_or_else(|| Error::bug("a preview has no assessment"))?;
@@ -200,7 +200,7 @@ impl ChangeRun<'_> {
             return Err(refusal);
         };
 
-        context.adopt_server_clock();
+        context.update_layout();
         let count_is_optional = true;
         self.check_match_count(assessment.member_count, count_is_optional)?;
 

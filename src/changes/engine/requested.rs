@@ -111,7 +111,7 @@ impl ChangeRun<'_> {
         };
 
         let assessed = context.store.read(assess).await?;
-        context.adopt_server_clock();
+        context.update_layout();
         Ok(assessed)
     }
 }

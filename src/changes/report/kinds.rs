@@ -115,7 +115,7 @@ pub static CHANGE: ReportKind<ChangeItemRow> = ReportKind {
     doc: "The result of a change for one item",
     columns: ITEM_COLUMNS,
     id: "id",
-    shape: ReportShape::Advice,
+    shape: ReportShape::List,
     summary: ITEM_SUMMARY_FIELDS,
 };
 
@@ -126,7 +126,7 @@ pub static PREVIEW: ReportKind<ChangeItemRow> = ReportKind {
     doc: "The expected result of a change for one item, in a preview",
     columns: ITEM_COLUMNS,
     id: "id",
-    shape: ReportShape::Advice,
+    shape: ReportShape::List,
     summary: ITEM_SUMMARY_FIELDS,
 };
 
@@ -216,7 +216,7 @@ pub static RESULTS: ReportKind<ResultRow> = ReportKind {
         .with_cell(|row| row.group.message.clone().into()),
     ],
     id: "operation_id",
-    shape: ReportShape::Advice,
+    shape: ReportShape::List,
     summary: &[
         (
             "operation_id",

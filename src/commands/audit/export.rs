@@ -33,7 +33,7 @@ impl AuditExportArgs {
                 audit::fetch_records(tx, 0, since.as_ref(), RECORDS_PER_QUERY).await
             })
             .await?;
-        context.adopt_server_clock();
+        context.update_layout();
 
         let Context { console, store, .. } = context;
         let mut writer = console.begin_report(&KIND)?;

@@ -17,9 +17,9 @@ use crate::domain::sort_order::{TimeOrder, TimePosition};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::time::parse_bound;
 use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
 use crate::output::format::{Column, ColumnSelection, InService, ReportKind, ReportShape};
 use crate::reporting::listing::{self, PageArgs, PageStart};
-use crate::reporting::next_steps::{self, NextStep};
 use crate::reporting::view_log;
 use crate::session::context::Context;
 use crate::store::operator::audit::{self, AuditedOperation, OperationFilter};
@@ -134,7 +134,7 @@ impl AuditListArgs {
         }
 
         if operations.showed_own_change {
-            context.suggest_next_step("to undo your last change", &command!("undo"));
+            context.suggest(&command!("undo"), "undo your last change");
         }
 
         Ok(status)
@@ -157,7 +157,7 @@ pub async fn list_operations_in_states(
     let status = listing::run(context, &mut operations, page).await?;
 
     if let Some((id, state)) = operations.unfinished {
-        next_steps::print(context.console, &steps_to_finish(id, &state));
+        context.console.suggest(steps_to_finish(id, &state));
     }
 
     Ok(status)
@@ -173,11 +173,20 @@ fn selected_services(context: &Context<'_>) -> Vec<String> {
 
 /// Suggests how to continue or cancel an unfinished operation.
 pub(in crate::commands) fn steps_to_finish(id: Uuid, state: &str) -> [NextStep; 2] {
-    let cancel = ("cancel", command!("operation cancel {id}"));
+    let cancel = NextStep::new(&command!("operation cancel {id}"), "cancel");
     match state {
-        "running" => [("resume", command!("operation resume {id}")), cancel],
-        "planned" => [("apply", command!("operation apply {id}")), cancel],
-        _ => [("approve", command!("operation approve {id}")), cancel],
+        "running" => [
+            NextStep::new(&command!("operation resume {id}"), "resume"),
+            cancel,
+        ],
+        "planned" => [
+            NextStep::new(&command!("operation apply {id}"), "apply"),
+            cancel,
+        ],
+        _ => [
+            NextStep::new(&command!("operation approve {id}"), "approve"),
+            cancel,
+        ],
     }
 }
 
@@ -491,6 +500,6 @@ pub static KIND: ReportKind<InService<OperationLine>> = ReportKind {
         }),
     ],
     id: "operation_id",
-    shape: ReportShape::Advice,
+    shape: ReportShape::List,
     summary: &[],
 };

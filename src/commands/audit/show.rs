@@ -111,7 +111,7 @@ impl AuditShowArgs {
             context.console.note(&note);
         }
         if let Some(id) = undoable_id {
-            context.suggest_next_step("to undo it", &command!("undo {id}"));
+            context.suggest(&command!("undo {id}"), "undo it");
         }
 
         Ok(warn_about_unknown_ids(

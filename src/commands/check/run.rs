@@ -235,7 +235,7 @@ impl CheckArgs {
             ..CheckOptions::new(context, self.min_attempts)
         };
         let rounds = run::run_checks(&mut context.store, &options, checks, overrides).await?;
-        context.adopt_server_clock();
+        context.update_layout();
 
         Ok(rounds.into_iter().flat_map(|round| round.results).collect())
     }

@@ -64,7 +64,7 @@ pub static KIND: ReportKind<ConfigFinding> = ReportKind {
             .with_cell(|finding| finding.remedies.clone().into()),
     ],
     id: "status",
-    shape: ReportShape::Advice,
+    shape: ReportShape::List,
     summary: &[
         ("warnings", "number of warnings"),
         ("problems", "number of problems that make commands fail"),

@@ -15,6 +15,7 @@ use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::ids::{IdArgs, lookup_status};
 use crate::invocation::suggest::{program_name, quote};
 use crate::output::format::Format;
+use crate::output::format::NextStep;
 use crate::output::terminal::AtomicFile;
 use crate::reporting::view_log::{self, ViewReasonArgs};
 use crate::session::context::Context;
@@ -134,10 +135,10 @@ impl DlqExportArgs {
         {
             // The connection flags are left out, because the import goes to another database.
             let file = quote(&path.display().to_string());
-            context.console.suggest(&format!(
-                "to import them elsewhere: {} dlq import {file} --profile NAME",
-                program_name()
-            ));
+            context.console.suggest_in_any_format(NextStep {
+                line: format!("{} dlq import {file} --profile NAME", program_name()),
+                purpose: "import them elsewhere".to_owned(),
+            });
         }
     }
 }

@@ -30,9 +30,9 @@ impl DlqGiveUpArgs {
             .await?;
 
         if conclusion.operation_id.is_some() {
-            context.suggest_next_step(
-                "to delete old ones later",
+            context.suggest(
                 &command!("dlq purge --older-than 90d"),
+                "delete old ones later",
             );
         }
         Ok(conclusion)

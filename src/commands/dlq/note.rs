@@ -50,7 +50,7 @@ impl DlqNoteArgs {
         if conclusion.operation_id.is_some()
             && let Some(id) = first_id
         {
-            context.suggest_next_step("to read the notes", &command!("dlq show {id}"));
+            context.suggest(&command!("dlq show {id}"), "read the notes");
         }
         Ok(conclusion)
     }

@@ -16,13 +16,13 @@ use crate::domain::tables::short_table_name;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, NamedIds, lookup_status};
 use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
 use crate::output::format::{
     Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, Summary, short_type,
 };
 use crate::output::terminal::output_error;
 use crate::reporting::error_cells::{short_headline, signature_cell};
 use crate::reporting::listing::placeholder_cells;
-use crate::reporting::next_steps::{self, NextStep};
 use crate::reporting::other_ids;
 use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
 use crate::reporting::view_log::ViewedMessages;
@@ -85,7 +85,7 @@ impl DlqShowArgs {
         for warning in report.warnings.iter().chain(&id_warnings) {
             context.console.warn(warning);
         }
-        next_steps::print(context.console, &report.steps);
+        context.console.suggest(report.steps);
         Ok(lookup_status(status, any_found, !id_warnings.is_empty()))
     }
 }
@@ -347,17 +347,20 @@ impl DeadLetterDetails {
             .as_ref()
             .is_some_and(|replay| replay.is_replayable)
         {
-            steps.push(("replay it", command!("replay {id}").for_service(service)));
-        }
-        if self.payload.is_none() {
-            steps.push((
-                "view the payload",
-                command!("dlq show {id} --payload").for_service(service),
+            steps.push(NextStep::new(
+                &command!("replay {id}").for_service(service),
+                "replay it",
             ));
         }
-        steps.push((
+        if self.payload.is_none() {
+            steps.push(NextStep::new(
+                &command!("dlq show {id} --payload").for_service(service),
+                "view the payload",
+            ));
+        }
+        steps.push(NextStep::new(
+            &command!("message show {message_id}").for_service(service),
             "trace the message",
-            command!("message show {message_id}").for_service(service),
         ));
         steps
     }
@@ -368,7 +371,7 @@ fn print_rows(
     context: &mut Context<'_>,
     rows: Vec<InService<DecodedRow<DeadLetterDetails>>>,
 ) -> Result<ExitStatus> {
-    context.adopt_server_clock();
+    context.update_layout();
     let status = context.list_exit_status(rows.len() as u64);
 
     let mut writer = context.console.begin_report(&KIND)?;
@@ -376,7 +379,7 @@ fn print_rows(
         let written = match row {
             DecodedRow::Read(details) => writer.write_row(&KIND, &InService::new(service, details)),
             DecodedRow::Unreadable(unreadable) => {
-                writer.write_cells(placeholder_cells(&KIND, &unreadable, &service, Vec::new()))
+                writer.write_cells(placeholder_cells(&KIND, &unreadable, &service, &[]))
             }
         };
         written.map_err(output_error)?;

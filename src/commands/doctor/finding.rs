@@ -109,7 +109,7 @@ pub static KIND: ReportKind<DoctorFinding> = ReportKind {
             .with_cell(|finding| finding.remedies.clone().into()),
     ],
     id: "check",
-    shape: ReportShape::Advice,
+    shape: ReportShape::List,
     summary: &[
         ("ok", "number of checks that passed"),
         ("note", "number of informational findings"),

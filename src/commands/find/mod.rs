@@ -127,7 +127,7 @@ impl FindArgs {
         })?;
 
         let mut results = self.search_services(context, &query).await?;
-        context.adopt_server_clock();
+        context.update_layout();
 
         for ServiceResults {
             service, groups, ..
@@ -513,7 +513,7 @@ pub static KIND: ReportKind<InService<SearchLine>> = ReportKind {
             .with_cell(|line| line.group.tenants().into()),
     ],
     id: "id",
-    shape: ReportShape::Advice,
+    shape: ReportShape::List,
     summary: &[
         ("text", "the search text"),
         ("within", "the search timeout"),

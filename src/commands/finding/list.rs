@@ -88,9 +88,9 @@ impl FindingListArgs {
         let status = listing::run(context, &mut findings, &self.page).await?;
 
         if let Some(id) = findings.first_shown_id {
-            context.suggest_next_step(
-                "to see details of the first one",
+            context.suggest(
                 &command!("finding show {id}"),
+                "see details of the first one",
             );
         }
 

@@ -461,9 +461,9 @@ fn print_results(
         "invariants: {holds} passed, {violated} violated, {unknown} could not be checked"
     ));
     if unresolved_count > 0 && was_recorded {
-        context.suggest_next_step(
-            "to see all open findings",
+        context.suggest(
             &command!("finding list --state open"),
+            "see all open findings",
         );
     }
 
@@ -555,7 +555,7 @@ pub static KIND: ReportKind<InvariantResult> = ReportKind {
         .with_cell(|check| check.notes().into()),
     ],
     id: "invariant",
-    shape: ReportShape::Advice,
+    shape: ReportShape::List,
     summary: &[
         ("holds", "invariants that hold"),
         ("violated", "invariants that are violated"),

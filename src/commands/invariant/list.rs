@@ -47,7 +47,7 @@ impl InvariantListArgs {
         }
 
         let status = context.emit(&KIND, &rows, &Summary::new())?;
-        context.suggest_next_step("to check them now", &command!("invariant check"));
+        context.suggest(&command!("invariant check"), "check them now");
         Ok(status)
     }
 }

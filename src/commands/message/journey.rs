@@ -469,9 +469,7 @@ pub static KIND: ReportKind<JourneyStep> = ReportKind {
         )
         .wide_only()
         .with_cell(|step| step.dead_letter_id.into()),
-        Column::new("detail", "additional details")
-            .overflow_below()
-            .with_cell(|step| step.detail.clone().into()),
+        Column::new("detail", "additional details").with_cell(|step| step.detail.clone().into()),
     ],
     id: "message_id",
     shape: ReportShape::List,

@@ -78,7 +78,7 @@ impl MessageShowArgs {
                 }
             }
 
-            context.adopt_server_clock();
+            context.update_layout();
             for message in messages {
                 notes.extend(message.notes().cloned());
                 message.mark_viewed(&mut viewed);

@@ -91,7 +91,7 @@ pub async fn report(
         .store
         .read(async |tx| outcomes::fetch_item_fates(tx, id, None).await)
         .await?;
-    context.adopt_server_clock();
+    context.update_layout();
 
     let note = if items.is_empty() {
         "nothing to follow, because nothing was changed or all changes were undone".to_owned()
@@ -108,7 +108,7 @@ pub async fn report(
     context.console.emit(&KIND, &groups, None, &summary)?;
     context.console.note(&note);
     if let Some(group) = groups.iter().find(|group| group.first.fate.failed_again()) {
-        context.suggest_next_step("see the first failure", &details_command(&group.first));
+        context.suggest(&details_command(&group.first), "see the first failure");
     }
     if any_maybe_deleted {
         context.console.note(

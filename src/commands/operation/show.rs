@@ -16,7 +16,6 @@ use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
-use crate::reporting::next_steps;
 use crate::session::context::Context;
 use crate::store::operator::bulk::{self, OperationProgress};
 use crate::store::operator::outcomes::fetch_item_fates;
@@ -54,7 +53,7 @@ impl OperationShowArgs {
             } else {
                 &operation.state
             };
-            next_steps::print(context.console, &steps_to_finish(id, state));
+            context.console.suggest(steps_to_finish(id, state));
         }
         Ok(ExitStatus::Ok)
     }
@@ -210,7 +209,7 @@ pub(in crate::commands) async fn fetch_operation(
         .store
         .read_without_service(async |tx| bulk::fetch_operation(tx, id).await)
         .await?;
-    context.adopt_server_clock();
+    context.update_layout();
 
     // Services in one database share the audit log, so in a fleet each member must report only its
     // own operations.

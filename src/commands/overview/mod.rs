@@ -47,7 +47,7 @@ impl OverviewArgs {
             ..ServiceVitals::check_options(context, self.min_attempts)
         };
         let services = ServiceVitals::fetch(&mut context.store, &options).await?;
-        context.adopt_server_clock();
+        context.update_layout();
 
         let mut notes = Vec::new();
         for service in &services {

@@ -20,12 +20,12 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFilterArgs;
 use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
 use crate::output::format::{
     Cell, Column, ColumnLookup, ColumnSelection, InService, ReportKind, ReportShape,
 };
 use crate::reporting::error_cells::{error_cell, signature_cell};
 use crate::reporting::listing::{self, PageArgs, PageStart};
-use crate::reporting::next_steps::NextStep;
 use crate::reporting::verdicts::{
     ATTEMPTS_USED_UP, RULE, RowJudgement, VERDICT, attempts_used_up_cell, judge_rows, rule_cell,
     verdict_cell,
@@ -347,7 +347,7 @@ impl listing::PagedList for PoisonListing {
 
         steps
             .into_iter()
-            .map(|(label, command)| (label, command.for_service(service)))
+            .map(|(label, command)| NextStep::new(&command.for_service(service), label))
             .collect()
     }
 
@@ -495,7 +495,6 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
             .wide_only()
             .with_cell(|row| signature_cell(row.work.error.as_deref())),
         Column::new("error", "the latest error, truncated to 4,000 characters")
-            .overflow_below()
             .with_cell(|row| error_cell(row.work.error.as_deref())),
         Column::new("created_at", "when it was stored")
             .low_priority()

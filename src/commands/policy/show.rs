@@ -27,8 +27,8 @@ impl PolicyShowArgs {
             "A rule for `look` doesn't require approval. It records payload views over the limit \
              in the audit log.",
         );
-        context.suggest_next_step("list pending approvals", &command!("operation list"));
-        context.suggest_next_step("change a rule", &command!("policy set replay --over 1000"));
+        context.suggest(&command!("operation list"), "list pending approvals");
+        context.suggest(&command!("policy set replay --over 1000"), "change a rule");
         Ok(status)
     }
 }

@@ -61,7 +61,7 @@ impl ReportArgs {
         let incidents = self.read_services(context).await;
         context.store.set_statement_timeout(previous_timeout);
 
-        context.adopt_server_clock();
+        context.update_layout();
         incidents
     }
 

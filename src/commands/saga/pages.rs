@@ -142,7 +142,7 @@ impl<R> PageCollector<R> {
         context.console.offer_next_page(&page);
         if let Some((first, _)) = self.rows.first() {
             let show = command!("saga show {}", quote(&first.saga_id));
-            context.suggest_next_step("show the first saga", &show);
+            context.suggest(&show, "show the first saga");
         }
 
         Ok(page.count)

@@ -55,7 +55,7 @@ impl SagaShowArgs {
             context.console.note(note);
         }
         if let Some((purpose, command)) = next {
-            context.suggest_next_step(purpose, &command);
+            context.suggest(&command, purpose);
         }
         sources::warn_unknown_ids(context, &matches.unknown_ids);
 
@@ -325,9 +325,7 @@ const ITEM_COLUMNS: &[Field<LibrarySagaItem>] = &[
     Column::new("stream_id", "its stream")
         .wide_only()
         .with_cell(|item| item.stream_id.into()),
-    Column::new("error", "its error, redacted")
-        .overflow_below()
-        .with_cell(|item| item.error.clone().into()),
+    Column::new("error", "its error, redacted").with_cell(|item| item.error.clone().into()),
 ];
 
 /// The columns that follow those of `saga list`.

@@ -211,7 +211,7 @@ fn report_failed_queries(
     definitions: &[SagaDefinition],
     mut errors: Vec<Error>,
 ) -> Result<ExitStatus> {
-    context.adopt_server_clock();
+    context.update_layout();
     if errors.len() == definitions.len() && !errors.is_empty() {
         return Err(errors.swap_remove(0));
     }

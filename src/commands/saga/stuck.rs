@@ -92,9 +92,9 @@ impl SagaStuckArgs {
 
         let shown_count = collector.print(context, &KIND, &counts.summary())?;
         for name in &counts.repairable_kinds {
-            context.suggest_next_step(
-                "repair them",
+            context.suggest(
                 &command!("reconcile {} --apply", quote(name)),
+                "repair them",
             );
         }
         for note in counts.notes(&definitions) {

@@ -83,7 +83,6 @@ pub(super) const PROBLEM_COLUMNS: &[Field<SagaTimelineEntry>] = &[
     Column::new("what", "outbox, inbox, perspective or dead letter")
         .with_cell(|entry| entry.kind.into()),
     Column::new("detail", "its type, state and error")
-        .overflow_below()
         .with_cell(|entry| entry.detail.clone().into()),
     Column::new("command", "the command that helps")
         .no_truncate()

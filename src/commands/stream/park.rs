@@ -59,7 +59,7 @@ impl StreamParkArgs {
             "Parked messages block the stream's later messages. In the inbox, only events that \
              aren't stored yet do.",
         );
-        context.suggest_next_step("to let them run again", &command!("stream unpark {stream}"));
+        context.suggest(&command!("stream unpark {stream}"), "let them run again");
         Ok(conclusion)
     }
 }

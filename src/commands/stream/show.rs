@@ -64,9 +64,9 @@ impl StreamShowArgs {
         let status = listing::run(context, &mut list, &self.page).await?;
 
         if let Some(id) = list.first_blocked_stream {
-            context.suggest_next_step(
-                "to see why messages are waiting and what you can do",
+            context.suggest(
                 &command!("stream blocked {id}"),
+                "see why messages are waiting and what you can do",
             );
         }
 
@@ -463,7 +463,6 @@ pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
         .low_priority()
         .with_cell(|row| row.status.next_at.into()),
         Column::new("error", "first line of the last error")
-            .overflow_below()
             .with_cell(|row| first_line_cell(row.error())),
         Column::new("instance_id", "instance that holds the lease")
             .wide_only()

@@ -45,6 +45,30 @@ impl Verdict {
     pub fn name(self) -> &'static str {
         self.into()
     }
+
+    /// What people are told about the cause of the error.
+    pub fn cause(self) -> &'static str {
+        match self {
+            Self::Retry => "transient",
+            Self::Compensate => "rejected",
+            Self::Quarantine => "needs a fix",
+            Self::Probe => "check first",
+            Self::Page => "unknown",
+        }
+    }
+
+    /// Says what the cause means for running the message again.
+    pub fn advice(self) -> &'static str {
+        match self {
+            Self::Retry => "The error looks transient, so another attempt may succeed.",
+            Self::Compensate => "The request was rejected, so another attempt would fail again.",
+            Self::Quarantine => "The error needs a fix, or another attempt would fail again.",
+            Self::Probe => {
+                "The step may have taken effect. Check the other system before another attempt."
+            }
+            Self::Page => "The cause is unknown. Read the error before another attempt.",
+        }
+    }
 }
 
 impl fmt::Display for Verdict {

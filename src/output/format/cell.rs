@@ -8,6 +8,7 @@ use serde_json::value::RawValue;
 use uuid::Uuid;
 
 use super::column::{Column, Field, FieldList};
+use super::tone::Tone;
 use crate::base::instant::Instant;
 
 /// Nested rows inside a cell, with their columns.
@@ -62,6 +63,8 @@ pub enum Cell {
     Id(Uuid),
     /// A point in time; relative in a table.
     Time(Instant),
+    /// A past time, shown as its age in a single unit, such as `2m`.
+    Age(Instant),
     /// A duration, such as `4m 30s`.
     Span(Duration),
     /// JSON, laid out over several lines where there is room.
@@ -74,11 +77,39 @@ pub enum Cell {
     /// A bar, as a fraction of the full width. Only tables draw it.
     Bar(f64),
     Rows(NestedRows),
+    /// A value that a terminal shows in colour.
+    Toned(Tone, Box<Cell>),
 }
 
 impl Cell {
     pub fn text(text: impl Into<String>) -> Self {
         Self::Text(text.into())
+    }
+
+    /// Gives the cell a tone. A missing value stays as it is.
+    #[must_use]
+    pub fn toned(self, tone: impl Into<Option<Tone>>) -> Self {
+        match tone.into() {
+            Some(tone) if !self.is_blank() => Self::Toned(tone, Box::new(self)),
+            _ => self,
+        }
+    }
+
+    /// The value without its tone.
+    pub(super) fn plain(&self) -> &Self {
+        match self {
+            Self::Toned(_, cell) => cell.plain(),
+            cell => cell,
+        }
+    }
+
+    /// The cell's tone. Ids, ages and missing values are muted unless they have another.
+    pub(super) fn tone(&self) -> Option<Tone> {
+        match self {
+            Self::Toned(tone, _) => Some(*tone),
+            Self::None | Self::Absent(_) | Self::Id(_) | Self::Age(_) => Some(Tone::Muted),
+            _ => None,
+        }
     }
 
     /// Whether the cell is empty, in which case tables omit it.

@@ -4,6 +4,8 @@
 use std::fmt;
 
 use super::cell::Cell;
+use super::layout::Layout;
+use crate::base::ids::IdSpace;
 
 /// One field of a report. It is a key in machine formats and a column in a table.
 #[derive(Clone, Copy, Debug)]
@@ -20,10 +22,8 @@ pub struct Column {
     /// Shown in a table only with `--wide` or when named in `--columns`.
     pub is_wide_only: bool,
     pub is_right_aligned: bool,
-    /// Never truncated in a table. A sentence that does not fit moves below its row.
+    /// Never truncated in a table. A sentence that does not fit is wrapped.
     pub is_untruncated: bool,
-    /// Moves below its row, truncated to one line, if it does not fit.
-    pub overflows_below: bool,
     /// Decides which columns are dropped when the table does not fit the terminal.
     pub priority: ColumnPriority,
     /// Holds a .NET type name, which terminals show without its namespace.
@@ -32,6 +32,10 @@ pub struct Column {
     pub is_future_time: bool,
     /// Drawn in tables only (bars); machine formats leave it out.
     pub table_only: bool,
+    /// Belongs to a table for people, and is not a field of the report.
+    pub is_for_people: bool,
+    /// Where the ids of this column can be looked up, if a terminal may abbreviate them.
+    pub(super) id_space: Option<IdSpace>,
     /// Present only when a read covers several services.
     pub is_per_service: bool,
     /// `-o ids` prints only rows that have one of these values. Empty means all rows.
@@ -52,15 +56,43 @@ impl Column {
             is_wide_only: false,
             is_right_aligned: false,
             is_untruncated: false,
-            overflows_below: false,
             priority: ColumnPriority::High,
             is_type_name: false,
             is_future_time: false,
             table_only: false,
+            is_for_people: false,
+            id_space: None,
             is_per_service: false,
             id_filter: &[],
             nested: None,
             lookup: None,
+        }
+    }
+
+    /// Creates a column of a table for people. Its heading is a word in sentence case, such as
+    /// `Blocked by`.
+    pub const fn titled(heading: &'static str) -> Self {
+        Self {
+            label: Some(heading),
+            table_only: true,
+            is_for_people: true,
+            ..Self::new("", "")
+        }
+    }
+
+    /// Names the field that a [`titled`](Self::titled) column shows. A row that can't be read then
+    /// has that field's placeholder in this column too.
+    #[must_use]
+    pub const fn showing(self, key: &'static str) -> Self {
+        Self { key, ..self }
+    }
+
+    /// Lets a terminal abbreviate the column's ids, all of which a search of `space` finds.
+    #[must_use]
+    pub const fn short_ids(self, space: IdSpace) -> Self {
+        Self {
+            id_space: Some(space),
+            ..self
         }
     }
 
@@ -148,10 +180,14 @@ impl Column {
         first.to_uppercase() + rest
     }
 
-    /// The heading in a list. It defaults to the key, so that users can see which names `--columns`
-    /// accepts.
-    pub(super) fn heading(&self) -> String {
-        self.label.unwrap_or(self.key).to_uppercase()
+    /// The heading in a list. `--wide` and `--columns` show the key, so that users can see which
+    /// names `--columns` accepts.
+    pub(super) fn heading(&self, layout: &Layout) -> String {
+        if layout.shows_fields() && !self.is_for_people {
+            self.key.to_uppercase()
+        } else {
+            self.label().to_uppercase()
+        }
     }
 
     /// Shows the column in tables only with `--wide`, or if `--columns` names it.
@@ -176,16 +212,6 @@ impl Column {
     pub const fn no_truncate(self) -> Self {
         Self {
             is_untruncated: true,
-            ..self
-        }
-    }
-
-    /// Moves the text to one line below its row if it does not fit. Use this for errors, whose
-    /// first words matter most.
-    #[must_use]
-    pub const fn overflow_below(self) -> Self {
-        Self {
-            overflows_below: true,
             ..self
         }
     }

@@ -9,10 +9,10 @@ use crate::invocation::suggest::PROGRAM_NAMES;
 
 /// The number of spaces between two columns.
 pub const GAP: usize = 2;
-/// A sentence truncated to less than this would be useless.
-const MIN_SENTENCE_WIDTH: usize = 24;
+/// A sentence or a type name truncated to less than this would be useless.
+pub const MIN_TRUNCATED_WIDTH: usize = 20;
 /// Text is not wrapped if fewer columns than this are available.
-const MIN_WRAP_WIDTH: usize = 36;
+pub const MIN_WRAP_WIDTH: usize = 30;
 
 /// The width requirements of a column.
 #[derive(Clone, Copy, Debug)]
@@ -24,17 +24,8 @@ pub struct WidthRequest {
     pub priority: ColumnPriority,
 }
 
-/// The width to which a text may be truncated. Only sentences can be truncated at all.
-pub fn min_text_width(width: usize, is_sentence: bool) -> usize {
-    if is_sentence {
-        width.min(MIN_SENTENCE_WIDTH)
-    } else {
-        width
-    }
-}
-
 /// The total width of these columns, including gaps.
-pub fn total_width(widths: impl Iterator<Item = usize>) -> usize {
+fn total_width(widths: impl Iterator<Item = usize>) -> usize {
     widths
         .map(|width| width + GAP)
         .sum::<usize>()

@@ -42,13 +42,14 @@ impl Serialize for Cell {
             }
             Self::Flag(flag) => serializer.serialize_bool(*flag),
             Self::Id(id) => id.serialize(serializer),
-            Self::Time(time) => serializer.collect_str(time),
+            Self::Time(time) | Self::Age(time) => serializer.collect_str(time),
             Self::Span(span) => serializer.collect_str(&humantime::format_duration(*span)),
             Self::Json(value) => value.serialize(serializer),
             Self::Raw(value) => value.serialize(serializer),
             Self::TimedStatus(status) => serializer.serialize_str(status.word),
             Self::List(list) => list.serialize(serializer),
             Self::Rows(rows) => rows.serialize(serializer),
+            Self::Toned(_, cell) => cell.serialize(serializer),
         }
     }
 }
@@ -70,7 +71,7 @@ impl Serialize for NestedRows {
 
 /// Formats one cell without JSON string quotes. A missing value is empty.
 pub fn to_plain_text(cell: &Cell) -> String {
-    match cell {
+    match cell.plain() {
         Cell::None | Cell::Absent(_) => String::new(),
         Cell::Text(text) | Cell::Summarized { value: text, .. } => text.clone(),
         Cell::Raw(value) => value.get().to_owned(),

@@ -3,39 +3,20 @@
 use std::ops::Deref;
 
 use super::cell::Cell;
-use super::column::{Column, Field, FieldList};
+use super::column::{Column, Field};
 use super::json;
 
-/// How a report is laid out as a table.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ReportShape {
-    /// One line for each row.
+/// How people see the rows of a report.
+///
+/// A command that answers one question draws a [`Screen`](super::Screen) instead. Its shape then
+/// applies only to `--wide`, `--columns` and Markdown.
+pub enum ReportShape<R: 'static> {
+    /// One line for each row, with these columns. `--wide` and `--columns` show the fields instead.
+    Table(&'static [Field<R>]),
+    /// One line for each row, with the fields as columns.
     List,
-    /// One block of `key  value` lines for each row. Nested rows follow as tables.
+    /// One block of `label  value` lines for each row. Nested rows follow as tables.
     Record,
-    /// Like `Record`, but a healthy row shows only a few columns.
-    AbbreviatedRecord(&'static Abbreviation),
-    /// One line per row, with the last column below it. This suits advice, which is long and must
-    /// be copied intact.
-    Advice,
-}
-
-/// The rule for when and how a table abbreviates a row. `--wide` and `--columns` turn it off.
-#[derive(Debug, PartialEq, Eq)]
-pub struct Abbreviation {
-    /// The column to test.
-    pub when_column: &'static str,
-    /// The values for which the row is abbreviated.
-    pub values: &'static [&'static str],
-    /// The columns of an abbreviated row.
-    pub columns: &'static [&'static str],
-}
-
-impl ReportShape {
-    /// Whether each row is a block of lines.
-    pub fn is_record(self) -> bool {
-        matches!(self, Self::Record | Self::AbbreviatedRecord(_))
-    }
 }
 
 /// The schema of a report whose rows are values of `R`.
@@ -51,7 +32,7 @@ pub struct ReportKind<R: 'static> {
     pub columns: &'static [Field<R>],
     /// The column that `-o ids` prints.
     pub id: &'static str,
-    pub shape: ReportShape,
+    pub shape: ReportShape<R>,
     /// The fields of `summary`, each with its meaning.
     pub summary: &'static [(&'static str, &'static str)],
 }
@@ -62,11 +43,20 @@ impl<R> ReportKind<R> {
             name: self.name,
             version: self.version,
             doc: self.doc,
-            columns: self.columns.columns(),
+            columns: self.all_columns().map(|field| field.column).collect(),
             id: self.id,
-            shape: self.shape,
+            is_record: matches!(self.shape, ReportShape::Record),
             summary: self.summary,
         }
+    }
+
+    /// The fields, followed by the columns of the table for people. A row has a cell for each.
+    pub fn all_columns(&self) -> impl Iterator<Item = &Field<R>> {
+        let table = match self.shape {
+            ReportShape::Table(columns) => columns,
+            ReportShape::List | ReportShape::Record => &[],
+        };
+        self.columns.iter().chain(table)
     }
 }
 
@@ -79,13 +69,20 @@ pub struct ReportOutline {
     pub doc: &'static str,
     pub columns: Vec<Column>,
     pub id: &'static str,
-    pub shape: ReportShape,
+    pub is_record: bool,
     pub summary: &'static [(&'static str, &'static str)],
 }
 
 impl ReportOutline {
     pub(crate) fn column_index(&self, key: &str) -> Option<usize> {
-        self.columns.iter().position(|column| column.key == key)
+        self.columns
+            .iter()
+            .position(|column| column.key == key && !column.is_for_people)
+    }
+
+    /// Whether the report has a table of its own for people.
+    pub(super) fn has_table(&self) -> bool {
+        self.columns.iter().any(|column| column.is_for_people)
     }
 
     /// Whether `-o ids` prints the id of a row with these cells.

@@ -4,9 +4,14 @@ use clap::ValueEnum;
 
 use super::cell::Cell;
 use super::column::{Column, ColumnLookup};
-use super::kind::{ReportKind, ReportOutline, ReportShape};
+use super::kind::{ReportKind, ReportOutline};
+use super::recorded::RecordedReport;
+use super::tone::Tone;
+use crate::base::duration;
 use crate::base::instant::Instant;
+use crate::base::text::truncate_width;
 use crate::error::{Error, Result};
+use crate::invocation::short_ids::IdAbbreviations;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Format {
@@ -49,12 +54,102 @@ pub struct Layout {
     pub has_several_services: bool,
     /// The current time, for relative times such as `5m ago`.
     pub now: Instant,
+    /// Draw with ASCII characters, because the locale isn't UTF-8.
+    pub is_ascii: bool,
+    pub ids: IdAbbreviations,
+}
+
+impl Default for Layout {
+    /// A plain table of unlimited width, as in a pipe.
+    fn default() -> Self {
+        Self {
+            format: Format::Table,
+            columns: None,
+            wide: false,
+            exact_csv: false,
+            width: None,
+            height: None,
+            absolute_times: false,
+            colour: false,
+            local_times: false,
+            has_several_services: false,
+            now: Instant::Infinity,
+            is_ascii: false,
+            ids: IdAbbreviations::default(),
+        }
+    }
 }
 
 impl Layout {
     /// Whether the format is the human-readable table.
     pub fn is_human_readable(&self) -> bool {
         self.format == Format::Table
+    }
+
+    /// Whether `--wide` or `--columns` asks for the fields of a report.
+    pub fn shows_fields(&self) -> bool {
+        self.wide || self.columns.is_some()
+    }
+
+    /// Whether to draw the screen that is designed for people, rather than the fields of a report.
+    pub fn shows_screen(&self) -> bool {
+        self.is_human_readable() && !self.shows_fields()
+    }
+
+    /// Formats the time of an event: `5m 10s ago`.
+    pub fn format_past(&self, time: Instant) -> String {
+        self.format_absolute(time)
+            .unwrap_or_else(|| time.ago(self.now))
+    }
+
+    /// Formats the time at which something is due: `in 5m 10s`, or `never`.
+    pub fn format_due(&self, time: Instant) -> String {
+        self.format_absolute(time)
+            .unwrap_or_else(|| time.relative_to(self.now))
+    }
+
+    /// Formats the time of an event as its age in a single unit: `5m`.
+    pub fn format_age(&self, time: Instant) -> String {
+        match self.now.since(time) {
+            Some(age) if !self.absolute_times && age.as_secs() > 0 => {
+                duration::format_largest_unit(age)
+            }
+            _ => self.format_past(time),
+        }
+    }
+
+    /// Formats a time if the user asked for absolute times.
+    fn format_absolute(&self, time: Instant) -> Option<String> {
+        self.absolute_times.then(|| {
+            if self.local_times {
+                time.rfc3339_local()
+            } else if self.format == Format::Markdown {
+                time.rfc3339_seconds()
+            } else {
+                time.rfc3339()
+            }
+        })
+    }
+
+    /// Gives escaped text a tone, if the output has colour.
+    pub fn paint(&self, tone: impl Into<Option<Tone>>, text: &str) -> String {
+        match tone.into() {
+            Some(tone) if self.colour && !text.is_empty() => tone.paint(text),
+            _ => text.to_owned(),
+        }
+    }
+
+    /// Cuts escaped text to `width` columns, and marks the cut.
+    pub fn truncate(&self, text: &str, width: usize) -> String {
+        let truncated = truncate_width(text, width);
+        if !self.is_ascii || truncated == text {
+            return truncated.into_owned();
+        }
+
+        // Two dots take a column more than the ellipsis that they replace.
+        let mut truncated = truncate_width(text, width.saturating_sub(1)).into_owned();
+        truncated.pop();
+        truncated + ".."
     }
 
     /// Chooses the columns of a report.
@@ -68,12 +163,9 @@ impl Layout {
     /// Like [`Self::select_columns`], for a report whose cells are already computed.
     pub fn select_outline_columns(&self, outline: ReportOutline) -> Result<ColumnSelection> {
         let visible = self.visible_columns(&outline)?;
-        let is_used = |(index, column): (usize, &Column)| match (self.format, outline.shape) {
-            (Format::Ids, _) => column.key == outline.id || !column.id_filter.is_empty(),
-            (_, ReportShape::AbbreviatedRecord(abbreviation))
-                if abbreviation.when_column == column.key =>
-            {
-                true
+        let is_used = |(index, column): (usize, &Column)| match self.format {
+            Format::Ids => {
+                outline.column_index(outline.id) == Some(index) || !column.id_filter.is_empty()
             }
             _ => visible.contains(&index),
         };
@@ -96,24 +188,29 @@ impl Layout {
                 })
                 .collect(),
             None => Ok((0..kind.columns.len())
-                .filter(|&index| self.is_shown_by_default(&kind.columns[index]))
+                .filter(|&index| self.is_shown_by_default(&kind.columns[index], kind))
                 .collect()),
         }
     }
 
-    fn is_shown_by_default(&self, column: &Column) -> bool {
-        if column.is_per_service && !self.has_several_services {
-            return false;
+    fn is_shown_by_default(&self, column: &Column, kind: &ReportOutline) -> bool {
+        if column.is_per_service {
+            return self.has_several_services;
         }
         match self.format {
-            Format::Table | Format::Markdown => !column.is_wide_only || self.wide,
+            Format::Table | Format::Markdown if self.wide => !column.is_for_people,
+            Format::Table | Format::Markdown if kind.has_table() => {
+                column.is_for_people || column.key == RecordedReport::PROFILE.key
+            }
+            Format::Table | Format::Markdown => !column.is_wide_only,
             _ => !column.table_only,
         }
     }
 }
 
 fn unknown_column_error(key: &str, kind: &ReportOutline) -> Error {
-    let keys: Vec<_> = kind.columns.iter().map(|column| column.key).collect();
+    let fields = kind.columns.iter().filter(|column| !column.is_for_people);
+    let keys: Vec<_> = fields.map(|column| column.key).collect();
     Error::usage(format!("unknown column '{key}' for {}", kind.name))
         .hint(format!("choose from: {}", keys.join(", ")))
 }
@@ -140,8 +237,7 @@ impl ColumnSelection {
 
     /// Computes one cell for each column of `kind`. The cells of unused columns are left empty.
     pub(super) fn compute_cells<R>(&self, kind: &ReportKind<R>, row: &R) -> Vec<Cell> {
-        kind.columns
-            .iter()
+        kind.all_columns()
             .zip(&self.used)
             .map(|(field, used)| if *used { (field.cell)(row) } else { Cell::None })
             .collect()

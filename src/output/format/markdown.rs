@@ -4,9 +4,9 @@
 use super::cell::{Cell, NestedRows};
 use super::cell_text::{format_abbreviated, format_one_line};
 use super::column::Column;
-use super::kind::{ReportOutline, ReportShape};
+use super::kind::ReportOutline;
 use super::layout::Layout;
-use super::table::{empty_message, nested_columns, record_columns};
+use super::table::{empty_message, nested_columns};
 use crate::base::text::{escape_lines, escape_terminal};
 use crate::invocation::suggest::program_name;
 
@@ -154,21 +154,16 @@ pub(super) fn render_report(
         ..layout.clone()
     };
 
-    match kind.shape {
-        _ if rows.is_empty() => format!("{}\n", empty_message(kind)),
-        ReportShape::List | ReportShape::Advice => {
-            render_list(&kind.columns, visible, rows, layout)
-        }
-        ReportShape::Record | ReportShape::AbbreviatedRecord(_) => {
-            let records: Vec<String> = rows
-                .iter()
-                .map(|row| {
-                    let visible = record_columns(kind, visible, row, layout);
-                    render_record(&kind.columns, &visible, row, layout)
-                })
-                .collect();
-            records.join("\n---\n\n")
-        }
+    if rows.is_empty() {
+        format!("{}\n", empty_message(kind))
+    } else if kind.is_record {
+        let records: Vec<String> = rows
+            .iter()
+            .map(|row| render_record(&kind.columns, visible, row, layout))
+            .collect();
+        records.join("\n---\n\n")
+    } else {
+        render_list(&kind.columns, visible, rows, layout)
     }
 }
 
@@ -209,7 +204,7 @@ fn format_heading(column: &Column) -> String {
 }
 
 fn render_cell(cell: &Cell, line: &str) -> String {
-    match cell {
+    match cell.plain() {
         Cell::None => String::new(),
         Cell::Id(_) | Cell::Json(_) | Cell::Raw(_) | Cell::Rows(_) => code(line),
         _ if line.starts_with(&format!("{} ", program_name())) => code(line),

@@ -36,7 +36,7 @@ impl RecordedReport {
     }
 
     pub fn from_rows<R>(kind: &ReportKind<R>, rows: &[R]) -> Self {
-        let cells = |row| kind.columns.iter().map(|field| (field.cell)(row)).collect();
+        let cells = |row| kind.all_columns().map(|field| (field.cell)(row)).collect();
         Self {
             rows: rows.iter().map(cells).collect(),
             ..Self::new(kind.outline())
@@ -126,7 +126,8 @@ impl RecordedReport {
     pub fn render(self, layout: &Layout) -> Result<String> {
         let mut text = Vec::new();
         let selection = layout.select_outline_columns(self.outline.clone())?;
-        let writer = ReportWriter::new(&mut text, selection, layout.clone());
+        let mut layout = layout.clone();
+        let writer = ReportWriter::new(&mut text, selection, &mut layout);
         self.write(writer)
             .map_err(|error| Error::bug("a report could not be formatted").because(error))?;
 

@@ -29,7 +29,8 @@ pub struct PageInfo {
 pub struct ReportWriter<'a> {
     out: &'a mut dyn Write,
     selection: ColumnSelection,
-    layout: Layout,
+    /// A table adds its ids to the layout, so that the notes below it abbreviate them too.
+    layout: &'a mut Layout,
     /// The rows of a table, which can't be printed until all column widths are known.
     buffered_rows: Vec<Vec<Cell>>,
     row_count: u64,
@@ -38,7 +39,7 @@ pub struct ReportWriter<'a> {
 }
 
 impl<'a> ReportWriter<'a> {
-    pub fn new(out: &'a mut dyn Write, selection: ColumnSelection, layout: Layout) -> Self {
+    pub fn new(out: &'a mut dyn Write, selection: ColumnSelection, layout: &'a mut Layout) -> Self {
         Self {
             out,
             selection,
@@ -160,20 +161,15 @@ impl<'a> ReportWriter<'a> {
         let ColumnSelection {
             outline, visible, ..
         } = &self.selection;
-        table::write(
-            self.out,
-            outline,
-            visible,
-            &self.buffered_rows,
-            &self.layout,
-        )
+        table::add_ids(&outline.columns, &self.buffered_rows, self.layout);
+        table::write(self.out, outline, visible, &self.buffered_rows, self.layout)
     }
 
     fn write_markdown(&mut self, page: Option<&PageInfo>, summary: &Summary) -> io::Result<()> {
         let ColumnSelection {
             outline, visible, ..
         } = &self.selection;
-        let text = markdown::render_report(outline, visible, &self.buffered_rows, &self.layout);
+        let text = markdown::render_report(outline, visible, &self.buffered_rows, self.layout);
         self.out.write_all(text.as_bytes())?;
 
         if page.is_some_and(|page| page.next.is_some()) {

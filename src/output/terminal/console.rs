@@ -1,22 +1,24 @@
 //! The console, which prints reports on standard output and notes on standard error.
 
 use std::error::Error as _;
-use std::fmt::Display;
 use std::io::{self, Read, Write};
 
 use anstyle::{AnsiColor, Style};
 use indicatif::ProgressBar;
+use uuid::Uuid;
 
 use super::escape::EscapingWriter;
 use super::progress::ProgressIndicator;
 use super::streams::StandardStreams;
 use super::transcript::{RemarkKind, Transcript};
-use crate::base::text::{escape_lines, escape_terminal};
+use crate::base::ids::IdSpace;
+use crate::base::text::{counted, escape_lines, escape_terminal};
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::short_ids::IdAbbreviations;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Format, Layout, PageInfo, RecordedReport, ReportKind, ReportOutline, ReportWriter, Summary,
-    wrap,
+    Format, Layout, NextStep, PageInfo, RecordedReport, ReportKind, ReportOutline, ReportWriter,
+    Screen, Summary, wrap,
 };
 
 pub struct Console {
@@ -38,6 +40,17 @@ pub struct Console {
     /// The previous remark, if it was a warning. A step that gives the same warning for each of its
     /// parts prints it only once.
     last_warning: Option<String>,
+    /// The commands to suggest when the command ends, the recommended one first.
+    next_steps: Vec<NextStep>,
+    last_printed: LastPrinted,
+}
+
+/// What is directly above the next line, which decides whether a blank line comes first.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LastPrinted {
+    Nothing,
+    Screen,
+    Remark,
 }
 
 impl Console {
@@ -57,6 +70,8 @@ impl Console {
             progress_bar: ProgressBar::hidden(),
             transcript: None,
             last_warning: None,
+            next_steps: Vec::new(),
+            last_printed: LastPrinted::Nothing,
         }
     }
 
@@ -76,6 +91,11 @@ impl Console {
 
         let quiet = false;
         let colour_notes = false;
+        // A transcript is read in another context, where a short id may not be found.
+        let layout = Layout {
+            ids: IdAbbreviations::default(),
+            ..layout
+        };
         Self {
             transcript: Some(Transcript::default()),
             ..Self::new(streams, layout, quiet, colour_notes)
@@ -129,13 +149,13 @@ impl Console {
 
     fn writer(&mut self, outline: ReportOutline) -> Result<ReportWriter<'_>> {
         let selection = self.layout.select_outline_columns(outline)?;
-        let layout = self.layout.clone();
-        let out: &mut dyn Write = if layout.is_human_readable() {
+        let out: &mut dyn Write = if self.layout.is_human_readable() {
+            self.last_printed = LastPrinted::Screen;
             self.stdout.unescaped()
         } else {
             &mut self.stdout
         };
-        let writer = ReportWriter::new(out, selection, layout);
+        let writer = ReportWriter::new(out, selection, &mut self.layout);
 
         Ok(match &mut self.transcript {
             Some(transcript) => writer.record_into(&mut transcript.report),
@@ -165,23 +185,25 @@ impl Console {
                  --after '{cursor}'",
                 page.limit
             ));
+        } else if self.stdout_is_terminal && self.layout.shows_screen() {
+            // A cursor is for scripts. It is longer than a line, and a person just reads on.
+            self.note(&format!(
+                "Only the first {} are listed. Raise --limit to see more.",
+                page.count
+            ));
         } else {
             self.note(&format!("next page: --after '{cursor}'"));
         }
     }
 
     /// Reports that `--limit` omitted `count` groups from a report that is not paginated.
-    pub fn note_omitted_groups(&mut self, count: impl Display) {
-        let kind = if self.layout.format == Format::Ids {
-            RemarkKind::Warning
+    pub fn note_omitted_groups(&mut self, count: u64) {
+        let groups = counted(count, "more group is", "more groups are");
+        if self.layout.format == Format::Ids {
+            self.warn(&format!("{groups} not listed; raise --limit to see all"));
         } else {
-            RemarkKind::Note
-        };
-
-        self.remark(
-            kind,
-            &format!("more groups not shown: {count}; raise --limit to see them"),
-        );
+            self.note(&format!("{groups} not listed. Raise --limit to see all."));
+        }
     }
 
     /// Prints a whole report from memory.
@@ -197,6 +219,44 @@ impl Console {
             writer.write_row(kind, row).map_err(output_error)?;
         }
         writer.finish(page, summary).map_err(output_error)
+    }
+
+    /// Lets a terminal abbreviate these ids from now on. A search of `space` must find them.
+    pub fn abbreviate(&mut self, space: IdSpace, ids: impl IntoIterator<Item = Uuid>) {
+        for id in ids {
+            self.layout.ids.add(space, id);
+        }
+    }
+
+    /// Prints a screen on standard output.
+    pub fn show(&mut self, screen: &Screen) -> Result<()> {
+        screen.add_ids(&mut self.layout);
+        let lines = screen.render(&self.layout);
+        if lines.is_empty() {
+            return Ok(());
+        }
+
+        self.last_printed = LastPrinted::Screen;
+        self.print_styled(&(lines.join("\n") + "\n"))
+    }
+
+    /// Prints a screen on standard error, even with `--quiet`. Use this for what a prompt asks
+    /// about.
+    pub fn show_before_prompt(&mut self, screen: &Screen) {
+        screen.add_ids(&mut self.layout);
+        for line in screen.render(&self.stderr_layout()) {
+            self.write_line(&line);
+        }
+        self.write_line("");
+        self.last_printed = LastPrinted::Nothing;
+    }
+
+    fn stderr_layout(&self) -> Layout {
+        Layout {
+            width: self.stderr_columns,
+            colour: self.colour_notes,
+            ..self.layout.clone()
+        }
     }
 
     /// Prints text other than a report, such as SQL or completions, on standard output.
@@ -224,16 +284,54 @@ impl Console {
         self.remark(RemarkKind::Note, text);
     }
 
-    /// Prints a note that suggests the next command to run.
-    pub fn suggest(&mut self, text: &str) {
-        self.remark(RemarkKind::Suggestion, text);
+    /// Suggests commands to people. The first three suggestions are printed when the command ends.
+    pub fn suggest(&mut self, steps: impl IntoIterator<Item = NextStep>) {
+        if self.layout.is_human_readable() {
+            for step in steps {
+                self.suggest_in_any_format(step);
+            }
+        }
+    }
+
+    /// Like [`suggest`](Self::suggest), for a command that belongs in the log of a script too.
+    pub fn suggest_in_any_format(&mut self, step: NextStep) {
+        let steps = match &mut self.transcript {
+            Some(transcript) => &mut transcript.next_steps,
+            None => &mut self.next_steps,
+        };
+        if steps.iter().all(|earlier| earlier.line != step.line) {
+            steps.push(step);
+        }
+    }
+
+    /// Prints the suggestions so far on standard error, unless `--quiet` is set.
+    pub fn print_next_steps(&mut self) {
+        let steps = std::mem::take(&mut self.next_steps);
+        if steps.is_empty() || self.quiet {
+            return;
+        }
+
+        if self.last_printed != LastPrinted::Nothing {
+            self.write_gap();
+        }
+        for line in NextStep::render_all(&steps, &self.stderr_layout()) {
+            self.write_line(&line);
+        }
+        self.last_printed = LastPrinted::Screen;
+    }
+
+    /// Prints a blank line, if both streams go to a terminal.
+    fn write_gap(&mut self) {
+        if self.stdout_is_terminal && self.stderr_is_terminal {
+            self.write_line("");
+        }
     }
 
     pub fn warn(&mut self, text: &str) {
         self.remark(RemarkKind::Warning, text);
     }
 
-    /// Prints a note, warning or suggestion on standard error, or adds it to the transcript.
+    /// Prints a note or a warning on standard error, or adds it to the transcript.
     pub fn remark(&mut self, kind: RemarkKind, text: &str) {
         let is_repeat = self.last_warning.as_deref() == Some(text);
         self.last_warning = (kind == RemarkKind::Warning).then(|| text.to_owned());
@@ -250,18 +348,8 @@ impl Console {
             RemarkKind::Warning => {
                 self.write_message(AnsiColor::Yellow.on_default().bold(), "warning: ", text);
             }
-            _ if self.quiet => {}
-            RemarkKind::Suggestion => self.write_suggestion(text),
+            RemarkKind::Note if self.quiet => {}
             RemarkKind::Note => self.write_message(Style::new(), "", text),
-        }
-    }
-
-    /// Prints a suggestion. A command that doesn't fit beside its label is indented below it.
-    fn write_suggestion(&mut self, text: &str) {
-        let lines = wrap(text, self.stderr_columns.unwrap_or(usize::MAX));
-        for (index, line) in lines.iter().enumerate() {
-            let indent = if index == 0 { "" } else { "  " };
-            self.write_line(&format!("{indent}{}", escape_terminal(line)));
         }
     }
 
@@ -276,6 +364,8 @@ impl Console {
 
     /// Prints an error with its causes and hints.
     pub fn error(&mut self, error: &Error) {
+        self.print_next_steps();
+
         let error_style = AnsiColor::Red.on_default().bold();
         self.write_message(error_style, "error: ", &error.message_with_causes());
 
@@ -294,7 +384,12 @@ impl Console {
     /// Prints a message with control characters escaped. On a terminal, it wraps with a hanging
     /// indent.
     fn write_message(&mut self, style: Style, label: &str, text: &str) {
-        let text = escape_terminal(text);
+        if self.last_printed == LastPrinted::Screen {
+            self.write_gap();
+        }
+        self.last_printed = LastPrinted::Remark;
+
+        let text = self.layout.ids.in_sentence(&escape_terminal(text));
         let trimmed = text.trim_start();
         let padding = " ".repeat(text.len() - trimmed.len());
 

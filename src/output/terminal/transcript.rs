@@ -1,7 +1,7 @@
 //! Records a command's output instead of printing it, so that the output for several databases can
 //! be merged.
 
-use crate::output::format::RecordedReport;
+use crate::output::format::{NextStep, RecordedReport};
 
 #[derive(Debug, Default)]
 pub struct Transcript {
@@ -9,6 +9,7 @@ pub struct Transcript {
     /// Standard output other than the report, already escaped for a terminal.
     pub text: String,
     pub remarks: Vec<(RemarkKind, String)>,
+    pub next_steps: Vec<NextStep>,
 }
 
 /// The kind of a line on standard error.
@@ -16,6 +17,4 @@ pub struct Transcript {
 pub enum RemarkKind {
     Note,
     Warning,
-    /// A command to run next.
-    Suggestion,
 }

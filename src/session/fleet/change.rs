@@ -7,10 +7,8 @@ use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::limits::{MAX_SHARED_INPUT_BYTES, read_bytes};
 use crate::invocation::suggest::SuggestedCommand;
-use crate::output::format::{
-    Column, Format, Layout, ReportKind, ReportShape, ReportWriter, Summary, wrap,
-};
-use crate::output::terminal::{RemarkKind, Transcript, output_error};
+use crate::output::format::{Column, Format, Layout, ReportKind, ReportShape, Summary, wrap};
+use crate::output::terminal::{RemarkKind, Transcript};
 use crate::session::context::Context;
 
 /// The predicted result of a change in one service.
@@ -189,11 +187,7 @@ fn format_transcript(transcript: Transcript, layout: &Layout) -> Result<Vec<Stri
     }
 
     if let Some(report) = transcript.report {
-        let mut table = Vec::new();
-        let columns = layout.select_outline_columns(report.outline.clone())?;
-        let writer = ReportWriter::new(&mut table, columns, layout.clone());
-        report.write(writer).map_err(output_error)?;
-        lines.extend(String::from_utf8_lossy(&table).lines().map(str::to_owned));
+        lines.extend(report.render(layout)?.lines().map(str::to_owned));
     }
 
     for (remark, text) in &transcript.remarks {
@@ -264,6 +258,6 @@ pub static KIND: ReportKind<FleetProposal> = ReportKind {
             .with_cell(|row| row.dry_run.clone().into()),
     ],
     id: "command",
-    shape: ReportShape::Advice,
+    shape: ReportShape::List,
     summary: &[super::SUMMARY_FIELD],
 };

@@ -15,7 +15,7 @@ pub use self::change::KIND as COMMANDS;
 use crate::base::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::format::{Layout, RecordedReport, ReportKind, Summary};
-use crate::output::terminal::{Console, RemarkKind, Transcript};
+use crate::output::terminal::{Console, Transcript};
 use crate::session::context::{Context, add_omissions};
 use crate::session::launch::Launch;
 use crate::settings::load_fleet_profiles;
@@ -235,10 +235,8 @@ impl<'a> Fleet<'a> {
     pub fn print_remarks(&mut self) {
         let mut remarks = Vec::new();
         for member in &mut self.members {
-            for (remark, text) in member.transcript.remarks.drain(..) {
-                if remark != RemarkKind::Suggestion {
-                    remarks.push((member.profile.as_str(), (remark, text)));
-                }
+            for remark in member.transcript.remarks.drain(..) {
+                remarks.push((member.profile.as_str(), remark));
             }
         }
 
@@ -312,7 +310,7 @@ fn run_on_profile<T>(
     let result = launch.run(&mut console, async |context| {
         let value = work(context).await?;
         context.warn_about_schema();
-        context.adopt_server_clock();
+        context.update_layout();
         Ok(MemberResponse {
             value,
             now: context.now(),

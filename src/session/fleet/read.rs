@@ -3,7 +3,7 @@
 use super::{Fleet, format_heading};
 use crate::error::{ExitStatus, Result};
 use crate::output::format::{RecordedReport, ReportOutline, Summary};
-use crate::output::terminal::{RemarkKind, Transcript};
+use crate::output::terminal::Transcript;
 use crate::session::context::Context;
 
 impl Fleet<'_> {
@@ -46,12 +46,11 @@ impl Fleet<'_> {
         let report = RecordedReport::merge(outline, reports);
 
         // Suggestions are about the first row, so only those of its database apply.
-        let suggestions: Vec<_> = self
+        let steps: Vec<_> = self
             .members
             .iter()
             .filter(|member| Some(member.profile.as_str()) == report.first_profile())
-            .flat_map(|member| member.transcript.remarks.clone())
-            .filter(|(remark, _)| *remark == RemarkKind::Suggestion)
+            .flat_map(|member| member.transcript.next_steps.clone())
             .collect();
         let page = report.page.clone().unwrap_or_default();
 
@@ -63,9 +62,7 @@ impl Fleet<'_> {
 
         self.print_remarks();
         self.console.offer_next_page(&page);
-        for (_, text) in &suggestions {
-            self.console.suggest(text);
-        }
+        self.console.suggest(steps);
 
         Ok(status)
     }

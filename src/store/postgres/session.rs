@@ -1,6 +1,6 @@
 //! The store: one connection, its timeouts, and the start and end of its transactions.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -91,6 +91,8 @@ pub struct Store {
     bounds: ScanBounds,
     /// The unknown schema objects that transactions have found so far.
     unknown_objects: BTreeSet<String>,
+    /// The estimated row count of each table, for each service that has been read so far.
+    estimated_rows: BTreeMap<String, BTreeMap<String, i64>>,
     /// The tables and functions that optional checks were not allowed to use.
     denied_objects: SharedNotes,
     partial_view: bool,
@@ -129,6 +131,7 @@ impl Store {
             trust: SchemaTrust::default(),
             bounds: ScanBounds::default(),
             unknown_objects: BTreeSet::new(),
+            estimated_rows: BTreeMap::new(),
             denied_objects: SharedNotes::default(),
             partial_view: false,
             on_standby: false,
@@ -172,6 +175,12 @@ impl Store {
     /// The unrecognized objects in the schemas used so far.
     pub fn unknown_objects(&self) -> &BTreeSet<String> {
         &self.unknown_objects
+    }
+
+    /// The estimated row count of a table, summed over the services used so far.
+    pub fn estimated_rows(&self, table: &str) -> i64 {
+        let services = self.estimated_rows.values();
+        services.filter_map(|tables| tables.get(table)).sum()
     }
 
     /// The tables and functions for which checks were skipped so far, because the role has no grant
@@ -330,6 +339,7 @@ impl Store {
             connection: Some(connection),
             server_now,
             unknown_objects,
+            estimated_rows,
             denied_objects,
             probe,
             ..
@@ -339,6 +349,10 @@ impl Store {
         };
 
         unknown_objects.extend(capabilities.unknown_objects.iter().cloned());
+        estimated_rows.insert(
+            capabilities.service.clone(),
+            capabilities.estimated_rows.clone(),
+        );
         let queue = queue_settings(&capabilities, timeouts);
         let mut tx = ReadTx {
             queue,

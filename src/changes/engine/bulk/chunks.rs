@@ -50,7 +50,7 @@ pub async fn apply(
         .set_unfinished(Some(UnfinishedWork::Items(operation)));
     let summary = apply_on_all_connections(context, &chunks, pace).await?;
     context.store.progress().set_unfinished(None);
-    context.adopt_server_clock();
+    context.update_layout();
 
     let result_groups = context
         .store

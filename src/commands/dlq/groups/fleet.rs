@@ -8,9 +8,10 @@ use serde_json::json;
 use super::{DlqGroupsArgs, ErrorLine, ServiceGroups, fetch_groups};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
 use crate::output::format::{Column, Field, NestedRows, ReportKind, ReportShape, Summary};
 use crate::reporting::error_cells::group_error_cell;
-use crate::reporting::{next_steps, partial_reads};
+use crate::reporting::partial_reads;
 use crate::session::fleet::{self, Fleet, FleetAnswer};
 use crate::store::service::dead_letters::groups::SignatureGroup;
 use crate::store::service::filters::verdict_filter::VerdictCounting;
@@ -64,7 +65,7 @@ impl DlqGroupsArgs {
         if groups.len() < group_count {
             fleet
                 .console
-                .note_omitted_groups(group_count - groups.len());
+                .note_omitted_groups((group_count - groups.len()) as u64);
         }
 
         if let Some(signature) = groups
@@ -73,17 +74,17 @@ impl DlqGroupsArgs {
         {
             let filter_flags = self.filter.format_flags(&["--signature"]);
             let steps = [
-                (
+                NextStep::new(
+                    &command!("dlq list{filter_flags} --signature {signature}"),
                     "list the first group",
-                    command!("dlq list{filter_flags} --signature {signature}"),
                 ),
-                (
+                NextStep::new(
+                    &command!("replay{filter_flags} --signature {signature} --dry-run"),
                     "preview a replay",
-                    command!("replay{filter_flags} --signature {signature} --dry-run"),
                 ),
             ];
 
-            next_steps::print(fleet.console, &steps);
+            fleet.console.suggest(steps);
         }
 
         Ok(fleet.list_exit_status(group_count))

@@ -20,7 +20,6 @@ use crate::output::format::{
 };
 use crate::reporting::error_cells::group_error_cell;
 use crate::reporting::histogram::GroupLimitArgs;
-use crate::reporting::next_steps;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::groups::{
@@ -75,7 +74,7 @@ impl DlqGroupsArgs {
         let filter = self.filter.clone().into_filter(&context.settings)?;
         let groups_by_schema =
             fetch_groups(context, &filter, limit.into(), self.work, counting).await?;
-        context.adopt_server_clock();
+        context.update_layout();
 
         let first_nonempty = groups_by_schema
             .iter()
@@ -125,7 +124,7 @@ impl DlqGroupsArgs {
         if shown_count < group_count {
             context
                 .console
-                .note_omitted_groups(group_count - shown_count);
+                .note_omitted_groups((group_count - shown_count).unsigned_abs());
         }
         if needs_decision > 0 && shown_count == group_count {
             let subject = counted(needs_decision, "dead letter needs", "dead letters need");
@@ -143,7 +142,7 @@ impl DlqGroupsArgs {
             context.console.note(&note);
         }
 
-        next_steps::print(context.console, &steps);
+        context.console.suggest(steps);
         Ok(status)
     }
 }

@@ -12,7 +12,7 @@ use crate::domain::signature::ErrorGroupKey;
 use crate::error::Result;
 use crate::flags::filters::{DeadLetterFilterArgs, judge_for};
 use crate::invocation::suggest::command;
-use crate::reporting::next_steps::NextStep;
+use crate::output::format::NextStep;
 use crate::reporting::verdicts::judge_dead_letters;
 use crate::session::context::Context;
 use crate::store::service::dead_letters;
@@ -99,7 +99,7 @@ pub(super) async fn for_groups(
 
     steps
         .into_iter()
-        .map(|(label, command)| (label, command.for_service(service)))
+        .map(|(label, command)| NextStep::new(&command.for_service(service), label))
         .collect()
 }
 

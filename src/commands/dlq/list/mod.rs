@@ -7,8 +7,10 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use uuid::Uuid;
 
+use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
+use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::judgement::Judgement;
 use crate::domain::sort_order::{DeadLetterPosition, TimeOrder, TimePosition};
@@ -16,12 +18,14 @@ use crate::domain::tables::short_table_name;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, ColumnSelection, InService, ReportKind, ReportShape, TimedStatus,
+    Cell, Column, ColumnLookup, ColumnSelection, Field, InService, ReportKind, ReportShape,
+    TimedStatus,
 };
+use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell};
 use crate::reporting::error_cells::{error_cell, signature_cell};
 use crate::reporting::listing::{self, PageArgs, PageStart};
-use crate::reporting::next_steps::NextStep;
 use crate::reporting::verdicts::{
     ATTEMPTS_USED_UP, RULE, VERDICT, attempts_used_up_cell, judge_dead_letters, rule_cell,
     verdict_cell,
@@ -70,6 +74,7 @@ impl DlqListArgs {
             filter: self.filter.into_filter(&context.settings)?,
             order: self.sort,
             shown_ids: Vec::new(),
+            shown_totals: DeadLetterTotals::default(),
         };
         let status = listing::run(context, &mut list, &self.page).await?;
 
@@ -140,12 +145,14 @@ struct DeadLetterListing {
     filter_flags: String,
     /// The dead letters that were shown, for `--fail-if-new`.
     shown_ids: Vec<Uuid>,
+    shown_totals: DeadLetterTotals,
 }
 
 /// A dead letter and what happens to it next.
 pub struct DeadLetterListRow {
     letter: DeadLetter,
     next: NextRecovery,
+    state: DeadLetterState,
     judgement: Option<Judgement>,
     tenant: Option<String>,
 }
@@ -191,6 +198,7 @@ impl listing::PagedList for DeadLetterListing {
         let letters = rows.into_iter().zip(judgements).map(|(row, judgement)| {
             row.map(|letter| DeadLetterListRow {
                 next: letter.next_recovery(recovery),
+                state: letter.state(recovery),
                 tenant: tenants.remove(&letter.dead_letter_id),
                 letter,
                 judgement,
@@ -221,8 +229,16 @@ impl listing::PagedList for DeadLetterListing {
         capabilities.dead_letter_schema().to_owned()
     }
 
-    fn on_row_shown(&mut self, (position, _): &Self::Row) {
+    fn on_row_shown(&mut self, (position, row): &Self::Row) {
         self.shown_ids.push(position.id);
+        if let Some(row) = row.as_read() {
+            self.shown_totals.add(row.state);
+        }
+    }
+
+    fn footer(&self) -> Option<String> {
+        let are_all_readable = self.shown_totals.total() == self.shown_ids.len() as u64;
+        are_all_readable.then(|| self.shown_totals.describe())
     }
 
     fn notes(&self) -> Vec<String> {
@@ -234,15 +250,11 @@ impl listing::PagedList for DeadLetterListing {
             return Vec::new();
         };
 
+        let group = command!("dlq groups{}", self.filter_flags).in_whole_fleet();
+        let show = command!("dlq show {}", letter.dead_letter_id).for_service(service);
         vec![
-            (
-                "show the first one",
-                command!("dlq show {}", letter.dead_letter_id).for_service(service),
-            ),
-            (
-                "group by error",
-                command!("dlq groups{}", self.filter_flags).in_whole_fleet(),
-            ),
+            NextStep::new(&group, "group them by error"),
+            NextStep::new(&show, "look at the first one"),
         ]
     }
 
@@ -278,6 +290,20 @@ pub fn next_at(next: NextRecovery) -> Option<Instant> {
     }
 }
 
+const TABLE: &[Field<InService<DeadLetterListRow>>] = &[
+    Column::titled("ID")
+        .showing("dead_letter_id")
+        .short_ids(IdSpace::DeadLetters)
+        .with_cell(|row| row.letter.dead_letter_id.into()),
+    Column::titled("Age")
+        .align_right()
+        .medium_priority()
+        .with_cell(|row| Cell::Age(row.letter.dead_lettered_at)),
+    MESSAGE.with_cell(|row| row.letter.subject_name().into()),
+    Column::titled("Status").with_cell(|row| dead_letter_state_cell(row.state)),
+    ERROR.with_cell(|row| error_cell(row.letter.error_text.as_deref())),
+];
+
 pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
     name: "dead-letters",
     version: 1,
@@ -287,7 +313,6 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
         Column::new("dead_letter_id", "dead letter ID")
             .with_cell(|row| row.letter.dead_letter_id.into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")
-            .low_priority()
             .with_cell(|row| short_table_name(&row.letter.source_table).into()),
         Column::new(
             "message_type",
@@ -296,17 +321,13 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
         .strip_namespace()
         .with_cell(|row| row.letter.message_type.clone().into()),
         Column::new("failure_reason", "why the message was dead-lettered")
-            .low_priority()
             .with_cell(|row| row.letter.failure_reason.to_string().into()),
         Column::new("attempts", "number of attempts before it was dead-lettered")
             .align_right()
-            .low_priority()
             .with_cell(|row| row.letter.attempts.into()),
         Column::new("dead_lettered_at", "when the message was dead-lettered")
-            .medium_priority()
             .with_cell(|row| row.letter.dead_lettered_at.into()),
         Column::new("status", "pending, recovering, held, recovered or given-up")
-            .low_priority()
             .with_cell(|row| row.letter.recovery_status.to_string().into()),
         Column::new(
             "next",
@@ -314,64 +335,49 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
              held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery \
              started but did not finish), given-up, done or unknown",
         )
-        .medium_priority()
         .with_cell(|row| next_cell(row.next)),
         Column::new(
             "next_at",
             "when the service will recover it; if next is service, null means at the next scan",
         )
         .future_time()
-        .wide_only()
         .with_cell(|row| next_at(row.next).into()),
         Column::new("signature", "error signature")
-            .wide_only()
             .with_cell(|row| signature_cell(row.letter.error_text.as_deref())),
         Column::new("error", "first 4,000 characters of the error")
-            .overflow_below()
             .with_cell(|row| error_cell(row.letter.error_text.as_deref())),
         Column::new(
             "message_id",
             "message ID (event_work_id for a perspective event)",
         )
-        .wide_only()
         .with_cell(|row| row.letter.source_id.into()),
-        Column::new("stream_id", "stream ID")
-            .wide_only()
-            .with_cell(|row| row.letter.stream_id.into()),
+        Column::new("stream_id", "stream ID").with_cell(|row| row.letter.stream_id.into()),
         Column::new("destination", "destination of an outbox message")
-            .wide_only()
             .with_cell(|row| row.letter.destination.clone().into()),
         Column::new("perspective_name", "perspective name, for a projection")
-            .wide_only()
             .with_cell(|row| row.letter.perspective_name.clone().into()),
         Column::new(
             "generation",
             "service build that was running when it was dead-lettered",
         )
-        .wide_only()
         .with_cell(|row| row.letter.generation.clone().into()),
         Column::new("recovery_attempts", "number of recovery attempts")
-            .wide_only()
             .align_right()
             .with_cell(|row| row.letter.recovery_attempts.into()),
         Column::new("recovered_at", "when it was recovered")
-            .wide_only()
             .with_cell(|row| row.letter.recovered_at.into()),
         Column::new("disposition", "the operator's decision")
-            .wide_only()
             .with_cell(|row| row.letter.disposition.to_string().into()),
         Column::new("fingerprint", "error fingerprint computed by the service")
-            .wide_only()
             .with_cell(|row| row.letter.error_fingerprint.clone().into()),
         VERDICT.with_cell(|row| verdict_cell(row.judgement.as_ref())),
         RULE.with_cell(|row| rule_cell(row.judgement.as_ref())),
         ATTEMPTS_USED_UP.with_cell(|row| attempts_used_up_cell(row.judgement.as_ref())),
         Column::new("tenant", "the message's tenant; null if it has none")
-            .wide_only()
             .requires_lookup(ColumnLookup::Tenant)
             .with_cell(|row| row.tenant.clone().into()),
     ],
     id: "dead_letter_id",
-    shape: ReportShape::List,
+    shape: ReportShape::Table(TABLE),
     summary: &[],
 };

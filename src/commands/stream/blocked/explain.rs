@@ -178,13 +178,13 @@ impl StreamExplanation {
             context.console.note(description);
         }
         if self.is_waiting {
-            context.suggest_next_step("report for a ticket", &command!("message report {id}"));
+            context.suggest(&command!("message report {id}"), "report for a ticket");
         }
         if self.dead_letter_count > 0 {
             let dead_letters = counted(self.dead_letter_count, "dead letter", "dead letters");
-            context.suggest_next_step(
-                &format!("the stream also has {dead_letters}"),
+            context.suggest(
                 &command!("stream show {id}"),
+                format!("the stream also has {dead_letters}"),
             );
         }
         Ok(status)

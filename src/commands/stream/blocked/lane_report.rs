@@ -11,7 +11,7 @@ use crate::domain::diagnosis::{
 use crate::domain::judgement::Judgement;
 use crate::domain::work_row::WorkRow;
 use crate::output::format::{
-    Abbreviation, Cell, Column, ColumnLookup, Field, InService, NestedRows, ReportKind, ReportShape,
+    Cell, Column, ColumnLookup, Field, InService, NestedRows, ReportKind, ReportShape,
 };
 use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::verdicts::{rule_cell, verdict_cell};
@@ -220,22 +220,6 @@ const COMMAND_COLUMNS: &[Field<String>] =
         .no_truncate()
         .with_cell(|command| command.as_str().into())];
 
-/// The columns that a person needs in order to decide what to do. `--wide` shows the rest.
-static ABBREVIATION: Abbreviation = Abbreviation {
-    when_column: "state",
-    values: &["blocked", "stalled", "waiting", "moving", "unknown"],
-    columns: &[
-        "verdict",
-        "why",
-        "asked",
-        "error",
-        "error_verdict",
-        "notes",
-        "further_blockers",
-        "what_you_can_do",
-    ],
-};
-
 pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
     name: "stream-diagnosis",
     version: 1,
@@ -412,7 +396,7 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
             .with_cell(|lane| rule_cell(lane.judgement.as_ref())),
     ],
     id: "message_id",
-    shape: ReportShape::AbbreviatedRecord(&ABBREVIATION),
+    shape: ReportShape::Record,
     summary: &[
         (
             "dead_letters",

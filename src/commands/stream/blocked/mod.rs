@@ -447,7 +447,6 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
             .wide_only()
             .with_cell(|head| head.facts.row.message_type.clone().into()),
         Column::new("error", "first line of the head's last error")
-            .overflow_below()
             .with_cell(|head| first_line_cell(head.facts.row.error.as_deref())),
         Column::new("instance_id", "instance that holds the head's lease")
             .wide_only()

@@ -23,7 +23,7 @@ use crate::health::CheckOptions;
 use crate::invocation::catalog::{self, CommandEffect};
 use crate::invocation::suggest::{SuggestedCommand, program_name};
 use crate::output::format::{Format, Layout};
-use crate::output::terminal::{Console, RemarkKind, Transcript};
+use crate::output::terminal::{Console, Transcript};
 use crate::session::context::Context;
 use crate::store::operator::audit::{self, AuditedOperation, OperationFilter};
 use crate::store::{ReadTx, Store};
@@ -245,15 +245,14 @@ impl TriageReader<'_> {
                     ..self.layout.clone()
                 };
                 let (text, Transcript { remarks, .. }) = self.run(command, layout).await?;
-                let remarks = remarks
-                    .into_iter()
-                    .filter(|(remark, _)| *remark != RemarkKind::Suggestion);
                 let lines = text
                     .lines()
                     .filter(|line| !line.is_empty())
                     .map(str::to_owned);
 
-                Ok(lines.chain(remarks.map(|(_, text)| text)).collect())
+                Ok(lines
+                    .chain(remarks.into_iter().map(|(_, text)| text))
+                    .collect())
             }
         }
     }
@@ -287,7 +286,7 @@ impl TriageReader<'_> {
             ReadOnlyCommand::Stream(command) => drop(Box::pin(command.run(context)).await?),
         }
 
-        context.adopt_server_clock();
+        context.update_layout();
         let layout = context.console.layout().clone();
         let console = std::mem::replace(
             context.console,
@@ -300,7 +299,8 @@ impl TriageReader<'_> {
             .map(|report| report.render(&layout))
             .transpose()?;
 
-        Ok((text.unwrap_or_default(), transcript))
+        let screen = std::mem::take(&mut transcript.text);
+        Ok((screen + &text.unwrap_or_default(), transcript))
     }
 
     /// Fetches the operations that this user's command, given by `args`, recorded.

@@ -1,109 +1,53 @@
 //! Renders tables with one line for each row.
 
-use std::io::{self, Write};
-
 use comfy_table::{CellAlignment, Table, TableStyle};
 use unicode_width::UnicodeWidthStr;
 
 use super::width_after;
-use crate::base::text::{escape_terminal, truncate_width};
-use crate::invocation::suggest::program_name;
 use crate::output::format::cell::Cell;
 use crate::output::format::cell_text::format_abbreviated;
 use crate::output::format::column::{Column, ColumnPriority};
 use crate::output::format::fit::{
-    GAP, WidthRequest, assign_widths, min_text_width, total_width, wrap,
+    GAP, MIN_TRUNCATED_WIDTH, MIN_WRAP_WIDTH, WidthRequest, assign_widths, wrap,
 };
 use crate::output::format::layout::Layout;
 use crate::output::format::tone::Tone;
 
-/// The indent of sentences below a row. It is small to leave them most of the width.
-const BELOW_INDENT: usize = 2;
-
-/// Writes rows under a heading. Sentences move below their rows if the table does not fit.
-pub(super) fn write_list(
-    out: &mut dyn Write,
+/// Renders rows under their headings. Empty columns are omitted unless `--columns` names them.
+pub fn render_list(
     columns: &[Column],
     visible: &[usize],
     rows: &[Vec<Cell>],
     layout: &Layout,
-) -> io::Result<()> {
-    let columns = format_columns(columns, visible, rows, layout);
-    let fits = layout
-        .width
-        .is_none_or(|width| total_width(columns.iter().map(FormattedColumn::width)) <= width);
-    let (columns_below, columns) = columns
-        .into_iter()
-        .partition(|column| !fits && column.can_move_below());
-
-    let table = ListTable {
-        columns,
-        columns_below,
-        overflow: Overflow::default(),
-        has_heading: true,
-    };
-    table.write(out, layout)
-}
-
-/// Writes rows with the last column below them. A heading appears only with `--columns`, or to tell
-/// several numbers apart.
-pub(super) fn write_advice(
-    out: &mut dyn Write,
-    columns: &[Column],
-    visible: &[usize],
-    rows: &[Vec<Cell>],
-    layout: &Layout,
-) -> io::Result<()> {
-    let last_key = columns
-        .iter()
-        .rfind(|column| !column.is_wide_only)
-        .map(|column| column.key);
-    let unabbreviated = Layout {
-        wide: true,
-        ..layout.clone()
-    };
-    let (columns_below, mut columns): (Vec<_>, Vec<_>) =
-        format_columns(columns, visible, rows, &unabbreviated)
-            .into_iter()
-            .partition(|column| Some(column.definition.key) == last_key);
-
-    let numeric_column_count = columns
-        .iter()
-        .filter(|column| column.definition.is_right_aligned)
-        .count();
-    let has_heading = layout.columns.is_some() || numeric_column_count > 1;
-    let overflow = if has_heading {
-        Overflow::default()
-    } else {
-        Overflow::split_off(&mut columns, layout)
-    };
-
-    let table = ListTable {
-        columns,
-        columns_below,
-        overflow,
-        has_heading,
-    };
-    table.write(out, layout)
-}
-
-/// Formats the visible columns. Empty columns are omitted unless `--columns` names them.
-fn format_columns<'r>(
-    columns: &'r [Column],
-    visible: &[usize],
-    rows: &'r [Vec<Cell>],
-    layout: &Layout,
-) -> Vec<FormattedColumn<'r>> {
-    visible
+) -> String {
+    let mut columns: Vec<FormattedColumn<'_>> = visible
         .iter()
         .map(|&index| FormattedColumn::new(&columns[index], index, rows, layout))
         .filter(|column| layout.columns.is_some() || column.has_values())
-        .collect()
+        .collect();
+    let hidden_headings = fit_terminal(&mut columns, layout);
+
+    let mut text = String::new();
+    for line in build_grid(&columns, rows.len(), layout).lines() {
+        text += line.trim_end();
+        text.push('\n');
+    }
+
+    if !hidden_headings.is_empty() {
+        let hidden = hidden_headings.join(", ");
+        let note = format!("Some columns don't fit. Use --wide to see {hidden}.");
+        for line in wrap(&note, width_after(0, layout)) {
+            text += &layout.paint(Tone::Muted, &line);
+            text.push('\n');
+        }
+    }
+    text
 }
 
 /// A column with its cells and their texts.
 struct FormattedColumn<'r> {
     definition: &'r Column,
+    heading: String,
     cells: Vec<&'r Cell>,
     texts: Vec<String>,
 }
@@ -117,6 +61,7 @@ impl<'r> FormattedColumn<'r> {
             .collect();
         Self {
             definition,
+            heading: definition.heading(layout),
             cells,
             texts,
         }
@@ -126,248 +71,111 @@ impl<'r> FormattedColumn<'r> {
         self.cells.iter().any(|cell| !cell.is_blank())
     }
 
-    /// Whether this column's sentences move below their rows when the table does not fit.
-    fn can_move_below(&self) -> bool {
-        (self.definition.is_untruncated || self.definition.overflows_below)
-            && self
-                .texts
-                .iter()
-                .zip(&self.cells)
-                .any(|(text, cell)| is_sentence(cell, text))
-    }
+    /// The width to which the text of a row may be truncated or wrapped. Single words stay intact,
+    /// so that they can be copied.
+    fn min_width(&self, row: usize) -> usize {
+        let text = &self.texts[row];
+        let is_sentence = match self.cells[row].plain() {
+            Cell::Text(_) | Cell::Summarized { .. } => text.contains(' '),
+            Cell::List(_) | Cell::Json(_) | Cell::Raw(_) => true,
+            _ => false,
+        };
 
-    fn widest_text(&self) -> usize {
-        self.texts
-            .iter()
-            .map(|text| text.width())
-            .max()
-            .unwrap_or(0)
-    }
-
-    fn width(&self) -> usize {
-        self.widest_text().max(self.definition.heading().width())
+        if is_sentence && self.definition.is_untruncated {
+            text.width().min(MIN_WRAP_WIDTH)
+        } else if is_sentence || self.definition.is_type_name {
+            text.width().min(MIN_TRUNCATED_WIDTH)
+        } else {
+            text.width()
+        }
     }
 
     fn width_request(&self, layout: &Layout) -> WidthRequest {
-        let min_width = self
-            .texts
-            .iter()
-            .zip(&self.cells)
-            .map(|(text, cell)| min_text_width(text.width(), is_sentence(cell, text)))
-            .fold(self.definition.heading().width(), usize::max);
+        let heading_width = self.heading.width();
+        let widths = self.texts.iter().map(|text| text.width());
+        let min_widths = (0..self.texts.len()).map(|row| self.min_width(row));
 
         // Always keep columns that were requested by name, and values that users copy.
-        let is_copyable = self.definition.is_untruncated
-            || self.cells.iter().any(|cell| matches!(cell, Cell::Id(_)));
+        let is_id = |cell: &&Cell| matches!(cell.plain(), Cell::Id(_));
+        let is_copyable = self.definition.is_untruncated || self.cells.iter().any(is_id);
         let is_required = layout.columns.is_some()
             || (is_copyable && self.definition.priority == ColumnPriority::High);
-        let priority = if is_required {
-            ColumnPriority::Required
-        } else {
-            self.definition.priority
-        };
 
         WidthRequest {
-            width: self.width(),
-            min_width,
-            priority,
+            width: widths.fold(heading_width, usize::max),
+            min_width: min_widths.fold(heading_width, usize::max),
+            priority: if is_required {
+                ColumnPriority::Required
+            } else {
+                self.definition.priority
+            },
         }
     }
 
-    fn truncate(&mut self, width: usize) {
+    fn narrow_to(&mut self, width: usize, layout: &Layout) {
         for text in &mut self.texts {
-            *text = truncate_width(text, width).into_owned();
+            *text = if self.definition.is_untruncated {
+                wrap(text, width).join("\n")
+            } else {
+                layout.truncate(text, width)
+            };
         }
     }
+}
 
-    fn table_cell(&self, row: usize, layout: &Layout) -> comfy_table::Cell {
-        let text = self.texts[row].clone();
-        match Tone::for_cell(self.definition, self.cells[row]) {
-            Some(tone) if layout.colour => tone.paint_cell(text),
-            _ => text.into(),
+/// Drops and narrows columns as [`assign_widths`] decides, and returns the headings of the
+/// important ones that were dropped. Does nothing if the width is unlimited, as in a pipe.
+fn fit_terminal(columns: &mut Vec<FormattedColumn<'_>>, layout: &Layout) -> Vec<String> {
+    let Some(terminal_width) = layout.width else {
+        return Vec::new();
+    };
+
+    let requests: Vec<WidthRequest> = columns
+        .iter()
+        .map(|column| column.width_request(layout))
+        .collect();
+    let widths = assign_widths(&requests, terminal_width);
+
+    let mut hidden_headings = Vec::new();
+    for (mut column, width) in std::mem::take(columns).into_iter().zip(widths) {
+        match width {
+            Some(width) => {
+                column.narrow_to(width, layout);
+                columns.push(column);
+            }
+            None if column.definition.priority == ColumnPriority::Low => {}
+            None => hidden_headings.push(column.heading),
         }
     }
+    hidden_headings
+}
 
-    /// The texts to print below a row. A list has one for each item.
-    fn texts_below(&self, row: usize, width: usize) -> Vec<String> {
-        let text = &self.texts[row];
-        match self.cells[row] {
-            Cell::None => Vec::new(),
-            _ if self.definition.overflows_below => vec![truncate_width(text, width).into_owned()],
-            Cell::List(list) => list
+fn build_grid(columns: &[FormattedColumn<'_>], row_count: usize, layout: &Layout) -> Table {
+    let styled = |text: &str, tone: Option<Tone>| match tone {
+        Some(tone) if layout.colour => tone.paint_cell(text.to_owned()),
+        _ => text.into(),
+    };
+
+    let mut grid = Table::new();
+    grid.load_style(TableStyle::new())
+        .enforce_styling()
+        .style_text_only();
+
+    let headings = columns.iter().map(|column| &column.heading);
+    grid.set_header(headings.map(|heading| styled(heading, Some(Tone::Strong))));
+    for row in 0..row_count {
+        grid.add_row(
+            columns
                 .iter()
-                .map(|line| escape_terminal(line).into_owned())
-                .collect(),
-            _ => vec![text.clone()],
-        }
-    }
-}
-
-/// Whether a text is still useful when truncated. Single words stay intact so that they can be
-/// copied.
-fn is_sentence(cell: &Cell, text: &str) -> bool {
-    match cell {
-        Cell::Text(_) | Cell::Summarized { .. } => text.contains(' '),
-        Cell::List(_) | Cell::Json(_) | Cell::Raw(_) => true,
-        _ => false,
-    }
-}
-
-/// Text of the last column that wraps onto further lines.
-#[derive(Default)]
-struct Overflow {
-    /// The offset at which the last column starts.
-    indent: usize,
-    /// The continuation lines of each row.
-    lines: Vec<Vec<String>>,
-}
-
-impl Overflow {
-    /// Wraps the last column, and leaves only the first line of each text in it.
-    fn split_off(columns: &mut [FormattedColumn<'_>], layout: &Layout) -> Self {
-        let (Some(terminal_width), Some((last, before))) = (layout.width, columns.split_last_mut())
-        else {
-            return Self::default();
-        };
-
-        let indent = before.iter().map(|column| column.widest_text() + GAP).sum();
-        let mut lines = Vec::new();
-        for text in &mut last.texts {
-            let mut wrapped = wrap(text, terminal_width.saturating_sub(indent)).into_iter();
-            *text = wrapped.next().unwrap_or_default();
-            lines.push(wrapped.collect());
-        }
-        Self { indent, lines }
-    }
-}
-
-struct ListTable<'r> {
-    /// The columns that are printed side by side.
-    columns: Vec<FormattedColumn<'r>>,
-    /// The columns that are printed below each row.
-    columns_below: Vec<FormattedColumn<'r>>,
-    overflow: Overflow,
-    has_heading: bool,
-}
-
-impl ListTable<'_> {
-    fn write(mut self, out: &mut dyn Write, layout: &Layout) -> io::Result<()> {
-        let hidden_keys = if self.has_heading {
-            self.fit_terminal(layout)
-        } else {
-            Vec::new()
-        };
-
-        let grid = self.build_grid(layout);
-        let mut lines = grid.lines();
-        if self.has_heading
-            && let Some(heading) = lines.next()
-        {
-            writeln!(out, "{}", heading.trim_end())?;
-        }
-
-        for row in 0..self.row_count() {
-            if let Some(line) = lines.next() {
-                writeln!(out, "{}", line.trim_end())?;
-            }
-            for line in self.overflow.lines.get(row).into_iter().flatten() {
-                writeln!(out, "{:1$}{line}", "", self.overflow.indent)?;
-            }
-            for (index, line) in self.lines_below(row, layout).iter().enumerate() {
-                let marker = if index == 0 { ">" } else { " " };
-                writeln!(out, "{:BELOW_INDENT$}{marker} {line}", "")?;
-            }
-        }
-
-        if !hidden_keys.is_empty() {
-            let note = format!("(use --wide to show {})", hidden_keys.join(", "));
-            for line in wrap(&note, width_after(0, layout)) {
-                writeln!(out, "{line}")?;
-            }
-        }
-        Ok(())
+                .map(|column| styled(&column.texts[row], column.cells[row].tone())),
+        );
     }
 
-    fn row_count(&self) -> usize {
-        self.columns
-            .iter()
-            .chain(&self.columns_below)
-            .map(|column| column.cells.len())
-            .max()
-            .unwrap_or(0)
+    for (grid_column, column) in grid.column_iter_mut().zip(columns) {
+        grid_column.set_padding((0, GAP as u16));
+        if column.definition.is_right_aligned {
+            grid_column.set_cell_alignment(CellAlignment::Right);
+        }
     }
-
-    /// Drops and truncates columns as [`assign_widths`] decides, and returns the keys of the
-    /// dropped columns. Does nothing if the width is unlimited, as in a pipe.
-    fn fit_terminal(&mut self, layout: &Layout) -> Vec<&'static str> {
-        let Some(terminal_width) = layout.width else {
-            return Vec::new();
-        };
-
-        let requests: Vec<WidthRequest> = self
-            .columns
-            .iter()
-            .map(|column| column.width_request(layout))
-            .collect();
-        let widths = assign_widths(&requests, terminal_width);
-
-        let mut hidden_keys = Vec::new();
-        for (mut column, width) in std::mem::take(&mut self.columns).into_iter().zip(widths) {
-            match width {
-                Some(width) => {
-                    column.truncate(width);
-                    self.columns.push(column);
-                }
-                None => hidden_keys.push(column.definition.key),
-            }
-        }
-        hidden_keys
-    }
-
-    /// Aligns the columns that are printed side by side.
-    fn build_grid(&self, layout: &Layout) -> Table {
-        let mut grid = Table::new();
-        grid.load_style(TableStyle::new())
-            .enforce_styling()
-            .style_text_only();
-
-        if self.has_heading {
-            grid.set_header(
-                self.columns
-                    .iter()
-                    .map(|column| column.definition.heading()),
-            );
-        }
-        for row in 0..self.row_count() {
-            grid.add_row(
-                self.columns
-                    .iter()
-                    .map(|column| column.table_cell(row, layout)),
-            );
-        }
-
-        for (grid_column, column) in grid.column_iter_mut().zip(&self.columns) {
-            grid_column.set_padding((0, 2));
-            if column.definition.is_right_aligned && self.has_heading {
-                grid_column.set_cell_alignment(CellAlignment::Right);
-            }
-        }
-        grid
-    }
-
-    fn lines_below(&self, row: usize, layout: &Layout) -> Vec<String> {
-        let width = width_after(BELOW_INDENT + "> ".len(), layout);
-        let mut lines = Vec::new();
-        for column in &self.columns_below {
-            for text in column.texts_below(row, width) {
-                // Never wrap a command, so that it can be copied.
-                if text.starts_with(program_name()) {
-                    lines.push(text);
-                } else {
-                    lines.extend(wrap(&text, width));
-                }
-            }
-        }
-        lines
-    }
+    grid
 }

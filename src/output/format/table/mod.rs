@@ -6,11 +6,11 @@ mod record;
 
 use std::io::{self, Write};
 
+pub(super) use self::list::render_list;
 use super::cell::Cell;
 use super::column::Column;
-use super::kind::{ReportOutline, ReportShape};
+use super::kind::ReportOutline;
 use super::layout::Layout;
-use super::recorded::RecordedReport;
 
 /// Writes the rows in the layout that their kind specifies. An empty list prints a message instead.
 pub fn write(
@@ -20,20 +20,28 @@ pub fn write(
     rows: &[Vec<Cell>],
     layout: &Layout,
 ) -> io::Result<()> {
-    match kind.shape {
-        ReportShape::List if rows.is_empty() => writeln!(out, "{}", empty_message(kind)),
-        ReportShape::List => list::write_list(out, &kind.columns, visible, rows, layout),
-        ReportShape::Advice => list::write_advice(out, &kind.columns, visible, rows, layout),
-        ReportShape::Record | ReportShape::AbbreviatedRecord(_) => {
-            for (index, row) in rows.iter().enumerate() {
-                if index > 0 {
-                    writeln!(out)?;
-                }
+    if !kind.is_record {
+        return if rows.is_empty() {
+            writeln!(out, "{}", empty_message(kind))
+        } else {
+            write!(out, "{}", render_list(&kind.columns, visible, rows, layout))
+        };
+    }
 
-                let visible = record_columns(kind, visible, row, layout);
-                record::write_record(out, &kind.columns, &visible, row, layout)?;
-            }
-            Ok(())
+    for (index, row) in rows.iter().enumerate() {
+        if index > 0 {
+            writeln!(out)?;
+        }
+        record::write_record(out, &kind.columns, visible, row, layout)?;
+    }
+    Ok(())
+}
+
+/// Lets the layout abbreviate the ids in those columns that allow it.
+pub(super) fn add_ids(columns: &[Column], rows: &[Vec<Cell>], layout: &mut Layout) {
+    for (column, cell) in rows.iter().flat_map(|row| columns.iter().zip(row)) {
+        if let (Some(space), Cell::Id(id)) = (column.id_space, cell.plain()) {
+            layout.ids.add(space, *id);
         }
     }
 }
@@ -45,37 +53,6 @@ pub(super) fn empty_message(kind: &ReportOutline) -> String {
     } else {
         "Nothing found.".to_owned()
     }
-}
-
-/// The columns to show for one record: all visible ones, unless the row is abbreviated.
-pub(super) fn record_columns(
-    kind: &ReportOutline,
-    visible: &[usize],
-    row: &[Cell],
-    layout: &Layout,
-) -> Vec<usize> {
-    let ReportShape::AbbreviatedRecord(abbreviation) = kind.shape else {
-        return visible.to_vec();
-    };
-
-    let deciding_cell = kind
-        .column_index(abbreviation.when_column)
-        .map(|index| &row[index]);
-    let can_abbreviate = matches!(
-        deciding_cell,
-        Some(Cell::Text(value)) if abbreviation.values.contains(&value.as_str())
-    );
-    if !can_abbreviate || layout.wide || layout.columns.is_some() {
-        return visible.to_vec();
-    }
-
-    let is_kept = |&index: &usize| {
-        let column = &kind.columns[index];
-        column.is_per_service
-            || column.key == RecordedReport::PROFILE.key
-            || abbreviation.columns.contains(&column.key)
-    };
-    visible.iter().copied().filter(is_kept).collect()
 }
 
 /// The columns to show for nested rows, to which `--columns` doesn't apply.
@@ -97,8 +74,7 @@ mod tests {
     use uuid::Uuid;
 
     use super::*;
-    use crate::base::instant::Instant;
-    use crate::output::format::Format;
+    use crate::output::format::Tone;
 
     fn sample_outline() -> ReportOutline {
         ReportOutline {
@@ -113,24 +89,16 @@ mod tests {
                 Column::new("message", "").no_truncate(),
             ],
             id: "id",
-            shape: ReportShape::List,
+            is_record: false,
             summary: &[],
         }
     }
 
     fn render(rows: &[Vec<Cell>], width: Option<usize>, colour: bool) -> String {
         let layout = Layout {
-            format: Format::Table,
-            columns: None,
-            wide: false,
-            exact_csv: false,
             width,
-            height: None,
-            absolute_times: false,
             colour,
-            local_times: false,
-            has_several_services: false,
-            now: Instant::from_unix_micros(0),
+            ..Layout::default()
         };
 
         let mut out = Vec::new();
@@ -142,7 +110,7 @@ mod tests {
         let name = "Shop.Orders.Contracts.LoyaltyPointsGranted, Shop.Orders.Contracts";
         vec![
             Uuid::from_u128(7).into(),
-            state.into(),
+            Cell::text(state).toned(Tone::Urgent),
             Cell::None,
             name.into(),
             message.into(),
@@ -157,18 +125,19 @@ mod tests {
     }
 
     #[test]
-    fn long_sentences_move_below_their_rows_and_empty_columns_are_left_out() {
+    fn the_last_column_wraps_and_empty_columns_are_left_out() {
         let long_text =
             "the carrier answers again, and what waited for it runs in the order of its stream";
-        let output = render(&[row("failed", long_text)], Some(80), false);
+        let output = render(&[row("failed", long_text)], Some(110), false);
         let lines: Vec<&str> = output.lines().map(str::trim_end).collect();
         assert_eq!(
             lines,
             [
-                "ID                                    STATE   TYPE",
-                &format!("{ID}  failed  LoyaltyPointsGranted"),
-                "  > the carrier answers again, and what waited for it runs in the order of its",
-                "    stream",
+                "ID                                    STATE   TYPE                  MESSAGE",
+                &format!(
+                    "{ID}  failed  LoyaltyPointsGranted  the carrier answers again, and what waited"
+                ),
+                &format!("{:68}for it runs in the order of its stream", ""),
             ]
         );
     }
@@ -186,8 +155,7 @@ mod tests {
     fn colour_does_not_change_the_layout() {
         let plain = render(&[row("failed", "no")], Some(80), false);
         let coloured = render(&[row("failed", "no")], Some(80), true);
-        let start = coloured.find('\u{1b}').unwrap();
-        assert!(coloured[start..].contains("failed"), "{coloured:?}");
+        assert_ne!(coloured, plain);
 
         let mut stripped = String::new();
         let mut in_escape_sequence = false;

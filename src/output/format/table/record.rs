@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use super::list::write_list;
+use super::list::render_list;
 use super::{nested_columns, width_after};
 use crate::base::text::escape_terminal;
 use crate::invocation::suggest::program_name;
@@ -11,7 +11,6 @@ use crate::output::format::cell_text::format_one_line;
 use crate::output::format::column::Column;
 use crate::output::format::fit::wrap;
 use crate::output::format::layout::Layout;
-use crate::output::format::tone::Tone;
 
 /// The line limit for text in a record, unless `--wide` is given. It is enough for a normal stack
 /// trace.
@@ -92,7 +91,7 @@ fn write_field(
         _ => {
             let mut lines = wrap(&format_one_line(column, cell, layout), value_width);
             if layout.colour
-                && let Some(tone) = Tone::for_cell(column, cell)
+                && let Some(tone) = cell.tone()
             {
                 lines = lines.iter().map(|line| tone.paint(line)).collect();
             }
@@ -143,7 +142,8 @@ fn write_nested_rows(
     writeln!(out, "\n{label}:")?;
 
     let [column] = &columns[..] else {
-        return write_list(out, columns, &nested_columns(columns, layout), rows, layout);
+        let visible = nested_columns(columns, layout);
+        return write!(out, "{}", render_list(columns, &visible, rows, layout));
     };
 
     // A single column has no heading, which would only repeat the label.

@@ -5,12 +5,15 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use crate::base::ids::ShortId;
+use crate::base::ids::{IdSpace, ShortId};
+use crate::domain::tables::WorkTable;
 use crate::error::Result;
+use crate::store::Store;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
 queries! {
+    DEAD_LETTERS = [include_str!("short_ids/dead_letters.sql")];
     MESSAGES = [include_str!("short_ids/messages.sql")];
 
     // $1 patterns (LIKE)  $2 limit
@@ -29,14 +32,8 @@ queries! {
 /// The maximum number of candidates that one search returns.
 pub const MAX_CANDIDATES: usize = 10;
 
-/// The things that an id can name.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum IdSpace {
-    /// Dead letters, queued messages and their streams.
-    Messages,
-    Operations,
-    Findings,
-}
+/// A search reads every row, which takes about a fifth of a second for this many.
+const MAX_ROWS_OF_QUICK_SEARCH: i64 = 200_000;
 
 #[derive(Clone, Debug, FromRow)]
 pub struct ShortIdCandidate {
@@ -53,10 +50,11 @@ pub async fn find_candidates(
     timeout: Duration,
 ) -> Result<Option<Vec<ShortIdCandidate>>> {
     let query = match space {
+        IdSpace::DeadLetters => DEAD_LETTERS,
         IdSpace::Messages => MESSAGES,
         IdSpace::Operations if tx.capabilities().operations_readable => OPERATIONS,
         IdSpace::Findings if tx.capabilities().has_findings => FINDINGS,
-        IdSpace::Operations | IdSpace::Findings => return Ok(Some(Vec::new())),
+        IdSpace::Operations | IdSpace::Findings | IdSpace::Sagas => return Ok(Some(Vec::new())),
     };
 
     let search = statement(query)
@@ -64,4 +62,22 @@ pub async fn find_candidates(
         .bind(MAX_CANDIDATES as i64);
     tx.fetch_with_timeout(Some(timeout), "search for the short id", search)
         .await
+}
+
+/// The spaces that are too large to search quickly, according to the statistics of the services
+/// that were read so far.
+pub fn slow_spaces(store: &Store) -> impl Iterator<Item = IdSpace> {
+    let dead_letters = store.estimated_rows("wh_dead_letters");
+    let queued: i64 = WorkTable::ALL
+        .iter()
+        .map(|table| store.estimated_rows(table.wh_name()))
+        .sum();
+
+    [
+        (IdSpace::DeadLetters, dead_letters),
+        (IdSpace::Messages, dead_letters + queued),
+    ]
+    .into_iter()
+    .filter(|(_, rows)| *rows > MAX_ROWS_OF_QUICK_SEARCH)
+    .map(|(space, _)| space)
 }

@@ -1,0 +1,37 @@
+//! The columns and cells that many tables for people share, so that they look alike everywhere.
+
+use crate::base::instant::Instant;
+use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::tables::{WorkTable, short_table_name};
+use crate::output::format::{Cell, Column, TimedStatus, Tone};
+
+/// The message type, or the name of a projection.
+pub const MESSAGE: Column = Column::titled("Message").strip_namespace();
+
+/// The error, which comes last and is cut to fit.
+pub const ERROR: Column = Column::titled("Error").showing("error");
+
+/// The name of a queue for people, given the name of its table.
+pub fn queue_name(source_table: &str) -> String {
+    match WorkTable::from_wh_name(source_table) {
+        Some(WorkTable::Perspective) => "projection".to_owned(),
+        _ => short_table_name(source_table),
+    }
+}
+
+/// The state of a dead letter, such as `needs a decision` or `retry in 57m`.
+pub fn dead_letter_state_cell(state: DeadLetterState) -> Cell {
+    let label = state.label();
+    match state {
+        DeadLetterState::NeedsDecision => Cell::text(label).toned(Tone::Warning),
+        DeadLetterState::WillBeRetried(at) => Cell::from(TimedStatus {
+            word: label,
+            label,
+            at: Some(at.unwrap_or(Instant::NegInfinity)),
+        }),
+        DeadLetterState::OnHold => Cell::text(label),
+        DeadLetterState::Requeued | DeadLetterState::GivenUp => {
+            Cell::text(label).toned(Tone::Muted)
+        }
+    }
+}
