@@ -191,6 +191,15 @@ impl Whizbang {
         }
     }
 
+    /// Runs a command that asks nothing on a terminal of 80 columns, without colour. In the result,
+    /// `stdout` is the screen as a person sees it.
+    pub fn run_on_terminal(self) -> Output {
+        let terminal = self
+            .env("NO_COLOR", "1")
+            .spawn_on_terminal_with_size(40, 80);
+        terminal.finish().without_progress()
+    }
+
     /// Starts the command on a terminal of 40 rows and 100 columns.
     pub fn spawn_on_terminal(&self) -> Terminal {
         self.spawn_on_terminal_with_size(40, 100)
@@ -261,19 +270,39 @@ impl Output {
         serde_json::from_str(&self.stdout).unwrap_or_else(|error| panic!("{error} in {self:#?}"))
     }
 
+    /// Removes the progress bars from the output of a terminal. They appear only on slow runs, and
+    /// are then erased.
+    pub fn without_progress(self) -> Self {
+        let lines = self.stdout.split_inclusive('\n');
+        let stdout = lines
+            .filter_map(|line| line.rsplit("\u{1b}[2K").next())
+            .collect();
+        Self { stdout, ..self }
+    }
+
+    /// Returns the arguments of the commands that were suggested last, without `--reason '..'`.
+    pub fn next_steps(&self) -> Vec<&str> {
+        // On a terminal, both streams are in `stdout`.
+        let (_, steps) = [&self.stderr, &self.stdout]
+            .into_iter()
+            .find_map(|text| text.rsplit_once("Next:  "))
+            .unwrap_or_default();
+
+        steps
+            .lines()
+            .filter_map(|line| line.trim_start().strip_prefix("whizbang "))
+            .filter_map(|line| line.split("  ").next())
+            .map(|line| line.trim_end_matches(" --reason '..'"))
+            .collect()
+    }
+
     /// Returns the arguments of the undo command that was printed, without `--reason`.
     #[track_caller]
     pub fn undo_command(&self) -> Vec<&str> {
-        let line = self
-            .stderr
-            .lines()
-            .find_map(|line| line.strip_prefix("undo:   whizbang "));
-        let line = line.unwrap_or_else(|| panic!("no way back in {}", self.stderr));
-
-        line.strip_suffix(" --reason '..'")
-            .expect("a reason to be filled in")
-            .split(' ')
-            .collect()
+        let mut steps = self.next_steps().into_iter();
+        let undo = steps.find(|step| step.starts_with("undo") || step.starts_with("dlq restore"));
+        let undo = undo.unwrap_or_else(|| panic!("no way back in {}", self.stderr));
+        undo.split(' ').collect()
     }
 
     /// Asserts the exit code, showing all output on failure.

@@ -65,23 +65,42 @@ pub fn redact(text: &str) -> String {
     lines.join("\n")
 }
 
-/// Numbers the ids in the order of their first appearance.
+/// Numbers the ids in the order of their first appearance. A short id stays short.
 pub fn number_ids(text: &str) -> String {
-    static PATTERN: LazyLock<Regex> = LazyLock::new(|| Regex::new(UUID).unwrap());
+    // Other words are matched too, so that no part of one is taken for a short id.
+    static PATTERN: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(&format!(r"({UUID})|\w+(?:\.\w+)*")).unwrap());
 
     let mut seen: Vec<String> = Vec::new();
     let numbered = PATTERN.replace_all(text, |found: &Captures| {
+        let is_short = is_short_id(&found[0]);
+        if !is_short && found.get(1).is_none() {
+            return found[0].to_owned();
+        }
+
         let id = found[0].to_ascii_lowercase();
         let index = seen
             .iter()
-            .position(|known| *known == id)
+            .position(|known| known.ends_with(&id))
             .unwrap_or_else(|| {
                 seen.push(id);
                 seen.len() - 1
             });
-        format!("00000000-0000-0000-0000-{:012}", index + 1)
+
+        if is_short {
+            format!("{:08}", index + 1)
+        } else {
+            format!("00000000-0000-0000-0000-{:012}", index + 1)
+        }
     });
     numbered.into_owned()
+}
+
+pub fn is_short_id(word: &str) -> bool {
+    word.len() == 8
+        && word
+            .bytes()
+            .all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
 }
 
 /// Sets each time to the start of the year 2000, in the format that it had.
@@ -119,7 +138,8 @@ fn replace_in_columns(line: &str, pattern: &Regex, placeholder: &str) -> String 
 /// Masks the times and ages in a redacted screen.
 ///
 /// A value whose length varies also moves the columns around it. Padding is therefore ignored in a
-/// paragraph that has such a value, and compared exactly everywhere else.
+/// paragraph that has such a value, and compared exactly everywhere else. So is the point at which
+/// a last column is cut.
 pub fn for_comparison(redacted: &str) -> String {
     static MASKS: LazyLock<[(Regex, &str); 5]> =
         LazyLock::new(|| TIMING.map(|(pattern, mask)| (Regex::new(pattern).unwrap(), mask)));
@@ -127,6 +147,8 @@ pub fn for_comparison(redacted: &str) -> String {
         Regex::new(r"\[(time|span|socket|temp|port|version|era|actor)\]|\bnow\b").unwrap()
     });
     static PADDING: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"(\S)  +").unwrap());
+    static CUT_CELL: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?m)(  (?:\S ?){8})(?:\S ?)*…$").unwrap());
 
     let mut masked = redacted.to_owned();
     for (pattern, mask) in MASKS.iter() {
@@ -137,9 +159,10 @@ pub fn for_comparison(redacted: &str) -> String {
         .split("\n\n")
         .map(|paragraph| {
             if VARIES.is_match(paragraph) {
-                PADDING.replace_all(paragraph, "$1  ")
+                let unpadded = PADDING.replace_all(paragraph, "$1  ");
+                CUT_CELL.replace_all(&unpadded, "$1…").into_owned()
             } else {
-                paragraph.into()
+                paragraph.to_owned()
             }
         })
         .collect();

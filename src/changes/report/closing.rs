@@ -7,6 +7,7 @@ use crate::changes::engine::bulk::pace::runs_messages;
 use crate::changes::engine::outcome::HANDED_OVER;
 use crate::domain::change::{ChangeAction, ItemTally, NOT_FOUND};
 use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
 use crate::output::terminal::Console;
 
 /// Parts of the totals that are reported separately.
@@ -109,7 +110,7 @@ pub fn print_follow_up(
         | ChangeAction::ReleaseCohort => ("follow:", command!("dlq due")),
         _ => ("audit: ", command!("audit show {operation}")),
     };
-    console.note(&format!("{label} {}", check.line()));
+    console.suggest_in_any_format(NextStep::new(&check, label));
 
     let undo = match action {
         ChangeAction::Purge => command!("dlq restore {operation}"),
@@ -117,6 +118,6 @@ pub fn print_follow_up(
         _ => return,
     };
     if tally.pending == 0 {
-        console.note(&format!("undo:   {}", undo.line()));
+        console.suggest_in_any_format(NextStep::new(&undo, "undo this change"));
     }
 }

@@ -1,5 +1,7 @@
 //! The output options (format, columns, width and time display) and the selection of columns.
 
+use std::time::Duration;
+
 use clap::ValueEnum;
 
 use super::cell::Cell;
@@ -111,8 +113,8 @@ impl Layout {
     /// Formats the time of an event as its age in a single unit: `5m`.
     pub fn format_age(&self, time: Instant) -> String {
         match self.now.since(time) {
-            Some(age) if !self.absolute_times && age.as_secs() > 0 => {
-                duration::format_largest_unit(age)
+            Some(age) if !self.absolute_times => {
+                duration::format_largest_unit(Duration::from_secs(age.as_secs()))
             }
             _ => self.format_past(time),
         }

@@ -17,7 +17,7 @@ use whizbang::testing::Cli;
 
 use crate::demo::Demo;
 use crate::support::command::Whizbang;
-use crate::support::redact::{for_comparison, number_ids};
+use crate::support::redact::{for_comparison, is_short_id, number_ids};
 
 const COMMANDS: &str = include_str!("../../../docs/commands.md");
 const OUTPUT: &str = include_str!("../../../docs/output.md");
@@ -173,10 +173,12 @@ impl Ids {
     fn translate(&self, text: &str) -> String {
         let mut translated = text.to_owned();
         for id in distinct_ids(text) {
+            // The short id of an incident's row is the same in every demo.
+            let in_incident = self.incident_ids.get(&suffix(id));
             let counterpart = self
                 .created
                 .get(id)
-                .or_else(|| self.incident_ids.get(&suffix(id)));
+                .or(in_incident.filter(|_| !is_short_id(id)));
             if let Some(counterpart) = counterpart {
                 translated = translated.replace(id, counterpart);
             }
@@ -197,14 +199,15 @@ impl Ids {
 }
 
 fn suffix(id: &str) -> String {
-    id[13..].to_owned()
+    id[id.len() - 8..].to_owned()
 }
 
 /// Returns the distinct ids in `text`, in order.
 fn distinct_ids(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
     for word in text.split(|c: char| !c.is_ascii_hexdigit() && c != '-') {
-        if word.len() == 36 && Uuid::parse_str(word).is_ok() && !found.contains(&word) {
+        let is_id = is_short_id(word) || (word.len() == 36 && Uuid::parse_str(word).is_ok());
+        if is_id && !found.contains(&word) {
             found.push(word);
         }
     }
@@ -256,12 +259,7 @@ async fn run_example(demo: &Demo, command: &str) -> String {
         }
     }
 
-    // Progress appears only on slow runs, and is then erased.
-    let lines = output.await.unwrap().stdout;
-    lines
-        .split_inclusive('\n')
-        .filter_map(|line| line.rsplit("\u{1b}[2K").next())
-        .collect()
+    output.await.unwrap().without_progress().stdout
 }
 
 /// Removes everything that varies between runs: ids, durations, list positions and column widths.
