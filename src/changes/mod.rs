@@ -24,6 +24,7 @@ pub use self::engine::selected::SelectedItems;
 use self::engine::{any_verb, bulk, items};
 pub use self::report::closing::print_follow_up;
 pub use self::report::subject::ItemSubject;
+use crate::base::instant::Instant;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -85,6 +86,16 @@ pub trait Verb {
     /// Whether two connections may share this verb to work on one operation concurrently.
     fn supports_concurrency(&self) -> bool {
         false
+    }
+
+    /// When the service would make the same change by itself, if it would. The prompt mentions this
+    /// when it asks about a risk.
+    fn happens_anyway_at(
+        &self,
+        _item: &PlannedItem<Self::Facts>,
+        _capabilities: &Capabilities,
+    ) -> Option<Instant> {
+        None
     }
 
     /// Describes the items so that a person can recognize them. Called only when they are shown.
@@ -184,16 +195,22 @@ pub fn resolve_reason(context: &Context<'_>, flags: &ChangeArgs) -> Result<Actio
         context.store.allow_unknown_schema();
     }
 
+    if must_prompt_for_reason(context, flags) {
+        let input = terminal::prompt_line("Reason", None)?;
+        context.prompted_reason.get_or_init(|| input);
+    }
+
     let settings = &context.settings;
     let setting_value =
         |text: &Option<Sourced<String>>| text.as_ref().map(|text| text.value.clone());
-    let mut reason =
-        setting_value(&settings.reason).or_else(|| context.prompted_reason.get().cloned());
-    let has_reason = reason.is_some() || flags.reason.is_some();
-    if !has_reason && !flags.dry_run && context.console.is_interactive() {
-        let input = terminal::prompt_line("Reason", None)?;
-        reason = Some(context.prompted_reason.get_or_init(|| input).clone());
-    }
-
+    let reason = setting_value(&settings.reason).or_else(|| context.prompted_reason.get().cloned());
     flags.action_reason(reason, setting_value(&settings.ticket))
+}
+
+/// Whether [`resolve_reason`] would ask the operator.
+fn must_prompt_for_reason(context: &Context<'_>, flags: &ChangeArgs) -> bool {
+    let has_reason = flags.reason.is_some()
+        || context.settings.reason.is_some()
+        || context.prompted_reason.get().is_some();
+    !has_reason && !flags.dry_run && context.console.is_interactive()
 }

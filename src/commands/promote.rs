@@ -10,7 +10,6 @@ use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::promote::{PromoteOptions, PromoteVerb, PromotedFate};
 use crate::commands::message::report::MessageReportArgs;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::failure_reason::FailureReason;
 use crate::error::{Error, Result};
@@ -78,7 +77,7 @@ impl PromoteArgs {
             );
         }
 
-        let author = NoteAuthor::for_action(context, ChangeAction::Promote, &self.change)?;
+        let author = NoteAuthor::with_reason(context)?;
         let verb = PromoteVerb::new(author, options, self.guards);
 
         if self.report && !context.console.layout().is_human_readable() {
@@ -101,6 +100,9 @@ impl PromoteArgs {
         if self.report
             && let Some(operation) = conclusion.operation_id
         {
+            context
+                .console
+                .withdraw_suggestion(&command!("message report {operation}"));
             let report = MessageReportArgs::for_operation(operation, &self.change)
                 .run(context)
                 .await;

@@ -57,6 +57,9 @@ impl ReplayArgs {
         if self.follow
             && let Some(operation) = conclusion.operation_id
         {
+            context
+                .console
+                .withdraw_suggestion(&command!("operation watch {operation}"));
             let watch_status = OperationWatchArgs::until_first_attempt(operation)
                 .run(context)
                 .await?;

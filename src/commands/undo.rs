@@ -5,6 +5,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::operation::show::fetch_operation;
+use crate::base::ids::IdSpace;
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::guards::rerun::RerunGuard;
@@ -121,28 +122,31 @@ impl UndoArgs {
     ) -> Result<()> {
         let LastChange { id, is_older } = target;
         let description = format!(
-            "{action} of {done}, {when} by {actor}: {reason} (operation {id})",
+            "the {action} of {done} by {actor} {when} (\"{reason}\")",
             action = operation.action,
             done = format_item_count(operation.tally().done),
             when = operation.ran_at.ago(context.now()),
             actor = operation.ran_by,
             reason = operation.reason,
         );
+        context.console.abbreviate(IdSpace::Operations, [id]);
 
         if is_older && self.change.yes {
             let message = "your last change was already undone; nothing was changed";
             return Err(Error::new(ExitStatus::Declined, message).hint(format!(
-                "run {} to undo the previous change: {description}",
+                "run {} to undo the previous one, {description}",
                 command!("undo {id}")
             )));
         }
 
         if is_older {
             context.console.warn(&format!(
-                "your last change was already undone, so this undoes an older one: {description}"
+                "your last change was already undone, so this undoes operation {id}, {description}"
             ));
         } else {
-            context.console.note(&format!("undoing: {description}"));
+            context
+                .console
+                .note(&format!("Undoing operation {id}, {description}."));
         }
         Ok(())
     }

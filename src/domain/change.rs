@@ -3,6 +3,8 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::base::sentences::Sentences;
+
 /// The kind of change that an operation makes.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr, strum::VariantArray,
@@ -164,8 +166,8 @@ pub struct Objection {
     pub message: String,
     /// The flag that overrides the objection, or `None` if it can't be overridden.
     pub flag: Option<&'static str>,
-    /// Whether answering yes at the prompt also overrides the objection.
-    pub can_be_confirmed: bool,
+    /// A flag that overrides this objection and no other. The prompt offers to grant it.
+    pub narrow_flag: Option<&'static str>,
     /// The objection no longer applies if this dead letter is part of the same change.
     pub lapses_with: Option<Uuid>,
 }
@@ -177,7 +179,7 @@ impl Objection {
             code,
             message: message.into(),
             flag: None,
-            can_be_confirmed: false,
+            narrow_flag: None,
             lapses_with: None,
         }
     }
@@ -198,21 +200,44 @@ impl Objection {
         }
     }
 
-    /// Creates an objection that either `flag` or a yes at the prompt overrides.
-    pub fn unless_confirmed(
-        flag: &'static str,
-        code: &'static str,
-        message: impl Into<String>,
-    ) -> Self {
+    /// Lets the operator override the objection at the prompt, which grants `narrow_flag`.
+    #[must_use]
+    pub fn or_confirmed_as(self, narrow_flag: &'static str) -> Self {
         Self {
-            can_be_confirmed: true,
-            ..Self::unless(flag, code, message)
+            narrow_flag: Some(narrow_flag),
+            ..self
         }
+    }
+
+    pub fn can_be_confirmed(&self) -> bool {
+        self.narrow_flag.is_some()
+    }
+
+    /// The flag that overrides the objection, and as little else as possible.
+    pub fn suggested_flag(&self) -> Option<&'static str> {
+        self.narrow_flag.or(self.flag)
+    }
+
+    /// The flag among `overrides` that overrides the objection, if there is one.
+    pub fn overridden_by(&self, overrides: &[&'static str]) -> Option<&'static str> {
+        let mut flags = self.flag.into_iter().chain(self.narrow_flag);
+        flags.find(|flag| overrides.contains(flag))
     }
 
     /// Whether the objection still applies when the flags in `overrides` are given.
     pub fn applies_despite(&self, overrides: &[&'static str]) -> bool {
-        self.flag.is_none_or(|flag| !overrides.contains(&flag))
+        self.overridden_by(overrides).is_none()
+    }
+
+    /// Explains the objection and how to override it.
+    pub fn explain(&self) -> Sentences {
+        let mut sentences = Sentences::from_iter([&self.message]);
+        if let Some(flag) = self.suggested_flag()
+            && !self.message.contains(flag)
+        {
+            sentences.push(format!("Use {flag} to allow this."));
+        }
+        sentences
     }
 }
 
@@ -241,8 +266,9 @@ pub struct PlannedItem<F> {
     pub objections: Vec<Objection>,
     /// Sentences to show before the change.
     pub warnings: Vec<String>,
-    /// The effect of the change, as a short phrase such as `scheduled_for: infinity`.
-    pub effect: String,
+    /// What is true after the change. The sentences are in the present tense, so that they suit
+    /// both a preview and a result.
+    pub effect: Sentences,
     /// The action-specific data about the row, or `None` if there is no readable row.
     pub facts: Option<F>,
 }
@@ -292,7 +318,7 @@ impl<F> PlannedItem<F> {
             target: None,
             objections: vec![objection],
             warnings: Vec::new(),
-            effect: String::new(),
+            effect: Sentences::default(),
             facts: None,
         }
     }

@@ -85,9 +85,9 @@ impl NoOpCounts {
             } else {
                 "matches that are"
             };
-            let sentence = format!("ignoring {count} {matches} {}", state.adjective());
+            let sentence = format!("Ignoring {count} {matches} {}.", state.adjective());
             match state {
-                NoOp::GivenUp => format!("{sentence} (see --override-disposition)"),
+                NoOp::GivenUp => format!("{sentence} See --override-disposition."),
                 _ => sentence,
             }
         })

@@ -13,6 +13,8 @@ use crate::invocation::suggest::command;
 pub const AGAIN: &str = "--again";
 /// The flag that allows a message to run after newer ones of its stream.
 pub const ALLOW_OUT_OF_ORDER: &str = "--allow-out-of-order";
+/// The flag that allows a replay if nothing shows whether newer messages have run.
+pub const ALLOW_UNKNOWN_ORDER: &str = "--allow-unknown-order";
 
 /// How the message becomes runnable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -132,11 +134,8 @@ pub fn out_of_order_objection(
         }
         LaterRan::Unknown if route == RerunRoute::Replay => {
             let message = format!("newer messages in its stream may have already run: {evidence}");
-            Some(Objection::unless_confirmed(
-                ALLOW_OUT_OF_ORDER,
-                "order-unknown",
-                message,
-            ))
+            let objection = Objection::unless(ALLOW_OUT_OF_ORDER, "order-unknown", message);
+            Some(objection.or_confirmed_as(ALLOW_UNKNOWN_ORDER))
         }
         LaterRan::Unknown | LaterRan::No | LaterRan::Unordered => None,
     }

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::domain::change::{ChangeAction, PlannedItem};
+use crate::domain::change::{ChangeAction, Objection, PlannedItem};
 use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
 use crate::output::terminal::Console;
 
-pub const DRY_RUN_NOTE: &str = "Dry run: nothing was changed";
+pub const DRY_RUN_NOTE: &str = "This was a dry run, so nothing was changed.";
 /// An unattended change of more items than this must say how many it expects.
 const MAX_UNATTENDED_ITEMS: u64 = 100;
 
@@ -107,7 +107,7 @@ impl RunRequirements {
             // This is `None` if any objection has no override flag.
             let flags: Option<BTreeSet<&str>> = item
                 .remaining_objections(overrides)
-                .map(|objection| objection.flag)
+                .map(Objection::suggested_flag)
                 .collect();
             if let Some(flags) = flags
                 && !flags.is_empty()
@@ -137,7 +137,7 @@ impl RunRequirements {
 
         if self.ready_count == 0 && self.ready_with_flags.is_empty() {
             console.note(&format!(
-                "{DRY_RUN_NOTE}; the real run would also change nothing"
+                "{DRY_RUN_NOTE} The real run would also change nothing."
             ));
             return;
         }
@@ -157,8 +157,8 @@ impl RunRequirements {
             console.note(DRY_RUN_NOTE);
         } else {
             console.note(&format!(
-                "{DRY_RUN_NOTE}; the real run would need: {}",
-                needs.join(", ")
+                "{DRY_RUN_NOTE} The real run needs {}.",
+                needs.join(" and ")
             ));
         }
     }
@@ -175,7 +175,7 @@ impl RunRequirements {
 
         if count > 0 {
             console.note(&format!(
-                "{count}{more} would be changed with {}",
+                "{count}{more} would be changed with {}.",
                 Vec::from_iter(flags).join(" ")
             ));
         }

@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use super::items;
 use super::precedence::LapsedObjections;
+use crate::base::instant::Instant;
 use crate::changes::{ItemSubject, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
@@ -31,6 +32,24 @@ pub struct BatchTerms<'a> {
 pub struct BatchForecast {
     pub items: Vec<PlannedItem<()>>,
     pub subjects: BTreeMap<Uuid, ItemSubject>,
+    /// The items that are ready only if the operator accepts a risk at the prompt, each with the
+    /// time at which the service would change it anyway.
+    pub confirmable: BTreeMap<Uuid, Option<Instant>>,
+    /// The flags that accepting the risk grants.
+    pub offered_flags: BTreeSet<&'static str>,
+}
+
+/// How a preview plans its next batch.
+#[derive(Debug, Default)]
+pub struct ForecastState {
+    /// The dead letters that earlier batches would change.
+    pub ready_ids: BTreeSet<Uuid>,
+    /// Those that they would change if the operator accepts the risk, including `ready_ids`.
+    pub ready_if_confirmed: BTreeSet<Uuid>,
+    /// Whether a prompt follows, at which the operator can accept a risk.
+    pub will_prompt: bool,
+    /// Whether to fetch the descriptions of the items too.
+    pub with_subjects: bool,
 }
 
 /// The dyn-compatible interface of a [`Verb`]. It is implemented for every verb.
@@ -43,16 +62,12 @@ pub trait AnyVerb {
     fn supports_concurrency(&self) -> bool;
 
     /// Plans a batch without taking locks.
-    ///
-    /// `earlier_ready_ids` holds the dead letters that earlier batches of the same preview would
-    /// change. If `with_subjects` is set, the descriptions of the items are fetched too.
     fn forecast<'a>(
         &'a self,
         tx: &'a mut ReadTx<'_>,
         ids: &'a [Uuid],
         terms: BatchTerms<'a>,
-        earlier_ready_ids: &'a BTreeSet<Uuid>,
-        with_subjects: bool,
+        state: &'a ForecastState,
     ) -> LocalBoxFuture<'a, Result<BatchForecast>>;
 
     /// Locks the claimed rows, plans the batch under those locks and applies it.
@@ -95,26 +110,53 @@ impl<V: Verb> AnyVerb for V {
         tx: &'a mut ReadTx<'_>,
         ids: &'a [Uuid],
         terms: BatchTerms<'a>,
-        earlier_ready_ids: &'a BTreeSet<Uuid>,
-        with_subjects: bool,
+        state: &'a ForecastState,
     ) -> LocalBoxFuture<'a, Result<BatchForecast>> {
         Box::pin(async move {
             let mut planned = self.plan(tx, ids).await?;
-            let subjects = if with_subjects {
+            let subjects = if state.with_subjects {
                 self.fetch_subjects(tx, &planned).await?
             } else {
                 BTreeMap::new()
             };
 
-            LapsedObjections::take_from(&mut planned, terms.overrides, earlier_ready_ids);
+            LapsedObjections::take_from(&mut planned, terms.overrides, &state.ready_ids);
             items::object_to_unexpected_count(&mut planned, terms.expected_count);
-            self.judge_batch(&mut planned, terms.overrides);
+            let is_ready: Vec<bool> = planned
+                .iter()
+                .map(|item| item.is_ready(terms.overrides))
+                .collect();
+
+            // An item may also become ready because the one that it waits for does.
+            let offered_flags: BTreeSet<&str> = planned
+                .iter()
+                .flat_map(|item| item.remaining_objections(terms.overrides))
+                .filter_map(|objection| objection.narrow_flag)
+                .filter(|_| state.will_prompt)
+                .collect();
+            let mut overrides = terms.overrides.to_vec();
+            overrides.extend(&offered_flags);
+            LapsedObjections::take_from(&mut planned, &overrides, &state.ready_if_confirmed);
+            self.judge_batch(&mut planned, &overrides);
+
+            let mut confirmable = BTreeMap::new();
+            for (item, is_ready) in planned.iter().zip(is_ready) {
+                if !is_ready && item.is_ready(&overrides) {
+                    let time = self.happens_anyway_at(item, tx.capabilities());
+                    confirmable.insert(item.requested_id, time);
+                }
+            }
 
             let items = planned
                 .into_iter()
                 .map(|item| item.map_facts(drop))
                 .collect();
-            Ok(BatchForecast { items, subjects })
+            Ok(BatchForecast {
+                items,
+                subjects,
+                confirmable,
+                offered_flags,
+            })
         })
     }
 

@@ -2,21 +2,24 @@
 
 use std::collections::BTreeSet;
 
+use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::ChangeRun;
-use super::plan::{ChangeProposal, StoredPlan};
-use crate::changes::consent::prompt::{ConfirmationQuestion, confirm_change};
+use super::plan::ChangeProposal;
+use crate::changes::consent::prompt::{self, ConfirmationQuestion, RiskAnswer};
 use crate::changes::engine::assessment::{Assessment, JudgeOptions};
 use crate::changes::engine::trial::TrialRun;
-use crate::changes::report;
+use crate::changes::report::preview_screen;
 use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::conclusion::Conclusion;
 use crate::domain::request::ConfirmedPreview;
 use crate::domain::tables::WorkTable;
-use crate::error::Result;
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::recorded;
 use crate::session::context::Context;
 use crate::store::operator::bulk::take_all;
-use crate::store::{AuditedTx, CommitMode, ReadTx, TxDecision, TxResult};
+use crate::store::{AuditedTx, CommitMode, OperationSpec, ReadTx, TxDecision, TxResult};
 
 /// An id with its work table, if known, because an id can be in two tables.
 pub(super) type MemberKey = (Option<WorkTable>, Uuid);
@@ -26,31 +29,42 @@ pub(super) type MemberKey = (Option<WorkTable>, Uuid);
 pub(super) struct Consent {
     /// The override flags that were given, or granted at the prompt.
     pub overrides: Vec<&'static str>,
-    /// The matches of a filter that were shown. No others may change.
-    pub shown: Option<BTreeSet<MemberKey>>,
+    /// Those of `overrides` that were granted at the prompt.
+    pub granted_at_prompt: Vec<&'static str>,
     /// The items that were shown as refused. A change in one transaction skips them even if their
     /// objections have since gone away.
     pub left_out: Vec<ItemOutcome>,
+    /// The predicted outcomes of the other items, which the result need not repeat.
+    pub previewed: Vec<ItemOutcome>,
     pub was_prompted: bool,
 }
 
-pub(super) enum Confirmation {
-    Given(Consent),
-    /// The matches don't fit into one transaction, so they are frozen as a plan before the prompt.
-    Deferred(Box<StoredPlan>),
+impl Consent {
+    /// Records `parameters` together with the overrides that were granted at the prompt, if any.
+    pub fn record_granted_flags(&self, tx: &mut AuditedTx<'_>, parameters: Value) {
+        if !self.granted_at_prompt.is_empty() {
+            let granted = json!({
+                "overrides": self.overrides,
+                "granted_at_prompt": self.granted_at_prompt,
+            });
+            tx.resolve_parameters(recorded::merge([parameters, granted]));
+        }
+    }
 }
 
 impl ChangeRun<'_> {
-    pub(super) async fn confirm(&self, context: &mut Context<'_>) -> Result<Confirmation> {
-        let proposal = if self.flags.yes {
-            self.propose_without_assessment(context).await?
+    /// Works out what to ask the operator. Nothing is stored until they have agreed.
+    pub(super) async fn prepare_question(
+        &mut self,
+        context: &mut Context<'_>,
+    ) -> Result<ChangeProposal> {
+        if self.flags.yes {
+            self.propose_without_assessment(context).await
         } else if let Some(ids) = self.named_ids {
-            self.assess_ids(context, ids, &TrialRun::default()).await?
+            self.assess_ids(context, ids, &TrialRun::default()).await
         } else {
-            return self.confirm_matches(context).await;
-        };
-        self.obtain_consent(context, &proposal)
-            .map(Confirmation::Given)
+            self.assess_selection(context).await
+        }
     }
 
     /// Builds a proposal without an assessment, for `--yes`. The name of the service is fetched
@@ -85,7 +99,7 @@ impl ChangeRun<'_> {
         let options = JudgeOptions {
             overrides: &overrides,
             trial,
-            prompts_for_one_item: self.applies_now && ids.len() == 1,
+            will_prompt: self.applies_now,
         };
         let assess = async |tx: &mut ReadTx<'_>| {
             let malformed = &self.selected.malformed;
@@ -103,90 +117,109 @@ impl ChangeRun<'_> {
         Ok(proposal)
     }
 
-    /// Assesses the matches of a filter, and prompts if they fit into one transaction.
-    async fn confirm_matches(&self, context: &mut Context<'_>) -> Result<Confirmation> {
+    /// Assesses the matches of a filter in a transaction that is rolled back, and remembers them.
+    async fn assess_selection(&mut self, context: &mut Context<'_>) -> Result<ChangeProposal> {
         let overrides = self.verb.overrides();
-        let trial = TrialRun::default();
+        let options = JudgeOptions {
+            overrides: &overrides,
+            trial: &TrialRun::default(),
+            will_prompt: true,
+        };
         let progress = self.start_progress(context);
-        let mut shown = BTreeSet::new();
+        let mut shown = Vec::new();
         let assess = async |tx: &mut AuditedTx<'_>| {
             let count = self.select_expected(tx).await?;
-            let options = JudgeOptions {
-                overrides: &overrides,
-                trial: &trial,
-                prompts_for_one_item: count == 1,
-            };
             let proposal = self.propose(tx, count, &options, &progress).await?;
-            if count == 0 || !self.fits_one_transaction(count) {
-                return Ok(TxDecision::SavePlan(proposal));
-            }
-
             for claim in take_all(tx).await? {
                 shown.extend(claim.ids.iter().map(|id| (claim.table, *id)));
             }
             Ok(TxDecision::RollBack(proposal))
         };
 
+        // Failures are recorded only for named ids, and this attempt may not have a reason yet.
+        let spec = OperationSpec {
+            reason: "preview".to_owned(),
+            requested_ids: Vec::new(),
+            ..self.spec.clone()
+        };
         let tx_result = context
             .store
-            .start_operation(&self.spec, CommitMode::Apply, assess)
+            .start_operation(&spec, CommitMode::Apply, assess)
             .await?;
         drop(progress);
         context.update_layout();
 
-        let TxResult::RolledBack(proposal) = tx_result else {
-            return Ok(Confirmation::Deferred(Box::new(
-                StoredPlan::from_tx_result(tx_result)?,
-            )));
-        };
-
-        Ok(Confirmation::Given(Consent {
-            shown: Some(shown),
-            ..self.obtain_consent(context, &proposal)?
-        }))
+        self.shown = Some(shown);
+        match tx_result {
+            TxResult::RolledBack(proposal) => Ok(proposal),
+            TxResult::NeedsApprover(refusal) => Err(refusal),
+            TxResult::Done(_) | TxResult::Planned(..) => Err(Error::bug("a preview was committed")),
+        }
     }
 
-    /// Prompts if necessary, and records the granted overrides and the excluded items.
+    /// Shows the change and prompts if necessary, and records what the operator agreed to.
+    ///
+    /// Returns `None` if nothing can be changed and the operator has not given a reason. Asking for
+    /// one only to refuse would waste their time.
     pub(super) fn obtain_consent(
-        &self,
+        &mut self,
         context: &mut Context<'_>,
         proposal: &ChangeProposal,
-    ) -> Result<Consent> {
+    ) -> Result<Option<Consent>> {
         let action = self.action();
         let assessment = proposal.assessment.as_ref();
         let question = ConfirmationQuestion {
             action,
             service: &proposal.service,
-            ready_count: assessment.map_or(1, Assessment::ready_if_confirmed),
-            matched_count: assessment.map_or(1, |assessment| assessment.member_count),
+            ready_count: assessment
+                .map_or(u64::from(self.flags.yes), Assessment::ready_if_confirmed),
         };
-        let prompted = confirm_change(context, &question, self.flags.yes, |console| {
-            if let Some(assessment) = assessment {
-                report::describe_before_prompt(console, action, assessment);
-            }
-        })?;
-
         let mut consent = Consent {
             overrides: self.verb.overrides(),
-            was_prompted: prompted,
+            was_prompted: prompt::must_ask(context, &question, self.flags.yes)?,
             ..Consent::default()
         };
+
+        if self.needs_reason && question.ready_count == 0 {
+            preview_screen::show_refusal(context.console, action, assessment)?;
+            return Ok(None);
+        }
+
         if let Some(assessment) = assessment {
-            if prompted {
-                consent.overrides.extend(&assessment.granted_at_prompt);
+            if consent.was_prompted {
+                preview_screen::show_before_prompt(context.console, action, assessment);
+                self.note_ignored_matches(context);
+                context.console.prepare_prompt();
+
+                self.ensure_reason(context)?;
+                if prompt::ask_about(context, action, assessment)? == RiskAnswer::Accepted {
+                    consent.granted_at_prompt.extend(&assessment.offer.flags);
+                    consent.overrides.extend(&assessment.offer.flags);
+                }
             }
-            consent.left_out = assessment
-                .items
-                .iter()
-                .filter(|item| item.result != ItemResult::Done)
-                .cloned()
-                .collect();
+
+            let items = assessment.items.iter().cloned();
+            (consent.previewed, consent.left_out) =
+                items.partition(|item| item.result == ItemResult::Done);
         }
         if let Some(confirmed) = &self.confirmed {
             consent.left_out = self.left_out_by_requester(confirmed);
             consent.was_prompted = true;
         }
-        Ok(consent)
+
+        self.ensure_reason(context)?;
+        Ok(Some(consent))
+    }
+
+    /// The exit status of a change that ended because no item was ready.
+    pub(super) fn conclude_unchanged(
+        context: &Context<'_>,
+        proposal: &ChangeProposal,
+    ) -> Conclusion {
+        match &proposal.assessment {
+            Some(assessment) if assessment.member_count > 0 => ExitStatus::Conflict.into(),
+            _ => context.list_exit_status(0).into(),
+        }
     }
 
     /// The items that the requester saw as refused, and the named ids that they did not see at all.

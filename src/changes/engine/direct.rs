@@ -2,7 +2,7 @@
 
 use super::ChangeRun;
 use super::confirmation::Consent;
-use super::plan::{ChangeProposal, StoredPlan};
+use super::plan::ChangeProposal;
 use crate::changes::engine::any_verb::BatchTerms;
 use crate::changes::engine::assessment::JudgeOptions;
 use crate::changes::engine::locks::OnLocked;
@@ -13,14 +13,14 @@ use crate::error::Result;
 use crate::output::terminal::ProgressIndicator;
 use crate::session::context::Context;
 use crate::store::operator::approvals;
-use crate::store::operator::bulk::{MemberClaim, take_all};
+use crate::store::operator::bulk::{MemberClaim, SavedPlan, take_all};
 use crate::store::{AuditedTx, CommitMode, OperationResult, TxDecision, TxResult};
 
 /// The result of trying to apply a change in one transaction.
 pub(super) enum DirectResult {
     Applied(OperationResult),
     /// The matches were stored as a plan instead, so that they need not be selected again.
-    TooLarge(Box<StoredPlan>),
+    TooLarge(SavedPlan),
     /// Other sessions have locked some of the rows.
     RowsLocked,
     /// The change needs approval. Triggers in the `whizbang_operator` schema decide this once the
@@ -74,9 +74,7 @@ impl ChangeRun<'_> {
 
         Ok(match result {
             TxResult::Done(result) => DirectResult::Applied(result),
-            TxResult::Planned(plan, proposal) => {
-                DirectResult::TooLarge(Box::new(StoredPlan { plan, proposal }))
-            }
+            TxResult::Planned(plan, _) => DirectResult::TooLarge(plan),
             TxResult::RolledBack(_) => DirectResult::RowsLocked,
             TxResult::NeedsApprover(_) => DirectResult::NeedsApprover,
         })
@@ -102,13 +100,9 @@ impl ChangeRun<'_> {
                 .await;
         }
 
-        if let Some(shown) = &consent.shown {
+        if self.shown.is_some() {
             self.select(tx).await?;
-            let mut claims = take_all(tx).await?;
-            for claim in &mut claims {
-                let table = claim.table;
-                claim.retain(|id| shown.contains(&(table, id)));
-            }
+            let claims = take_all(tx).await?;
             return self
                 .change_claims(tx, claims, OnLocked::Refuse, consent, approval_mode)
                 .await;
@@ -119,7 +113,7 @@ impl ChangeRun<'_> {
             let options = JudgeOptions {
                 overrides: &consent.overrides,
                 trial: &TrialRun::default(),
-                prompts_for_one_item: false,
+                will_prompt: false,
             };
             let proposal = self.propose(tx, count, &options, progress).await?;
             return Ok(TxDecision::SavePlan(proposal));
@@ -161,6 +155,8 @@ impl ChangeRun<'_> {
             outcomes.extend(self.verb.change(tx, &claim, terms, on_locked).await?);
             ordinals.extend(claim.ordinals);
         }
+
+        consent.record_granted_flags(tx, self.verb.parameters());
 
         if outcomes
             .iter()

@@ -42,18 +42,18 @@ use uuid::Uuid;
 use self::any_verb::AnyVerb;
 use self::bulk::pace::BulkPace;
 use self::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
-use self::confirmation::{Confirmation, Consent};
+use self::confirmation::{Consent, MemberKey};
 use self::direct::DirectResult;
 use self::outcome::exit_status;
 use super::consent::requirements::{check_count, has_implied_count, warn_about_unused_flags};
 use super::consent::{approver, prompt};
 use super::report::{self, ItemReport, ReportStage};
-use super::{SelectedItems, new_operation_spec, requests, resolve_reason};
+use super::{SelectedItems, must_prompt_for_reason, new_operation_spec, requests, resolve_reason};
 use crate::domain::change::{ChangeAction, ItemOutcome};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::request::ConfirmedPreview;
 use crate::error::{Error, Result};
-use crate::flags::reason::ChangeArgs;
+use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::terminal::ProgressIndicator;
 use crate::session::context::Context;
 use crate::store::operator::bulk::{MemberSelection, count_no_ops, keep_members, select_members};
@@ -66,6 +66,8 @@ struct ChangeRun<'a> {
     flags: &'a ChangeArgs,
     bulk: &'a BulkArgs,
     spec: OperationSpec,
+    /// Whether `spec` still lacks its reason, which is asked for after the preview.
+    needs_reason: bool,
     pace: BulkPace,
     /// The ids, if the change was given by ids and fits into one transaction.
     named_ids: Option<&'a [Uuid]>,
@@ -74,12 +76,16 @@ struct ChangeRun<'a> {
     applies_now: bool,
     /// Whether a large change may run without `--expect` or `--max-items`.
     count_is_optional: bool,
+    /// The matches of a filter that the operator saw before saying yes. No others may change.
+    shown: Option<Vec<MemberKey>>,
     /// On a runner, what the requester saw before saying yes.
     confirmed: Option<ConfirmedPreview>,
     /// How many items were left out of the plan because the requester saw them refused.
     left_out_count: Cell<u64>,
     /// How many matches of the filter were not selected, because they need no change.
     no_op_count: u64,
+    /// The notes about those matches that have yet to be printed.
+    no_op_notes: Vec<String>,
 }
 
 /// Runs a change from selection to exit code.
@@ -108,7 +114,7 @@ pub async fn run(
 
     change.count_no_ops(context).await?;
 
-    requests::with_transcript(context, async |context| {
+    let result = requests::with_transcript(context, async |context| {
         if context.is_requester() && !flags.dry_run {
             change.submit_to_runner(context).await
         } else if change.applies_now {
@@ -118,7 +124,10 @@ pub async fn run(
             change.preview(context).await
         }
     })
-    .await
+    .await;
+
+    change.note_ignored_matches(context);
+    result
 }
 
 impl<'a> ChangeRun<'a> {
@@ -139,11 +148,24 @@ impl<'a> ChangeRun<'a> {
         } else {
             json!({})
         };
+        let needs_reason = applies_now && !flags.yes && must_prompt_for_reason(context, flags);
+        let reason = if needs_reason {
+            ActionReason {
+                reason: String::new(),
+                ticket: None,
+            }
+        } else {
+            resolve_reason(context, flags)?
+        };
+        if flags.allow_unknown_schema {
+            context.store.allow_unknown_schema();
+        }
+
         let request = OperationSpec {
             selection: chosen.selection.clone(),
             parameters,
             requested_ids: ids.chain(chosen.malformed.iter().cloned()).collect(),
-            ..new_operation_spec(context, verb.action(), &resolve_reason(context, flags)?)?
+            ..new_operation_spec(context, verb.action(), &reason)?
         };
 
         let pace = match bulk.pace.resolve(verb.action(), &Value::Null) {
@@ -167,11 +189,14 @@ impl<'a> ChangeRun<'a> {
             flags,
             bulk,
             spec: request,
+            needs_reason,
+            shown: None,
             named_ids: named,
             applies_now,
             confirmed,
             left_out_count: Cell::default(),
             no_op_count: 0,
+            no_op_notes: Vec::new(),
         })
     }
 
@@ -207,7 +232,7 @@ impl<'a> ChangeRun<'a> {
         self.require_canary_choice(count)
     }
 
-    /// Counts the matches that need no change, and prints a note that they are ignored.
+    /// Counts the matches that need no change.
     async fn count_no_ops(&mut self, context: &mut Context<'_>) -> Result<()> {
         let members = &self.selected.members;
         if members.no_ops().is_empty() {
@@ -218,11 +243,16 @@ impl<'a> ChangeRun<'a> {
             .store
             .read(async |tx| count_no_ops(tx, members).await)
             .await?;
-        for sentence in counts.describe() {
-            context.console.note(&sentence);
-        }
+        self.no_op_notes = counts.describe().collect();
         self.no_op_count = counts.total();
         Ok(())
+    }
+
+    /// Says which matches are ignored. That is done once, below the preview or the result.
+    fn note_ignored_matches(&mut self, context: &mut Context<'_>) {
+        for note in self.no_op_notes.drain(..) {
+            context.console.note(&note);
+        }
     }
 
     /// Refuses a number of selected matches that the operator does not expect.
@@ -237,26 +267,38 @@ impl<'a> ChangeRun<'a> {
     }
 
     /// Applies the change in one transaction if possible, and otherwise as a stored plan.
-    async fn apply(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        if self.needs_plan() {
-            return self.apply_as_plan(context, None).await;
-        }
-
-        let consent = match self.confirm(context).await? {
-            Confirmation::Given(consent) => consent,
-            Confirmation::Deferred(plan) => return self.apply_plan(context, &plan, None).await,
+    async fn apply(&mut self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let proposal = self.prepare_question(context).await?;
+        let Some(consent) = self.obtain_consent(context, &proposal)? else {
+            return Ok(Self::conclude_unchanged(context, &proposal));
         };
+
+        let shown_count = self.shown.as_ref().map_or(0, Vec::len);
+        if self.needs_plan() || !self.fits_one_transaction(shown_count as u64) {
+            return self.apply_as_plan(context, &consent).await;
+        }
 
         match self.apply_directly(context, &consent).await? {
             DirectResult::Applied(result) => self.report(context, &result, &consent),
-            DirectResult::TooLarge(plan) => self.apply_plan(context, &plan, Some(&consent)).await,
+            DirectResult::TooLarge(plan) => self.apply_plan(context, &plan, &consent).await,
             DirectResult::NeedsApprover if !self.action().can_be_planned() => {
                 Err(approver::cannot_be_planned_error(self.action().name()))
             }
             DirectResult::NeedsApprover | DirectResult::RowsLocked => {
-                self.apply_as_plan(context, Some(&consent)).await
+                self.apply_as_plan(context, &consent).await
             }
         }
+    }
+
+    /// Asks for the reason, if that was put off until the operator had seen the change.
+    fn ensure_reason(&mut self, context: &Context<'_>) -> Result<()> {
+        if self.needs_reason {
+            let ActionReason { reason, ticket } = resolve_reason(context, self.flags)?;
+            self.spec.reason = reason;
+            self.spec.ticket = ticket;
+            self.needs_reason = false;
+        }
+        Ok(())
     }
 
     fn action(&self) -> ChangeAction {
@@ -300,17 +342,23 @@ impl<'a> ChangeRun<'a> {
         }
 
         let count = select_members(tx, &self.selected.members, self.action()).await?;
-        match &self.confirmed {
-            Some(confirmed) => Ok(count - keep_members(tx, &confirmed.shown).await?),
+        match self.confirmed_matches() {
+            Some(shown) => Ok(count - keep_members(tx, shown).await?),
             None => Ok(count),
         }
+    }
+
+    /// The items that the operator or the requester saw, if there was a prompt.
+    fn confirmed_matches(&self) -> Option<&[MemberKey]> {
+        let requested = self.confirmed.as_ref().map(|confirmed| &confirmed.shown);
+        self.shown.as_ref().or(requested).map(Vec::as_slice)
     }
 
     /// Like [`select`](Self::select), but refuses a number that the operator does not expect.
     async fn select_expected(&self, tx: &mut AuditedTx<'_>) -> Result<u64> {
         let count = self.select(tx).await?;
-        // A requester who saw the matches has already checked their number.
-        if self.named_ids.is_none() && self.confirmed.is_none() {
+        // The number of matches that someone saw has already been checked.
+        if self.named_ids.is_none() && self.confirmed_matches().is_none() {
             self.check_match_count(count, self.count_is_optional)?;
         }
         if count == 0 && matches!(self.selected.members, MemberSelection::WithFollowers(..)) {
@@ -328,7 +376,7 @@ impl<'a> ChangeRun<'a> {
         context.update_layout();
         let report = ItemReport {
             overrides: &consent.overrides,
-            prints_warnings: !consent.was_prompted,
+            previewed: consent.was_prompted.then_some(&consent.previewed),
             ..ItemReport::new(self.action(), ReportStage::Result, result)
         };
         let conclusion = report.print_or_summarize(context, self.named_ids.is_some())?;

@@ -8,6 +8,7 @@ use super::bulk;
 use crate::changes::consent::approver;
 use crate::changes::consent::prompt::{ConfirmationQuestion, confirm_change};
 use crate::changes::consent::requirements::{DRY_RUN_NOTE, RunRequirements, confirmation_flags};
+use crate::changes::report::preview_screen::ChangePreview;
 use crate::changes::report::{self, ItemReport, ReportStage};
 use crate::changes::requests::{self, RequestAdditions};
 use crate::changes::{check_expected, new_operation_spec, resolve_reason, warn_about_unused_flags};
@@ -16,7 +17,7 @@ use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::request::ConfirmedPreview;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::{ActionReason, ChangeArgs};
-use crate::output::terminal::Console;
+use crate::output::format::Screen;
 use crate::session::context::Context;
 use crate::store::operator::bulk::OperationProgress;
 use crate::store::{AuditedTx, CommitMode, OperationResult, OperationSpec};
@@ -354,7 +355,7 @@ impl OneStepChange {
 
         if let Err(refusal) = &self.precondition {
             context.console.note(&format!(
-                "{DRY_RUN_NOTE}; the real run would be refused: {}",
+                "{DRY_RUN_NOTE} The real run would be refused: {}",
                 refusal.message_with_causes()
             ));
             return Ok(conclusion);
@@ -386,7 +387,7 @@ impl OneStepChange {
         std::mem::replace(&mut self.precondition, Ok(()))?;
         if self.waits_for_approver() {
             self.store_plan(context).await?;
-            self.print_items(context.console);
+            context.console.show_before_prompt(&self.draw_preview());
             return Err(approver::awaiting_approval_error(
                 self.spec.operation_id,
                 self.action().name(),
@@ -399,10 +400,11 @@ impl OneStepChange {
                 action: self.action(),
                 service: &self.service,
                 ready_count: tally.pending,
-                matched_count: tally.matched(),
             };
             let yes = self.is_confirmed(context);
-            confirm_change(context, &question, yes, |console| self.print_items(console))?;
+            confirm_change(context, &question, yes, |console| {
+                console.show_before_prompt(&self.draw_preview())
+            })?;
         }
 
         if self.needs_approver == Some(true) {
@@ -416,9 +418,11 @@ impl OneStepChange {
         Ok(self.spec)
     }
 
-    fn print_items(&self, console: &mut Console) {
-        for item in self.listed_outcomes() {
-            console.note(&format!("{}: {}", item.requested_id, item.message));
+    fn draw_preview(&self) -> Screen {
+        let preview = ChangePreview::before_prompt(self.action());
+        match &self.items {
+            OneStepItems::Listed(items) => preview.draw_items(items),
+            OneStepItems::Stored(tally) => preview.draw_count(tally.pending),
         }
     }
 

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use crate::base::sentences::Sentences;
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally, PlannedItem};
 use crate::error::{Error, ExitStatus};
 use crate::store::OperationResult;
@@ -38,7 +39,7 @@ pub fn mark_handed_over_as_pending(result: &OperationResult) -> OperationResult 
 
 /// The outcome of an item whose row was no longer in the expected state.
 pub fn moved<F>(item: &PlannedItem<F>) -> ItemOutcome {
-    let message = "the row changed in the meantime, so it was skipped";
+    let message = "The row changed in the meantime.";
     ItemOutcome {
         result: ItemResult::Skipped,
         code: Some("moved".to_owned()),
@@ -49,13 +50,10 @@ pub fn moved<F>(item: &PlannedItem<F>) -> ItemOutcome {
 /// The outcome of an item with objections. Override flags are named only if they would help.
 pub fn refused<F>(item: &PlannedItem<F>, overrides: &[&'static str]) -> ItemOutcome {
     let objections = item.decisive_objections(overrides);
-    let reasons: Vec<String> = objections
-        .iter()
-        .map(|objection| match objection.flag {
-            Some(flag) => format!("{} ({flag} overrides)", objection.message),
-            None => objection.message.clone(),
-        })
-        .collect();
+    let mut reasons = Sentences::default();
+    for objection in &objections {
+        reasons.extend(objection.explain().iter());
+    }
 
     let result = if item.target.is_some() {
         ItemResult::Skipped
@@ -68,7 +66,7 @@ pub fn refused<F>(item: &PlannedItem<F>, overrides: &[&'static str]) -> ItemOutc
         code: objections
             .first()
             .map(|objection| objection.code.to_owned()),
-        ..done(item, reasons.join("; "), Value::Null)
+        ..done(item, reasons, Value::Null)
     }
 }
 

@@ -19,7 +19,7 @@ use crate::store::operator::bulk::{SavedPlan, choose_canary, drop_members, save_
 use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult, UnfinishedWork};
 
 pub(super) const RESERVED_LATER_NOTE: &str =
-    "the dead letters will be held once the plan is approved and applied";
+    "The dead letters will be held once the plan is approved and applied.";
 
 /// The change that the operator is asked to confirm.
 #[derive(Default)]
@@ -48,34 +48,31 @@ impl ChangeRun<'_> {
     pub(super) async fn apply_as_plan(
         &self,
         context: &mut Context<'_>,
-        consent: Option<&Consent>,
+        consent: &Consent,
     ) -> Result<Conclusion> {
-        let overrides = match consent {
-            Some(consent) => consent.overrides.clone(),
-            None => self.verb.overrides(),
-        };
-        let plan = self
-            .store_plan(context, &overrides, &TrialRun::default())
+        let stored = self
+            .store_plan(context, consent, &TrialRun::default())
             .await?;
-        self.apply_plan(context, &plan, consent).await
+        self.apply_plan(context, &stored.plan, consent).await
     }
 
     /// Freezes the members as a plan. A dry run rolls it back.
     pub(super) async fn store_plan(
         &self,
         context: &mut Context<'_>,
-        overrides: &[&'static str],
+        consent: &Consent,
         trial: &TrialRun,
     ) -> Result<StoredPlan> {
         let progress = self.start_progress(context);
         let plan = async |tx: &mut AuditedTx<'_>| {
             let count = self.select_expected(tx).await?;
             let options = JudgeOptions {
-                overrides,
+                overrides: &consent.overrides,
                 trial,
-                prompts_for_one_item: false,
+                will_prompt: false,
             };
             let proposal = self.propose(tx, count, &options, &progress).await?;
+            consent.record_granted_flags(tx, tx.parameters().clone());
             Ok(TxDecision::SavePlan(proposal))
         };
 
@@ -160,24 +157,19 @@ impl ChangeRun<'_> {
         })
     }
 
-    /// Applies a stored plan once it has the approvals that it needs. Without `consent`, the
-    /// operator is asked first.
+    /// Applies a stored plan once it has the approvals that it needs.
     pub(super) async fn apply_plan(
         &self,
         context: &mut Context<'_>,
-        StoredPlan { plan, proposal }: &StoredPlan,
-        consent: Option<&Consent>,
+        plan: &SavedPlan,
+        consent: &Consent,
     ) -> Result<Conclusion> {
         context.update_layout();
         let spec = &self.spec;
         let attribution = bulk::attribution(spec);
 
         if plan.members == 0 {
-            let consent = Consent {
-                overrides: self.verb.overrides(),
-                ..Consent::default()
-            };
-            return self.report(context, &self.to_result(Vec::new()), &consent);
+            return self.report(context, &self.to_result(Vec::new()), consent);
         }
 
         if plan.awaits && !self.flags.break_glass {
@@ -193,13 +185,6 @@ impl ChangeRun<'_> {
             .progress()
             .set_unfinished(Some(UnfinishedWork::Items(spec.operation_id)));
 
-        if consent.is_none()
-            && let Err(declined) = self.obtain_consent(context, proposal)
-        {
-            context.store.cancel_operation(spec, &attribution).await?;
-            return Err(declined);
-        }
-
         if plan.awaits {
             context.store.break_glass(spec, &attribution).await?;
         }
@@ -207,7 +192,15 @@ impl ChangeRun<'_> {
             bulk::reserve(context, spec).await?;
         }
 
-        bulk::apply(context, self.verb, spec, self.bulk.chunk, self.pace).await
+        bulk::apply(
+            context,
+            self.verb,
+            &consent.overrides,
+            spec,
+            self.bulk.chunk,
+            self.pace,
+        )
+        .await
     }
 
     /// Prints the items of a plan that is waiting for approval.
@@ -215,13 +208,13 @@ impl ChangeRun<'_> {
         &self,
         context: &mut Context<'_>,
         plan: &SavedPlan,
-        consent: Option<&Consent>,
+        consent: &Consent,
     ) -> Result<()> {
         if self.bulk.reserve {
             context.console.note(RESERVED_LATER_NOTE);
         }
 
-        let (Some(ids), Some(consent)) = (self.named_ids, consent) else {
+        let Some(ids) = self.named_ids else {
             let tally = ItemTally {
                 pending: plan.members.unsigned_abs(),
                 ..ItemTally::default()

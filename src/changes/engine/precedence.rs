@@ -96,6 +96,7 @@ impl LapsedObjections {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::sentences::Sentences;
     use crate::domain::change::ItemTarget;
 
     fn item(number: u128, waits_for: Option<u128>) -> PlannedItem<()> {
@@ -114,7 +115,7 @@ mod tests {
             }),
             objections: waits_for.map(objection).into_iter().collect(),
             warnings: Vec::new(),
-            effect: String::new(),
+            effect: Sentences::default(),
             facts: Some(()),
         }
     }

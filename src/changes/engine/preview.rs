@@ -4,6 +4,7 @@ use super::ChangeRun;
 use super::confirmation::Consent;
 use super::direct::ApprovalMode;
 use super::plan::{RESERVED_LATER_NOTE, StoredPlan};
+use crate::base::ids::IdSpace;
 use crate::changes::consent::approver;
 use crate::changes::consent::requirements::{DRY_RUN_NOTE, confirmation_flags, has_implied_count};
 use crate::changes::engine::assessment::Assessment;
@@ -14,6 +15,7 @@ use crate::changes::report::PreviewReport;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
 use crate::session::context::Context;
 use crate::store::operator::bulk::{MemberClaim, select_members, take_all};
 use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult};
@@ -21,7 +23,10 @@ use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult};
 impl ChangeRun<'_> {
     pub(super) async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let dry_run = self.flags.dry_run;
-        let overrides = self.verb.overrides();
+        let consent = Consent {
+            overrides: self.verb.overrides(),
+            ..Consent::default()
+        };
         let trial = if dry_run && !context.is_requester() {
             self.run_trial(context).await?
         } else {
@@ -30,7 +35,7 @@ impl ChangeRun<'_> {
         let (plan, proposal) = match self.named_ids {
             Some(ids) => (None, self.assess_ids(context, ids, &trial).await?),
             None if context.is_requester() => (None, self.assess_matches(context).await?.0),
-            None => match self.store_plan(context, &overrides, &trial).await {
+            None => match self.store_plan(context, &consent, &trial).await {
                 Ok(StoredPlan { plan, proposal }) => (Some(plan), proposal),
                 Err(error) if dry_run && cannot_write_plan(&error) => {
                     return self.preview_counts_only(context, error).await;
@@ -58,7 +63,7 @@ impl ChangeRun<'_> {
             action: self.action(),
             assessment: &assessment,
             selected_by_ids: self.named_ids.is_some(),
-            overrides: &overrides,
+            overrides: &consent.overrides,
             digest: plan.as_ref().map(|plan| plan.digest.as_str()),
             saved_operation: is_saved.then_some(self.spec.operation_id),
         };
@@ -88,18 +93,16 @@ impl ChangeRun<'_> {
 
     fn print_how_to_apply(&self, context: &mut Context<'_>, awaits_approval: bool) {
         let operation = self.spec.operation_id;
-        let next_step = if awaits_approval {
-            format!(
-                "Someone with a different database role must approve it: {}",
-                command!("operation approve {operation}")
-            )
-        } else {
-            format!("Apply it with {}", command!("operation apply {operation}"))
-        };
+        let console = &mut *context.console;
+        console.abbreviate(IdSpace::Operations, [operation]);
+        console.note("The plan was saved, but not applied yet.");
 
-        context.console.note(&format!(
-            "The plan was saved but not applied yet. {next_step}"
-        ));
+        console.suggest_in_any_format(if awaits_approval {
+            let purpose = "ask someone with another database role to run this";
+            NextStep::new(&command!("operation approve {operation}"), purpose)
+        } else {
+            NextStep::new(&command!("operation apply {operation}"), "apply it")
+        });
     }
 
     /// Makes the whole change and rolls it back. A required approval is skipped, to show what would
@@ -206,7 +209,7 @@ impl ChangeRun<'_> {
 
         let cause = refusal.message_with_causes();
         context.console.note(&format!(
-            "this dry run shows only read-only counts, because creating the plan failed: {cause}"
+            "This dry run shows only counts, because creating the plan failed: {cause}"
         ));
         for hint in refusal.hints() {
             context.console.note(&format!("  hint: {hint}"));
@@ -222,7 +225,7 @@ impl ChangeRun<'_> {
         };
         let conclusion = preview.print(context)?;
         context.console.note(&format!(
-            "{DRY_RUN_NOTE}; the real run would be refused: {refusal}"
+            "{DRY_RUN_NOTE} The real run would be refused: {refusal}"
         ));
 
         Ok(conclusion)

@@ -19,7 +19,10 @@ use crate::store::operator::bulk::{MemberSelection, preview_members};
 
 impl ChangeRun<'_> {
     /// Obtains the operator's confirmation, and submits the change to a runner.
-    pub(super) async fn submit_to_runner(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+    pub(super) async fn submit_to_runner(
+        &mut self,
+        context: &mut Context<'_>,
+    ) -> Result<Conclusion> {
         let mut additions = RequestAdditions::default();
         match &self.selected.members {
             MemberSelection::Ids(ids) | MemberSelection::WithFollowers(ids, _) => {
@@ -43,7 +46,10 @@ impl ChangeRun<'_> {
                 self.assess_matches(context).await?
             };
 
-            additions.overrides = self.obtain_consent(context, &proposal)?.overrides;
+            let Some(consent) = self.obtain_consent(context, &proposal)? else {
+                return Ok(Self::conclude_unchanged(context, &proposal));
+            };
+            additions.overrides = consent.overrides;
             additions.confirmed = proposal.assessment.map(|assessment| ConfirmedPreview {
                 shown,
                 refused: assessment.refused_ids,
@@ -66,7 +72,7 @@ impl ChangeRun<'_> {
         }
 
         context.console.note(&format!(
-            "excluded {} marked as skipped in the preview",
+            "Left out {} that the preview showed as skipped.",
             counted(left_out_count, "item", "items")
         ));
 
@@ -98,7 +104,7 @@ impl ChangeRun<'_> {
             let options = JudgeOptions {
                 overrides: &overrides,
                 trial: &trial,
-                prompts_for_one_item: self.applies_now && ids.len() == 1,
+                will_prompt: self.applies_now,
             };
             let assessment =
                 Assessment::for_matches(tx, self.verb, members, &claims, &options, &progress)

@@ -73,13 +73,15 @@ impl TrialRun {
                 NotTried::RowsLocked => "some rows are locked by other sessions",
                 NotTried::TooMany => "a trial run on this many rows would block the workers",
             };
-            console.note(&format!("this dry run shows only the plan: {reason}"));
+            console.note(&format!(
+                "This dry run shows only the plan, because {reason}."
+            ));
         }
 
         if let Some(error) = &self.refusal {
             let cause = error.message_with_causes();
             console.note(&format!(
-                "this dry run shows only the plan, because the trial run failed: {cause}"
+                "This dry run shows only the plan, because the trial run failed: {cause}"
             ));
             for hint in error.hints() {
                 console.note(&format!("  hint: {hint}"));
@@ -100,7 +102,7 @@ impl TrialRun {
             Some(refusal) => {
                 requirements.print_override_flags(console);
                 console.note(&format!(
-                    "{DRY_RUN_NOTE}; the real run would be refused: {refusal}"
+                    "{DRY_RUN_NOTE} The real run would be refused: {refusal}"
                 ));
             }
             None => requirements.print(console, required_flags, other_needs),

@@ -3,6 +3,7 @@
 use uuid::Uuid;
 
 use super::ReportStage;
+use crate::base::ids::IdSpace;
 use crate::changes::engine::bulk::pace::runs_messages;
 use crate::changes::engine::outcome::HANDED_OVER;
 use crate::domain::change::{ChangeAction, ItemTally, NOT_FOUND};
@@ -98,19 +99,34 @@ pub fn print_follow_up(
         return;
     }
 
-    let (label, check) = match action {
-        action if runs_messages(action) => ("follow:", command!("operation watch {operation}")),
-        ChangeAction::Promote if tally.done <= MAX_MESSAGES_TO_REPORT => {
-            ("report:", command!("message report {operation}"))
-        }
-        ChangeAction::Hold => ("list:  ", command!("dlq list --status held")),
+    console.abbreviate(IdSpace::Operations, [operation]);
+    let them = if tally.done == 1 { "it" } else { "them" };
+    let (check, purpose) = match action {
+        action if runs_messages(action) => (
+            command!("operation watch {operation}"),
+            format!("see what becomes of {them}"),
+        ),
+        ChangeAction::Promote if tally.done <= MAX_MESSAGES_TO_REPORT => (
+            command!("message report {operation}"),
+            "write a bug report".to_owned(),
+        ),
+        ChangeAction::Hold => (
+            command!("dlq list --status held-by-operator"),
+            "list all that are on hold".to_owned(),
+        ),
         ChangeAction::Unhold
         | ChangeAction::RetryByService
         | ChangeAction::Sweep
-        | ChangeAction::ReleaseCohort => ("follow:", command!("dlq due")),
-        _ => ("audit: ", command!("audit show {operation}")),
+        | ChangeAction::ReleaseCohort => (
+            command!("dlq due"),
+            format!("see when the service retries {them}"),
+        ),
+        _ => (
+            command!("audit show {operation}"),
+            "see the audit record".to_owned(),
+        ),
     };
-    console.suggest_in_any_format(NextStep::new(&check, label));
+    console.suggest_in_any_format(NextStep::new(&check, purpose));
 
     let undo = match action {
         ChangeAction::Purge => command!("dlq restore {operation}"),

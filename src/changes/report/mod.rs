@@ -4,8 +4,11 @@
 pub mod closing;
 mod kinds;
 mod preview;
+pub mod preview_screen;
+mod result_screen;
 pub mod subject;
 pub mod warnings;
+pub mod wording;
 
 use std::collections::BTreeMap;
 
@@ -16,9 +19,13 @@ use self::closing::{Subtotals, format_totals, print_follow_up};
 pub use self::kinds::{CHANGE, PLAN, PREVIEW, RESULTS};
 use self::kinds::{ChangeItemRow, ResultRow};
 pub(super) use self::preview::PreviewReport;
+use self::preview_screen::ChangePreview;
 use self::warnings::ItemWarnings;
+use self::wording::ActionWording;
 use super::engine::assessment::Assessment;
 use super::engine::outcome::{HANDED_OVER, exit_status, mark_handed_over_as_pending};
+use crate::base::ids::IdSpace;
+use crate::base::sentences::Sentences;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally, NOT_FOUND};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::group_example::GroupExample;
@@ -26,7 +33,7 @@ use crate::domain::signature::mask_variable_parts;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
-use crate::output::format::{Format, Layout, ReportKind, Summary};
+use crate::output::format::{Format, Layout, NextStep, ReportKind, Screen, Summary};
 use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::store::OperationResult;
@@ -80,11 +87,37 @@ pub(super) fn check_layout(
     Ok(())
 }
 
-fn describe_group(group: &ResultGroup) -> String {
-    let ResultGroup { result, count, .. } = group;
-    match group.example() {
-        Some(example) => format!("{count} {result}: {example}"),
-        None => format!("{count} {result}"),
+/// Words the reason of one item as the reason of its whole group.
+fn describe_example(example: &GroupExample) -> String {
+    let reason = Sentences::split(&example.text);
+    if example.is_shared {
+        reason.to_string()
+    } else {
+        format!("For example: {reason}")
+    }
+}
+
+/// Lets a terminal abbreviate the ids of the items that are rows of the service.
+fn abbreviate_ids(console: &mut Console, action: ChangeAction, outcomes: &[ItemOutcome]) {
+    // These changes remove their rows, or are about rows that don't exist yet.
+    if matches!(
+        action,
+        ChangeAction::Purge | ChangeAction::Erase | ChangeAction::Import | ChangeAction::Restore
+    ) {
+        return;
+    }
+
+    for target in outcomes
+        .iter()
+        .filter_map(|outcome| outcome.target.as_ref())
+    {
+        match (action, target.dead_letter_id) {
+            (ChangeAction::Resolve, _) => {
+                console.abbreviate(IdSpace::Findings, [target.message_id])
+            }
+            (_, Some(id)) => console.abbreviate(IdSpace::DeadLetters, [id, target.message_id]),
+            (_, None) => console.abbreviate(IdSpace::Messages, [target.message_id]),
+        }
     }
 }
 
@@ -111,39 +144,6 @@ fn print_item_warnings(console: &mut Console, outcomes: &[ItemOutcome]) {
     }
     for line in warnings.format_lines() {
         console.warn(&line);
-    }
-}
-
-/// Describes the change before the prompt, with the same numbers as the prompt.
-pub(super) fn describe_before_prompt(
-    console: &mut Console,
-    action: ChangeAction,
-    assessment: &Assessment,
-) {
-    let wide = console.layout().wide;
-    let totals = assessment.format_prompt_totals(action.past_tense());
-
-    if should_list_items(assessment, wide) {
-        for item in &assessment.items {
-            let line = format!("{}: {}", item.requested_id, assessment.describe_item(item));
-            match item.result {
-                ItemResult::Done => console.note(&line),
-                _ => console.warn(&line),
-            }
-        }
-        print_item_warnings(console, &assessment.items);
-        console.note(&totals);
-    } else {
-        for line in assessment.summary_lines() {
-            console.note(&format!("  {line}"));
-        }
-        for line in assessment.warning_lines(wide) {
-            console.warn(&line);
-        }
-        console.note(&totals);
-        for line in assessment.skip_reasons(wide) {
-            console.note(&format!("  {line}"));
-        }
     }
 }
 
@@ -177,8 +177,8 @@ pub(super) struct ItemReport<'a> {
     pub stage: ReportStage,
     pub result: &'a OperationResult,
     pub overrides: &'a [&'static str],
-    /// Whether to print the items' warnings. A prompt may have shown them already.
-    pub prints_warnings: bool,
+    /// The outcomes that a prompt predicted, if there was one. It has also shown the warnings.
+    pub previewed: Option<&'a Vec<ItemOutcome>>,
 }
 
 impl<'a> ItemReport<'a> {
@@ -188,7 +188,7 @@ impl<'a> ItemReport<'a> {
             stage,
             result: settled,
             overrides: &[],
-            prints_warnings: true,
+            previewed: None,
         }
     }
 
@@ -231,15 +231,29 @@ impl<'a> ItemReport<'a> {
         let reported = mark_handed_over_as_pending(self.result);
         let outcomes = &reported.outcomes;
 
-        let write_result = self.emit(context.console, &reported);
-        if self.prints_warnings && context.console.layout().is_human_readable() {
-            print_item_warnings(context.console, outcomes);
+        let console = &mut *context.console;
+        let shows_screen = console.layout().shows_screen();
+        abbreviate_ids(console, self.action, outcomes);
+
+        let write_result = if shows_screen {
+            console.show(&self.draw(outcomes))
+        } else {
+            self.emit(console, &reported)
+        };
+        if self.previewed.is_none() && console.layout().is_human_readable() {
+            print_item_warnings(console, outcomes);
         }
 
-        let subtotals =
-            Subtotals::from_codes(outcomes.iter().map(|outcome| (outcome.code.as_deref(), 1)));
-        let totals = format_totals(self.action.name(), reported.tally(), subtotals, self.stage);
-        context.console.note(&totals);
+        if !shows_screen || write_result.is_err() {
+            let codes = outcomes.iter().map(|outcome| (outcome.code.as_deref(), 1));
+            let subtotals = Subtotals::from_codes(codes);
+            console.note(&format_totals(
+                self.action.name(),
+                reported.tally(),
+                subtotals,
+                self.stage,
+            ));
+        }
 
         if self.stage == ReportStage::Preview {
             write_result?;
@@ -253,6 +267,16 @@ impl<'a> ItemReport<'a> {
         print_follow_up(context.console, self.action, operation, tally);
         write_result.map_err(|error| add_change_state(error, operation, tally))?;
         Ok(to_conclusion(operation, tally))
+    }
+
+    fn draw(&self, outcomes: &[ItemOutcome]) -> Screen {
+        match self.stage {
+            ReportStage::Preview => ChangePreview::dry_run(self.action).draw_items(outcomes),
+            ReportStage::Result => {
+                let previewed = self.previewed.map(Vec::as_slice).unwrap_or_default();
+                result_screen::draw_items(ActionWording::of(self.action), outcomes, previewed)
+            }
+        }
     }
 
     /// Writes the rows and the summary to standard output.
@@ -317,8 +341,7 @@ pub(super) struct RunResults {
 
 /// Prints the results of an operation, and the warnings about the items that this run changed.
 ///
-/// Human-readable output describes the skipped items in sentences instead of a table. The notes go
-/// to standard error even if standard output fails.
+/// The notes go to standard error even if standard output fails.
 pub(super) fn report_run(
     context: &mut Context<'_>,
     run: RunResults,
@@ -327,30 +350,17 @@ pub(super) fn report_run(
     let RunResults {
         action,
         operation,
-        mut groups,
+        groups,
         tally: stored_tally,
     } = run;
-    let tally = count_handed_over_as_pending(&mut groups, stored_tally);
-    let subtotals = sum_subtotals(&groups);
-    let is_human_readable = is_default_human_layout(context.console.layout());
-    let unchanged_lines: Vec<String> = groups
-        .iter()
-        .filter(|group| group.result != ItemResult::Done.name())
-        .map(describe_group)
-        .collect();
-
-    let write_result = if is_human_readable {
-        Ok(())
-    } else {
-        emit_groups(
-            context,
-            operation,
-            action.name(),
-            groups,
-            tally,
-            Some(warnings),
-        )
-    };
+    let write_result = print_groups(
+        context,
+        operation,
+        action.name(),
+        groups,
+        stored_tally,
+        Some(warnings),
+    );
 
     // Machine-readable formats have the warnings in the summary.
     let console = &mut *context.console;
@@ -359,27 +369,16 @@ pub(super) fn report_run(
             console.warn(&line);
         }
     }
-    console.note(&format_totals(
-        action.name(),
-        tally,
-        subtotals,
-        ReportStage::Result,
-    ));
 
     let Some(operation) = operation else {
         return write_result.map(|()| ExitStatus::Ok.into());
     };
 
-    if is_human_readable {
-        for line in unchanged_lines {
-            console.note(&format!("  {line}"));
-        }
-    }
-    if tally.skipped + tally.failed > 0 {
-        let details = command!("audit show {operation} --result skipped,failed");
-        console.note(&format!("  details: {}", details.line()));
-    }
     print_follow_up(console, action, operation, stored_tally);
+    if stored_tally.skipped + stored_tally.failed > 0 {
+        let details = command!("audit show {operation} --result skipped,failed");
+        console.suggest_in_any_format(NextStep::new(&details, "list the unchanged ones"));
+    }
 
     write_result.map_err(|error| add_change_state(error, operation, stored_tally))?;
     Ok(to_conclusion(operation, stored_tally))
@@ -392,20 +391,41 @@ pub async fn report_recorded(
     action: &str,
     tally: ItemTally,
 ) -> Result<()> {
-    let mut groups = context
+    let groups = context
         .store
         .read_without_service(async |tx| bulk::fetch_results(tx, operation).await)
         .await?;
-    let tally = count_handed_over_as_pending(&mut groups, tally);
-    let subtotals = sum_subtotals(&groups);
+    print_groups(context, Some(operation), action, groups, tally, None)
+}
 
-    let write_result = emit_groups(context, Some(operation), action, groups, tally, None);
-    context.console.note(&format_totals(
-        action,
-        tally,
-        subtotals,
-        ReportStage::Result,
-    ));
+/// Prints grouped results. Their totals also go to standard error, unless a screen has shown them.
+fn print_groups(
+    context: &mut Context<'_>,
+    operation: Option<Uuid>,
+    action: &str,
+    mut groups: Vec<ResultGroup>,
+    stored_tally: ItemTally,
+    warnings: Option<&ItemWarnings>,
+) -> Result<()> {
+    context.console.abbreviate(IdSpace::Operations, operation);
+    let tally = count_handed_over_as_pending(&mut groups, stored_tally);
+    let totals = format_totals(action, tally, sum_subtotals(&groups), ReportStage::Result);
+
+    let shows_screen = is_default_human_layout(context.console.layout());
+    let write_result = if shows_screen {
+        let wording = action
+            .parse()
+            .map_or(ActionWording::UNKNOWN, ActionWording::of);
+        context
+            .console
+            .show(&result_screen::draw_groups(wording, &groups))
+    } else {
+        emit_groups(context, operation, action, groups, tally, warnings)
+    };
+
+    if !shows_screen || write_result.is_err() {
+        context.console.note(&totals);
+    }
     write_result
 }
 

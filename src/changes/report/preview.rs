@@ -4,13 +4,17 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::kinds::{PLAN, PlanRow};
-use super::{ItemReport, ReportStage, is_default_human_layout, preview_counts, should_list_items};
-use crate::base::text::escape_terminal;
+use super::preview_screen::{ChangePreview, print_warnings};
+use super::{
+    ItemReport, ReportStage, abbreviate_ids, is_default_human_layout, preview_counts,
+    should_list_items,
+};
 use crate::changes::engine::assessment::Assessment;
 use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{ExitStatus, Result};
 use crate::output::format::{Format, Summary};
+use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::store::OperationResult;
 
@@ -36,16 +40,17 @@ impl PreviewReport<'_> {
         } = self.assessment;
 
         let layout = context.console.layout();
-        let lists_each_item = if is_default_human_layout(layout) {
-            should_list_items(self.assessment, layout.wide)
+        let is_for_people = is_default_human_layout(layout);
+        let lists_each_item = if is_for_people {
+            layout.wide && should_list_items(self.assessment, layout.wide)
         } else {
             self.selected_by_ids && items.len() as u64 == *members
         };
 
         if self.saved_operation.is_none() && lists_each_item {
             self.print_items(context)?;
-        } else if is_default_human_layout(layout) {
-            self.print_summary(context)?;
+        } else if is_for_people {
+            self.show_screen(context.console)?;
         } else {
             self.print_groups(context)?;
         }
@@ -61,14 +66,10 @@ impl PreviewReport<'_> {
     }
 
     fn print_items(&self, context: &mut Context<'_>) -> Result<()> {
-        let is_human_readable = is_default_human_layout(context.console.layout());
         let mut outcomes = self.assessment.items.clone();
         for outcome in &mut outcomes {
             if outcome.result == ItemResult::Done {
                 outcome.result = ItemResult::Pending;
-            }
-            if is_human_readable {
-                outcome.message = self.assessment.describe_item(outcome);
             }
         }
 
@@ -82,23 +83,11 @@ impl PreviewReport<'_> {
         Ok(())
     }
 
-    /// Prints the items' shared properties, the warnings and the objections.
-    fn print_summary(&self, context: &mut Context<'_>) -> Result<()> {
-        let lines = self.assessment.summary_lines();
-        let text: String = lines
-            .iter()
-            .map(|line| format!("  {}\n", escape_terminal(line)))
-            .collect();
-        context.console.print(&text)?;
-
-        let wide = context.console.layout().wide;
-        for line in self.assessment.warning_lines(wide) {
-            context.console.warn(&line);
-        }
-        context.console.note(&self.format_totals());
-        for line in self.assessment.skip_reasons(wide) {
-            context.console.note(&format!("  {line}"));
-        }
+    fn show_screen(&self, console: &mut Console) -> Result<()> {
+        abbreviate_ids(console, self.action, &self.assessment.items);
+        let screen = ChangePreview::dry_run(self.action).draw(self.assessment, console.layout());
+        console.show(&screen)?;
+        print_warnings(console, self.assessment);
         Ok(())
     }
 

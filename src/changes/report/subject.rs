@@ -1,13 +1,10 @@
 //! Describes an item by its type and error, so that an operator can recognize it.
 
-use crate::base::text::{escape_terminal, truncate_width};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::error_text::headline;
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::domain::work_row::WorkRow;
 use crate::output::format::{short_error, short_type};
-
-const MAX_ERROR_WIDTH: usize = 60;
 
 /// The identifying details of a message, or of a projection's work row.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -39,16 +36,15 @@ impl ItemSubject {
         }
     }
 
-    /// Formats the type without its namespace and assembly, and the headline of the error.
-    pub fn describe(&self) -> String {
-        let name = escape_terminal(short_type(&self.name));
-        let headline = headline(self.error.as_deref().unwrap_or_default());
-        let error_line = escape_terminal(&headline);
-        let error = truncate_width(short_error(&error_line), MAX_ERROR_WIDTH);
+    /// The type without its namespace and assembly, if it is known.
+    pub fn short_name(&self) -> Option<&str> {
+        Some(short_type(&self.name)).filter(|name| !name.is_empty())
+    }
 
-        let mut parts = vec![name, error];
-        parts.retain(|part| !part.is_empty());
-        parts.join(", ")
+    /// The headline of the error without its namespace, if there is an error.
+    pub fn short_error(&self) -> Option<String> {
+        let headline = headline(self.error.as_deref()?);
+        (!headline.is_empty()).then(|| short_error(&headline).to_owned())
     }
 
     /// The signature of the error and its headline.
@@ -64,20 +60,17 @@ mod tests {
 
     #[test]
     fn a_message_is_described_by_its_type_and_the_headline_of_its_error() {
-        let describe = |name: &str, error: Option<&str>| {
-            ItemSubject {
-                name: name.to_owned(),
-                error: error.map(str::to_owned),
-            }
-            .describe()
+        let subject = ItemSubject {
+            name: "Shop.Orders.OrderPlaced, Shop.Orders".to_owned(),
+            error: Some("\nSystem.TimeoutException: no answer\n   at Shop.Send()".to_owned()),
         };
-
-        let error = "\nSystem.TimeoutException: no answer\n   at Shop.Send()";
+        assert_eq!(subject.short_name(), Some("OrderPlaced"));
         assert_eq!(
-            describe("Shop.Orders.OrderPlaced, Shop.Orders", Some(error)),
-            "OrderPlaced, TimeoutException: no answer"
+            subject.short_error().unwrap(),
+            "TimeoutException: no answer"
         );
-        assert_eq!(describe("OrderPlaced", None), "OrderPlaced");
-        assert_eq!(describe("", None), "");
+
+        let unknown = ItemSubject::default();
+        assert_eq!((unknown.short_name(), unknown.short_error()), (None, None));
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
+use crate::base::text::counted;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::domain::group_example::GroupExample;
 use crate::domain::replay::restore::DEFAULTED_COLUMNS;
@@ -99,7 +100,12 @@ impl ItemWarnings {
         let omitted_count = kinds.len().saturating_sub(MAX_PRINTED_KINDS);
         if omitted_count > 0 {
             lines.push(format!(
-                "other warnings not shown: {omitted_count} (use `-o json` to see them all)"
+                "{} not shown, but `-o json` has them all",
+                counted(
+                    omitted_count as u64,
+                    "other warning is",
+                    "other warnings are"
+                )
             ));
         }
         lines.into_iter()
@@ -120,7 +126,7 @@ impl WarningKind {
         let text = &self.example.text;
         match self.count {
             1 => format!("{}: {text}", self.first_id),
-            count => format!("{count} items, such as {}: {text}", self.first_id),
+            count => format!("{} and {} more: {text}", self.first_id, count - 1),
         }
     }
 }
@@ -166,7 +172,7 @@ mod tests {
         assert_eq!(
             warnings.format_lines().collect::<Vec<_>>(),
             [
-                format!("2 items, such as {id}: it was seen 3 times"),
+                format!("{id} and 1 more: it was seen 3 times"),
                 format!("{id}: it waits"),
                 format!("{id}: it was requeued without its scope"),
             ]

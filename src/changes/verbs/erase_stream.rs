@@ -4,6 +4,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
+use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::changes::{Locks, OnLocked, Verb, done};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
@@ -93,7 +94,7 @@ fn plan_stream(
         }),
         warnings: Vec::new(),
         objections: Vec::new(),
-        effect: String::new(),
+        effect: Sentences::default(),
         facts: Some(()),
     };
 
@@ -115,10 +116,11 @@ fn plan_stream(
     item
 }
 
-fn describe_effect(dead_letters: i64, saved_rows: i64) -> String {
+fn describe_effect(dead_letters: i64, saved_rows: i64) -> Sentences {
     format!(
-        "{} and {} deleted",
+        "This deletes {} and {}.",
         counted(dead_letters, "dead letter", "dead letters"),
         counted(saved_rows, "saved row", "saved rows")
     )
+    .into()
 }

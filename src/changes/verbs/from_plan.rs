@@ -25,7 +25,6 @@ use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::domain::change::ChangeAction;
 use crate::error::{Error, Result};
-use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded::parse_options;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
@@ -35,11 +34,10 @@ use crate::store::OperationSpec;
 pub async fn from_plan(
     context: &mut Context<'_>,
     spec: &OperationSpec,
-    flags: &ChangeArgs,
 ) -> Result<Box<dyn AnyVerb>> {
     let parameters = &spec.parameters;
     // The notes on the dead letters name the current actor and reason, not the planner's.
-    let author = NoteAuthor::for_action(context, spec.action, flags)?;
+    let author = NoteAuthor::with_reason(context)?;
 
     Ok(match spec.action {
         ChangeAction::Replay => Box::new(replay::from_plan(parameters, &context.settings)?),

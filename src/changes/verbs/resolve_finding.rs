@@ -94,9 +94,10 @@ impl ResolveFindingVerb {
             objections,
             warnings,
             effect: format!(
-                "resolved; {} for {} reopens only if it changes",
-                finding.key, finding.invariant
-            ),
+                "The finding of {} for {} reopens only if it changes.",
+                finding.invariant, finding.key
+            )
+            .into(),
             facts: Some(finding.clone()),
         }
     }

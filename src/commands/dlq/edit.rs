@@ -261,7 +261,7 @@ async fn read_editable_body(
     let is_ready = planned.iter().any(|item| {
         item.decisive_objections(&replay.overrides())
             .iter()
-            .all(|objection| objection.can_be_confirmed)
+            .all(|objection| objection.can_be_confirmed())
     });
     if !is_ready {
         return Ok(None);

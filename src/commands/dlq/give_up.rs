@@ -5,7 +5,6 @@ use clap::Args;
 use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::give_up::give_up_verb;
-use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -23,7 +22,7 @@ pub struct DlqGiveUpArgs {
 
 impl DlqGiveUpArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let author = NoteAuthor::for_action(context, ChangeAction::GiveUp, &self.change)?;
+        let author = NoteAuthor::with_reason(context)?;
         let conclusion = self
             .selection
             .run(context, &give_up_verb(author), &self.change)

@@ -6,7 +6,6 @@ use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::dead_letters::hold::{HoldOptions, HoldVerb};
 use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
 use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
-use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -31,7 +30,7 @@ pub struct DlqHoldArgs {
 
 impl DlqHoldArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let author = NoteAuthor::for_action(context, ChangeAction::Hold, &self.change)?;
+        let author = NoteAuthor::with_reason(context)?;
         let verb = HoldVerb {
             options: HoldOptions {
                 until_deploy: self.until_deploy,

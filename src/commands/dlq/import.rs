@@ -9,7 +9,6 @@ use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::import::validate::check_values;
 use crate::changes::verbs::import::{ImportVerb, file, scan};
 use crate::changes::{self, SelectedItems};
-use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
 use crate::flags::reason::ChangeArgs;
@@ -50,7 +49,7 @@ pub struct DlqImportArgs {
 
 impl DlqImportArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let author = NoteAuthor::for_action(context, ChangeAction::Import, &self.change)?;
+        let author = NoteAuthor::with_reason(context)?;
         let file = file::open(&self.file, context.console)?;
         let (lines, ids) = scan(context, &self.file, file).await?;
         let count = ids.len();

@@ -12,7 +12,6 @@ use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::release_cohort::{CohortOptions, ReleaseCohortVerb};
 use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
 use crate::changes::{self, SelectedItems};
-use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
 use crate::flags::reason::ChangeArgs;
@@ -47,7 +46,7 @@ impl DlqReleaseCohortArgs {
         }
 
         let fingerprint = self.fingerprint.trim().to_owned();
-        let author = NoteAuthor::for_action(context, ChangeAction::ReleaseCohort, &self.change)?;
+        let author = NoteAuthor::with_reason(context)?;
         let held_ids = context
             .store
             .read(async |tx| campaigns::fetch_cohort(tx, &fingerprint).await)

@@ -6,7 +6,6 @@ use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::dead_letters::retry_by_service::RetryByServiceVerb;
 use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
 use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
-use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -33,7 +32,7 @@ pub struct DlqRetryByServiceArgs {
 impl DlqRetryByServiceArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let at = FutureTime::new("--at", self.at, "omit it to retry now")?;
-        let author = NoteAuthor::for_action(context, ChangeAction::RetryByService, &self.change)?;
+        let author = NoteAuthor::with_reason(context)?;
         let verb = RetryByServiceVerb {
             at,
             guard: self.guard,

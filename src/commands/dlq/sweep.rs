@@ -11,7 +11,6 @@ use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::sweep::{SweepOptions, SweepVerb};
 use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
 use crate::changes::{self, SelectedItems};
-use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -49,7 +48,7 @@ impl DlqSweepArgs {
             );
         }
 
-        let author = NoteAuthor::for_action(context, ChangeAction::Sweep, &self.change)?;
+        let author = NoteAuthor::with_reason(context)?;
         let selection =
             json!({"filter": self.filter.to_audit_json(&context.settings), "sweep": generation});
         self.filter.messages.refuse_empty_text()?;

@@ -6,7 +6,6 @@ use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::dead_letters::unhold::UnholdVerb;
 use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
 use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
-use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -27,7 +26,7 @@ pub struct DlqUnholdArgs {
 
 impl DlqUnholdArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let author = NoteAuthor::for_action(context, ChangeAction::Unhold, &self.change)?;
+        let author = NoteAuthor::with_reason(context)?;
         let verb = UnholdVerb {
             guard: self.guard,
             handover: HandoverChecks::new(self.handover, &context.settings),

@@ -87,7 +87,15 @@ impl OperationApplyArgs {
             return saga::manual_repair::apply(context, spec).await;
         }
 
-        let verb = verbs::from_plan(context, spec, &self.change).await?;
-        bulk::apply(context, verb.as_ref(), spec, self.chunk, pace).await
+        let verb = verbs::from_plan(context, spec).await?;
+        bulk::apply(
+            context,
+            verb.as_ref(),
+            &verb.overrides(),
+            spec,
+            self.chunk,
+            pace,
+        )
+        .await
     }
 }

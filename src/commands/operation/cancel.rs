@@ -37,7 +37,7 @@ impl OperationCancelArgs {
         if is_withdrawing_request && context.store.cancel_request(self.id).await? {
             context
                 .console
-                .note("cancelled the request before it changed anything");
+                .note("Cancelled the request before it changed anything.");
             return Ok(ExitStatus::Ok.into());
         }
 

@@ -15,7 +15,7 @@ use crate::base::ids::IdSpace;
 use crate::base::text::{counted, escape_lines, escape_terminal};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::short_ids::IdAbbreviations;
-use crate::invocation::suggest::command;
+use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{
     Format, Layout, NextStep, PageInfo, RecordedReport, ReportKind, ReportOutline, ReportWriter,
     Screen, Summary, wrap,
@@ -236,6 +236,7 @@ impl Console {
             return Ok(());
         }
 
+        self.separate();
         self.last_printed = LastPrinted::Screen;
         self.print_styled(&(lines.join("\n") + "\n"))
     }
@@ -244,11 +245,30 @@ impl Console {
     /// about.
     pub fn show_before_prompt(&mut self, screen: &Screen) {
         screen.add_ids(&mut self.layout);
-        for line in screen.render(&self.stderr_layout()) {
+        let lines = screen.render(&self.stderr_layout());
+        if let Some(transcript) = &mut self.transcript {
+            let notes = lines.into_iter().map(|line| (RemarkKind::Note, line));
+            transcript.remarks.extend(notes);
+            return;
+        }
+
+        self.separate();
+        for line in lines {
             self.write_line(&line);
         }
-        self.write_line("");
+        self.last_printed = LastPrinted::Screen;
+    }
+
+    /// Separates a question from what was printed before it.
+    pub fn prepare_prompt(&mut self) {
+        self.separate();
         self.last_printed = LastPrinted::Nothing;
+    }
+
+    fn separate(&mut self) {
+        if self.last_printed != LastPrinted::Nothing {
+            self.write_gap();
+        }
     }
 
     fn stderr_layout(&self) -> Layout {
@@ -304,6 +324,12 @@ impl Console {
         }
     }
 
+    /// Drops the suggestion of a command that has now been run.
+    pub fn withdraw_suggestion(&mut self, command: &SuggestedCommand) {
+        let line = command.line();
+        self.next_steps.retain(|step| step.line != line);
+    }
+
     /// Prints the suggestions so far on standard error, unless `--quiet` is set.
     pub fn print_next_steps(&mut self) {
         let steps = std::mem::take(&mut self.next_steps);
@@ -311,9 +337,7 @@ impl Console {
             return;
         }
 
-        if self.last_printed != LastPrinted::Nothing {
-            self.write_gap();
-        }
+        self.separate();
         for line in NextStep::render_all(&steps, &self.stderr_layout()) {
             self.write_line(&line);
         }

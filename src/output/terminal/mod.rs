@@ -15,8 +15,8 @@ pub use destination::AtomicFile;
 pub use editor::EditorDraft;
 pub use progress::ProgressIndicator;
 pub use prompt::{
-    DISCARD_TYPEAHEAD, choose, confirm, confirm_with_default, declined_error, is_declined,
-    prompt_line, type_to_confirm, wait_for_enter,
+    DISCARD_TYPEAHEAD, ask_for_word, choose, confirm, confirm_with_default, declined_error,
+    is_declined, prompt_line, type_to_confirm, wait_for_enter,
 };
 pub use screen::FullScreen;
 pub use streams::StandardStreams;

@@ -1,7 +1,10 @@
 //! Terminal prompts. Callers must check that the session is interactive. Ctrl-C fails with
 //! [`ExitStatus::Interrupted`].
 
+use std::fmt;
+
 use dialoguer::console::{Key, Term};
+use dialoguer::theme::Theme;
 use dialoguer::{Confirm, Input, Select};
 use nix::sys::termios::{FlushArg, tcflush};
 
@@ -80,6 +83,40 @@ pub fn type_to_confirm(question: &str, word: &str) -> Result<bool> {
         .interact_text()
         .map_err(prompt_error)?;
     Ok(answer == word)
+}
+
+/// Asks the user to choose by typing a word or its first letter, and returns it in lower case.
+pub fn ask_for_word(question: &str, default: &str) -> Result<String> {
+    let question = print_all_but_last_line(question).map_err(prompt_error)?;
+    let answer: String = Input::with_theme(&QuestionTheme)
+        .with_prompt(question)
+        .default(default.to_owned())
+        .interact_text()
+        .map_err(prompt_error)?;
+    Ok(answer.trim().to_lowercase())
+}
+
+/// Leaves out the colon that dialoguer puts after a prompt, which doesn't suit a question.
+struct QuestionTheme;
+
+impl Theme for QuestionTheme {
+    fn format_input_prompt(
+        &self,
+        f: &mut dyn fmt::Write,
+        question: &str,
+        default: Option<&str>,
+    ) -> fmt::Result {
+        write!(f, "{question} [{}] ", default.unwrap_or_default())
+    }
+
+    fn format_input_prompt_selection(
+        &self,
+        f: &mut dyn fmt::Write,
+        question: &str,
+        answer: &str,
+    ) -> fmt::Result {
+        write!(f, "{question} {answer}")
+    }
 }
 
 /// Asks for a line of text. An empty answer gives `default`, or the empty string.

@@ -182,9 +182,7 @@ fn preview_from_error(context: &mut Context<'_>, error: Error) -> Result<Preview
 /// Formats the whole output of a dry run as human-readable lines.
 fn format_transcript(transcript: Transcript, layout: &Layout) -> Result<Vec<String>> {
     let mut lines = Vec::new();
-    for line in transcript.text.lines() {
-        lines.extend(wrap_keeping_indent(line, layout));
-    }
+    lines.extend(transcript.text.lines().map(str::to_owned));
 
     if let Some(report) = transcript.report {
         lines.extend(report.render(layout)?.lines().map(str::to_owned));

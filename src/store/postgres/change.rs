@@ -52,6 +52,7 @@ pub struct OperationSpec {
 pub struct AuditedTx<'c> {
     pub(in crate::store) read: ReadTx<'c>,
     operation_id: Uuid,
+    summary: String,
     parameters: Value,
     /// Whether this transaction has recorded the current value of `parameters`.
     pub(in crate::store) parameters_recorded: bool,
@@ -86,9 +87,13 @@ impl<'c> AuditedTx<'c> {
     /// Wraps `read` for the operation `spec`. A caller that commits the transaction and its record
     /// itself also passes `CommitMode::Apply`.
     pub(in crate::store) fn new(read: ReadTx<'c>, spec: &OperationSpec, mode: CommitMode) -> Self {
+        let ticket = spec.ticket.as_ref().map(|ticket| format!(" [{ticket}]"));
+        let summary = format!("{}: {}", spec.action.name(), spec.reason);
+
         Self {
             read,
             operation_id: spec.operation_id,
+            summary: summary + &ticket.unwrap_or_default(),
             parameters: spec.parameters.clone(),
             parameters_recorded: false,
             savepoint_count: 0,
@@ -104,6 +109,11 @@ impl<'c> AuditedTx<'c> {
         self.operation_id
     }
 
+    /// The action with its reason and ticket, on one line.
+    pub fn summary(&self) -> &str {
+        &self.summary
+    }
+
     /// Replaces the recorded options with their resolved values, such as a time on the server's
     /// clock or a generation that was looked up.
     pub fn resolve_parameters(&mut self, parameters: Value) {
@@ -111,7 +121,7 @@ impl<'c> AuditedTx<'c> {
         self.parameters = parameters;
     }
 
-    pub(in crate::store) fn parameters(&self) -> &Value {
+    pub fn parameters(&self) -> &Value {
         &self.parameters
     }
 

@@ -15,6 +15,7 @@ use crate::domain::change::ItemTally;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
 use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::store::operator::bulk::{
@@ -33,6 +34,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(300);
 pub async fn apply(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,
+    overrides: &[&'static str],
     spec: &OperationSpec,
     requested_chunk_size: Option<u32>,
     pace: BulkPace,
@@ -40,6 +42,7 @@ pub async fn apply(
     let operation = spec.operation_id;
     let chunks = OperationChunks {
         verb,
+        overrides,
         spec,
         size: resolve_chunk_size(context, verb, requested_chunk_size, pace).await?,
     };
@@ -62,9 +65,13 @@ pub async fn apply(
         groups: result_groups,
         tally: summary.tally,
     };
+    // How to continue matters more than the usual next steps.
+    if let Some(stop) = &summary.early_stop {
+        suggest_after_stop(context.console, operation, stop);
+    }
     let conclusion = report_run(context, run, &summary.warnings);
     if let Some(stop) = &summary.early_stop {
-        report_stop(context.console, operation, stop);
+        context.console.warn(&format!("stopped: {}", stop.reason));
     }
     conclusion
 }
@@ -112,26 +119,30 @@ async fn apply_on_all_connections(
     Ok(summary)
 }
 
-/// Prints why the pacer stopped the operation, and how to continue.
-fn report_stop(console: &mut Console, operation: Uuid, stop: &EarlyStop) {
-    console.warn(&format!("stopped: {}", stop.reason));
-
-    let canary_note = if stop.at_canary {
-        "   (starts with a new canary)"
+/// Suggests how to continue an operation that the pacer has stopped.
+fn suggest_after_stop(console: &mut Console, operation: Uuid, stop: &EarlyStop) {
+    let resume = if stop.at_canary {
+        "continue with a new canary"
     } else {
-        ""
+        "continue"
     };
-    let details = command!("operation show {operation} --outcomes");
-    let resume = command!("operation resume {operation}");
-    let cancel = command!("operation cancel {operation}");
-    console.note(&format!("details:  {}", details.line()));
-    console.note(&format!("resume:   {}{canary_note}", resume.line()));
-    console.note(&format!("cancel:   {}", cancel.line()));
+
+    for (command, purpose) in [
+        (
+            command!("operation show {operation} --outcomes"),
+            "see what happened",
+        ),
+        (command!("operation resume {operation}"), resume),
+        (command!("operation cancel {operation}"), "leave the rest"),
+    ] {
+        console.suggest_in_any_format(NextStep::new(&command, purpose));
+    }
 }
 
 /// The chunks of one operation.
 pub(super) struct OperationChunks<'a> {
     verb: &'a dyn AnyVerb,
+    overrides: &'a [&'static str],
     spec: &'a OperationSpec,
     pub size: u32,
 }
@@ -146,11 +157,10 @@ impl OperationChunks<'_> {
         on_locked: OnLocked,
         warnings: &mut ItemWarnings,
     ) -> Result<Option<ChunkResult>> {
-        let overrides = self.verb.overrides();
         let mut chunk_warnings = ItemWarnings::default();
         let work = async |tx: &mut AuditedTx<'_>, claim: &MemberClaim| {
             let terms = BatchTerms {
-                overrides: &overrides,
+                overrides: self.overrides,
                 ..BatchTerms::default()
             };
             let outcomes = self.verb.change(tx, claim, terms, on_locked).await?;

@@ -18,6 +18,7 @@ use serde_json::json;
 pub use self::chunks::apply;
 use self::chunks::with_resume_hints;
 pub use self::flags::{BulkArgs, DEFAULT_CHUNK_SIZE};
+use crate::base::text::counted;
 use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
@@ -43,7 +44,8 @@ pub async fn reserve(context: &mut Context<'_>, spec: &OperationSpec) -> Result<
         .await
         .map_err(|error| with_resume_hints(error, operation))?;
     context.console.note(&format!(
-        "dead letters held for this operation, even across deploys: {held_count}"
+        "{} held for this operation, even across deploys.",
+        counted(held_count, "dead letter is", "dead letters are")
     ));
     Ok(())
 }

@@ -62,7 +62,7 @@ impl Verb for GiveUpVerb {
                     .push(Objection::new("given-up", "it has already been given up"));
             }
 
-            item.effect = "given up; its message will not be retried".to_owned();
+            item.effect = "Its message is never retried.".into();
         }
 
         Ok(planned)

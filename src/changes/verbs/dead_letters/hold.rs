@@ -93,11 +93,11 @@ impl Verb for HoldVerb {
         let reserved = find_reserved(tx, &already_held).await?;
 
         let effect = if !self.options.until_deploy {
-            "held until an operator decides, even after a deploy"
+            "It stays on hold until an operator decides, even after a deploy."
         } else if stays_held {
-            "held; the service will not recover it, even after a deploy"
+            "The service won't retry it, even after a deploy."
         } else {
-            "held until the next deploy, when the service recovers it automatically"
+            "It stays on hold until the next deploy. Then the service retries it."
         };
 
         for item in &mut planned {
@@ -113,7 +113,7 @@ impl Verb for HoldVerb {
                     .push(Objection::new("held", "it is already held"));
             }
 
-            item.effect = effect.to_owned();
+            item.effect = effect.into();
             if self.options.until_deploy && stays_held {
                 item.warnings.push(
                     "this service doesn't release held dead letters on deploy, so it stays held \

@@ -18,15 +18,15 @@ use uuid::Uuid;
 
 use self::release_cohort::CohortOptions;
 use crate::base::instant::Instant;
-use crate::changes::{self, Locks, done, moved};
-use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
+use crate::base::sentences::Sentences;
+use crate::changes::{Locks, done, moved};
+use crate::domain::change::{ItemOutcome, ItemTarget, Objection, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::other_id::{OtherId, not_found_message};
 use crate::domain::replay::choice::replay_table;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{WorkTable, short_table_name};
 use crate::error::Result;
-use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded::overrides;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
@@ -54,37 +54,31 @@ overrides! {
 /// The actor of a decision, and the line that is appended to the notes of its dead letters.
 pub struct NoteAuthor {
     actor: String,
-    text: String,
+    /// `None` stands for the action and its reason, which may not be known until the prompt.
+    text: Option<String>,
 }
 
 impl NoteAuthor {
-    /// Builds the note from the action and its reason. Fails if no reason was given.
-    pub fn for_action(
-        context: &Context<'_>,
-        action: ChangeAction,
-        flags: &ChangeArgs,
-    ) -> Result<Self> {
-        let reason = changes::resolve_reason(context, flags)?;
-        let ticket = reason
-            .ticket
-            .map(|ticket| format!(" [{ticket}]"))
-            .unwrap_or_default();
-        let text = format!("{}: {}{ticket}", action.name(), reason.reason);
-        Self::with_text(context, text)
+    /// Uses the action and the reason of the change as the note.
+    pub fn with_reason(context: &Context<'_>) -> Result<Self> {
+        Ok(Self {
+            actor: context.actor()?.name,
+            text: None,
+        })
     }
 
     /// Uses `text` as the note.
     pub fn with_text(context: &Context<'_>, text: String) -> Result<Self> {
         Ok(Self {
-            actor: context.actor()?.name,
-            text,
+            text: Some(text),
+            ..Self::with_reason(context)?
         })
     }
 
-    pub fn to_note(&self) -> OperatorNote<'_> {
+    pub fn to_note(&self, tx: &AuditedTx<'_>) -> OperatorNote {
         OperatorNote {
-            actor: &self.actor,
-            text: &self.text,
+            actor: self.actor.clone(),
+            text: self.text.as_deref().unwrap_or(tx.summary()).to_owned(),
         }
     }
 }
@@ -236,7 +230,7 @@ fn choose_dead_letter(
         }),
         objections: Vec::new(),
         warnings: Vec::new(),
-        effect: String::new(),
+        effect: Sentences::default(),
         facts: Some(chosen),
     }
 }
@@ -334,7 +328,7 @@ pub async fn apply_decision<F: AsRef<ResolvedLetter>>(
         .map(|facts| (&facts.as_ref().letter, next_at(facts)))
         .collect();
     let changed =
-        dispositions::decide(tx, decision, &letters, disposition, author.to_note()).await?;
+        dispositions::decide(tx, decision, &letters, disposition, &author.to_note(tx)).await?;
     verify_result(tx, items, &changed).await?;
 
     let status = match decision {
@@ -354,7 +348,7 @@ pub(super) async fn apply_sweep(
 ) -> Result<Vec<ItemOutcome>> {
     save_before_images(tx, items).await?;
     let ids = dead_letter_ids(items);
-    let changed = dispositions::sweep(tx, &ids, generation, author.to_note()).await?;
+    let changed = dispositions::sweep(tx, &ids, generation, &author.to_note(tx)).await?;
     verify_result(tx, items, &changed).await?;
 
     Ok(build_outcomes(items, &changed, |letter| {
@@ -374,7 +368,7 @@ pub(super) async fn apply_cohort_release(
     save_before_images(tx, items).await?;
     campaigns::release(tx, &cohort.fingerprint, cohort.stagger_seconds, items.len()).await?;
     let ids = dead_letter_ids(items);
-    let changed = dispositions::add_note(tx, &ids, author.to_note()).await?;
+    let changed = dispositions::add_note(tx, &ids, &author.to_note(tx)).await?;
     verify_result(tx, items, &changed).await?;
 
     Ok(build_outcomes(items, &changed, |letter| {
@@ -390,7 +384,7 @@ pub async fn append_note(
 ) -> Result<Vec<ItemOutcome>> {
     save_before_images(tx, items).await?;
     let ids = dead_letter_ids(items);
-    let changed = dispositions::add_note(tx, &ids, author.to_note()).await?;
+    let changed = dispositions::add_note(tx, &ids, &author.to_note(tx)).await?;
     verify_result(tx, items, &changed).await?;
 
     Ok(build_outcomes(items, &changed, |letter| {

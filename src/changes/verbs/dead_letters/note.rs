@@ -48,7 +48,7 @@ impl Verb for NoteVerb {
         handover::warn_about_ownership(tx, &mut planned).await?;
 
         for item in &mut planned {
-            item.effect = "note added".to_owned();
+            item.effect = "The note is added to its earlier ones.".into();
             if let Some(resolved) = &item.facts
                 && resolved.letter.recovered_at.is_some()
             {

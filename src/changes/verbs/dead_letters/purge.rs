@@ -87,7 +87,7 @@ impl Verb for PurgeVerb {
                 item.objections.push(Objection::new("unfinished", message));
             }
 
-            item.effect = format!("deleted ({})", letter.recovery_status);
+            item.effect = format!("Its status was {}.", letter.recovery_status).into();
         }
 
         Ok(planned)

@@ -77,9 +77,9 @@ impl Verb for ReleaseCohortVerb {
                 ));
             }
 
-            item.effect = format!(
-                "released; the service will requeue it within {period} and reset its retry count"
-            );
+            item.effect =
+                format!("The service requeues it within {period} and resets its retry count.")
+                    .into();
         }
 
         let requeue_time = if self.options.stagger_seconds > 0 {

@@ -130,7 +130,7 @@ fn plan_item(purged: PurgedLetter, pruned: Option<PruneSummary>) -> PlannedItem<
         }),
         objections,
         warnings,
-        effect: "restored".to_owned(),
+        effect: "It is as it was before the purge.".into(),
         facts: Some(purged),
     }
 }

@@ -19,7 +19,7 @@ use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::health::instances;
 use crate::store::service::writes::dispositions::OperatorDecision;
-use crate::store::service::writes::wakeups::{self, WokenInstances};
+use crate::store::service::writes::wakeups;
 use crate::store::{AuditedTx, ReadTx};
 
 pub struct RetryByServiceVerb {
@@ -76,26 +76,21 @@ impl Verb for RetryByServiceVerb {
             ));
 
             let reason = letter.failure_reason;
-            item.effect = match at {
-                None if policy_for(reason).max_attempts == 0 => {
-                    format!(
-                        "due now, but the service will give up on it again because it never \
-                         recovers messages that failed with {reason}"
-                    )
-                }
+            let effect = match at {
+                None if policy_for(reason).max_attempts == 0 => format!(
+                    "The service gives it up again, because it never retries messages that failed \
+                     with {reason}."
+                ),
                 Some(at) => format!(
-                    "the service will recover it at its first scan after {}",
+                    "The service retries it at its first scan after {}.",
                     at.rfc3339()
                 ),
                 None if live_instance_count == 0 => {
-                    "due now, but it will wait until an instance of the service is running"
-                        .to_owned()
+                    "It waits until an instance of the service is running.".to_owned()
                 }
-                None => format!(
-                    "due now; {}",
-                    WokenInstances::Everyone(live_instance_count).describe()
-                ),
+                None => "The service retries it now.".to_owned(),
             };
+            item.effect = effect.into();
 
             if letter.recovery_status == RecoveryStatus::RECOVERING {
                 item.warnings.push(

@@ -67,7 +67,7 @@ impl Verb for SweepVerb {
                     .push(Objection::new("given-up", "it was given up by an operator"));
             }
 
-            item.effect = "due now; the service will recover it automatically".to_owned();
+            item.effect = "The service retries it at its next scan.".into();
         }
 
         self.handover

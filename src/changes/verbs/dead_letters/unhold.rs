@@ -77,7 +77,7 @@ impl Verb for UnholdVerb {
                 item.objections
                     .extend(dead_letters::object_if_given_up(&held.resolved.letter));
                 item.objections.extend(held.object_if_not_held(recovery));
-                item.effect = held.describe_effect();
+                item.effect = held.describe_effect().into();
             }
             planned.push(item);
         }
@@ -130,19 +130,16 @@ impl HeldLetter {
     fn describe_effect(&self) -> String {
         if let Some(time) = self.next_recovery_at {
             let time = time.rfc3339();
-            return format!(
-                "the service will recover it after {time}, as scheduled before the hold"
-            );
+            return format!("The service retries it after {time}, as scheduled before the hold.");
         }
 
         let letter = &self.resolved.letter;
         let effect = match next_step(letter.failure_reason, letter.recovery_attempts) {
             PolicyStep::End { .. } => {
-                "no longer held, but it has no retries left; the service will give up on it at the \
-                 next scan"
+                "It has no retries left, so the service gives it up at its next scan."
             }
             PolicyStep::Recover { .. } => {
-                "due now; the service will recover it at its next scan, within 10 minutes"
+                "The service retries it at its next scan, within 10 minutes."
             }
         };
         effect.to_owned()

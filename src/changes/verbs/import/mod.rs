@@ -180,12 +180,12 @@ impl ImportVerb {
 
         let mut warnings = Vec::new();
         let effect = if !candidate.open {
-            "added unchanged (recovered or given up)"
+            "It is added unchanged, because it is closed."
         } else if self.as_they_were {
             warnings.push("the service may recover it immediately".to_owned());
-            "added unchanged"
+            "It is added unchanged."
         } else {
-            "added and held"
+            "It is added and put on hold."
         };
 
         PlannedItem {
@@ -198,7 +198,7 @@ impl ImportVerb {
             }),
             objections,
             warnings,
-            effect: effect.to_owned(),
+            effect: effect.into(),
             facts: Some(candidate),
         }
     }
@@ -262,8 +262,8 @@ impl Verb for ImportVerb {
                 .filter_map(|(_, item)| item.facts.as_ref())
                 .collect();
             let hold = !self.as_they_were;
-            let entry = self.author.to_note();
-            imported.extend(imports::import(tx, &lines, &candidates, hold, entry).await?);
+            let entry = self.author.to_note(tx);
+            imported.extend(imports::import(tx, &lines, &candidates, hold, &entry).await?);
         }
 
         let outcome = |item: &PlannedItem<ImportCandidate>| {

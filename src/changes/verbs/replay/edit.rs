@@ -6,6 +6,8 @@ use uuid::Uuid;
 use super::options::ReplayOptions;
 use super::plan::ReplayItem;
 use super::verb::{ReplayVerb, to_requeue_message};
+use crate::base::sentences::Sentences;
+use crate::changes::verbs::work_rows::append_woken;
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
@@ -73,10 +75,12 @@ impl Verb for EditVerb {
                 1 => "1 place".to_owned(),
                 count => format!("{count} places"),
             };
-            item.effect = format!(
-                "given up; a copy (new id, body edited in {places}) {}",
-                item.effect
-            );
+            let mut effect = Sentences::from_iter([
+                "The original is given up.".to_owned(),
+                format!("The copy has a new id, and its body differs in {places}."),
+            ]);
+            effect.extend(item.effect.iter());
+            item.effect = effect;
         }
 
         Ok(planned)
@@ -160,12 +164,8 @@ impl EditVerb {
         after["changed"] = json!(self.changed_paths);
         after["event_data"] = serde_json::from_str(&self.edit.new_body).unwrap_or_default();
 
-        let message = format!(
-            "message {}: {}; {}",
-            self.edit.message_id,
-            planned.effect,
-            notified.describe()
-        );
+        let mut message = append_woken(&planned.effect, Some(&notified));
+        message.push(format!("The copy is message {}.", self.edit.message_id));
         Ok(done(planned, message, after))
     }
 
@@ -176,9 +176,9 @@ impl EditVerb {
         ordinal: i32,
         letter: &DeadLetter,
     ) -> Result<Value> {
-        let note = OperatorNote {
-            actor: &self.actor,
-            text: &self.note,
+        let note = &OperatorNote {
+            actor: self.actor.clone(),
+            text: self.note.clone(),
         };
         let disposition = Disposition::MARK_PERMANENTLY_FAILED;
         let given_up = dispositions::decide(

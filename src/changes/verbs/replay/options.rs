@@ -29,6 +29,8 @@ overrides! {
         break_at_most_once = "break-at-most-once",
         /// Include messages whose tenant, kind or event flags can't be restored
         allow_lossy = "allow-lossy",
+        /// Include messages if nothing shows whether newer ones of their stream have already run
+        allow_unknown_order = "allow-unknown-order",
         /// Include messages that would run before an earlier dead letter of their stream, or after
         /// newer messages
         allow_out_of_order = "allow-out-of-order",

@@ -10,6 +10,8 @@ use super::options::ReplayOptions;
 use super::order::StreamOrder;
 use super::unknown_ids::UnknownIds;
 use crate::base::instant::Instant;
+use crate::base::sentences::Sentences;
+use crate::base::text::counted;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::unreadable_rival_objection;
 use crate::domain::change::{ItemTarget, PlannedItem};
@@ -84,7 +86,7 @@ pub(super) async fn locate(
                 .map(|choice| item_target(&choice.chosen.letter)),
             objections: Vec::new(),
             warnings: Vec::new(),
-            effect: String::new(),
+            effect: Sentences::default(),
             facts: choice,
         }
     };
@@ -359,7 +361,7 @@ impl<'a> ReplayPlanner<'a> {
             target: Some(target),
             objections,
             warnings: Vec::new(),
-            effect: String::new(),
+            effect: Sentences::default(),
             facts: Some(ReplayItem {
                 message: facts,
                 restoration,
@@ -430,7 +432,7 @@ impl<'a> ReplayPlanner<'a> {
         let mut streams: BTreeMap<Uuid, Vec<(Uuid, usize)>> = BTreeMap::new();
         for (index, item) in planned.iter().enumerate() {
             let may_be_replayed = item.objections.iter().all(|objection| {
-                objection.can_be_confirmed
+                objection.can_be_confirmed()
                     || objection.lapses_with.is_some()
                     || objection.flag.is_some_and(|flag| overrides.contains(&flag))
             });
@@ -528,41 +530,37 @@ impl<'a> ReplayPlanner<'a> {
 }
 
 impl ReplayItem {
-    fn describe_effect(&self) -> String {
+    fn describe_effect(&self) -> Sentences {
         let facts = &self.message;
-        let mut effect = match facts.table {
-            _ if facts.is_delegated_to_service => {
-                "will be requeued automatically by the service".to_owned()
-            }
+        let mut effect = Sentences::from(match facts.table {
+            _ if facts.is_delegated_to_service => "The service requeues it.".to_owned(),
             Some(WorkTable::Outbox) if facts.stream_id.is_some() => {
-                format!("returns to the outbox, {}", facts.placement.description())
-            }
-            Some(WorkTable::Outbox) => "returns to the outbox without a stream".to_owned(),
-            Some(WorkTable::Inbox) => {
                 format!(
-                    "returns to the inbox with received_at {}",
-                    facts.placement.created_at().rfc3339()
+                    "It returns to the outbox, {}.",
+                    facts.placement.description()
                 )
             }
+            Some(WorkTable::Outbox) => "It returns to the outbox without a stream.".to_owned(),
+            Some(WorkTable::Inbox) => "It returns to the inbox.".to_owned(),
             Some(WorkTable::Perspective) => {
-                "returns to its projection at its event's position".to_owned()
+                "It returns to its projection, at its event's position.".to_owned()
             }
-            None => return String::new(),
-        };
+            None => return Sentences::default(),
+        });
 
-        let superseded_count = facts.choice.other_open.len();
+        let superseded_count = facts.choice.other_open.len() as u64;
         if superseded_count > 0 && is_unrecovered(&facts.choice.chosen.letter) {
-            let subject = if superseded_count == 1 {
-                "dead letter for this message is"
-            } else {
-                "dead letters for this message are"
-            };
-            effect.push_str(&format!("; {superseded_count} other {subject} given up"));
+            let others = counted(
+                superseded_count,
+                "other dead letter is",
+                "other dead letters are",
+            );
+            effect.push(format!("The message's {others} given up."));
         }
 
         let lost: Vec<&str> = self.restoration.lost_without_default().collect();
         if !lost.is_empty() {
-            effect.push_str(&format!("; lost: {}", lost.join(", ")));
+            effect.push(format!("It loses its {}.", lost.join(", ")));
         }
 
         effect

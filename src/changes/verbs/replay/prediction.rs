@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use super::options::ReplayOptions;
 use super::verb::ReplayVerb;
+use crate::base::sentences::Sentences;
 use crate::changes::Verb;
 use crate::domain::change::PlannedItem;
 use crate::error::{ExitStatus, Result};
@@ -20,7 +21,7 @@ const STATEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 #[derive(Clone, Debug)]
 pub struct ReplayOutlook {
     pub is_replayable: bool,
-    /// The effect, or the reason for the refusal, without a full stop.
+    /// The effect, or the reasons for the refusal, as whole sentences.
     pub explanation: String,
     /// Whether the dead letter could be replayed together with the earlier ones of its stream.
     pub is_replayable_in_bulk: bool,
@@ -37,49 +38,48 @@ impl ReplayOutlook {
         if decisive.is_empty() {
             return Self {
                 is_replayable: true,
-                explanation: item.effect.clone(),
+                explanation: item.effect.to_string(),
                 is_replayable_in_bulk: true,
                 flags: Some(Vec::new()),
             };
         }
 
-        let reasons: Vec<&str> = decisive
+        let reasons: Sentences = decisive
             .iter()
             .map(|objection| objection.message.as_str())
             .collect();
-        let flags: Option<BTreeSet<&str>> =
-            decisive.iter().map(|objection| objection.flag).collect();
+        let flags: Option<BTreeSet<&str>> = decisive
+            .iter()
+            .map(|objection| objection.suggested_flag())
+            .collect();
         let replayable_in_bulk = decisive
             .iter()
             .all(|objection| objection.lapses_with.is_some());
 
         Self {
             is_replayable: false,
-            explanation: reasons.join("; "),
+            explanation: reasons.to_string(),
             is_replayable_in_bulk: replayable_in_bulk,
             flags: flags.map(Vec::from_iter),
         }
     }
 
-    /// Describes the outlook as a sentence without a full stop.
+    /// Describes the outlook in whole sentences.
     pub fn describe(&self) -> String {
-        if self.is_replayable {
-            format!("it can be replayed, and {}", self.explanation)
+        let verdict = if self.is_replayable {
+            "It can be replayed."
         } else {
-            format!(
-                "it can't be replayed: {}{}",
-                self.explanation,
-                self.format_remedy()
-            )
-        }
+            "It can't be replayed."
+        };
+        let parts = [verdict, &self.explanation, &self.format_remedy()];
+        Sentences::from_iter(parts).to_string()
     }
 
-    /// Formats the end of a sentence that names the override flags. It is empty if none would help.
+    /// The sentence that names the override flags. It is empty if none would help.
     pub fn format_remedy(&self) -> String {
         match self.flags.as_deref() {
             None | Some([]) => String::new(),
-            Some([flag]) => format!("; use {flag} to replay it anyway"),
-            Some(flags) => format!("; use {} together to replay it anyway", flags.join(" ")),
+            Some(flags) => format!("Use {} to replay it anyway.", flags.join(" ")),
         }
     }
 }

@@ -11,10 +11,13 @@ use super::options::ReplayOptions;
 use super::plan::{ReplayItem, locate, plan};
 use super::sagas;
 use crate::base::duration::format_exact;
+use crate::base::instant::Instant;
 use crate::changes::engine::bulk;
 use crate::changes::verbs::dead_letters::save_before_images;
+use crate::changes::verbs::work_rows::append_woken;
 use crate::changes::{HANDED_OVER, ItemSubject, Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::no_op::NoOp;
 use crate::domain::recovery_policy::longest_wait;
 use crate::domain::replay::choice::{DeadLetterChoice, replay_table};
@@ -162,6 +165,19 @@ impl Verb for ReplayVerb {
                 "unless the service is busy, it will requeue the message within {wait}, behind any \
                  others waiting in its stream"
             ));
+        }
+    }
+
+    fn happens_anyway_at(
+        &self,
+        item: &PlannedItem<ReplayItem>,
+        capabilities: &Capabilities,
+    ) -> Option<Instant> {
+        let letter = &item.facts.as_ref()?.message.choice.chosen.letter;
+        match letter.state(capabilities.recovery_rules()) {
+            DeadLetterState::WillBeRetried(Some(Instant::Infinity)) => None,
+            DeadLetterState::WillBeRetried(at) => Some(at.unwrap_or(Instant::NegInfinity)),
+            _ => None,
         }
     }
 
@@ -333,7 +349,7 @@ impl ReplayEffects {
                     item,
                     outcome_index: outcomes.len(),
                 });
-                let message = format!("{}; {}", planned.effect, woken.describe());
+                let message = append_woken(&planned.effect, Some(woken));
                 outcomes.push(done(planned, message, Value::Null));
             } else {
                 outcomes.push(moved(planned));
@@ -389,7 +405,11 @@ impl ReplayVerb {
             .await?;
 
         let instance_count = wakeups::wake_all(tx, wakeups::DEAD_LETTER_PAYLOAD).await?;
-        let woken = WokenInstances::Everyone(instance_count);
+        let woken = if instance_count == 0 {
+            WokenInstances::Nobody
+        } else {
+            WokenInstances::Notified
+        };
         for item in items {
             effects.woken.insert((table, message_id(item)), woken);
         }

@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use super::{UndoMethod, UndoSettings};
 use crate::base::instant::Instant;
+use crate::base::sentences::Sentences;
 use crate::changes::engine::side_effects;
 use crate::changes::verbs;
 use crate::changes::verbs::guards::{handover, rerun};
@@ -515,39 +516,41 @@ fn describe_effect(
     table: WorkTable,
     letter_exists: bool,
     settings: UndoSettings,
-) -> String {
+) -> Sentences {
     let action = settings.action.name();
     let table = table.name();
-    match settings.method {
+    let effect = match settings.method {
         UndoMethod::RestoreRow => {
             let schedule = match done.row_before.as_ref().and_then(|row| row.scheduled_for) {
-                None => "not scheduled".to_owned(),
+                None => "not delayed".to_owned(),
                 Some(Instant::Infinity) => "parked".to_owned(),
                 Some(time) => format!("scheduled for {}", time.rfc3339()),
             };
-            format!("{schedule}, as before the {action}")
+            format!("It is {schedule}, as before the {action}.")
         }
-        UndoMethod::ReinsertRow => format!("returned to the {table}; dead letter removed"),
+        UndoMethod::ReinsertRow => {
+            format!("It returns to the {table}. Its dead letter is removed.")
+        }
         UndoMethod::RemoveRow if done.handed_over => {
-            "withdrawn from the service; dead letter restored".to_owned()
+            "It is withdrawn from the service. Its dead letter is restored.".to_owned()
         }
         UndoMethod::RemoveRow if letter_exists => {
-            format!("removed from the {table}; dead letter restored")
+            format!("It leaves the {table}. Its dead letter is restored.")
         }
         UndoMethod::RemoveEditedRow if letter_exists => {
-            let message = done.row_id;
-            format!("message {message} removed from the {table}; dead letter restored")
+            let copy = done.row_id;
+            format!("The edited copy {copy} leaves the {table}. The dead letter is restored.")
         }
-        UndoMethod::RemoveRow | UndoMethod::RemoveEditedRow => {
-            format!(
-                "removed from the {table}; dead letter recreated because the service had deleted it"
-            )
-        }
+        UndoMethod::RemoveRow | UndoMethod::RemoveEditedRow => format!(
+            "It leaves the {table}. Its dead letter is recreated, because the service had deleted \
+             it."
+        ),
         UndoMethod::RestoreDeadLetter => {
-            format!("dead letter restored to its state before the {action}")
+            format!("The dead letter is as it was before the {action}.")
         }
-        UndoMethod::RemoveDeadLetter => "dead letter removed".to_owned(),
-    }
+        UndoMethod::RemoveDeadLetter => "The dead letter is removed.".to_owned(),
+    };
+    effect.into()
 }
 
 /// Warns if a restored row may run twice, be dead-lettered again or be deleted.

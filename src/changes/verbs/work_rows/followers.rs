@@ -7,6 +7,8 @@ use uuid::Uuid;
 
 use super::rows;
 use crate::base::instant::Instant;
+use crate::base::sentences::Sentences;
+use crate::base::text::counted;
 use crate::domain::change::PlannedItem;
 use crate::domain::followers::{self, BlockingImpact, OtherBlockers, QueuedRow};
 use crate::domain::tables::WorkTable;
@@ -111,55 +113,49 @@ impl StreamQueues {
                 follower_count: rows,
                 ..
             }) => Some(format!(
-                "blocks {stream}: {} behind it until it runs",
-                format_waiting_count(rows)
+                "it blocks {stream}, so {} behind it until it runs",
+                counted(rows, "message waits", "messages wait")
             )),
             None => Some(format!(
-                "blocks {stream}: any rows behind it wait until it runs (rows were not counted)"
+                "it blocks {stream}, so any messages behind it wait until it runs (not counted)"
             )),
         }
     }
 
     /// Describes the effect on the followers of removing this row and those in `removed`.
-    pub fn describe_unblocked(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> String {
+    pub fn describe_unblocked(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Sentences {
+        const NO_FOLLOWERS: &str = "Nothing is waiting behind it.";
+
         if !self.can_block(row) {
-            return "nothing is waiting behind it".to_owned();
+            return NO_FOLLOWERS.into();
         }
-
         let Some(behind) = self.rows_behind(row, removed) else {
-            return "unblocks any rows that only it was blocking (not counted)".to_owned();
+            return "Any messages that only it was blocking can run. They were not counted.".into();
         };
-        let BlockingImpact {
-            follower_count: rows,
-            freed_count: freed,
-            other_blockers: rest,
-            ..
-        } = behind;
 
-        if rows == 0 {
-            "nothing is waiting behind it".to_owned()
+        let followers = format_message_count(behind.follower_count);
+        let freed = behind.freed_count;
+        let remaining = behind.follower_count - freed;
+        let still_waiting = describe_remaining(remaining, behind.other_blockers);
+
+        if behind.follower_count == 0 {
+            NO_FOLLOWERS.into()
         } else if !behind.is_blocking {
-            "it isn't blocking the rows behind it".to_owned()
-        } else if freed == rows {
-            format!("unblocks the {} behind it", format_row_count(freed))
+            "It isn't blocking the messages behind it.".into()
+        } else if remaining == 0 {
+            format!("The {followers} behind it can run without it.").into()
         } else if freed == 0 {
-            format!(
-                "the {} behind it {}",
-                format_row_count(rows),
-                describe_remaining(rows, rest)
-            )
+            format!("The {followers} behind it {still_waiting}.").into()
         } else {
-            let remaining_count = rows - freed;
-            let others = if remaining_count == 1 {
-                "the other one"
+            let others = if remaining == 1 {
+                "other one"
             } else {
-                "the others"
+                "others"
             };
-            format!(
-                "unblocks {freed} of the {} behind it; {others} {}",
-                format_row_count(rows),
-                describe_remaining(remaining_count, rest)
-            )
+            Sentences::from_iter([
+                format!("Only {freed} of the {followers} behind it can run without it."),
+                format!("The {others} {still_waiting}."),
+            ])
         }
     }
 
@@ -218,7 +214,8 @@ impl StreamQueues {
 
         match self.rows_behind(row, claimable) {
             None => Some(
-                "it may still be blocked by earlier rows in its stream (not checked)".to_owned(),
+                "it may still be blocked by earlier messages in its stream (not checked)"
+                    .to_owned(),
             ),
             Some(BlockingImpact {
                 earlier_blocker_count: 0,
@@ -228,8 +225,8 @@ impl StreamQueues {
                 earlier_blocker_count: blockers,
                 ..
             }) => Some(format!(
-                "still blocked by {} ahead of it in its stream",
-                format_row_count(blockers)
+                "it is still blocked by {} ahead of it in its stream",
+                format_message_count(blockers)
             )),
         }
     }
@@ -272,24 +269,12 @@ fn describe_remaining(remaining_count: u64, rest: Option<OtherBlockers>) -> Stri
     let count_prefix = if rows == 1 {
         String::new()
     } else {
-        format!("{rows} rows, starting with ")
+        format!("{rows} messages, starting with ")
     };
 
     format!("{wait} {count_prefix}{first}{until}")
 }
 
-fn format_row_count(rows: u64) -> String {
-    if rows == 1 {
-        "1 row".to_owned()
-    } else {
-        format!("{rows} rows")
-    }
-}
-
-fn format_waiting_count(rows: u64) -> String {
-    if rows == 1 {
-        "1 row waits".to_owned()
-    } else {
-        format!("{rows} rows wait")
-    }
+fn format_message_count(count: u64) -> String {
+    counted(count, "message", "messages")
 }

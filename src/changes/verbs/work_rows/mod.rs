@@ -21,6 +21,7 @@ use uuid::Uuid;
 
 pub use self::reschedule::reschedule;
 use crate::base::instant::Instant;
+use crate::base::sentences::Sentences;
 use crate::changes::verbs::work_rows::followers::StreamQueues;
 use crate::changes::{ItemSubject, Locks};
 use crate::domain::change::{ChangeAction, ItemTarget, Objection, PlannedItem};
@@ -330,7 +331,7 @@ fn plan_row(
         target: Some(target(row.stream_id)),
         objections,
         warnings,
-        effect: String::new(),
+        effect: Sentences::default(),
         facts: Some(row),
     }
 }
@@ -353,7 +354,7 @@ pub async fn warn_about_parked(
         {
             let parked_ago = park.started_at.ago(now);
             item.warnings.push(format!(
-                "{} parked it {parked_ago}: {}",
+                "it was parked {parked_ago} by {} (\"{}\")",
                 park.actor, park.reason
             ));
         }
@@ -463,12 +464,13 @@ pub fn is_due(schedule: Option<Instant>, now: Instant) -> bool {
     schedule.is_none_or(|time| time <= now)
 }
 
-/// Appends the woken instances to the description of an effect.
-pub fn append_woken(effect: &str, woken: Option<&WokenInstances>) -> String {
-    match woken {
-        Some(woken) => format!("{effect}; {}", woken.describe()),
-        None => effect.to_owned(),
+/// Adds to an effect that the work has to wait, if no instance could be woken.
+pub fn append_woken(effect: &Sentences, woken: Option<&WokenInstances>) -> Sentences {
+    let mut effect = effect.clone();
+    if matches!(woken, Some(WokenInstances::Nobody)) {
+        effect.push("No instance of the service is running, so work waits until one starts.");
     }
+    effect
 }
 
 /// Warns if a row may not be claimed although it is due and nothing blocks it (facts §4).

@@ -132,8 +132,8 @@ impl Verb for ParkVerb {
             };
 
             item.effect = match until {
-                Instant::Infinity => "parked; it will not run until it is unparked".to_owned(),
-                time => format!("parked until {}", time.rfc3339()),
+                Instant::Infinity => "It doesn't run until you unpark it.".into(),
+                time => format!("It doesn't run until {}.", time.rfc3339()).into(),
             };
 
             if row.is_parked() && until == Instant::Infinity {

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::base::sentences::Sentences;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::followers::{self, StreamQueues};
@@ -126,19 +127,14 @@ impl PromoteVerb {
 
     /// Describes the effect on a row and its followers, given that the rows in `removed` are
     /// promoted too.
-    fn describe_effect(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> String {
-        let fate = match self.options.fate {
-            PromotedFate::Hold => "held",
-            PromotedFate::GiveUp => "given up",
-            PromotedFate::Service => "left for the service to recover",
-        };
-
-        format!(
-            "{fate} as {}, generation {}; {}",
-            self.failure_reason(row),
-            self.generation(),
-            self.queues.describe_unblocked(row, removed)
-        )
+    fn describe_effect(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Sentences {
+        let mut effect = self.queues.describe_unblocked(row, removed);
+        effect.push(match self.options.fate {
+            PromotedFate::Hold => "It stays on hold until you replay it or give it up.",
+            PromotedFate::GiveUp => "It is given up, and is never retried.",
+            PromotedFate::Service => "It is left for the service to retry.",
+        });
+        effect
     }
 
     /// Adds the objections and warnings that depend only on the row and the options.
@@ -313,9 +309,9 @@ fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
 
     Some(match row.at_most_once_schedule {
         Some(_) => {
-            format!("{delay}; it must run at most once, so a replay needs `--break-at-most-once`")
+            format!("{delay} and must run at most once, so a replay needs `--break-at-most-once`")
         }
-        None => format!("{delay}; after a replay it could run immediately"),
+        None => format!("{delay} now, but after a replay it could run immediately"),
     })
 }
 
@@ -531,7 +527,7 @@ impl PromoteVerb {
             .map(|resolved| (&resolved.letter, None))
             .collect();
 
-        let note = self.author.to_note();
+        let note = &self.author.to_note(tx);
         let decision = match self.options.fate {
             PromotedFate::Hold => Some((OperatorDecision::Hold, Disposition::HOLD_INDEFINITELY)),
             PromotedFate::GiveUp => Some((
@@ -588,14 +584,14 @@ impl PromoteVerb {
         let shown_id = show_id.then_some(dead_letter_id);
         let reason = self.failure_reason(row);
 
-        let mut message = self.describe_effect(row, removed);
+        let mut effect = self.describe_effect(row, removed);
         if self.options.fate == PromotedFate::Service {
-            message = format!("{message}; {}", describe_next_recovery(reason, state));
+            effect.extend(describe_next_recovery(reason, state));
         }
         if let Some(shown_id) = shown_id {
-            message = format!("dead letter {shown_id}, {message}");
+            effect.push(format!("Its dead letter is {shown_id}."));
         }
-        let message = work_rows::append_woken(&message, moved.woken.get(&row.table));
+        let message = work_rows::append_woken(&effect, moved.woken.get(&row.table));
 
         let mut after = json!({
             "dead_letter_id": shown_id,
@@ -630,14 +626,14 @@ impl PromoteVerb {
 }
 
 /// Describes the service's next recovery step for a new dead letter in this state, and its timing.
-fn describe_next_recovery(reason: FailureReason, state: Option<&Value>) -> String {
+fn describe_next_recovery(reason: FailureReason, state: Option<&Value>) -> [String; 2] {
     let recovery_attempts = state
         .and_then(|state| state["recovery_attempts"].as_i64())
         .unwrap_or_default();
     let step = next_step(reason, i32::try_from(recovery_attempts).unwrap_or(i32::MAX));
     let timing = match step {
-        PolicyStep::Recover { .. } => "; it is due immediately",
-        PolicyStep::End { .. } => ", at its next scan, within 10 minutes",
+        PolicyStep::Recover { .. } => "It is due immediately.",
+        PolicyStep::End { .. } => "That happens at its next scan, within 10 minutes.",
     };
-    format!("{}{timing}", step.describe(reason))
+    [step.describe(reason), timing.to_owned()]
 }

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::base::sentences::Sentences;
 use crate::changes::verbs::work_rows::followers::StreamQueues;
 use crate::changes::verbs::work_rows::retention::{self, InboxRenewals, RetentionFlag};
 use crate::changes::verbs::work_rows::{self, attempt_limit};
@@ -131,11 +132,16 @@ impl Verb for ReleaseLeaseVerb {
                 .iter()
                 .any(|objection| objection.code == "leased");
             let lease_state = match row.lease_expiry {
-                _ if is_holder_alive => "instance is running".to_owned(),
-                Some(expiry) if expiry < now => format!("expired {}", expiry.relative_to(now)),
-                _ => "instance is gone".to_owned(),
+                _ if is_holder_alive => "The instance is still running.".to_owned(),
+                Some(expiry) if expiry < now => {
+                    format!("The lease expired {}.", expiry.relative_to(now))
+                }
+                _ => "The instance is gone.".to_owned(),
             };
-            item.effect = format!("lease of instance {holder} cleared ({lease_state})");
+            item.effect = Sentences::from_iter([
+                format!("Instance {holder} no longer holds it."),
+                lease_state,
+            ]);
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
             item.warnings.extend(work_rows::coalescing_note(row));

@@ -80,7 +80,7 @@ impl InboxRenewals {
 
         self.ids.borrow_mut().insert(row.message_id);
         item.effect
-            .push_str("; received_at is reset to now so that the service doesn't delete it first");
+            .push("Its arrival time is reset, so that the service doesn't delete it first.");
     }
 
     pub fn contains(&self, row: &WorkRow) -> bool {

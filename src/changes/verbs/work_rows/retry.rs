@@ -104,12 +104,12 @@ impl Verb for RetryVerb {
             };
 
             item.effect = match at {
-                Some(time) => format!("can run from {}", time.rfc3339()),
-                None => "can run now".to_owned(),
+                Some(time) => format!("It can run from {}.", time.rfc3339()).into(),
+                None => "It can run now.".into(),
             };
             if row.is_state_missing {
                 item.effect
-                    .push_str("; its missing wh_inbox_state row is created");
+                    .push("Its missing row in wh_inbox_state is created.");
             }
 
             self.queues.set_due(row, at.is_none());

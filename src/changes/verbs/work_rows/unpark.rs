@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::base::sentences::Sentences;
 use crate::changes::verbs::guards::rerun::{self, RerunGuard};
 use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
@@ -34,7 +35,7 @@ pub struct UnparkVerb {
 /// The schedule that a parked row returns to.
 struct RestoredSchedule {
     scheduled_for: Option<Instant>,
-    effect: String,
+    effect: Sentences,
 }
 
 /// Finds the schedules that parked rows return to. Rows that are not parked are left out.
@@ -67,18 +68,18 @@ fn restored_schedule(
         Some(park) if park.scheduled_before != Some(Instant::Infinity) => {
             let scheduled_for = park.scheduled_before;
             let schedule = match scheduled_for {
-                Some(time) if time > now => format!("rescheduled for {}", time.rfc3339()),
-                _ => "can run now".to_owned(),
+                Some(time) if time > now => format!("It is scheduled for {}", time.rfc3339()),
+                _ => "It can run now".to_owned(),
             };
 
             Some(RestoredSchedule {
                 scheduled_for,
-                effect: format!("{schedule}, as before {} parked it", park.actor),
+                effect: format!("{schedule}, as before {} parked it.", park.actor).into(),
             })
         }
         _ if park.is_some() || row.is_parked() => Some(RestoredSchedule {
             scheduled_for: Some(now),
-            effect: "can run now".to_owned(),
+            effect: "It can run now.".into(),
         }),
         _ => None,
     }

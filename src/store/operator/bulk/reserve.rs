@@ -58,12 +58,11 @@ impl Store {
         loop {
             let reserve = async |tx: &mut AuditedTx<'_>| {
                 tx.require_usable_schema().await?;
-                let text = format!("{NOTE_PREFIX} {}", spec.operation_id);
                 let note = OperatorNote {
-                    actor: &spec.actor.name,
-                    text: &text,
+                    actor: spec.actor.name.clone(),
+                    text: format!("{NOTE_PREFIX} {}", spec.operation_id),
                 };
-                let batch = reservations::reserve(tx, next_ordinal, BATCH_SIZE, note).await?;
+                let batch = reservations::reserve(tx, next_ordinal, BATCH_SIZE, &note).await?;
                 append_count_to_audit(tx, attribution, "reserved", batch.held_count).await?;
                 Ok(batch)
             };

@@ -66,11 +66,11 @@ impl OperatorDecision {
 }
 
 /// A line to append to a dead letter's notes, and its author.
-#[derive(Clone, Copy, Debug)]
-pub struct OperatorNote<'a> {
-    pub actor: &'a str,
+#[derive(Clone, Debug)]
+pub struct OperatorNote {
+    pub actor: String,
     /// The text, without time and actor.
-    pub text: &'a str,
+    pub text: String,
 }
 
 /// The state of a dead letter after a decision or note.
@@ -93,7 +93,7 @@ pub async fn decide(
     decision: OperatorDecision,
     letters: &[(&DeadLetter, Option<Instant>)],
     disposition: Disposition,
-    note: OperatorNote<'_>,
+    note: &OperatorNote,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let call = match decision {
         OperatorDecision::Hold => bind_expected_state(HOLD, letters),
@@ -112,8 +112,8 @@ pub async fn decide(
         .bind(called.clone())
         .bind(decision.status().as_i32())
         .bind(disposition.as_i32())
-        .bind(note.actor.to_owned())
-        .bind(note.text.to_owned())
+        .bind(note.actor.clone())
+        .bind(note.text.clone())
         .bind(follows_message);
     let changed =
         update_dead_letters(tx, "record the decision on the dead letters", decided).await?;
@@ -153,12 +153,12 @@ fn bind_expected_state(sql: Query, letters: &[(&DeadLetter, Option<Instant>)]) -
 pub async fn add_note(
     tx: &mut AuditedTx<'_>,
     ids: &[Uuid],
-    note: OperatorNote<'_>,
+    note: &OperatorNote,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let noted = statement(NOTED)
         .bind(ids.to_vec())
-        .bind(note.actor.to_owned())
-        .bind(note.text.to_owned());
+        .bind(note.actor.clone())
+        .bind(note.text.clone());
     update_dead_letters(tx, "add the note", noted).await
 }
 
@@ -192,14 +192,14 @@ pub async fn sweep(
     tx: &mut AuditedTx<'_>,
     ids: &[Uuid],
     generation: &str,
-    note: OperatorNote<'_>,
+    note: &OperatorNote,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let swept = statement(SWEPT)
         .bind(ids.to_vec())
         .bind(generation.to_owned())
         .bind(statuses_skipped_by_sweep(tx))
-        .bind(note.actor.to_owned())
-        .bind(note.text.to_owned());
+        .bind(note.actor.clone())
+        .bind(note.text.clone());
     update_dead_letters(tx, "sweep the dead letters", swept).await
 }
 

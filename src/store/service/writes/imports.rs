@@ -29,7 +29,7 @@ pub async fn import(
     lines: &[String],
     candidates: &[&ImportCandidate],
     hold: bool,
-    note: OperatorNote<'_>,
+    note: &OperatorNote,
 ) -> Result<BTreeMap<Uuid, Value>> {
     let messages: Vec<Uuid> = candidates
         .iter()
@@ -58,8 +58,8 @@ pub async fn import(
     let imported = statement(IMPORTED)
         .bind(lines.to_vec())
         .bind(hold)
-        .bind(note.actor.to_owned())
-        .bind(note.text.to_owned());
+        .bind(note.actor.clone())
+        .bind(note.text.clone());
     let error_context = "insert the dead letters";
     let inserted = imported
         .insert(tx, error_context, "wh_dead_letters", &InsertColumns::Known)

@@ -50,7 +50,7 @@ pub(in crate::store) async fn reserve(
     tx: &mut AuditedTx<'_>,
     first_ordinal: i32,
     limit: i64,
-    note: OperatorNote<'_>,
+    note: &OperatorNote,
 ) -> Result<ReservedBatch> {
     let members = statement(TO_RESERVE)
         .bind(tx.operation_id())
@@ -80,8 +80,8 @@ pub(in crate::store) async fn reserve(
         .bind(first.ordinal)
         .bind(last.ordinal)
         .bind(locked.into_iter().collect::<Vec<_>>())
-        .bind(note.actor.to_owned())
-        .bind(note.text.to_owned());
+        .bind(note.actor.clone())
+        .bind(note.text.clone());
     let reserved: Vec<ReservedRow> = tx
         .fetch_all("save the dead letters' state", reserve)
         .await?;

@@ -43,30 +43,13 @@ queries! {
 /// The notification payload that makes instances look for due dead letters.
 pub const DEAD_LETTER_PAYLOAD: &str = "deadletter";
 
-/// The instances that a change notifies.
+/// Whether a change could notify any instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WokenInstances {
-    /// The owner of every stream.
-    Owners,
-    /// All live instances, with their count. Used if no live owner is known for a row.
-    Everyone(usize),
+    /// The owners of the streams, or all live instances if an owner is unknown.
+    Notified,
     /// No instance is alive, so the rows wait until one starts and polls.
     Nobody,
-}
-
-impl WokenInstances {
-    /// Describes the notification for reports. The wording must also be true of a dry run, which
-    /// sends none.
-    pub fn describe(self) -> String {
-        match self {
-            Self::Owners => "the instance that owns the stream is notified".to_owned(),
-            Self::Everyone(1) => "the live instance is notified".to_owned(),
-            Self::Everyone(live) => format!("all {live} live instances are notified"),
-            Self::Nobody => {
-                "no instance of the service is running, so work waits until one starts".to_owned()
-            }
-        }
-    }
 }
 
 /// Wakes the owners of these streams. Wakes every live instance if a row has no stream (`None`), a
@@ -97,11 +80,11 @@ pub async fn wake_for_work(
     let all_owned =
         owners.len() == stream_ids.len() && owners.iter().all(|owner| live.contains(owner));
     if streams.iter().all(Option::is_some) && all_owned && by_map.is_empty() {
-        return Ok(WokenInstances::Owners);
+        return Ok(WokenInstances::Notified);
     }
 
     notify(tx, table.name(), &live).await?;
-    Ok(WokenInstances::Everyone(live.len()))
+    Ok(WokenInstances::Notified)
 }
 
 /// Wakes every live instance and returns how many there are.

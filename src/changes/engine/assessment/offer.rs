@@ -1,0 +1,24 @@
+//! The items that a prompt offers to include, although newer messages may have overtaken them.
+
+use std::collections::BTreeSet;
+
+use crate::base::instant::Instant;
+
+#[derive(Debug, Default)]
+pub struct RiskOffer {
+    pub count: u64,
+    /// The override flags that accepting the offer grants.
+    pub flags: BTreeSet<&'static str>,
+    /// How many of the items the service would change by itself, with the same risk.
+    pub automatic_count: u64,
+    /// When the last of those is due.
+    pub last_automatic_at: Option<Instant>,
+}
+
+impl RiskOffer {
+    pub(super) fn add(&mut self, happens_anyway_at: Option<Instant>) {
+        self.count += 1;
+        self.automatic_count += u64::from(happens_anyway_at.is_some());
+        self.last_automatic_at = self.last_automatic_at.max(happens_anyway_at);
+    }
+}

@@ -1,0 +1,146 @@
+//! Draws what a change did.
+
+use super::describe_example;
+use super::wording::ActionWording;
+use crate::base::sentences::Sentences;
+use crate::changes::engine::outcome::HANDED_OVER;
+use crate::domain::change::{ItemOutcome, ItemResult, NOT_FOUND};
+use crate::output::format::{Entry, Mark, Screen, Text, Tone};
+use crate::store::operator::bulk::ResultGroup;
+
+/// The sections of a result, in the order in which they are shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
+enum ResultSection {
+    Done,
+    HandedOver,
+    Pending,
+    Skipped,
+    Failed,
+    NotFound,
+}
+
+impl ResultSection {
+    const ALL: &[Self] = <Self as strum::VariantArray>::VARIANTS;
+
+    fn of(result: &str, code: Option<&str>) -> Self {
+        match code {
+            Some(HANDED_OVER) => Self::HandedOver,
+            Some(NOT_FOUND) if result == ItemResult::Failed.name() => Self::NotFound,
+            _ if result == ItemResult::Done.name() => Self::Done,
+            _ if result == ItemResult::Pending.name() => Self::Pending,
+            _ if result == ItemResult::Skipped.name() => Self::Skipped,
+            _ => Self::Failed,
+        }
+    }
+
+    /// Begins the section. `items` names one item, or counts them.
+    fn begin(self, screen: &mut Screen, wording: ActionWording, items: &str) {
+        let (mark, sentence) = match self {
+            Self::Done => (Mark::Done, wording.result(items)),
+            Self::HandedOver => (Mark::Done, format!("Asked the service to requeue {items}.")),
+            Self::Pending => (
+                Mark::Bullet,
+                format!("Nothing has been done to {items} yet."),
+            ),
+            Self::Skipped => (Mark::Warning, format!("Skipped {items}.")),
+            Self::Failed => (Mark::Failed, format!("Could not change {items}.")),
+            Self::NotFound => (Mark::Failed, format!("Could not find {items}.")),
+        };
+        screen.entries([Entry::marked(
+            mark,
+            Text::from(sentence).toned(Tone::Strong),
+        )]);
+    }
+
+    fn is_change(self) -> bool {
+        matches!(self, Self::Done | Self::HandedOver)
+    }
+}
+
+/// Draws the result of each item. What `previewed` has already said about an item isn't repeated.
+pub(super) fn draw_items(
+    wording: ActionWording,
+    outcomes: &[ItemOutcome],
+    previewed: &[ItemOutcome],
+) -> Screen {
+    let mut screen = begin(wording, outcomes.is_empty());
+    for &section in ResultSection::ALL {
+        let news = |item: &ItemOutcome| -> Sentences {
+            let preview = previewed
+                .iter()
+                .find(|preview| section.is_change() && preview.requested_id == item.requested_id);
+            let is_new =
+                |sentence: &&str| preview.is_none_or(|known| !known.message.contains(sentence));
+            Sentences::split(&item.message)
+                .iter()
+                .filter(is_new)
+                .collect()
+        };
+        let items: Vec<&ItemOutcome> = outcomes
+            .iter()
+            .filter(|item| ResultSection::of(item.result.name(), item.code.as_deref()) == section)
+            .collect();
+
+        match items[..] {
+            [] => {}
+            [only] => {
+                let name = format!("{} {}", wording.noun, only.requested_id);
+                section.begin(&mut screen, wording, &name);
+                screen.indented(|details| {
+                    details.lines(news(only).iter());
+                });
+            }
+            _ => {
+                section.begin(&mut screen, wording, &wording.count(items.len() as u64));
+                let entries = items.iter().filter_map(|item| {
+                    let news = news(item).to_string();
+                    (!news.is_empty())
+                        .then(|| Entry::new(Text::muted(&item.requested_id)).cell(news))
+                });
+                screen.indented(|details| {
+                    details.entries(entries);
+                });
+            }
+        }
+    }
+    screen
+}
+
+/// Draws the results of many items, with a line for each reason why some were not changed.
+pub(super) fn draw_groups(wording: ActionWording, groups: &[ResultGroup]) -> Screen {
+    let mut screen = begin(wording, groups.is_empty());
+    for &section in ResultSection::ALL {
+        let groups = groups
+            .iter()
+            .filter(|group| ResultSection::of(&group.result, group.code.as_deref()) == section);
+        let count: i64 = groups.clone().map(|group| group.count).sum();
+        if count == 0 {
+            continue;
+        }
+
+        section.begin(&mut screen, wording, &wording.count(count.unsigned_abs()));
+        if !section.is_change() {
+            let reasons = groups.filter_map(|group| {
+                Some(Entry::counted(
+                    group.count,
+                    describe_example(&group.example()?),
+                ))
+            });
+            screen.indented(|details| {
+                details.entries(reasons);
+            });
+        }
+    }
+    screen
+}
+
+fn begin(wording: ActionWording, is_empty: bool) -> Screen {
+    if is_empty {
+        Screen::with_headline(format!(
+            "No {}s match, so nothing was changed.",
+            wording.noun
+        ))
+    } else {
+        Screen::default()
+    }
+}

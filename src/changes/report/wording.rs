@@ -1,0 +1,108 @@
+//! The words with which previews and results describe each kind of change.
+
+use crate::base::text::counted;
+use crate::domain::change::ChangeAction;
+
+/// The parts of a sentence such as "Move 3 messages to the dead letters".
+#[derive(Clone, Copy, Debug)]
+pub struct ActionWording {
+    pub imperative: &'static str,
+    past: &'static str,
+    /// What follows the items, with a leading space.
+    ending: &'static str,
+    /// What one item is called. Its plural ends in `s`.
+    pub noun: &'static str,
+}
+
+const MESSAGE: &str = "message";
+const DEAD_LETTER: &str = "dead letter";
+
+impl ActionWording {
+    /// The wording for an action of a newer version.
+    pub const UNKNOWN: Self = Self::new("Change", "Changed", "item");
+
+    const fn new(imperative: &'static str, past: &'static str, noun: &'static str) -> Self {
+        Self {
+            imperative,
+            past,
+            ending: "",
+            noun,
+        }
+    }
+
+    const fn ending(self, ending: &'static str) -> Self {
+        Self { ending, ..self }
+    }
+
+    pub const fn of(action: ChangeAction) -> Self {
+        use ChangeAction as Action;
+
+        match action {
+            Action::Promote => Self::new("Move", "Moved", MESSAGE).ending(" to the dead letters"),
+            Action::Park => Self::new("Park", "Parked", MESSAGE),
+            Action::Unpark => Self::new("Unpark", "Unparked", MESSAGE),
+            Action::Retry => Self::new("Retry", "Scheduled a retry of", MESSAGE),
+            Action::Release => Self::new("Release the lease on", "Released the lease on", MESSAGE),
+            Action::Replay => Self::new("Replay", "Replayed", DEAD_LETTER),
+            Action::Hold => Self::new("Put", "Put", DEAD_LETTER).ending(" on hold"),
+            Action::Unhold => Self::new("Take", "Took", DEAD_LETTER).ending(" off hold"),
+            Action::GiveUp => Self::new("Give up", "Gave up", DEAD_LETTER),
+            Action::RetryByService | Action::Sweep => Self::new(
+                "Ask the service to retry",
+                "Asked the service to retry",
+                DEAD_LETTER,
+            ),
+            Action::Note => Self::new("Add a note to", "Added a note to", DEAD_LETTER),
+            Action::ReleaseCohort => Self::new("Release", "Released", DEAD_LETTER),
+            Action::Purge => Self::new("Delete", "Deleted", DEAD_LETTER),
+            Action::Erase => Self::new("Erase the data of", "Erased the data of", "stream"),
+            Action::Restore => Self::new("Restore", "Restored", DEAD_LETTER),
+            Action::Edit => Self::new(
+                "Send an edited copy of",
+                "Sent an edited copy of",
+                DEAD_LETTER,
+            ),
+            Action::Import => Self::new("Import", "Imported", DEAD_LETTER),
+            Action::Resolve => Self::new("Resolve", "Resolved", "finding"),
+            Action::Compensate => Self::new("Compensate", "Compensated", "saga"),
+            Action::Complete => Self::new("Complete", "Completed", "saga"),
+            Action::Reconcile => Self::new("Repair", "Repaired", "saga"),
+            Action::Undo => Self::new("Undo the change to", "Undid the change to", MESSAGE),
+            Action::Runbook => Self::new("Run", "Ran", "step"),
+            Action::Acknowledge => Self::new(
+                "Update the acknowledgement of",
+                "Updated the acknowledgement of",
+                "check",
+            ),
+            Action::Policy => Self::new("Update", "Updated", "approval rule"),
+            Action::Look => Self::new("View", "Viewed", MESSAGE),
+            Action::Prune => Self::new(
+                "Remove the saved rows of",
+                "Removed the saved rows of",
+                "operation",
+            ),
+            Action::Migrate => Self::new("Apply", "Applied", "migration"),
+        }
+    }
+
+    /// Counts items: `3 dead letters`.
+    pub fn count(self, count: u64) -> String {
+        counted(count, self.noun, &format!("{}s", self.noun))
+    }
+
+    /// The title of a change that is about to be made: `Replay 3 dead letters`.
+    pub fn title(self, items: &str) -> String {
+        format!("{} {items}{}", self.imperative, self.ending)
+    }
+
+    /// The result of a dry run: `This would replay 3 dead letters.`
+    pub fn prediction(self, items: &str) -> String {
+        let verb = self.imperative.to_lowercase();
+        format!("This would {verb} {items}{}.", self.ending)
+    }
+
+    /// The result of a change: `Replayed 3 dead letters.`
+    pub fn result(self, items: &str) -> String {
+        format!("{} {items}{}.", self.past, self.ending)
+    }
+}
