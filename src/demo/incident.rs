@@ -42,9 +42,6 @@ pub struct TourIds {
     /// The outbox row that an operator parked.
     pub parked_message: Uuid,
     pub parked_stream: Uuid,
-    /// The newest dead letter of the outbox.
-    pub dead_letter: Uuid,
-    pub last_operation: Uuid,
 }
 
 /// Creates a fresh incident. An existing incident is replaced, with all its changes, only once the

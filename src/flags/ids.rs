@@ -15,9 +15,9 @@ use crate::input::records::read_error;
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::Console;
 
-const SHORT_ID_HINT: &str = "a short id must match a queued message, a dead letter or an \
-                             operation; files, pipes and changes without a confirmation prompt \
-                             require full ids";
+const SHORT_ID_HINT: &str = "a short id must match a queued message, a dead letter or an operation";
+const WHOLE_ID_HINT: &str =
+    "with `--yes`, in a file or in a pipe, use the whole id, which `--wide` and `-o ids` print";
 
 /// How many malformed lines are reported individually.
 const MAX_REPORTED_LINES: usize = 5;
@@ -108,7 +108,7 @@ fn no_valid_id_error(first: &MalformedEntry) -> Error {
 
     let error = Error::usage(format!("'{word}'{location} is not a valid id"));
     if ShortId::parse(word).is_some() {
-        error.hint(SHORT_ID_HINT)
+        error.hint(WHOLE_ID_HINT).hint(SHORT_ID_HINT)
     } else {
         error.hint(format!(
             "search for it with {}",

@@ -10,8 +10,8 @@ use crate::demo::incident;
 use crate::demo::packages::{self, Installation, Package};
 use crate::demo::server::{Binaries, ListenMode, LocalServer, ServerSpec, ServerStatus, status};
 use crate::error::{ExitStatus, Result};
-use crate::invocation::suggest::program_name;
-use crate::output::format::{Column, ReportKind, ReportShape};
+use crate::invocation::suggest::{command, program_name};
+use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Screen, Text};
 use crate::output::terminal::{Console, confirm};
 
 /// How long the server may take to end its sessions.
@@ -110,16 +110,17 @@ pub(super) async fn start(
         }
     };
 
-    if just_started || fresh || !incident::exists(&server).await? {
-        if !just_started {
-            console.note("The demo server is already running. Creating a new incident.");
+    let has_incident = incident::exists(&server).await?;
+    if just_started || fresh || !has_incident {
+        if has_incident {
+            console.note("Resetting the incident. Your earlier changes to the demo are discarded.");
         }
         incident::create(&server).await?;
     } else {
-        console.note(
-            "The demo server is already running. To reset the incident: \
-             whizbang demo start --fresh",
-        );
+        console.note(&format!(
+            "The demo server is already running. {} resets the incident.",
+            command!("demo start --fresh")
+        ));
     }
 
     incident::keep_alive(&server).await?;
@@ -169,8 +170,37 @@ pub(super) fn print_status(console: &mut Console, paths: &DemoPaths) -> Result<E
         data_dir: paths.server_dir.clone(),
         server,
     };
-    console.emit(&KIND, &[row], None, &Map::new())?;
+    if !console.layout().shows_screen() {
+        console.emit(&KIND, &[row], None, &Map::new())?;
+        return Ok(ExitStatus::Ok);
+    }
+
+    console.show(&draw_status(&row))?;
+    console.suggest([NextStep {
+        line: row.next_command(),
+        purpose: match row.server {
+            Some(_) => "see what needs attention".to_owned(),
+            None => "start it with a new incident".to_owned(),
+        },
+    }]);
     Ok(ExitStatus::Ok)
+}
+
+fn draw_status(row: &ServerRow) -> Screen {
+    let mut screen = Screen::with_headline(match row.state {
+        ServerStatus::Absent => "The demo server has not been created.",
+        ServerStatus::Stopped => "The demo server is stopped.",
+        ServerStatus::Busy => "The demo server is starting or stopping.",
+        ServerStatus::Running => "The demo server is running.",
+    });
+
+    screen.indented(|details| {
+        details.fields([
+            ("Folder", Some(Text::data(row.data_dir.display()))),
+            ("URL", row.url().map(Text::data)),
+        ]);
+    });
+    screen
 }
 
 fn status_name(state: ServerStatus) -> &'static str {

@@ -8,12 +8,13 @@ use serde_json::Map;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::base::duration::format_exact;
+use crate::base::text::counted;
 use crate::demo::files::DemoPaths;
 use crate::demo::server::LocalServer;
 use crate::demo::work::{self, WorkDuration, WorkerTally};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, ReportKind, ReportShape};
+use crate::output::format::{Column, Entry, NextStep, ReportKind, ReportShape, Screen};
 use crate::output::terminal::Console;
 
 pub static KIND: ReportKind<WorkerTally> = ReportKind {
@@ -43,7 +44,7 @@ pub static KIND: ReportKind<WorkerTally> = ReportKind {
 };
 
 /// A safety limit, longer than processing the whole backlog ever takes.
-pub(super) const TIME_LIMIT: Duration = Duration::from_secs(300);
+const TIME_LIMIT: Duration = Duration::from_secs(300);
 
 /// Processes messages for `time`, or until none can run if `time` is `None`.
 ///
@@ -85,11 +86,30 @@ pub(super) async fn run(
         }
     };
 
-    console.emit(&KIND, &[tally], None, &Map::new())?;
-    console.note(&format!(
-        "Run {} to see what is left.",
-        command!("overview --profile demo")
-    ));
+    if console.layout().shows_screen() {
+        console.show(&draw(&tally))?;
+    } else {
+        console.emit(&KIND, &[tally], None, &Map::new())?;
+    }
 
+    let overview = command!("overview --profile demo");
+    console.suggest([NextStep::new(&overview, "see what is left")]);
     Ok(ExitStatus::Ok)
+}
+
+fn draw(tally: &WorkerTally) -> Screen {
+    let processed = counted(tally.processed, "message", "messages");
+    let counts = [
+        (tally.replayed, "of them had been replayed"),
+        (tally.retried, "of them had failed before"),
+        (tally.failed, "more failed again, and will be retried"),
+        (tally.dead_lettered, "more went to the dead letters"),
+    ];
+
+    let mut screen = Screen::with_headline(format!("The worker processed {processed}."));
+    screen.indented(|details| {
+        let counts = counts.into_iter().filter(|(count, _)| *count > 0);
+        details.entries(counts.map(|(count, what)| Entry::counted(count, what)));
+    });
+    screen
 }

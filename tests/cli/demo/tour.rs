@@ -11,13 +11,7 @@ fn every_step_of_the_tour_succeeds() {
     let demo = Demo::new();
     let tour = demo.run(&["demo"]).expect_status(0);
 
-    for step in [
-        "overview",
-        "stream blocked",
-        "promote",
-        "replay",
-        "audit list",
-    ] {
+    for step in ["overview", "stream blocked", "promote", "undo", "replay"] {
         assert!(
             tour.stdout
                 .contains(&format!("$ whizbang --profile demo {step}")),
@@ -34,28 +28,29 @@ fn every_step_of_the_tour_succeeds() {
         demo.run_on_profile(&["audit", "list", "--action", action, "-o", "ids"])
             .expect_status(0)
     };
-    assert_eq!(operations("promote").stdout.lines().count(), 1);
+    for action in ["promote", "undo", "replay"] {
+        assert_eq!(operations(action).stdout.lines().count(), 1, "{action}");
+    }
+}
 
-    // The tour ends by showing the replayed messages, which the worker has processed.
-    let (_, end) = tour.stdout.split_once("$ whizbang demo work").unwrap();
-    assert!(end.contains("Processed"), "{end}");
+#[test]
+fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
 
-    let replays = operations("replay");
-    let last = replays.stdout.lines().next().unwrap();
-    let show = ["operation", "show", last, "--outcomes", "-o", "json"];
-    let report = demo.run_on_profile(&show).expect_status(0).json();
-    let outcomes = report["data"].as_array().unwrap();
-    assert!(
-        !outcomes.is_empty() && outcomes.iter().all(|row| row["outcome"] != "waiting"),
-        "{report}"
-    );
+    let mut tour = demo.command(&["demo"]).spawn_on_terminal();
+    tour.expect("Resetting the incident");
+    for _ in 1..5 {
+        tour.expect("q to quit");
+        tour.send("\r");
+    }
+    tour.expect("[Y/n]");
+    tour.send("y");
 
-    let retried = end
-        .lines()
-        .find_map(|line| line.strip_prefix("Retried"))
-        .unwrap();
-    assert_ne!(retried.trim(), "0", "{end}");
-    tour.assert_stderr_contains("canary: 0 of 2");
+    // The triage screen uses the terminal's alternate screen.
+    tour.expect("\u{1b}[?1049h");
+    tour.send("q");
+    tour.finish().expect_status(0);
 }
 
 #[test]
@@ -74,7 +69,7 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
 
     let ended = tour.finish().expect_status(0);
     assert!(
-        ended.stdout.contains("demo stop") && !ended.stdout.contains("promote --dry-run"),
+        ended.stdout.contains("demo stop") && !ended.stdout.contains("[3/5]"),
         "{}",
         ended.stdout
     );

@@ -463,7 +463,7 @@ async fn a_body_that_changed_meanwhile_is_left_alone(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let editor = create_editor(r#"echo '{"sku": "B-2"}' > "$1""#);
     let mut terminal = edit_with_editor(&db, id, &editor).spawn_on_terminal();
-    terminal.expect("edit 1 of 1?");
+    terminal.expect("Continue?");
     db.execute(
         r#"UPDATE wh_dead_letters SET envelope = '{"event_data": {"other": 1}, "metadata": {}}'"#,
     )
@@ -531,7 +531,7 @@ async fn the_editor_shows_the_body_and_asks(db: TestDatabase) {
         let editor = create_editor(script);
         let mut terminal = edit_with_editor(&db, id, &editor).spawn_on_terminal();
         terminal.expect("sku: ");
-        terminal.expect("edit 1 of 1?");
+        terminal.expect("Continue?");
         terminal.send(&format!("{answer}\r"));
 
         let output = terminal.finish();
@@ -567,7 +567,7 @@ async fn a_body_that_is_not_json_can_be_edited_again(db: TestDatabase) {
         terminal.send(if again { "y" } else { "n" });
 
         if again {
-            terminal.expect("edit 1 of 1?");
+            terminal.expect("Continue?");
             terminal.send("y\r");
         }
 

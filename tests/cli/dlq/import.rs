@@ -598,7 +598,7 @@ async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDataba
         "r",
     ]);
     let mut terminal = program.spawn_on_terminal();
-    terminal.expect("1 of 1?");
+    terminal.expect("Continue?");
 
     // The length stays the same, so the line is still where it was.
     std::fs::write(&file, lines.replace("Shop.Paid", "Shop.Sent")).unwrap();

@@ -207,7 +207,7 @@ async fn a_person_is_warned_and_asked_before_a_stream_freezes(db: TestDatabase) 
         let mut terminal = program.spawn_on_terminal();
         terminal.expect("no-id: not a valid id");
         terminal.expect("blocks its stream: 1 row waits behind it");
-        terminal.expect("park 1 of 2?");
+        terminal.expect("Continue?");
         terminal.send(answer);
         terminal.finish().expect_status(status);
         assert_eq!(
@@ -235,7 +235,7 @@ async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
             .args(["park", "--reason", "test"])
             .args(selection)
             .spawn_on_terminal();
-        terminal.expect("park 1 of 2?");
+        terminal.expect("Continue?");
         db.execute("UPDATE wh_outbox SET instance_id = NULL, lease_expiry = NULL")
             .await;
         terminal.send("y");

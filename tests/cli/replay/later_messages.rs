@@ -155,7 +155,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
         item["message"]
             .as_str()
             .unwrap()
-            .contains("--allow-out-of-order"),
+            .contains("--allow-unknown-order"),
         "{item}"
     );
 
@@ -163,7 +163,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
     let dry_run = replay_command(&db, &[letter], &["--dry-run"])
         .run()
         .expect_status(0);
-    dry_run.assert_stderr_contains("--allow-out-of-order");
+    dry_run.assert_stderr_contains("--allow-unknown-order");
 
     // On a terminal, confirming the prompt replaces the flag.
     let args = [
@@ -173,8 +173,8 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
         "the cause is mended",
     ];
     let mut terminal = Whizbang::new(&db).args(args).spawn_on_terminal();
-    terminal.expect("may have already run");
-    terminal.expect("replay 1 of 1?");
+    terminal.expect("may arrive after newer messages");
+    terminal.expect("Continue?");
     terminal.send("y\r");
 
     let output = terminal.finish();
@@ -191,8 +191,8 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
         "the cause is mended",
     ];
     let mut terminal = Whizbang::new(&db).args(args).spawn_on_terminal();
-    terminal.expect("1 more if you confirm");
-    terminal.expect("replay 1 of 1?");
+    terminal.expect("may arrive after newer messages");
+    terminal.expect("Continue?");
     terminal.send("y\r");
     let output = terminal.finish();
     assert_eq!(output.status, 0, "{}", output.stdout);

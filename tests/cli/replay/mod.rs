@@ -2,6 +2,7 @@
 
 mod as_sent;
 mod by_service;
+mod choice;
 mod contract;
 mod earlier_messages;
 mod incarnations;

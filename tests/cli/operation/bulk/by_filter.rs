@@ -190,8 +190,8 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
         for answer in ["n", "y"] {
             let program = Whizbang::new(&db).args(&args).args(["--reason", "r"]);
             let mut terminal = program.spawn_on_terminal();
-            terminal.expect("4 matched, 2 can be replayed; 2 will be skipped");
-            terminal.expect("replay 2 of 4?");
+            terminal.expect("Replay 2 of 4 dead letters");
+            terminal.expect("Continue?");
 
             if answer == "n" {
                 terminal.send("n\r");
@@ -285,7 +285,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
                 .args(["--reason", "r"])
                 .spawn_on_terminal();
             terminal.expect(warning);
-            terminal.expect("1 of 1?");
+            terminal.expect("Continue?");
             terminal.send("n\r");
 
             terminal.finish().expect_status(5);

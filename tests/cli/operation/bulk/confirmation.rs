@@ -99,8 +99,8 @@ async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
 
     for (answer, status, moved) in [("n", 5, 0), ("y", 0, 3)] {
         let mut terminal = Whizbang::new(&db).args(&args).spawn_on_terminal();
-        terminal.expect("3 matched, 3 can be replayed");
-        terminal.expect("replay 3 of 3?");
+        terminal.expect("Replay 3 dead letters");
+        terminal.expect("Continue?");
         terminal.send(&format!("{answer}\r"));
 
         let output = terminal.finish();

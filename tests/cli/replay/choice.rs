@@ -1,0 +1,122 @@
+//! The prompt offers to include the dead letters that newer messages may have overtaken.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::on_every_era;
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+
+on_every_era!(
+    the_operator_chooses_all_only_the_safe_ones_or_none,
+    accepting_the_risk_does_not_include_what_is_known_to_be_out_of_order,
+    the_choice_holds_for_a_plan_and_for_whole_streams,
+    no_reason_is_asked_for_if_nothing_can_be_changed,
+);
+
+const GRANTED: &str = "--allow-unknown-order";
+
+/// Inserts a dead letter without a stream, and two for which nothing shows whether newer messages
+/// have run.
+async fn insert_outage(db: &TestDatabase) {
+    db.insert(DeadLetter::outbox_without_stream()).await;
+    for _ in 0..2 {
+        db.insert(DeadLetter::outbox()).await;
+    }
+}
+
+fn replay_all(db: &TestDatabase, flags: &[&str], answer: &str) -> Output {
+    let mut terminal = Whizbang::new(db)
+        .args(["replay", "--all"])
+        .args(flags)
+        .env("NO_COLOR", "1")
+        .spawn_on_terminal_with_size(40, 80);
+
+    terminal.expect("Reason");
+    terminal.send_line("the broker is back");
+    terminal.expect("[n]one?");
+    terminal.send_line(answer);
+    terminal.finish().without_progress()
+}
+
+async fn count_requeued(db: &TestDatabase) -> i64 {
+    db.scalar("SELECT count(*) FROM wh_outbox").await
+}
+
+async fn last_parameters(db: &TestDatabase) -> Value {
+    db.scalar(
+        "SELECT parameters FROM whizbang_operator.operations ORDER BY started_at DESC LIMIT 1",
+    )
+    .await
+}
+
+async fn the_operator_chooses_all_only_the_safe_ones_or_none(db: TestDatabase) {
+    let mut screens = Screens::new();
+    insert_outage(&db).await;
+
+    let declined = replay_all(&db, &[], "").expect_status(5);
+    let (preview, _) = declined.stdout.split_once("Reason").unwrap();
+    let offer = preview.split("\n\n").find(|part| part.starts_with('▲'));
+    screens.add_part(&declined, "offer", offer.unwrap());
+    declined.assert_stdout_contains("[a]ll 3, [o]nly the 1 ");
+    assert_eq!(count_requeued(&db).await, 0);
+
+    replay_all(&db, &[], "o").expect_status(3);
+    assert_eq!(count_requeued(&db).await, 1);
+    assert_eq!(last_parameters(&db).await["overrides"], json!([]));
+
+    replay_all(&db, &[], "a").expect_status(0);
+    assert_eq!(count_requeued(&db).await, 3);
+
+    let parameters = last_parameters(&db).await;
+    assert_eq!(parameters["overrides"], json!([GRANTED]));
+    assert_eq!(parameters["granted_at_prompt"], json!([GRANTED]));
+}
+
+async fn accepting_the_risk_does_not_include_what_is_known_to_be_out_of_order(db: TestDatabase) {
+    insert_outage(&db).await;
+    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    db.insert(Row::stored_event(stream, 1).id(event)).await;
+    db.insert(Row::stored_event(stream, 2)).await;
+    db.insert(DeadLetter::outbox().source(event).stream(stream))
+        .await;
+
+    // A chunk doesn't know what the preview showed, so only the override keeps the event out.
+    replay_all(&db, &["--chunk", "1"], "a").expect_status(3);
+
+    assert_eq!(count_requeued(&db).await, 3);
+    let is_requeued = format!("SELECT EXISTS (SELECT FROM wh_outbox WHERE message_id = '{event}')");
+    assert!(!db.scalar::<bool>(&is_requeued).await);
+}
+
+async fn the_choice_holds_for_a_plan_and_for_whole_streams(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    for _ in 0..3 {
+        db.insert(DeadLetter::outbox().stream(stream)).await;
+    }
+
+    let replayed = replay_all(&db, &["--chunk", "2"], "a").expect_status(0);
+
+    replayed.assert_stdout_contains("[a]ll 3, or [n]one?");
+    assert_eq!(count_requeued(&db).await, 3);
+    assert_eq!(
+        last_parameters(&db).await["granted_at_prompt"],
+        json!([GRANTED])
+    );
+}
+
+async fn no_reason_is_asked_for_if_nothing_can_be_changed(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
+    db.execute("UPDATE wh_dead_letters SET recovery_status = 4")
+        .await;
+
+    let replay = Whizbang::new(&db).args(["replay", &letter.to_string()]);
+    screens.add(&replay.run_on_terminal().expect_status(6));
+
+    let recorded = "SELECT count(*) FROM whizbang_operator.operations";
+    assert_eq!(db.scalar::<i64>(recorded).await, 0);
+}
