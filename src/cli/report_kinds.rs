@@ -1,4 +1,4 @@
-//! The registry of report kinds, which `--fleet`, docs/fields.md and the tests use.
+//! The registry of report kinds, which `--fleet`, docs/reference/fields.md and the tests use.
 
 use crate::output::format::ReportOutline;
 

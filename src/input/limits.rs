@@ -1,7 +1,7 @@
 //! Size limits for input. They are far above realistic sizes, and exist to reject a wrong file
 //! before it exhausts memory.
 //!
-//! `docs/configuration.md` lists them.
+//! `docs/reference/scripting.md` lists them.
 
 use std::fs::File;
 use std::io::{self, Read};

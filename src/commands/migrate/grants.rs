@@ -12,7 +12,7 @@ const DIRECT_ACCESS_WARNING: &str = "\
     -- With these grants, the role can also insert, change and delete messages and dead letters \
     with psql. The audit log\n\
     -- doesn't record that. To avoid it, use --requester for people and --runner for one trusted \
-    process (docs/access.md).\n";
+    process (docs/reference/access.md).\n";
 
 #[derive(Args, Clone, Debug)]
 #[command(group(ArgGroup::new("kind")))]

@@ -154,11 +154,11 @@ fn no_sagas_error(context: &Context<'_>, has_library: bool) -> Error {
 
     match &context.settings.profile {
         Some(profile) => error.hint(format!(
-            "add a [saga.NAME] section for profile {}; see docs/sagas.md",
+            "add a [saga.NAME] section for profile {}; see docs/reference/sagas.md",
             profile.value
         )),
         None => error.hint(
-            "add a [saga.NAME] section to the configuration file (see docs/sagas.md); \
+            "add a [saga.NAME] section to the configuration file (see docs/reference/sagas.md); \
              sections with `profiles` need --profile",
         ),
     }

@@ -1,4 +1,4 @@
-//! The message format for programs, which `docs/notifications.md` describes.
+//! The message format for programs, which `docs/reference/monitoring.md` describes.
 
 use serde_json::{Value, json};
 

@@ -6,7 +6,7 @@ use std::fmt::Write;
 use super::column::Column;
 use super::kind::ReportOutline;
 
-/// Renders docs/fields.md, which lists the version and the fields of each report kind.
+/// Renders docs/reference/fields.md, which lists the version and the fields of each report kind.
 pub fn markdown(kinds: &[ReportOutline]) -> String {
     let mut text = String::from(PREFACE);
     for kind in kinds {

@@ -19,8 +19,8 @@ use crate::demo::Demo;
 use crate::support::command::Whizbang;
 use crate::support::redact::{for_comparison, is_short_id, number_ids};
 
-const COMMANDS: &str = include_str!("../../../docs/commands.md");
-const OUTPUT: &str = include_str!("../../../docs/output.md");
+const COMMANDS: &str = include_str!("../../../docs/reference/commands.md");
+const ERRORS: &str = include_str!("../../../docs/reference/errors.md");
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -31,14 +31,14 @@ fn is_blessing() -> bool {
 }
 
 fn read_pages() -> Vec<(PathBuf, String)> {
-    let folders =
-        ["docs", "docs/development"].map(|folder| std::fs::read_dir(root().join(folder)).unwrap());
+    let folders = ["docs", "docs/reference", "docs/development"]
+        .map(|folder| std::fs::read_dir(root().join(folder)).unwrap());
     let docs = folders
         .into_iter()
         .flatten()
         .map(|entry| entry.unwrap().path());
     let pages = docs.filter(|path| path.extension().is_some_and(|extension| extension == "md"));
-    let all = ["README.md", "CONTRIBUTING.md"]
+    let all = ["README.md", "CONTRIBUTING.md", "CHANGELOG.md"]
         .map(|name| root().join(name))
         .into_iter()
         .chain(pages);
@@ -129,7 +129,7 @@ fn every_command_is_in_the_manual() {
 fn every_exit_code_is_in_the_manual() {
     for (status, _) in ExitStatus::ALL {
         assert!(
-            OUTPUT.contains(&format!("\n| {} | ", status as u8)),
+            ERRORS.contains(&format!("\n| {} | ", status as u8)),
             "{status:?}"
         );
     }
@@ -290,7 +290,7 @@ fn normalizing_removes_only_ids_and_times() {
 
 /// Runs the examples of a page one after the other, on an incident of their own.
 async fn examples_are_what_the_program_prints(name: &str) {
-    let path = root().join("docs").join(name);
+    let path = root().join(name);
     let text = std::fs::read_to_string(&path).unwrap();
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -333,7 +333,7 @@ async fn examples_are_what_the_program_prints(name: &str) {
     }
 }
 
-/// The pages that have examples, each with its test.
+/// The pages that have examples, each with its test. Paths are relative to the repository.
 macro_rules! examples {
     ($($test:ident $page:literal)+) => {
         const WITH_EXAMPLES: &[&str] = &[$($page),+];
@@ -347,17 +347,19 @@ macro_rules! examples {
 }
 
 examples! {
-    the_examples_of_an_incident_are_true "incident.md"
-    the_examples_of_many_at_once_are_true "many.md"
-    the_examples_of_monitoring_are_true "monitoring.md"
-    the_examples_of_safety_are_true "safety.md"
-    the_examples_of_sagas_are_true "sagas.md"
+    the_examples_of_the_readme_are_true "README.md"
+    the_examples_of_the_guide_are_true "docs/guide.md"
+    the_examples_of_access_are_true "docs/reference/access.md"
+    the_examples_of_changes_are_true "docs/reference/changes.md"
+    the_examples_of_monitoring_are_true "docs/reference/monitoring.md"
+    the_examples_of_replay_are_true "docs/reference/replay.md"
+    the_examples_of_sagas_are_true "docs/reference/sagas.md"
 }
 
 #[test]
 fn every_page_with_examples_is_tested() {
     for (path, text) in read_pages() {
-        let tested = WITH_EXAMPLES.iter().any(|name| path.ends_with(name));
+        let tested = WITH_EXAMPLES.iter().any(|name| path == root().join(name));
         assert_eq!(
             text.contains("\n```console\n"),
             tested,
@@ -404,7 +406,7 @@ fn the_picture_shows_what_the_program_prints() {
     });
 
     let svg = anstyle_svg::Term::new().render_svg(&terminal.render_styled());
-    let picture = root().join("docs/triage.svg");
+    let picture = root().join("docs/reference/triage.svg");
     if is_blessing() {
         std::fs::write(picture, svg).unwrap();
     } else {
@@ -415,10 +417,4 @@ fn the_picture_shows_what_the_program_prints() {
             "run `WHIZBANG_BLESS=1 cargo test --test cli manual`"
         );
     }
-}
-
-#[test]
-fn the_runbook_of_the_manual_is_the_one_that_is_tested() {
-    let page = std::fs::read_to_string(root().join("docs/runbooks.md")).unwrap();
-    assert!(page.contains(include_str!("../../../src/commands/runbook/example.toml")));
 }

@@ -1,5 +1,6 @@
-//! Enforces the promise in docs/fields.md: removing a field requires a new version of its kind.
-//! `tests/fixtures/fields.json` records each version's fields; blessing only ever adds to it.
+//! Enforces the promise in docs/reference/fields.md: removing a field requires a new version of
+//! its kind. `tests/fixtures/fields.json` records each version's fields; blessing only ever adds to
+//! it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

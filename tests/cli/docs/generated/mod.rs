@@ -1,4 +1,4 @@
-//! The files that whizbang generates, completions and docs/fields.md, must be up to date.
+//! The files that whizbang generates, completions and docs/reference/fields.md, must be up to date.
 //!
 //! `WHIZBANG_BLESS=1 cargo test --test cli generated` rewrites them.
 
@@ -23,7 +23,7 @@ fn generate_files() -> BTreeMap<PathBuf, String> {
     });
 
     let fields = (
-        PathBuf::from("docs/fields.md"),
+        PathBuf::from("docs/reference/fields.md"),
         fields_markdown(&all_report_kinds()),
     );
     scripts.into_iter().chain([fields]).collect()
