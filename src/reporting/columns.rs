@@ -11,6 +11,19 @@ pub const MESSAGE: Column = Column::titled("Message").strip_namespace();
 /// The error, which comes last and is cut to fit.
 pub const ERROR: Column = Column::titled("Error").showing("error");
 
+/// How many of a group's dead letters need a decision.
+pub const TO_DECIDE: Column = Column::titled("To decide").align_right();
+
+/// A cell for [`TO_DECIDE`].
+pub fn decision_count_cell(count: i64) -> Cell {
+    let tone = if count > 0 {
+        Tone::Warning
+    } else {
+        Tone::Muted
+    };
+    Cell::from(count).toned(tone)
+}
+
 /// The name of a queue for people, given the name of its table.
 pub fn queue_name(source_table: &str) -> String {
     match WorkTable::from_wh_name(source_table) {

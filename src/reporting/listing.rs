@@ -132,7 +132,13 @@ pub trait PagedList {
         Summary::new()
     }
 
-    /// The commands to suggest, given the first row shown.
+    /// Whether an operator has to act on a row.
+    fn needs_attention(&self, _row: &Self::Row) -> bool {
+        false
+    }
+
+    /// The commands to suggest, given the first row shown that needs attention, or else the first
+    /// row shown.
     fn next_steps(&self, _first: &Self::Row, _service: &str) -> Vec<NextStep> {
         Vec::new()
     }
@@ -141,6 +147,16 @@ pub trait PagedList {
     /// rows that match.
     fn footer(&self) -> Option<String> {
         None
+    }
+
+    /// Like [`footer`](Self::footer), for a page that is only part of the list. It sums up all
+    /// pages, so it is `None` unless they are cheap to count.
+    #[allow(
+        async_fn_in_trait,
+        reason = "only ever called with static dispatch on one thread"
+    )]
+    async fn fetch_footer(&self, _store: &mut Store) -> Result<Option<String>> {
+        Ok(None)
     }
 
     /// Notes for standard error, printed after the rows.
@@ -167,14 +183,18 @@ pub async fn run<L: PagedList>(
         steps,
     } = print_page(context, list, &mut pager, page_args.limit).await?;
 
-    let is_complete =
-        page_args.after.is_none() && page.next.is_none() && context.store.omissions().is_empty();
-    if is_complete
-        && page.count > 0
+    if page.count > 0
         && context.console.layout().shows_screen()
-        && let Some(footer) = list.footer()
+        && context.store.omissions().is_empty()
     {
-        context.console.note(&footer);
+        let footer = if page_args.after.is_none() && page.next.is_none() {
+            list.footer()
+        } else {
+            list.fetch_footer(&mut context.store).await?
+        };
+        if let Some(footer) = footer {
+            context.console.note(&footer);
+        }
     }
     for warning in warnings {
         context.console.warn(&warning);
@@ -232,6 +252,7 @@ async fn print_page<L: PagedList>(
     let mut next = None;
     let mut warnings = Vec::new();
     let mut steps = Vec::new();
+    let mut are_steps_final = false;
     'chunks: loop {
         let is_last_chunk = rows.len() as u64 <= pager.chunk_size;
         // When most rows are dropped, fetch larger chunks: the server may have to scan all rows for
@@ -256,8 +277,9 @@ async fn print_page<L: PagedList>(
             if !is_match {
                 continue;
             }
-            if writer.row_count() == 0 {
+            if writer.row_count() == 0 || (!are_steps_final && list.needs_attention(&row)) {
                 steps = list.next_steps(&row, &service);
+                are_steps_final = list.needs_attention(&row);
             }
 
             list.on_row_shown(&row);

@@ -2,6 +2,7 @@
 
 pub mod columns;
 pub mod error_cells;
+pub mod error_excerpt;
 pub mod histogram;
 pub mod listing;
 pub mod other_ids;

@@ -2,7 +2,7 @@
 
 use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
-use crate::store::ReadDepth;
+use crate::store::{ReadDepth, Store};
 
 /// The number of rows to read by default, which keeps a report well under a second.
 const DEFAULT_QUICK_ROWS: i32 = 200_000;
@@ -51,6 +51,11 @@ pub fn suggest_quick(context: &Context<'_>, error: Error) -> Error {
         ),
         _ => error,
     }
+}
+
+/// Whether the reads so far covered all rows. Otherwise, counts are lower bounds.
+pub fn is_complete(store: &Store) -> bool {
+    store.omissions().is_empty() && !store.has_partial_view()
 }
 
 /// Formats the warning about what was left out, if anything was.

@@ -104,6 +104,11 @@ impl<'a> ExceptionChain<'a> {
         frames::find_origin(self.trace, limit)
     }
 
+    /// Like [`origin`](Self::origin), in the form that people read.
+    pub fn origin_frames(&self, limit: usize) -> Vec<frames::StackFrame> {
+        frames::find_origin_frames(self.trace, limit)
+    }
+
     /// Removes the innermost `AggregateException` and everything around it, and returns them.
     fn take_wrappers(&mut self) -> Vec<DotNetException<'a>> {
         let aggregate = self

@@ -13,6 +13,7 @@ mod tests;
 
 pub(super) use self::chain::ExceptionChain;
 pub(super) use self::exception::DotNetException;
+pub use self::frames::StackFrame;
 pub(super) use self::message::useful_parts;
 use crate::base::text::{counted, first_chars};
 
@@ -62,6 +63,13 @@ pub fn headline(text: &str) -> String {
 
     let other_count = causes.filter(|other| *other != cause).count();
     headline + &mention_other_errors(other_count)
+}
+
+/// Up to `limit` of the application's frames for the error in the [`headline`], innermost first.
+pub fn application_frames(text: &str, limit: usize) -> Vec<StackFrame> {
+    let error = ErrorText::parse(text);
+    let chain = error.chains.first();
+    chain.map_or_else(Vec::new, |chain| chain.origin_frames(limit))
 }
 
 pub(super) fn join_type_and_message(type_name: Option<&str>, message: &str) -> String {

@@ -133,3 +133,23 @@ proptest! {
         prop_assert!(headline.chars().count() < 2 * MAX_HEADLINE_CHARS);
     }
 }
+
+#[test]
+fn application_frames_have_no_namespace_or_directory() {
+    let error = "System.TimeoutException: no answer\n   at System.Net.Http.HttpClient.Send()\n   \
+                 at Shop.Carrier.<SendAsync>d__5.MoveNext() in C:\\src\\Carrier.cs:line 40\n   \
+                 at Shop.Orders.Handler..ctor(Carrier carrier)";
+    let frames = super::application_frames(error, 3);
+
+    let parts: Vec<_> = frames
+        .iter()
+        .map(|frame| (frame.method.as_str(), frame.location.as_deref()))
+        .collect();
+    assert_eq!(
+        parts,
+        [
+            ("Carrier.SendAsync", Some("Carrier.cs:40")),
+            ("Handler..ctor", None)
+        ]
+    );
+}

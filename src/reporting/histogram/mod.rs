@@ -1,17 +1,22 @@
 //! Prints histograms: one row per group, with its count, share, bar, and oldest and newest time.
 
+mod screen;
+
 use clap::Args;
 use serde_json::json;
 
+use self::screen::TABLE;
 use crate::base::text::counted;
 use crate::domain::filter::MessageFilter;
 use crate::domain::histogram::{HistogramGroup, RowHistogram};
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::invocation::suggest::{SuggestedCommand, quote};
-use crate::output::format::NextStep;
-use crate::output::format::{Cell, Column, Field, InService, ReportKind, ReportShape, Summary};
+use crate::output::format::{
+    Cell, Column, Field, InService, NextStep, ReportKind, ReportShape, Summary,
+};
 use crate::reporting::error_cells::group_error_cell;
+use crate::reporting::partial_reads::is_complete;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Copy, Debug)]
@@ -31,6 +36,28 @@ pub struct HistogramBar {
     max_count: i64,
 }
 
+/// What a histogram counts, and by what.
+pub struct HistogramSubject {
+    /// What is counted, in the singular and the plural.
+    pub nouns: (&'static str, &'static str),
+    /// The value of `--by`.
+    pub flag_value: &'static str,
+    pub key: HistogramKey,
+}
+
+/// What the groups of a histogram have in common, which decides how people see their keys.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum HistogramKey {
+    /// A value that is shown as it is, under this heading.
+    Titled(&'static str),
+    MessageType,
+    Queue,
+    Signature,
+    /// The stream of a dead letter.
+    Stream,
+    Tenant,
+}
+
 /// Defines the report of a histogram. `doc` describes one row.
 pub const fn report_kind(
     name: &'static str,
@@ -42,7 +69,7 @@ pub const fn report_kind(
         doc,
         columns: COLUMNS,
         id: "group",
-        shape: ReportShape::List,
+        shape: ReportShape::Table(TABLE),
         summary: SUMMARY,
     }
 }
@@ -126,7 +153,7 @@ impl GroupListCommand {
 pub fn print(
     context: &mut Context<'_>,
     kind: &ReportKind<InService<HistogramBar>>,
-    group_by: &str,
+    subject: &HistogramSubject,
     filter: &MessageFilter,
     histograms: Vec<(String, RowHistogram)>,
     list_command: &GroupListCommand,
@@ -140,13 +167,21 @@ pub fn print(
         .map(|(_, histogram)| histogram.group_count)
         .sum();
     let summary = Summary::from_iter([
-        ("by".to_owned(), json!(group_by)),
+        ("by".to_owned(), json!(subject.flag_value)),
         ("groups".to_owned(), json!(group_count)),
         ("total".to_owned(), json!(total)),
     ]);
 
     let bars = to_bars(histograms);
-    let status = context.emit(kind, &bars, &summary)?;
+    // The report says why it is empty, and only reports can be merged across a fleet.
+    let status = if bars.is_empty() || context.fleet_member().is_some() {
+        context.emit(kind, &bars, &summary)?
+    } else {
+        let is_partial = !is_complete(&context.store);
+        context.show_or_emit(kind, &bars, &summary, |layout| {
+            screen::draw(subject, total, is_partial, &bars, layout)
+        })?
+    };
 
     let hidden_groups = group_count - bars.len() as i64;
     if hidden_groups > 0 {
@@ -154,11 +189,12 @@ pub fn print(
             .console
             .note_omitted_groups(hidden_groups.unsigned_abs());
     }
-    if group_by == "tenant"
+    if subject.key == HistogramKey::Tenant
+        && !context.console.layout().shows_screen()
         && let Some(bar) = bars.iter().find(|bar| bar.group.key.is_none())
     {
         context.console.note(&format!(
-            "`-` stands for {} with an unknown tenant",
+            "The tenant of {} is unknown.",
             counted(bar.group.count, "message", "messages")
         ));
     }
@@ -173,7 +209,7 @@ pub fn print(
     if let Some(command) = list_command.for_first_group(&bars) {
         context
             .console
-            .suggest([NextStep::new(&command, "list one group")]);
+            .suggest([NextStep::new(&command, "list the first group")]);
     }
 
     Ok(status)

@@ -1,0 +1,122 @@
+//! Draws a histogram for people.
+
+use super::{HistogramBar, HistogramKey, HistogramSubject, ratio};
+use crate::base::ids::{IdSpace, parse_uuid};
+use crate::base::text::counted;
+use crate::domain::tables::WorkTable;
+use crate::output::format::{Cell, Column, Field, InService, Layout, Screen};
+use crate::reporting::columns::{ERROR, MESSAGE, TO_DECIDE, decision_count_cell, queue_name};
+use crate::reporting::error_cells::group_error_cell;
+
+type HistogramField = Field<InService<HistogramBar>>;
+
+const COUNT: HistogramField = Column::titled("Count")
+    .align_right()
+    .with_cell(|bar| bar.group.count.into());
+const DECISIONS: HistogramField =
+    TO_DECIDE.with_cell(|bar| bar.group.needs_decision.map(decision_count_cell).into());
+const SHARE: HistogramField = Column::titled("Share")
+    .align_right()
+    .with_cell(|bar| Cell::Share(ratio(bar.group.count, bar.total)));
+const BAR: HistogramField = Column::titled("")
+    .low_priority()
+    .with_cell(|bar| bar_cell(bar));
+const EXAMPLE: HistogramField =
+    ERROR.with_cell(|bar| group_error_cell(bar.group.example.as_deref()));
+
+/// The columns for Markdown and for a fleet, which are the same for every key.
+pub(super) const TABLE: &[HistogramField] = &[
+    Column::titled("Group").with_cell(|bar| key_cell(bar, "(none)")),
+    COUNT,
+    DECISIONS,
+    SHARE,
+    EXAMPLE,
+];
+
+pub(super) fn draw(
+    subject: &HistogramSubject,
+    total: i64,
+    is_partial: bool,
+    bars: &[InService<HistogramBar>],
+    layout: &Layout,
+) -> Screen {
+    let (singular, plural) = subject.nouns;
+    let mut screen = Screen::with_headline(format!(
+        "{}{}, by {}",
+        if is_partial { "At least " } else { "" },
+        counted(total, singular, plural),
+        subject.key.noun()
+    ));
+
+    let mut columns: Vec<HistogramField> = Vec::new();
+    if layout.has_several_services {
+        columns.push(Column::titled("Service").with_cell(|bar| bar.service.as_str().into()));
+    }
+    columns.extend([subject.key.column(), COUNT, DECISIONS, SHARE]);
+    columns.push(match subject.key {
+        HistogramKey::Signature => EXAMPLE,
+        _ => BAR,
+    });
+
+    screen.gap().table(&columns, bars);
+    screen
+}
+
+impl HistogramKey {
+    fn noun(self) -> String {
+        match self {
+            Self::Titled(heading) => heading,
+            Self::MessageType => "message type",
+            Self::Queue => "queue",
+            Self::Signature => "error",
+            Self::Stream => "stream",
+            Self::Tenant => "tenant",
+        }
+        .to_lowercase()
+    }
+
+    fn column(self) -> HistogramField {
+        match self {
+            Self::Titled(heading) => {
+                Column::titled(heading).with_cell(|bar| key_cell(bar, "(none)"))
+            }
+            Self::MessageType => MESSAGE.with_cell(|bar| key_cell(bar, "(none)")),
+            Self::Queue => Column::titled("Queue").with_cell(|bar| queue_cell(bar)),
+            // `--signature` accepts `none`.
+            Self::Signature => Column::titled("Group").with_cell(|bar| key_cell(bar, "none")),
+            Self::Stream => Column::titled("Stream")
+                .short_ids(IdSpace::DeadLetters)
+                .with_cell(|bar| stream_cell(bar)),
+            Self::Tenant => Column::titled("Tenant").with_cell(|bar| key_cell(bar, "(unknown)")),
+        }
+    }
+}
+
+fn key_cell(bar: &HistogramBar, if_missing: &'static str) -> Cell {
+    let key = bar.group.key.as_deref();
+    key.map_or(Cell::Absent(if_missing), Cell::from)
+}
+
+fn queue_cell(bar: &HistogramBar) -> Cell {
+    let is_key = |table: &WorkTable| bar.group.key.as_deref() == Some(table.name());
+    match WorkTable::ALL.into_iter().find(is_key) {
+        Some(table) => queue_name(table.wh_name()).into(),
+        None => key_cell(bar, "(none)"),
+    }
+}
+
+fn stream_cell(bar: &HistogramBar) -> Cell {
+    match bar.group.key.as_deref().map(parse_uuid) {
+        Some(Ok(stream)) => stream.into(),
+        _ => key_cell(bar, "(none)"),
+    }
+}
+
+fn bar_cell(bar: &HistogramBar) -> Cell {
+    // Beside the decisions and the longest failure reason, 80 columns have room for half a bar.
+    let scale = match bar.group.needs_decision {
+        Some(_) => 0.5,
+        None => 1.0,
+    };
+    Cell::Bar(scale * ratio(bar.group.count, bar.max_count))
+}
