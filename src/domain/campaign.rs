@@ -99,41 +99,27 @@ impl HeldCohort {
         Some(format!("{risk}; see {}", command!("dlq campaigns")))
     }
 
-    /// Describes the campaign's state and its next step.
+    /// Describes the campaign's state and its next step, in whole sentences.
     pub fn describe(&self) -> String {
-        let Self {
-            campaign,
-            held_count: held,
-            ..
-        } = self;
-        let Some(campaign) = campaign else {
-            return "held; the service will retry a sample when a new build starts".to_owned();
+        let Some(campaign) = &self.campaign else {
+            return "The service will retry a sample when a new build starts.".to_owned();
         };
 
-        let Campaign {
-            probe_count: probes,
-            succeeded_count: succeeded,
-            failed_count: failed,
-            wave,
-            ..
-        } = campaign;
-        let progress = format!("{succeeded} of {probes} probes succeeded, {failed} failed");
-
-        match campaign.verdict {
-            CampaignVerdict::Pending => format!("retrying a sample: {progress} so far"),
-            CampaignVerdict::Pass if *held > 0 => {
-                format!(
-                    "{progress}; the service is releasing the rest in waves (now on wave {wave})"
-                )
-            }
-            CampaignVerdict::Pass => format!("{progress}; none are still held"),
-            CampaignVerdict::Fail | CampaignVerdict::Mixed if *held > 0 => {
-                format!("{progress}; the rest stay held until an operator acts")
-            }
+        let next_step = match campaign.verdict {
+            CampaignVerdict::Pending => "The service is still retrying the sample.".to_owned(),
+            CampaignVerdict::Unknown(number) => format!("Its verdict, {number}, is unknown."),
+            _ if self.held_count == 0 => "None are still held.".to_owned(),
+            CampaignVerdict::Pass => format!(
+                "The service is releasing the rest, and is on wave {}.",
+                campaign.wave
+            ),
             CampaignVerdict::Fail | CampaignVerdict::Mixed => {
-                format!("{progress}; none are still held")
+                "The rest stay held until an operator acts.".to_owned()
             }
-            CampaignVerdict::Unknown(number) => format!("{progress}; unknown verdict {number}"),
-        }
+        };
+        format!(
+            "{} of {} probes succeeded, and {} failed. {next_step}",
+            campaign.succeeded_count, campaign.probe_count, campaign.failed_count
+        )
     }
 }

@@ -70,11 +70,18 @@ impl DeadLetterTotals {
         } += 1;
     }
 
+    pub fn merge(&mut self, other: Self) {
+        self.needs_decision += other.needs_decision;
+        self.will_be_retried += other.will_be_retried;
+        self.on_hold += other.on_hold;
+        self.closed += other.closed;
+    }
+
     pub fn total(self) -> u64 {
         self.needs_decision + self.will_be_retried + self.on_hold + self.closed
     }
 
-    /// Gives the total and its parts: `12 dead letters: 10 need a decision, 2 are on hold.`
+    /// Gives the total and its parts: `12 dead letters: 10 need a decision, 2 on hold.`
     pub fn describe(self) -> String {
         let parts = [
             (self.needs_decision, "needs a decision", "need a decision"),
@@ -91,9 +98,17 @@ impl DeadLetterTotals {
             );
             return counted(count, &one, &many);
         }
+
+        // Without "is" and "are", all four parts fit on a line.
         let parts: Vec<String> = parts
             .into_iter()
-            .map(|(count, one, many)| counted(count, one, many))
+            .map(|(count, one, many)| {
+                counted(
+                    count,
+                    one.trim_start_matches("is "),
+                    many.trim_start_matches("are "),
+                )
+            })
             .collect();
         format!("{} dead letters: {}.", self.total(), parts.join(", "))
     }

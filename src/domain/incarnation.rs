@@ -100,25 +100,25 @@ impl DeadLetter {
 /// A note on the service's automatic recovery, shown with a list of dead letters (facts §2, §6.1).
 pub fn recovery_scan_note(rules: RecoveryRules) -> String {
     let interval = format_exact(SCAN_INTERVAL);
-    // Services with campaigns take a larger batch after each successful scan.
-    let batch_size = if rules.sweep_keeps_held {
-        "50 per batch at first, up to 2000 if they succeed, or 20 while the service is busy"
-    } else {
-        "up to 200"
-    };
-    let pause = if rules.sweep_keeps_held {
-        ". It pauses for 1h if most messages fail in three consecutive batches"
-    } else {
-        ""
-    };
     let (loses, except) = if rules.follows_message {
-        ("its position in the stream", " except in the inbox")
+        ("its position in the stream", ", except in the inbox")
     } else {
         ("its scope, priority and position in the stream", "")
     };
 
     format!(
-        "the service requeues due dead letters every {interval} ({batch_size}){pause}. A message \
-         requeued this way loses {loses}, which `replay` preserves{except}"
+        "The service checks for due dead letters every {interval}. A message that it retries loses \
+         {loses}, which `replay` preserves{except}."
     )
+}
+
+/// A note on how many dead letters the service recovers at a time (facts §2).
+pub fn recovery_batch_note(rules: RecoveryRules) -> &'static str {
+    // Services with campaigns take a larger batch after each successful scan.
+    if rules.sweep_keeps_held {
+        "The service retries 50 per batch at first, up to 2000 if they succeed, or 20 while it is \
+         busy. It pauses for 1h if most messages fail in three consecutive batches."
+    } else {
+        "The service retries up to 200 per batch."
+    }
 }

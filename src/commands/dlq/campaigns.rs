@@ -4,10 +4,13 @@
 use clap::Args;
 
 use crate::base::text::truncate_width;
-use crate::domain::campaign::{Campaign, HeldCohort};
+use crate::domain::campaign::{Campaign, CampaignVerdict, HeldCohort};
 use crate::error::{ExitStatus, Result};
-use crate::invocation::suggest::command;
-use crate::output::format::{Cell, Column, InService, ReportKind, ReportShape, Summary};
+use crate::invocation::suggest::{command, quote};
+use crate::output::format::{
+    Cell, Column, Field, InService, ReportKind, ReportShape, Summary, Tone,
+};
+use crate::reporting::columns::ERROR;
 use crate::reporting::error_cells::{first_line_cell, short_headline};
 use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
@@ -52,7 +55,7 @@ impl DlqCampaignsArgs {
 
         let mut rows = Vec::new();
         let mut unsupported_services = Vec::new();
-        let mut any_releasable = false;
+        let mut release = None;
         for ServiceCohorts {
             service,
             can_release,
@@ -64,7 +67,13 @@ impl DlqCampaignsArgs {
                 continue;
             };
 
-            any_releasable |= can_release && cohorts.iter().any(|cohort| cohort.held_count > 0);
+            if can_release
+                && release.is_none()
+                && let Some(cohort) = cohorts.iter().find(|cohort| is_waiting(cohort))
+            {
+                let command = command!("dlq release-cohort {}", quote(&cohort.fingerprint));
+                release = Some(command.for_service(service.as_str()));
+            }
             rows.extend(
                 cohorts
                     .into_iter()
@@ -76,27 +85,58 @@ impl DlqCampaignsArgs {
         let status = context.emit(&KIND, &rows, &Summary::new())?;
         for service in unsupported_services {
             context.console.note(&format!(
-                "service '{service}' doesn't support campaigns, which were added to Whizbang in \
-                 September 2026"
+                "Service '{service}' doesn't support campaigns, which were added to Whizbang in \
+                 September 2026."
             ));
         }
 
         if nothing_found {
             context
                 .console
-                .note("the service has no campaigns, and no dead letters are waiting for one");
+                .note("The service has no campaigns, and no dead letters are waiting for one.");
+        }
+        if context.console.layout().shows_screen() && rows.iter().any(|row| row.campaign.is_none())
+        {
+            context.console.note(
+                "When a new build starts, the service retries a few dead letters of each error \
+                 (the probes). If they succeed, it releases the rest.",
+            );
         }
 
-        if any_releasable {
-            let release = command!("dlq release-cohort FINGERPRINT");
-            context.console.note(&format!(
-                "run {release} to requeue all dead letters held for one error without waiting for \
-                 a campaign"
-            ));
+        if let Some(release) = release {
+            let groups = command!("dlq groups --status needs-decision").in_whole_fleet();
+            context.suggest(&groups, "see which errors are transient");
+            context.suggest(&release, "requeue those of one error now");
         }
-
         Ok(status)
     }
+}
+
+/// Whether the service holds dead letters that no campaign is about to release.
+fn is_waiting(cohort: &HeldCohort) -> bool {
+    cohort.held_count > 0 && !cohort.is_running()
+}
+
+fn status_cell(cohort: &HeldCohort) -> Cell {
+    let Some(campaign) = &cohort.campaign else {
+        return Cell::Absent("not started");
+    };
+
+    match campaign.verdict {
+        CampaignVerdict::Pending => "probing".into(),
+        CampaignVerdict::Pass if cohort.held_count > 0 => Cell::text("releasing").toned(Tone::Good),
+        CampaignVerdict::Pass => Cell::text("released").toned(Tone::Muted),
+        CampaignVerdict::Fail => Cell::text("failed").toned(Tone::Warning),
+        CampaignVerdict::Mixed => Cell::text("partly failed").toned(Tone::Warning),
+        CampaignVerdict::Unknown(_) => "unknown".into(),
+    }
+}
+
+fn describe_probes(campaign: &Campaign) -> String {
+    format!(
+        "{} of {} ok",
+        campaign.succeeded_count, campaign.probe_count
+    )
 }
 
 fn describe_status_with_error(cohort: &HeldCohort) -> String {
@@ -111,6 +151,20 @@ fn describe_status_with_error(cohort: &HeldCohort) -> String {
 fn campaign_cell<T: Into<Cell>>(cohort: &HeldCohort, field: fn(&Campaign) -> T) -> Cell {
     cohort.campaign.as_ref().map(field).into()
 }
+
+const TABLE: &[Field<InService<HeldCohort>>] = &[
+    Column::titled("Fingerprint")
+        .no_truncate()
+        .with_cell(|cohort| Cell::text(&cohort.fingerprint).toned(Tone::Muted)),
+    Column::titled("Held")
+        .align_right()
+        .with_cell(|cohort| cohort.held_count.into()),
+    Column::titled("Campaign").with_cell(|cohort| status_cell(cohort)),
+    Column::titled("Probes")
+        .medium_priority()
+        .with_cell(|cohort| campaign_cell(cohort, describe_probes)),
+    ERROR.with_cell(|cohort| first_line_cell(cohort.error.as_deref())),
+];
 
 pub static KIND: ReportKind<InService<HeldCohort>> = ReportKind {
     name: "campaign",
@@ -137,46 +191,36 @@ pub static KIND: ReportKind<InService<HeldCohort>> = ReportKind {
             .align_right()
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.wave)),
         Column::new("started_at", "when the campaign started")
-            .wide_only()
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.started_at)),
         Column::new("generation", "service build that runs the campaign")
-            .wide_only()
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.generation.clone())),
         Column::new(
             "running",
             "whether the service is requeuing dead letters automatically, or is about to",
         )
-        .wide_only()
         .with_cell(|cohort| cohort.is_running().into()),
         Column::new("probes", "number of dead letters used as probes")
-            .wide_only()
             .align_right()
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.probe_count)),
         Column::new("probes_succeeded", "number of probes that succeeded")
-            .wide_only()
             .align_right()
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.succeeded_count)),
         Column::new("probes_failed", "number of probes that failed again")
-            .wide_only()
             .align_right()
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.failed_count)),
         Column::new("verdict_at", "when the verdict was reached")
-            .wide_only()
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.verdict_at)),
         Column::new("wave_started_at", "when the wave started")
-            .wide_only()
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.wave_started_at)),
         Column::new(
             "error",
             "first line of the error from one of the held dead letters",
         )
-        .wide_only()
         .with_cell(|cohort| first_line_cell(cohort.error.as_deref())),
         Column::new(
             "stands",
             "description of the current status and the next step",
         )
-        .wide_only()
         .with_cell(|cohort| cohort.describe().into()),
         Column::new(
             "what_happens",
@@ -187,6 +231,6 @@ pub static KIND: ReportKind<InService<HeldCohort>> = ReportKind {
         .with_cell(|cohort| describe_status_with_error(cohort).into()),
     ],
     id: "fingerprint",
-    shape: ReportShape::List,
+    shape: ReportShape::Table(TABLE),
     summary: &[],
 };

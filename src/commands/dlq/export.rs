@@ -119,8 +119,8 @@ impl DlqExportArgs {
     fn print_summary(&self, context: &mut Context<'_>, count: u64, unknown_ids: &[String]) {
         let letters = counted(count, "dead letter", "dead letters");
         let note = match &self.to {
-            Some(path) => format!("exported {letters} to {}", path.display()),
-            None => format!("exported {letters}"),
+            Some(path) => format!("Exported {letters} to {}.", path.display()),
+            None => format!("Exported {letters}."),
         };
         context.console.note(&note);
 

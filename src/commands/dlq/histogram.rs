@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::{Args, ValueEnum};
 
+use super::totals::{self, DecisionCounts};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::{
@@ -14,7 +15,9 @@ use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::output::format::{InService, ReportKind};
-use crate::reporting::histogram::{self, GroupLimitArgs, GroupListCommand, HistogramBar};
+use crate::reporting::histogram::{
+    self, GroupLimitArgs, GroupListCommand, HistogramBar, HistogramKey, HistogramSubject,
+};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::counts::{self, DeadLetterCount, DeadLetterCountBy};
@@ -55,8 +58,21 @@ enum DeadLetterGroupBy {
 }
 
 impl DeadLetterGroupBy {
-    fn name(self) -> &'static str {
-        self.into()
+    fn subject(self) -> HistogramSubject {
+        HistogramSubject {
+            nouns: ("dead letter", "dead letters"),
+            flag_value: self.into(),
+            key: match self {
+                Self::Reason => HistogramKey::Titled("Failure reason"),
+                Self::Type => HistogramKey::MessageType,
+                Self::Status => HistogramKey::Titled("Recovery status"),
+                Self::Generation => HistogramKey::Titled("Build"),
+                Self::Age => HistogramKey::Titled("Age"),
+                Self::Signature => HistogramKey::Signature,
+                Self::Stream => HistogramKey::Stream,
+                Self::Tenant => HistogramKey::Tenant,
+            },
+        }
     }
 
     /// Returns the column to group by, or `None` for tenants, which have no column.
@@ -136,17 +152,43 @@ impl DlqHistogramArgs {
                 Ok(Some((schema, histogram)))
             })
             .await?;
-        let histograms = histograms.into_iter().flatten().collect();
+        let histograms: Vec<_> = histograms.into_iter().flatten().collect();
+        let known = count_decisions(&histograms);
 
-        histogram::print(
+        let status = histogram::print(
             context,
             &KIND,
-            self.by.name(),
+            &self.by.subject(),
             &filter.messages,
             histograms,
             &list_command,
-        )
+        )?;
+        totals::print(context, &filter, known).await?;
+        Ok(status)
     }
+}
+
+/// Adds up the groups, unless there are none, some are beyond the limit, or their decisions
+/// weren't counted.
+fn count_decisions(histograms: &[(String, RowHistogram)]) -> Option<DecisionCounts> {
+    let groups = || {
+        histograms
+            .iter()
+            .flat_map(|(_, histogram)| &histogram.groups)
+    };
+    let total: i64 = histograms
+        .iter()
+        .map(|(_, histogram)| histogram.total)
+        .sum();
+    let shown_total: i64 = groups().map(|group| group.count).sum();
+    let needs_decision = groups()
+        .map(|group| group.needs_decision)
+        .sum::<Option<i64>>()?;
+
+    (total > 0 && shown_total == total).then_some(DecisionCounts {
+        total,
+        needs_decision,
+    })
 }
 
 async fn read_histogram(

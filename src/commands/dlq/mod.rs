@@ -18,6 +18,7 @@ pub mod restore;
 pub mod retry_by_service;
 pub mod show;
 pub mod sweep;
+mod totals;
 pub mod unhold;
 
 use clap::Subcommand;

@@ -5,11 +5,16 @@ use std::collections::BTreeMap;
 
 use serde_json::json;
 
+use super::table::{COUNT, GROUP, LAST, QUEUED, error_summary_cell};
 use super::{DlqGroupsArgs, ErrorLine, ServiceGroups, fetch_groups};
+use crate::base::instant::Instant;
+use crate::commands::dlq::totals::DecisionCounts;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::NextStep;
-use crate::output::format::{Column, Field, NestedRows, ReportKind, ReportShape, Summary};
+use crate::output::format::{
+    Cell, Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary, Tone,
+};
+use crate::reporting::columns::{ERROR, TO_DECIDE, decision_count_cell};
 use crate::reporting::error_cells::group_error_cell;
 use crate::reporting::partial_reads;
 use crate::session::fleet::{self, Fleet, FleetAnswer};
@@ -54,6 +59,7 @@ impl DlqGroupsArgs {
         let mut groups = merge_by_signature(answers);
         let group_count = groups.len();
         let total = groups.iter().map(FleetGroup::count).sum::<i64>();
+        let needs_decision = groups.iter().map(FleetGroup::needs_decision).sum();
         groups.truncate(self.groups.limit as usize);
 
         let summary = Summary::from_iter([
@@ -62,6 +68,13 @@ impl DlqGroupsArgs {
         ]);
         fleet.emit(&KIND, &groups, summary)?;
 
+        if total > 0 && layout.shows_screen() {
+            let counts = DecisionCounts {
+                total,
+                needs_decision,
+            };
+            fleet.console.note(&counts.describe());
+        }
         if groups.len() < group_count {
             fleet
                 .console
@@ -80,7 +93,7 @@ impl DlqGroupsArgs {
                 ),
                 NextStep::new(
                     &command!("replay{filter_flags} --signature {signature} --dry-run"),
-                    "preview a replay",
+                    "see what a replay of that group would do",
                 ),
             ];
 
@@ -148,6 +161,10 @@ impl FleetGroup {
             .sum()
     }
 
+    fn newest(&self) -> Option<Instant> {
+        self.dead_letters().map(|group| group.newest).max()
+    }
+
     fn work_rows(&self) -> Option<i64> {
         self.shares.iter().map(|share| share.line.work_rows).sum()
     }
@@ -175,6 +192,16 @@ impl ServiceShare {
         self.line.count()
     }
 }
+
+const TABLE: &[Field<FleetGroup>] = &[
+    GROUP.with_cell(|group| group.largest_line().signature_cell().toned(Tone::Muted)),
+    COUNT.with_cell(|group| group.count().into()),
+    TO_DECIDE.with_cell(|group| decision_count_cell(group.needs_decision())),
+    QUEUED.with_cell(|group| group.work_rows().into()),
+    LAST.with_cell(|group| group.newest().map(Cell::Age).into()),
+    Column::titled("Where").with_cell(|group| group.format_service_counts().into()),
+    ERROR.with_cell(|group| error_summary_cell(group.largest_line())),
+];
 
 const SHARE_COLUMNS: &[Field<ServiceShare>] = &[
     Column::new("profile", "database profile").with_cell(|share| share.profile.as_str().into()),
@@ -210,22 +237,15 @@ pub static KIND: ReportKind<FleetGroup> = ReportKind {
         )
         .align_right()
         .with_cell(|group| group.work_rows().into()),
-        Column::new("first_seen", "when the first one was dead-lettered")
-            .low_priority()
-            .with_cell(|group| {
-                group
-                    .dead_letters()
-                    .map(|dead_letters| dead_letters.oldest)
-                    .min()
-                    .into()
-            }),
-        Column::new("last_seen", "when the last one was dead-lettered").with_cell(|group| {
+        Column::new("first_seen", "when the first one was dead-lettered").with_cell(|group| {
             group
                 .dead_letters()
-                .map(|dead_letters| dead_letters.newest)
-                .max()
+                .map(|dead_letters| dead_letters.oldest)
+                .min()
                 .into()
         }),
+        Column::new("last_seen", "when the last one was dead-lettered")
+            .with_cell(|group| group.newest().into()),
         Column::new("where", "affected services with their counts")
             .table_only()
             .no_truncate()
@@ -241,11 +261,10 @@ pub static KIND: ReportKind<FleetGroup> = ReportKind {
             "affected services, highest count first",
             &SHARE_COLUMNS,
         )
-        .wide_only()
         .with_cell(|group| NestedRows::new(SHARE_COLUMNS, &group.shares).into()),
     ],
     id: "signature",
-    shape: ReportShape::List,
+    shape: ReportShape::Table(TABLE),
     summary: &[
         (
             "groups",

@@ -2,6 +2,7 @@
 
 pub mod fleet;
 mod suggestions;
+mod table;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -9,14 +10,15 @@ use std::collections::BTreeMap;
 use clap::Args;
 use serde_json::json;
 
-use crate::base::text::counted;
+use self::table::{TABLE, describe_mixed_groups};
+use super::totals::{self, DecisionCounts};
 use crate::domain::error_text::headline;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
-use crate::domain::signature::{ErrorGroupKey, ErrorSignature, signature};
+use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, Summary,
+    Cell, Column, ColumnLookup, Format, InService, ReportKind, ReportShape, Summary,
 };
 use crate::reporting::error_cells::group_error_cell;
 use crate::reporting::histogram::GroupLimitArgs;
@@ -64,8 +66,8 @@ impl DlqGroupsArgs {
         let is_human_readable = layout.is_human_readable();
         let counting = if layout.select_columns(&KIND)?.needs(ColumnLookup::Verdict) {
             VerdictCounting::Exact
-        } else if is_human_readable {
-            // People are warned about mixed verdicts even if the column is hidden.
+        } else if matches!(layout.format, Format::Table | Format::Markdown) {
+            // People only need to know which causes a group has.
             VerdictCounting::Sample
         } else {
             VerdictCounting::Skip
@@ -91,11 +93,6 @@ impl DlqGroupsArgs {
             }
             _ => Vec::new(),
         };
-        let needs_decision: i64 = groups_by_schema
-            .values()
-            .flat_map(|service_groups| &service_groups.dead_letters.groups)
-            .map(|group| group.needs_decision)
-            .sum();
         let total: i64 = groups_by_schema
             .values()
             .map(|service_groups| service_groups.dead_letters.total)
@@ -121,19 +118,17 @@ impl DlqGroupsArgs {
         ]);
         let status = context.emit(&KIND, &rows, &summary)?;
 
+        let needs_decision = rows.iter().map(|line| line.needs_decision()).sum();
+        let known = (total > 0 && shown_count == group_count).then_some(DecisionCounts {
+            total,
+            needs_decision,
+        });
+        totals::print(context, &filter, known).await?;
+
         if shown_count < group_count {
             context
                 .console
                 .note_omitted_groups((group_count - shown_count).unsigned_abs());
-        }
-        if needs_decision > 0 && shown_count == group_count {
-            let subject = counted(needs_decision, "dead letter needs", "dead letters need");
-            let note = if needs_decision == total && context.store.omissions().is_empty() {
-                format!("{subject} a decision")
-            } else {
-                format!("{subject} a decision, out of {total}")
-            };
-            context.console.note(&note);
         }
         if is_human_readable && let Some(warning) = describe_mixed_groups(&rows) {
             context.console.warn(&warning);
@@ -298,6 +293,12 @@ impl ErrorLine {
         self.dead_letters.as_ref().map_or(0, |group| group.count)
     }
 
+    fn needs_decision(&self) -> i64 {
+        self.dead_letters
+            .as_ref()
+            .map_or(0, |group| group.needs_decision)
+    }
+
     fn streams(&self) -> i64 {
         self.dead_letters.as_ref().map_or(0, |group| group.streams)
     }
@@ -334,33 +335,6 @@ fn format_verdicts(group: &SignatureGroup) -> Option<String> {
     }
 }
 
-/// Warns that acting on a whole group would treat messages alike that need different handling.
-fn describe_mixed_groups(rows: &[InService<ErrorLine>]) -> Option<String> {
-    let mut mixed = rows
-        .iter()
-        .filter_map(|line| line.dead_letters.as_ref())
-        .filter(|group| group.verdicts.len() > 1);
-    let first = mixed.next()?;
-    let key = ErrorGroupKey(first.signature);
-    let verdicts: Vec<&str> = first
-        .verdicts
-        .iter()
-        .map(|(verdict, _)| verdict.name())
-        .collect();
-    let verdicts = verdicts.join(", ");
-
-    Some(match mixed.count() {
-        0 => format!(
-            "group {key} has mixed verdicts ({verdicts}). Use --verdict to act on part of it."
-        ),
-        others => format!(
-            "{} groups have mixed verdicts, such as {key} ({verdicts}). --wide shows them all, \
-             and --verdict selects part of a group.",
-            others + 1
-        ),
-    })
-}
-
 /// Returns whether the error first appeared in the latest generation, if that is known.
 fn is_new(group: &SignatureGroup) -> Option<bool> {
     group.new_in.is_some().then_some(group.is_new)
@@ -393,10 +367,8 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
         .with_cell(|line| line.work_rows.into()),
         Column::new("streams", "number of streams affected")
             .align_right()
-            .low_priority()
             .with_cell(|line| line.streams().into()),
         Column::new("first_seen", "when the first one was dead-lettered")
-            .low_priority()
             .with_cell(|line| line.dead_letters_cell(|group| group.oldest)),
         Column::new("last_seen", "when the last one was dead-lettered")
             .with_cell(|line| line.dead_letters_cell(|group| group.newest)),
@@ -404,14 +376,12 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
             "new",
             "whether the error first appeared in the latest generation",
         )
-        .low_priority()
         .with_cell(|line| line.dead_letters_cell(is_new)),
         Column::new(
             "new_in",
             "service build in which the error first appeared, across all remaining dead letters \
              regardless of the filter",
         )
-        .wide_only()
         .with_cell(|line| line.dead_letters_cell(|group| group.new_in.clone())),
         Column::new(
             "error",
@@ -420,23 +390,19 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
         .no_truncate()
         .with_cell(|line| group_error_cell(line.error.as_deref())),
         Column::new("sample_id", "ID of the newest dead letter")
-            .wide_only()
             .with_cell(|line| line.dead_letters_cell(|group| group.sample_id)),
         Column::new("sample_error", "first line of that dead letter's error")
-            .wide_only()
             .with_cell(|line| line.dead_letters_cell(sample_error)),
         Column::new(
             "fingerprints",
             "up to ten error fingerprints computed by the service",
         )
-        .wide_only()
         .with_cell(|line| line.dead_letters_cell(|group| group.fingerprints.clone())),
         Column::new(
             "verdict",
             "recommended action, as explained by `classify`; mixed verdicts are listed with \
              counts, such as `quarantine 12, retry 2`",
         )
-        .wide_only()
         .requires_lookup(ColumnLookup::Verdict)
         .with_cell(|line| line.dead_letters_cell(format_verdicts)),
         Column::new(
@@ -444,18 +410,16 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
             "number of dead letters that are waiting for an operator's decision because the \
              service won't recover them automatically",
         )
-        .with_label("To decide")
         .align_right()
         .with_cell(|line| line.dead_letters_cell(|group| group.needs_decision)),
         Column::new(
             "headline",
             "the exception and message that explain the newest error, with its real values",
         )
-        .wide_only()
         .with_cell(|line| line.error.as_deref().map(headline).into()),
     ],
     id: "signature",
-    shape: ReportShape::List,
+    shape: ReportShape::Table(TABLE),
     summary: &[
         (
             "groups",

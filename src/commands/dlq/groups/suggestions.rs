@@ -5,13 +5,14 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
+use crate::base::ids::IdSpace;
 use crate::changes::verbs::replay::predict_replays;
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::Verdict;
 use crate::domain::signature::ErrorGroupKey;
 use crate::error::Result;
 use crate::flags::filters::{DeadLetterFilterArgs, judge_for};
-use crate::invocation::suggest::command;
+use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::NextStep;
 use crate::reporting::verdicts::judge_dead_letters;
 use crate::session::context::Context;
@@ -31,7 +32,9 @@ struct JudgedSamples {
     transient: BTreeSet<Uuid>,
 }
 
-/// Suggests what to do with the first group that needs a decision, or else with the first group.
+/// Suggests replaying the transient failures, and what to do with the first group that needs a
+/// decision, or else with the first group. Giving up comes last, so it appears only if no replay
+/// is possible.
 pub(super) async fn for_groups(
     context: &mut Context<'_>,
     service: &str,
@@ -60,47 +63,61 @@ pub(super) async fn for_groups(
         .await
         .unwrap_or_default();
 
-    let signature_flag = format!("--signature {}", ErrorGroupKey(group.signature));
-    let other_flags = flags.format_flags(&["--signature"]);
-    let mut steps = vec![("inspect", command!("dlq show {}", group.sample_id))];
+    context
+        .console
+        .abbreviate(IdSpace::DeadLetters, [group.sample_id]);
+    let key = ErrorGroupKey(group.signature);
+    let show = command!("dlq show {}", group.sample_id);
+    let mut steps = vec![(show, format!("look at the newest in group {key}"))];
+
     if !replayable.is_disjoint(&transient) {
-        let replay = command!(
-            "replay --verdict retry{} --follow",
-            flags.format_flags(&["--verdict"])
-        );
-        steps.push(("replay transient failures", replay));
+        let other_flags = flags.format_flags(&["--verdict"]);
+        let replay = command!("replay --verdict retry{other_flags} --follow");
+        steps.insert(0, (replay, "replay the transient failures".to_owned()));
     } else if replayable.contains(&group.sample_id) {
-        steps.push((
-            "replay after a fix",
-            command!("replay{other_flags} {signature_flag}"),
-        ));
+        let other_flags = flags.format_flags(&["--signature"]);
+        let replay = command!("replay{other_flags} --signature {key}");
+        steps.push((replay, "replay that group after a fix".to_owned()));
     }
-
     if group.needs_decision > 0 {
-        // Giving up all of a mixed group could lose messages that a replay would deliver.
-        let (verdict_flag, replaced_flags): (_, &[&str]) = match lasting_verdict(group) {
-            Some(verdict) => (
-                format!(" --verdict {verdict}"),
-                &["--signature", "--status", "--verdict"],
-            ),
-            None => (String::new(), &["--signature", "--status"]),
-        };
-        let selection = format!(
-            "--status needs-decision{} {signature_flag}{verdict_flag}",
-            flags.format_flags(replaced_flags)
-        );
-        steps.push(("hold", command!("dlq hold {selection}")));
-
-        let is_transient = matches!(group.verdicts[..], [(Verdict::Retry, _)]);
-        if !is_transient {
-            steps.push(("give up", command!("dlq give-up {selection}")));
-        }
+        steps.extend(decisions(group, flags));
     }
 
     steps
         .into_iter()
-        .map(|(label, command)| NextStep::new(&command.for_service(service), label))
+        .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose))
         .collect()
+}
+
+/// The commands that put a group on hold or give it up, each with its purpose.
+fn decisions(
+    group: &SignatureGroup,
+    flags: &DeadLetterFilterArgs,
+) -> Vec<(SuggestedCommand, String)> {
+    // Giving up all of a mixed group could lose messages that a replay would deliver.
+    let (verdict_flag, replaced_flags, target): (_, &[&str], _) = match lasting_verdict(group) {
+        Some(verdict) => (
+            format!(" --verdict {verdict}"),
+            &["--signature", "--status", "--verdict"],
+            "part of that group",
+        ),
+        None => (String::new(), &["--signature", "--status"], "that group"),
+    };
+    let selection = format!(
+        "--status needs-decision{} --signature {}{verdict_flag}",
+        flags.format_flags(replaced_flags),
+        ErrorGroupKey(group.signature)
+    );
+
+    let hold = command!("dlq hold {selection}");
+    let mut steps = vec![(hold, format!("put {target} on hold"))];
+
+    let may_be_transient = matches!(group.verdicts[..], [] | [(Verdict::Retry, _)]);
+    if !may_be_transient {
+        let give_up = command!("dlq give-up {selection}");
+        steps.push((give_up, format!("give up {target}")));
+    }
+    steps
 }
 
 /// The most frequent verdict other than `retry`, if the group has several verdicts.

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use uuid::Uuid;
 
+use super::totals;
 use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
@@ -18,10 +19,9 @@ use crate::domain::tables::short_table_name;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::command;
-use crate::output::format::NextStep;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, ColumnSelection, Field, InService, ReportKind, ReportShape,
-    TimedStatus,
+    Cell, Column, ColumnLookup, ColumnSelection, Field, InService, NextStep, ReportKind,
+    ReportShape, TimedStatus,
 };
 use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell};
 use crate::reporting::error_cells::{error_cell, signature_cell};
@@ -34,7 +34,7 @@ use crate::session::context::Context;
 use crate::store::service::dead_letters;
 use crate::store::service::messages::tenants;
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::{DecodedRow, ReadTx};
+use crate::store::{DecodedRow, ReadTx, Store};
 
 #[derive(Args, Clone, Debug)]
 pub struct DlqListArgs {
@@ -241,20 +241,34 @@ impl listing::PagedList for DeadLetterListing {
         are_all_readable.then(|| self.shown_totals.describe())
     }
 
+    async fn fetch_footer(&self, store: &mut Store) -> Result<Option<String>> {
+        let totals = totals::count_if_cheap(store, &self.filter).await?;
+        Ok(totals.map(DeadLetterTotals::describe))
+    }
+
     fn notes(&self) -> Vec<String> {
         self.filter.messages.local_time_notes()
     }
 
+    fn needs_attention(&self, (_, row): &Self::Row) -> bool {
+        row.as_read()
+            .is_some_and(|row| row.state == DeadLetterState::NeedsDecision)
+    }
+
     fn next_steps(&self, (_, first): &Self::Row, service: &str) -> Vec<NextStep> {
-        let Some(DeadLetterListRow { letter, .. }) = first.as_read() else {
+        let Some(DeadLetterListRow { letter, state, .. }) = first.as_read() else {
             return Vec::new();
         };
 
         let group = command!("dlq groups{}", self.filter_flags).in_whole_fleet();
         let show = command!("dlq show {}", letter.dead_letter_id).for_service(service);
+        let purpose = match state {
+            DeadLetterState::NeedsDecision => "look at one that needs a decision",
+            _ => "look at the first one",
+        };
         vec![
             NextStep::new(&group, "group them by error"),
-            NextStep::new(&show, "look at the first one"),
+            NextStep::new(&show, purpose),
         ]
     }
 

@@ -3,6 +3,7 @@
 use sqlx::FromRow;
 
 use crate::base::instant::Instant;
+use crate::domain::dead_letter_state::DeadLetterTotals;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::age_bounds;
 use crate::error::Result;
@@ -14,6 +15,8 @@ use crate::store::service::partial_reads;
 
 queries! {
     HISTOGRAM = [FILTERED_DEAD_LETTERS, NEEDS_DECISION, include_str!("counts/histogram.sql")],
+        needs: ["wh_dead_letters"];
+    STATES = [FILTERED_DEAD_LETTERS, NEEDS_DECISION, include_str!("counts/states.sql")],
         needs: ["wh_dead_letters"];
 }
 
@@ -79,4 +82,34 @@ pub async fn count(
             .bind(limit);
     tx.for_each_row("count the dead letters", query, on_group)
         .await
+}
+
+#[derive(Default, FromRow)]
+struct StateCountsRow {
+    total: i64,
+    needs_decision: i64,
+    on_hold: i64,
+    closed: i64,
+}
+
+/// Counts the matching dead letters in each state. This reads the whole table.
+pub async fn count_states(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+) -> Result<DeadLetterTotals> {
+    tx.capabilities().require_dead_letters()?;
+    let admitted = verdict_filter::admitted_dead_letters(tx, filter).await?;
+
+    let query =
+        filters::bind_dead_letter_filter(STATES, filter, &admitted, FilterContext::from_tx(tx));
+    let row: Option<StateCountsRow> = tx.fetch_optional("count the dead letters", query).await?;
+    let row = row.unwrap_or_default();
+
+    let will_be_retried = row.total - row.needs_decision - row.on_hold - row.closed;
+    Ok(DeadLetterTotals {
+        needs_decision: row.needs_decision.unsigned_abs(),
+        will_be_retried: will_be_retried.unsigned_abs(),
+        on_hold: row.on_hold.unsigned_abs(),
+        closed: row.closed.unsigned_abs(),
+    })
 }

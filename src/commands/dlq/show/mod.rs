@@ -1,22 +1,27 @@
 //! `whizbang dlq show`: shows dead letters in full, with the other failures of the same messages.
 
+mod screen;
+mod suggestions;
+
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use clap::Args;
 use uuid::Uuid;
 
 use super::list::{next_at, next_cell};
+use crate::base::ids::IdSpace;
 use crate::base::text::counted;
-use crate::changes::ItemSubject;
 use crate::changes::verbs::replay::{ReplayOutlook, predict_replays};
 use crate::domain::campaign::HeldCohort;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
+use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::filter::MessageFilter;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
+use crate::domain::judgement::Verdict;
 use crate::domain::tables::short_table_name;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, NamedIds, lookup_status};
-use crate::invocation::suggest::command;
-use crate::output::format::NextStep;
 use crate::output::format::{
     Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, Summary, short_type,
 };
@@ -25,11 +30,13 @@ use crate::reporting::error_cells::{short_headline, signature_cell};
 use crate::reporting::listing::placeholder_cells;
 use crate::reporting::other_ids;
 use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
+use crate::reporting::verdicts::judge_dead_letters;
 use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
 use crate::store::service::dead_letters::incarnations::{self, OtherSchemaCopies, OtherSchemaCopy};
 use crate::store::service::messages::bodies::StoredBody;
+use crate::store::service::messages::tenants;
 use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
@@ -52,6 +59,41 @@ struct ServiceDeadLetters {
     other_schemas: OtherSchemaCopies,
     /// For each dead letter, the campaign for its error and whether it is one of the probes.
     campaigns: BTreeMap<Uuid, (HeldCohort, bool)>,
+    /// Read only for the screen, like `verdicts`.
+    tenants: BTreeMap<Uuid, String>,
+    verdicts: BTreeMap<Uuid, Verdict>,
+}
+
+impl ServiceDeadLetters {
+    /// Reads the facts that only the screen shows. `rules` is `None` if the configured rules for
+    /// verdicts are unknown.
+    async fn read_screen_facts(
+        &mut self,
+        tx: &mut ReadTx<'_>,
+        rules: Option<&MessageFilter>,
+    ) -> Result<()> {
+        let readable = self.incarnations.iter().filter_map(DecodedRow::as_read);
+        let (ids, letters): (Vec<_>, Vec<_>) = readable
+            .map(|row| {
+                (
+                    row.letter.dead_letter_id,
+                    DecodedRow::Read(row.letter.clone()),
+                )
+            })
+            .unzip();
+        self.tenants = tenants::fetch_by_dead_letter(tx, &ids).await?;
+
+        if let Some(rules) = rules {
+            let needs_verdicts = !letters.is_empty();
+            let judgements = judge_dead_letters(tx, rules, needs_verdicts, &letters).await?;
+            self.verdicts = ids
+                .into_iter()
+                .zip(judgements)
+                .filter_map(|(id, judgement)| Some((id, judgement?.verdict)))
+                .collect();
+        }
+        Ok(())
+    }
 }
 
 impl DlqShowArgs {
@@ -61,9 +103,22 @@ impl DlqShowArgs {
         let payload = self.payload.formatter(context)?;
         let ids = &input.ids;
         let with_bodies = payload.is_some();
+        let shows_screen = context.console.layout().shows_screen();
+        let judge = context.settings.judge.require("how to classify errors");
+        let rules = judge.ok().map(|judge| MessageFilter {
+            judge: Arc::clone(judge),
+            ..MessageFilter::default()
+        });
+
         let services = context
             .store
-            .read_each(async |tx| read_dead_letters(tx, ids, with_bodies).await)
+            .read_each(async |tx| {
+                let mut letters = read_dead_letters(tx, ids, with_bodies).await?;
+                if shows_screen {
+                    letters.read_screen_facts(tx, rules.as_ref()).await?;
+                }
+                Ok(letters)
+            })
             .await?;
         let replays = fetch_replay_outlooks(context, &services).await?;
 
@@ -80,25 +135,63 @@ impl DlqShowArgs {
         let any_found = !report.rows.is_empty();
         let reason = self.payload.view_reason.action_reason(&context.settings);
         report.viewed.record(context, &reason).await;
-        let status = print_rows(context, report.rows)?;
+        let status = context.list_exit_status(report.rows.len() as u64);
+
+        context.update_layout();
+        context
+            .console
+            .abbreviate(IdSpace::DeadLetters, report.found_ids);
+        let subjects = choose_subjects(&report.rows, ids);
+        let can_prompt = context.console.is_interactive();
+        let steps = subjects
+            .iter()
+            .find_map(|row| row.as_read())
+            .map(|details| suggestions::for_dead_letter(details, can_prompt));
+
+        if shows_screen {
+            let screen = screen::draw(&subjects, &report.rows, context.console.layout());
+            context.console.show(&screen)?;
+        } else {
+            print_rows(context, report.rows)?;
+        }
 
         for warning in report.warnings.iter().chain(&id_warnings) {
             context.console.warn(warning);
         }
-        context.console.suggest(report.steps);
+        context.console.suggest(steps.unwrap_or_default());
         Ok(lookup_status(status, any_found, !id_warnings.is_empty()))
     }
+}
+
+type ShownDeadLetter = InService<DecodedRow<DeadLetterDetails>>;
+
+/// Chooses the dead letters that people asked about: those that `ids` names, and the newest one of
+/// each other message. Unreadable ones are always included.
+fn choose_subjects<'r>(rows: &'r [ShownDeadLetter], ids: &[Uuid]) -> Vec<&'r ShownDeadLetter> {
+    let message_of =
+        |row: &'r ShownDeadLetter| Some((&row.service, row.as_read()?.letter().source_id));
+    let is_named = |row: &ShownDeadLetter| {
+        row.as_read()
+            .is_some_and(|details| ids.contains(&details.letter().dead_letter_id))
+    };
+
+    let named = rows.iter().filter(|row| is_named(row));
+    let mut covered_messages: BTreeSet<_> = named.filter_map(message_of).collect();
+    rows.iter()
+        .filter(|&row| {
+            is_named(row) || message_of(row).is_none_or(|message| covered_messages.insert(message))
+        })
+        .collect()
 }
 
 /// Everything that the command prints and records, collected from all services.
 #[derive(Default)]
 struct DeadLetterShowReport {
-    rows: Vec<InService<DecodedRow<DeadLetterDetails>>>,
+    rows: Vec<ShownDeadLetter>,
     /// The ids of the dead letters in `rows`, and of their messages.
     found_ids: BTreeSet<Uuid>,
     viewed: ViewedMessages,
     warnings: Vec<String>,
-    steps: Vec<NextStep>,
 }
 
 impl DeadLetterShowReport {
@@ -124,9 +217,6 @@ impl DeadLetterShowReport {
                         payload,
                         replays.get(&id),
                     );
-                    if self.steps.is_empty() {
-                        self.steps = details.suggestions(&letters.service);
-                    }
                     DecodedRow::Read(details)
                 }
                 DecodedRow::Unreadable(unreadable) => {
@@ -225,6 +315,8 @@ async fn read_dead_letters(
         recovery: tx.capabilities().recovery_rules(),
         campaigns: campaigns::fetch_by_dead_letter(tx, &dead_letter_ids, count_whole_cohort)
             .await?,
+        tenants: BTreeMap::new(),
+        verdicts: BTreeMap::new(),
         incarnations,
         stacks,
         envelopes: if with_bodies {
@@ -243,7 +335,12 @@ async fn read_dead_letters(
 /// A dead letter with everything that was looked up about it.
 pub struct DeadLetterDetails {
     incarnation: Incarnation,
+    /// The service that was read, which differs from the row's if services share their table.
+    read_from: String,
     next: NextRecovery,
+    state: DeadLetterState,
+    tenant: Option<String>,
+    verdict: Option<Verdict>,
     replay: Option<ReplayOutlook>,
     copies: Option<Vec<OtherSchemaCopy>>,
     campaign: Option<(HeldCohort, bool)>,
@@ -266,7 +363,11 @@ impl DeadLetterDetails {
             .and_then(|id| letters.stacks.get(id));
 
         Self {
+            read_from: letters.service.clone(),
             next: incarnation.letter.next_recovery(letters.recovery),
+            state: incarnation.letter.state(letters.recovery),
+            tenant: letters.tenants.remove(&id),
+            verdict: letters.verdicts.remove(&id),
             replay: replay.cloned(),
             copies: letters.other_schemas.copies.get(&id).cloned(),
             campaign: letters.campaigns.get(&id).cloned(),
@@ -283,9 +384,8 @@ impl DeadLetterDetails {
 
     fn summary(&self) -> String {
         let letter = self.letter();
-        let ItemSubject { name, error } =
-            ItemSubject::from_dead_letter(letter, letter.error_text.clone());
-        let error = error
+        let error = letter
+            .error_text
             .as_deref()
             .map(short_headline)
             .filter(|line| !line.is_empty())
@@ -294,7 +394,7 @@ impl DeadLetterDetails {
 
         format!(
             "{} was dead-lettered after {attempts}: {error}",
-            short_type(&name)
+            short_type(letter.subject_name())
         )
     }
 
@@ -311,15 +411,15 @@ impl DeadLetterDetails {
         let (cohort, is_probe) = self.campaign.as_ref()?;
         let campaign = cohort.campaign.as_ref()?;
         let probe = if *is_probe {
-            "this is one of its probes; "
+            " This is one of its probes."
         } else {
             ""
         };
 
         Some(format!(
-            "{}, by build {}: {probe}{}",
-            campaign.verdict.name(),
+            "The verdict of build {} is {}.{probe} {}",
             campaign.generation,
+            campaign.verdict.name(),
             cohort.describe()
         ))
     }
@@ -335,45 +435,10 @@ impl DeadLetterDetails {
             None => Cell::None,
         }
     }
-
-    /// Suggests next steps for this dead letter. Only the first one shown gets suggestions.
-    fn suggestions(&self, service: &str) -> Vec<NextStep> {
-        let id = self.letter().dead_letter_id;
-        let message_id = self.letter().source_id;
-
-        let mut steps = Vec::new();
-        if self
-            .replay
-            .as_ref()
-            .is_some_and(|replay| replay.is_replayable)
-        {
-            steps.push(NextStep::new(
-                &command!("replay {id}").for_service(service),
-                "replay it",
-            ));
-        }
-        if self.payload.is_none() {
-            steps.push(NextStep::new(
-                &command!("dlq show {id} --payload").for_service(service),
-                "view the payload",
-            ));
-        }
-        steps.push(NextStep::new(
-            &command!("message show {message_id}").for_service(service),
-            "trace the message",
-        ));
-        steps
-    }
 }
 
-/// Prints the dead letters, with a placeholder for each unreadable one.
-fn print_rows(
-    context: &mut Context<'_>,
-    rows: Vec<InService<DecodedRow<DeadLetterDetails>>>,
-) -> Result<ExitStatus> {
-    context.update_layout();
-    let status = context.list_exit_status(rows.len() as u64);
-
+/// Prints the fields of the dead letters, with a placeholder for each unreadable one.
+fn print_rows(context: &mut Context<'_>, rows: Vec<ShownDeadLetter>) -> Result<()> {
     let mut writer = context.console.begin_report(&KIND)?;
     for InService { service, row } in rows {
         let written = match row {
@@ -385,9 +450,7 @@ fn print_rows(
         written.map_err(output_error)?;
     }
 
-    writer.finish(None, &Summary::new()).map_err(output_error)?;
-
-    Ok(status)
+    writer.finish(None, &Summary::new()).map_err(output_error)
 }
 
 fn describe_copy(copy: &OtherSchemaCopy) -> String {

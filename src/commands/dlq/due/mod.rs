@@ -1,15 +1,18 @@
 //! `whizbang dlq due`: lists the dead letters that the service will recover automatically.
 
+mod table;
+
 use std::collections::BTreeSet;
 
 use clap::Args;
 
+use self::table::{DueTotals, TABLE};
 use crate::base::cursor::CursorKey;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
 use crate::domain::filter::DeadLetterFilter;
-use crate::domain::incarnation::recovery_scan_note;
+use crate::domain::incarnation::{recovery_batch_note, recovery_scan_note};
 use crate::domain::judgement::Judgement;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::RecoveryStatus;
@@ -17,7 +20,9 @@ use crate::domain::tables::short_table_name;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::command;
-use crate::output::format::{self, Column, ColumnSelection, InService, ReportKind, ReportShape};
+use crate::output::format::{
+    self, Column, ColumnSelection, InService, NextStep, ReportKind, ReportShape,
+};
 use crate::reporting::error_cells::error_cell;
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::verdicts::judge_dead_letters;
@@ -56,6 +61,8 @@ impl DlqDueArgs {
 
         let mut list = DueListing {
             filter,
+            explains_batches: !context.console.layout().shows_screen(),
+            shown: DueTotals::default(),
             scan_notes: BTreeSet::new(),
             running_campaign_count: 0,
             stopped_services: BTreeSet::new(),
@@ -77,6 +84,9 @@ const MAX_CAMPAIGNS: i64 = 100;
 
 struct DueListing {
     filter: DeadLetterFilter,
+    /// Whether the notes include the service's batch sizes, which most people don't need.
+    explains_batches: bool,
+    shown: DueTotals,
     /// Notes on how each service scans for due dead letters, which depends on its version.
     scan_notes: BTreeSet<String>,
     running_campaign_count: usize,
@@ -167,7 +177,12 @@ impl listing::PagedList for DueListing {
     ) -> Result<Vec<Self::Row>> {
         let now = tx.now();
         let rules = tx.capabilities().recovery_rules();
-        self.scan_notes.insert(recovery_scan_note(rules));
+        let mut scan_note = vec![recovery_scan_note(rules)];
+        scan_note.extend(
+            self.explains_batches
+                .then(|| recovery_batch_note(rules).to_owned()),
+        );
+        self.scan_notes.insert(scan_note.join(" "));
         if after.is_none() {
             self.inspect_service(tx).await?;
         }
@@ -217,24 +232,42 @@ impl listing::PagedList for DueListing {
         row.map(|(due, _)| due)
     }
 
+    fn on_row_shown(&mut self, (_, row): &Self::Row) {
+        let step = row
+            .as_read()
+            .and_then(|(due, _)| policy_step(&due.letter, due.next));
+        self.shown.add(step);
+    }
+
+    fn footer(&self) -> Option<String> {
+        self.shown.describe()
+    }
+
+    fn next_steps(&self, (position, _): &Self::Row, service: &str) -> Vec<NextStep> {
+        let show = command!("dlq show {}", position.dead_letter_id).for_service(service);
+        vec![NextStep::new(&show, "look at the first one")]
+    }
+
     fn notes(&self) -> Vec<String> {
-        let mut notes: Vec<String> = self.scan_notes.iter().cloned().collect();
+        let mut notes = Vec::new();
+        if !self.shown.is_empty() {
+            notes.extend(self.scan_notes.iter().cloned());
+        }
 
         if self.running_campaign_count > 0 {
             let running = match self.running_campaign_count {
-                1 => "a canary campaign is running".to_owned(),
+                1 => "A canary campaign is running".to_owned(),
                 count => format!("{count} canary campaigns are running"),
             };
             notes.push(format!(
-                "{running} and may also requeue held dead letters that aren't listed here; see {}",
+                "{running} and may requeue other dead letters too. See {}.",
                 command!("dlq campaigns")
             ));
         }
 
         for service in &self.stopped_services {
             notes.push(format!(
-                "no instance of {service} is running, so its dead letters won't be recovered until \
-                 one starts"
+                "No instance of {service} is running, so nothing is retried until one starts."
             ));
         }
         notes
@@ -299,7 +332,6 @@ pub static KIND: ReportKind<InService<DueDeadLetterRow>> = ReportKind {
         Column::new("failure_reason", "why the message was dead-lettered")
             .with_cell(|due| due.letter.failure_reason.to_string().into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")
-            .low_priority()
             .with_cell(|due| short_table_name(&due.letter.source_table).into()),
         Column::new(
             "message_type",
@@ -308,50 +340,41 @@ pub static KIND: ReportKind<InService<DueDeadLetterRow>> = ReportKind {
         .strip_namespace()
         .with_cell(|due| due.letter.message_type.clone().into()),
         Column::new("attempts", "number of attempts before it was dead-lettered")
-            .wide_only()
             .align_right()
             .with_cell(|due| due.letter.attempts.into()),
         Column::new("dead_lettered_at", "when the message was dead-lettered")
-            .low_priority()
             .with_cell(|due| due.letter.dead_lettered_at.into()),
         Column::new(
             "next_recovery_at",
             "scheduled recovery time; null means immediately",
         )
         .future_time()
-        .wide_only()
         .with_cell(|due| due.letter.next_recovery_at.into()),
-        Column::new("outlook", "description of what the service will do with it")
-            .wide_only()
-            .with_cell(|due| {
+        Column::new("outlook", "description of what the service will do with it").with_cell(
+            |due| {
                 due.letter
                     .describe_outlook(due.next, Some(due.service.as_str()))
                     .into()
-            }),
+            },
+        ),
         Column::new("recovery_attempts", "number of recovery attempts")
-            .wide_only()
             .align_right()
             .with_cell(|due| due.letter.recovery_attempts.into()),
         Column::new(
             "message_id",
             "message ID (event_work_id for a perspective event)",
         )
-        .wide_only()
         .with_cell(|due| due.letter.source_id.into()),
-        Column::new("stream_id", "stream ID")
-            .wide_only()
-            .with_cell(|due| due.letter.stream_id.into()),
+        Column::new("stream_id", "stream ID").with_cell(|due| due.letter.stream_id.into()),
         Column::new(
             "generation",
             "service build that was running when it was dead-lettered",
         )
-        .wide_only()
         .with_cell(|due| due.letter.generation.clone().into()),
         Column::new("error", "first 4,000 characters of the error")
-            .wide_only()
             .with_cell(|due| error_cell(due.letter.error_text.as_deref())),
     ],
     id: "dead_letter_id",
-    shape: ReportShape::List,
+    shape: ReportShape::Table(TABLE),
     summary: &[],
 };

@@ -1,10 +1,12 @@
 //! `whizbang dlq diff`: compares two dead letters, or a dead letter with its stored event.
 
+mod screen;
+
 use clap::Args;
 use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
-use crate::base::ids::parse_uuid;
+use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differences};
 use crate::base::json_path::format_path;
 use crate::domain::incarnation::Incarnation;
@@ -80,19 +82,18 @@ impl DlqDiffArgs {
         viewed
             .record(context, &self.view_reason.action_reason(&context.settings))
             .await;
-        let status = context.emit(&KIND, &differences, &summary)?;
+        let status = context.show_or_emit(&KIND, &differences, &summary, |_| {
+            screen::draw(&left_name, &right_name, &differences)
+        })?;
 
         for note in &notes {
             context.console.note(note);
         }
-        let outcome = if differences.is_empty() {
-            "are equal"
-        } else {
-            "differ"
-        };
-        context.console.note(&format!(
-            "{left_name} (left) and {right_name} (right) {outcome}"
-        ));
+        if !context.console.layout().shows_screen() {
+            context.console.note(&format!(
+                "The left side is {left_name}, and the right side is {right_name}."
+            ));
+        }
 
         Ok(status)
     }
@@ -132,11 +133,17 @@ async fn fetch_dead_letter(context: &mut Context<'_>, id: Uuid) -> Result<Compar
         .read_each(async |tx| read_dead_letter(tx, id).await)
         .await?;
 
-    per_service
+    let found = per_service
         .into_iter()
         .flatten()
         .next()
-        .ok_or_else(|| Error::conflict(format!("no dead letter found for {id}")))
+        .ok_or_else(|| Error::conflict(format!("no dead letter found for {id}")))?;
+
+    let letter_id = found.incarnation.letter.dead_letter_id;
+    context
+        .console
+        .abbreviate(IdSpace::DeadLetters, [letter_id]);
+    Ok(found)
 }
 
 async fn read_dead_letter(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<ComparedDeadLetter>> {
@@ -179,7 +186,7 @@ fn ambiguity_note(letter: &ComparedDeadLetter, id: Uuid) -> Option<String> {
         return None;
     }
     Some(format!(
-        "{id} has {count} dead letters; using the newest, {chosen}"
+        "Message {id} has {count} dead letters. The newest, {chosen}, was compared."
     ))
 }
 

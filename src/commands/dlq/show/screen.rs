@@ -1,0 +1,284 @@
+//! Draws dead letters for people: what failed, why, and who acts next.
+
+use serde_json::Value;
+
+use super::{DeadLetterDetails, ShownDeadLetter};
+use crate::base::ids::IdSpace;
+use crate::base::instant::Instant;
+use crate::base::text::counted;
+use crate::domain::campaign::HeldCohort;
+use crate::domain::dead_letter::NextRecovery;
+use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::judgement::Verdict;
+use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step};
+use crate::domain::signature::signature;
+use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
+use crate::reporting::columns::{ERROR, dead_letter_state_cell, queue_name};
+use crate::reporting::error_cells::error_cell;
+use crate::reporting::error_excerpt;
+use crate::store::DecodedRow;
+
+const OTHER_DEAD_LETTERS: &[Field<DeadLetterDetails>] = &[
+    Column::titled("ID")
+        .short_ids(IdSpace::DeadLetters)
+        .with_cell(|other| other.letter().dead_letter_id.into()),
+    Column::titled("Age")
+        .align_right()
+        .with_cell(|other| Cell::Age(other.letter().dead_lettered_at)),
+    Column::titled("Status").with_cell(|other| dead_letter_state_cell(other.state)),
+    ERROR.with_cell(|other| error_cell(other.letter().error_text.as_deref())),
+];
+
+/// Draws each of `subjects` in full, followed by the other `rows` of its message.
+pub(super) fn draw(
+    subjects: &[&ShownDeadLetter],
+    rows: &[ShownDeadLetter],
+    layout: &Layout,
+) -> Screen {
+    let mut screen = Screen::default();
+    for subject in subjects {
+        let details = match &subject.row {
+            DecodedRow::Read(details) => details,
+            DecodedRow::Unreadable(unreadable) => {
+                screen.heading(format!("Dead letter {} could not be read.", unreadable.id));
+                continue;
+            }
+        };
+
+        let service = layout
+            .has_several_services
+            .then_some(subject.service.as_str());
+        screen.gap().append(draw_one(details, service, layout));
+
+        let others = others_of_message(details, &subject.service, rows);
+        if !others.is_empty() {
+            screen.heading("Other dead letters of this message");
+            screen.indented(|list| {
+                list.table(OTHER_DEAD_LETTERS, others);
+            });
+        }
+        screen.append(draw_payload(details));
+    }
+    screen
+}
+
+fn others_of_message<'r>(
+    details: &DeadLetterDetails,
+    service: &str,
+    rows: &'r [ShownDeadLetter],
+) -> Vec<&'r DeadLetterDetails> {
+    let letter = details.letter();
+    rows.iter()
+        .filter(|row| row.service == service)
+        .filter_map(|row| row.as_read())
+        .filter(|other| other.letter().source_id == letter.source_id)
+        .filter(|other| other.letter().dead_letter_id != letter.dead_letter_id)
+        .collect()
+}
+
+fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout) -> Screen {
+    let letter = details.letter();
+    let mut screen = Screen::with_headline(format!(
+        "{} {} was dead-lettered {}, after {}.",
+        short_type(letter.subject_name()),
+        letter.dead_letter_id,
+        layout.format_past(letter.dead_lettered_at),
+        counted(letter.attempts, "attempt", "attempts")
+    ));
+
+    let tone = (details.state == DeadLetterState::NeedsDecision).then_some(Tone::Warning);
+    screen.line(Text::from(describe_state(details, layout)).toned(tone));
+
+    let error = details.incarnation.full_error.as_deref();
+    let stack = details.stack.as_deref().unwrap_or_default();
+    screen.gap().indented(|body| {
+        body.append(error_excerpt::draw_with_stack(error, stack))
+            .gap()
+            .entries(facts(details, service));
+    });
+    screen
+}
+
+fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
+    let letter = details.letter();
+    match details.state {
+        DeadLetterState::NeedsDecision => {
+            format!("It needs a decision. {}", explain_decision(details, layout))
+        }
+        DeadLetterState::WillBeRetried(Some(Instant::Infinity)) => {
+            "It has retries left, but the service has not scheduled one.".to_owned()
+        }
+        DeadLetterState::WillBeRetried(at) => {
+            let when = format_scan_time(at, layout);
+            match next_step(letter.failure_reason, letter.recovery_attempts) {
+                PolicyStep::Recover { attempt, policy } => format!(
+                    "The service will retry it {when} (retry {attempt} of {}).",
+                    policy.max_attempts
+                ),
+                PolicyStep::End { .. } => format!("The service will retry it {when}."),
+            }
+        }
+        DeadLetterState::OnHold => "It is on hold. The service won't retry it.".to_owned(),
+        DeadLetterState::GivenUp => "It was given up. The service won't retry it.".to_owned(),
+        DeadLetterState::Requeued if details.incarnation.never_ran() => {
+            "It never ran. Maintenance closed it because its stream has no stored events."
+                .to_owned()
+        }
+        DeadLetterState::Requeued => match letter.recovered_at {
+            Some(at) => format!("It was requeued, and closed {}.", layout.format_past(at)),
+            None if details.next == NextRecovery::InQueue => {
+                "It was requeued, and the service hasn't handled it yet.".to_owned()
+            }
+            None => "It was requeued.".to_owned(),
+        },
+    }
+}
+
+/// Says why the service leaves a dead letter to an operator.
+fn explain_decision(details: &DeadLetterDetails, layout: &Layout) -> String {
+    let letter = details.letter();
+    let step = next_step(letter.failure_reason, letter.recovery_attempts);
+
+    match (details.next, step) {
+        (NextRecovery::Service(at), PolicyStep::End { policy })
+            if policy.end_state == RecoveryEndState::GivenUp =>
+        {
+            let when = format_scan_time(at, layout);
+            return format!("It has no retries left, so the service will give it up {when}.");
+        }
+        (NextRecovery::HeldUntilCampaign, _) => "Only a canary campaign would retry it.",
+        (NextRecovery::HeldUntilDeploy, PolicyStep::Recover { .. }) => {
+            "The service won't retry it before the next deploy."
+        }
+        (NextRecovery::HeldUntilDeploy, PolicyStep::End { policy })
+            if policy.end_state == RecoveryEndState::GivenUp =>
+        {
+            "The service will give it up after the next deploy."
+        }
+        (NextRecovery::Interrupted, _) => "The service began to requeue it, but never finished.",
+        (NextRecovery::Unknown, _) => {
+            "Its status or queue is unknown to whizbang, so the service may never retry it."
+        }
+        _ => "The service won't retry it.",
+    }
+    .to_owned()
+}
+
+/// Formats when the service acts on a dead letter that is due at `at`, or else at once.
+fn format_scan_time(at: Option<Instant>, layout: &Layout) -> String {
+    match at {
+        Some(at) if at > layout.now => layout.format_due(at),
+        _ => "at its next scan".to_owned(),
+    }
+}
+
+/// The labelled values, beginning with those that matter for a decision.
+fn facts(details: &DeadLetterDetails, service: Option<&str>) -> Vec<Entry> {
+    let letter = details.letter();
+    let incarnation = &details.incarnation;
+    let is_settled = details.state == DeadLetterState::Requeued && !incarnation.never_ran();
+
+    let cause = details.verdict.filter(|_| !is_settled).map(describe_cause);
+    let replay = match &details.replay {
+        _ if is_settled => None,
+        Some(replay) => Some(Text::from(replay.describe())),
+        None => Some(Text::muted("Can't tell what a replay would do.")),
+    };
+    let delivery = incarnation.at_most_once_schedule.as_ref().map(|schedule| {
+        Text::data(format!("must run at most once (schedule {schedule})")).toned(Tone::Warning)
+    });
+    let campaign = details
+        .campaign
+        .as_ref()
+        .filter(|(cohort, _)| cohort.campaign.is_some() && !is_settled)
+        .map(|(cohort, is_probe)| describe_campaign(cohort, *is_probe));
+    let queue = queue_name(&letter.source_table);
+    let origin = match &letter.destination {
+        Some(destination) => format!("{queue}, to {destination}"),
+        None => queue,
+    };
+    let copies = details.describe_copies().map(|copies| copies.join(", "));
+    let group = letter.error_text.as_deref().and_then(signature);
+
+    let values = [
+        ("Cause", cause.map(Text::from)),
+        ("Delivery", delivery),
+        ("Replay", replay),
+        ("Campaign", campaign.map(Text::from)),
+        ("Also in", copies.map(Text::data)),
+        ("Service", service.map(Text::data)),
+        ("From", Some(Text::data(origin))),
+        ("Failure", Some(Text::data(letter.failure_reason))),
+        ("Tenant", details.tenant.as_ref().map(Text::data)),
+        ("Build", Some(Text::data(&letter.generation))),
+        ("Group", group.map(Text::data)),
+        ("Message", Some(Text::data(letter.source_id))),
+        ("Event", incarnation.event_id.map(Text::data)),
+        ("Stream", letter.stream().map(Text::data)),
+        (
+            "Operator",
+            incarnation.operator_actor.as_ref().map(Text::data),
+        ),
+    ];
+    let mut entries: Vec<Entry> = values
+        .into_iter()
+        .filter_map(|(label, value)| Some(Entry::new(Text::muted(label)).cell(value?)))
+        .collect();
+
+    let notes = incarnation.operator_notes.as_deref().unwrap_or_default();
+    let mut lines = notes.lines().map(Text::data);
+    if let Some(first) = lines.next() {
+        entries.push(Entry::new(Text::muted("Notes")).cell(first).details(lines));
+    }
+    entries
+}
+
+fn describe_campaign(cohort: &HeldCohort, is_probe: bool) -> String {
+    if is_probe {
+        format!("This is one of the probes. {}", cohort.describe())
+    } else {
+        cohort.describe()
+    }
+}
+
+fn describe_cause(verdict: Verdict) -> String {
+    let consequence = match verdict {
+        Verdict::Retry => "so a replay may succeed",
+        Verdict::Compensate => "so a replay would fail again",
+        Verdict::Quarantine => "or a replay would fail again",
+        Verdict::Probe => "because it may have taken effect",
+        Verdict::Page => "so read the error before a replay",
+    };
+    format!("{}, {consequence}", verdict.cause())
+}
+
+/// Draws the body if it was requested. `--raw` shows all that is stored, and `--payload` only the
+/// message itself.
+fn draw_payload(details: &DeadLetterDetails) -> Screen {
+    let mut screen = Screen::default();
+    let mut add = |title: &str, text: String| {
+        screen.heading(title).indented(|body| {
+            body.verbatim(text);
+        });
+    };
+
+    match details.payload_cell(details.stored.body.as_ref()) {
+        Cell::Json(envelope) => add("Payload", format!("{:#}", find_payload(&envelope))),
+        Cell::Raw(envelope) => add("Envelope", envelope.get().to_owned()),
+        Cell::Text(text) => add("Payload", text),
+        _ => {}
+    }
+    if let Cell::Raw(metadata) = details.payload_cell(details.stored.metadata.as_ref()) {
+        add("Metadata", metadata.get().to_owned());
+    }
+    screen
+}
+
+/// Unwraps a message from its stored row, and from the envelope with its hops (facts §3.6).
+fn find_payload(stored: &Value) -> &Value {
+    let message = stored.get("event_data").unwrap_or(stored);
+    match (message.get("h"), message.get("p")) {
+        (Some(_), Some(payload)) => payload,
+        _ => message,
+    }
+}

@@ -1,0 +1,54 @@
+//! Suggests next steps after `dlq show`.
+
+use super::DeadLetterDetails;
+use crate::domain::dead_letter::NextRecovery;
+use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::judgement::Verdict;
+use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
+
+/// The only override that `replay` offers at its prompt.
+const OFFERED_AT_PROMPT: &str = "--allow-out-of-order";
+
+/// A replay comes first only if it may help. Otherwise, people should look at the message first.
+pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> Vec<NextStep> {
+    let id = details.letter().dead_letter_id;
+    let mut steps = Vec::new();
+
+    if details.payload.is_none() {
+        steps.push((command!("dlq show {id} --payload"), "see its contents"));
+    }
+
+    let is_replayable = details.replay.as_ref().is_some_and(|replay| {
+        replay.is_replayable
+            || (can_prompt && replay.flags.as_deref() == Some(&[OFFERED_AT_PROMPT]))
+    });
+    if is_replayable {
+        let replay = command!("replay {id}");
+        match details.verdict {
+            Some(Verdict::Retry) => steps.insert(0, (replay, "run it again")),
+            Some(Verdict::Quarantine) => steps.push((replay, "run it again after a fix")),
+            Some(Verdict::Probe) => steps.push((replay, "run it again if it had no effect")),
+            Some(Verdict::Page) | None => steps.push((replay, "run it again")),
+            Some(Verdict::Compensate) => {}
+        }
+    }
+
+    if details.next == NextRecovery::Interrupted {
+        let retry = command!("dlq retry-by-service {id}");
+        steps.push((retry, "let the service try again"));
+    } else if details.state == DeadLetterState::NeedsDecision
+        && details.verdict != Some(Verdict::Retry)
+    {
+        steps.push((command!("dlq hold {id}"), "put it on hold"));
+    }
+
+    let message_id = details.letter().source_id;
+    steps.push((command!("message show {message_id}"), "see its history"));
+
+    let service = details.read_from.as_str();
+    steps
+        .into_iter()
+        .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose))
+        .collect()
+}
