@@ -9,7 +9,9 @@ use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::WorkFilterArgs;
 use crate::output::format::{InService, ReportKind};
-use crate::reporting::histogram::{self, GroupLimitArgs, GroupListCommand, HistogramBar};
+use crate::reporting::histogram::{
+    self, GroupLimitArgs, GroupListCommand, HistogramBar, HistogramKey, HistogramSubject,
+};
 use crate::session::context::Context;
 use crate::store::service::work_rows::poison::{self, FailedRowCount, FailedRowCountBy};
 
@@ -48,8 +50,21 @@ enum PoisonGroupBy {
 }
 
 impl PoisonGroupBy {
-    fn name(self) -> &'static str {
-        self.into()
+    fn subject(self) -> HistogramSubject {
+        HistogramSubject {
+            nouns: ("failed message", "failed messages"),
+            flag_value: self.into(),
+            key: match self {
+                Self::Reason => HistogramKey::Titled("Failure reason"),
+                Self::Attempts => HistogramKey::Titled("Attempts"),
+                Self::Type => HistogramKey::MessageType,
+                Self::Destination => HistogramKey::Titled("Destination"),
+                Self::Table => HistogramKey::Queue,
+                Self::Tenant => HistogramKey::Tenant,
+                Self::Age => HistogramKey::Titled("Age"),
+                Self::Signature => HistogramKey::Signature,
+            },
+        }
     }
 
     const fn column(self) -> FailedRowCountBy {
@@ -142,7 +157,7 @@ impl PoisonHistogramArgs {
         histogram::print(
             context,
             &KIND,
-            group_by.name(),
+            &group_by.subject(),
             &filter.messages,
             histograms,
             &list_command,

@@ -1,12 +1,13 @@
 //! `whizbang backlog`: counts the messages that are scheduled for later, by due time and reason.
 
+mod screen;
+
 use std::time::Duration;
 
 use clap::Args;
 
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
-use crate::base::text::counted;
 use crate::domain::backoff::{ATTEMPTS_AT_MAX_DELAY, delay};
 use crate::domain::histogram::future_bucket_name;
 use crate::domain::tables::WorkTable;
@@ -16,6 +17,7 @@ use crate::output::format::{
     Cell, Column, Field, InService, NestedRows, ReportKind, ReportShape, Summary,
 };
 use crate::reporting::histogram::ratio;
+use crate::reporting::partial_reads::is_complete;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::work_rows::backlog::{self, ScheduledGroup, WaitReason};
@@ -33,23 +35,26 @@ impl BacklogArgs {
         let services = context.store.read_each(read).await?;
 
         let total: i64 = services.iter().map(|schedule| schedule.count()).sum();
-        let parked_count: i64 = services
-            .iter()
-            .map(|schedule| schedule.with_reason(WaitReason::Parked).count())
-            .sum();
-        context.emit(&KIND, &services, &Summary::new())?;
+        let is_partial = !is_complete(&context.store);
+        context.show_or_emit(&KIND, &services, &Summary::new(), |layout| {
+            screen::draw(&services, is_partial, layout)
+        })?;
 
-        if parked_count > 0 {
-            let at_least = if context.store.omissions().is_empty() {
-                ""
-            } else {
-                "at least "
-            };
-            context.console.note(&format!(
-                "{at_least}{} won't run until unparked; run {} to see the blocked streams",
-                counted(parked_count, "parked message", "parked messages"),
-                command!("stream blocked")
-            ));
+        let first_with = |reason| {
+            let has_any =
+                |schedule: &&InService<BacklogSchedule>| schedule.with_reason(reason).count() > 0;
+            services
+                .iter()
+                .find(has_any)
+                .map(|schedule| schedule.service.as_str())
+        };
+        if let Some(service) = first_with(WaitReason::Parked) {
+            let blocked = command!("stream blocked").for_service(service);
+            context.suggest(&blocked, "see what the parked messages block");
+        }
+        if let Some(service) = first_with(WaitReason::BackOff) {
+            let histogram = command!("poison histogram").for_service(service);
+            context.suggest(&histogram, "see why messages failed");
         }
 
         Ok(context.list_exit_status(u64::try_from(total).unwrap_or(0)))

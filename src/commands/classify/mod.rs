@@ -1,5 +1,7 @@
 //! `whizbang classify`: recommends how to handle an error, and names the rule that matched.
 
+mod screen;
+
 use std::collections::BTreeSet;
 use std::io::Read;
 use std::sync::Arc;
@@ -8,6 +10,7 @@ use clap::{Args, ValueEnum};
 use uuid::Uuid;
 
 use super::message::show::fetch_operation_message_ids;
+use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
 use crate::base::text::first_chars;
 use crate::base::time_input::parse_time;
@@ -24,8 +27,9 @@ use crate::flags::at_least::at_least;
 use crate::flags::ids::{IdArgs, lookup_status};
 use crate::flags::named_value::NamedValueParser;
 use crate::invocation::suggest::command;
-use crate::output::format::NextStep;
-use crate::output::format::{Cell, Column, Field, NestedRows, ReportKind, ReportShape, Summary};
+use crate::output::format::{
+    Cell, Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary,
+};
 use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::other_ids;
 use crate::reporting::verdicts::{ATTEMPTS_USED_UP, attempts_used_up_cell, rule_cell};
@@ -140,7 +144,10 @@ impl MessageLocation {
     /// Suggests the command that shows what happens to the message next.
     fn next_step(&self) -> NextStep {
         let (label, command) = match self {
-            Self::WorkRow { id, .. } => ("see why it is blocked", command!("stream blocked {id}")),
+            Self::WorkRow { id, .. } => (
+                "see what happens to it next",
+                command!("stream blocked {id}"),
+            ),
             Self::DeadLetter { id, .. } => {
                 ("see what a replay would do", command!("dlq show {id}"))
             }
@@ -228,11 +235,11 @@ impl ClassifyArgs {
         if error.len() < text.len() {
             context
                 .console
-                .note("classification only uses the first 20,000 characters of an error");
+                .note("Only the first 20,000 characters of the error were classified.");
         }
 
         let row = ClassificationRow::new(context.settings.judge.or_default(), &case);
-        context.emit(&KIND, &[row], &Summary::new())
+        print(context, &[row])
     }
 
     async fn classify_ids(self, context: &mut Context<'_>) -> Result<ExitStatus> {
@@ -259,7 +266,7 @@ impl ClassifyArgs {
             any_found = true;
             if classified.is_empty() {
                 context.console.note(&format!(
-                    "nothing to classify: {id} has no work row or dead letter"
+                    "There is nothing to classify, because {id} is neither queued nor dead-lettered."
                 ));
             }
 
@@ -275,7 +282,7 @@ impl ClassifyArgs {
             }
         }
 
-        let status = context.emit(&KIND, &rows, &Summary::new())?;
+        let status = print(context, &rows)?;
         for warning in &warnings {
             context.console.warn(warning);
         }
@@ -412,6 +419,20 @@ impl ClassifyArgs {
         }
         Ok(classified)
     }
+}
+
+fn print(context: &mut Context<'_>, rows: &[ClassificationRow]) -> Result<ExitStatus> {
+    for row in rows {
+        match row.dead_letter_id {
+            Some(id) => context.console.abbreviate(IdSpace::DeadLetters, [id]),
+            None => context
+                .console
+                .abbreviate(IdSpace::Messages, row.message_id),
+        }
+    }
+    context.show_or_emit(&KIND, rows, &Summary::new(), |layout| {
+        screen::draw(rows, layout)
+    })
 }
 
 /// The verdict on one error, with the facts that it is based on.

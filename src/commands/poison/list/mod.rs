@@ -1,6 +1,8 @@
 //! `whizbang poison list`: lists unprocessed rows with many attempts, whether or not a failure was
 //! ever reported.
 
+mod table;
+
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,6 +10,7 @@ use std::time::Duration;
 use clap::Args;
 use uuid::Uuid;
 
+use self::table::{PoisonTotals, TABLE};
 use crate::base::cursor::CursorKey;
 use crate::base::instant::Instant;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, time_until_dead_lettered};
@@ -20,9 +23,8 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFilterArgs;
 use crate::invocation::suggest::command;
-use crate::output::format::NextStep;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, ColumnSelection, InService, ReportKind, ReportShape,
+    Cell, Column, ColumnLookup, ColumnSelection, InService, NextStep, ReportKind, ReportShape,
 };
 use crate::reporting::error_cells::{error_cell, signature_cell};
 use crate::reporting::listing::{self, PageArgs, PageStart};
@@ -99,6 +101,7 @@ impl PoisonListArgs {
             max_attempts: self.max_attempts,
             by_signature: self.by_signature,
             order: self.sort,
+            shown: PoisonTotals::default(),
         };
 
         listing::run(context, &mut list, &self.page).await
@@ -113,12 +116,16 @@ struct PoisonListing {
     /// Lists only rows whose error repeats.
     by_signature: bool,
     order: CandidateOrder,
+    shown: PoisonTotals,
 }
 
 /// A poison candidate, as of the transaction's snapshot.
 pub struct PoisonRow {
     work: WorkRow,
     state: WorkState,
+    /// Whether it is due, but no instance will claim or finish it.
+    is_stuck: bool,
+    has_attempts_left: bool,
     dead_lettered_in: Option<Duration>,
     judged: RowJudgement,
 }
@@ -283,10 +290,13 @@ impl listing::PagedList for PoisonListing {
                 table: key.table,
                 message_id: key.message_id,
             };
+            let is_stuck = stalled.contains(&row_key);
             // A service without dead letters retries indefinitely.
-            let can_be_dead_lettered = has_dead_letters && !stalled.contains(&row_key);
+            let can_be_dead_lettered = has_dead_letters && !is_stuck;
             let candidate = row.map(|work| PoisonRow {
                 state: work.state(now),
+                is_stuck,
+                has_attempts_left: work.tries() < self.max_attempts,
                 dead_lettered_in: if can_be_dead_lettered {
                     time_to_dead_letter(&work, self.max_attempts, now)
                 } else {
@@ -329,6 +339,14 @@ impl listing::PagedList for PoisonListing {
         ]
     }
 
+    fn on_row_shown(&mut self, (_, candidate): &Self::Row) {
+        self.shown.add(candidate.as_read());
+    }
+
+    fn footer(&self) -> Option<String> {
+        self.shown.describe()
+    }
+
     fn notes(&self) -> Vec<String> {
         self.filter.messages.local_time_notes()
     }
@@ -336,12 +354,15 @@ impl listing::PagedList for PoisonListing {
     fn next_steps(&self, (key, _): &Self::Row, service: &str) -> Vec<NextStep> {
         let id = key.message_id;
         let promote = match &self.promote_flags {
-            Some(promote_flags) => ("dead-letter all", command!("promote{promote_flags}")),
-            None => ("dead-letter it", command!("promote {id} --report")),
+            Some(promote_flags) => (
+                "dead-letter all that match",
+                command!("promote{promote_flags}"),
+            ),
+            None => ("dead-letter it now", command!("promote {id} --report")),
         };
         let steps = [
-            ("diagnose", command!("stream blocked {id}")),
-            ("view payload", command!("message show {id} --payload")),
+            ("diagnose the first one", command!("stream blocked {id}")),
+            ("see its contents", command!("message show {id} --payload")),
             promote,
         ];
 
@@ -435,7 +456,6 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
         )
         .with_cell(|row| row.work.message_id.into()),
         Column::new("table", "outbox, inbox or perspective")
-            .low_priority()
             .with_cell(|row| row.work.table.name().into()),
         Column::new(
             "message_type",
@@ -451,37 +471,31 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
         .table_only()
         .with_cell(|row| row.work.tries().into()),
         Column::new("attempts", "number of times it has been claimed")
-            .wide_only()
             .align_right()
             .with_cell(|row| row.work.attempts.into()),
         Column::new(
             "failures",
             "failures of a perspective event; null if the service doesn't count them",
         )
-        .wide_only()
         .align_right()
         .with_cell(|row| row.work.failures.into()),
         Column::new("failed", "whether a failure was ever reported (Failed bit)")
-            .low_priority()
             .with_cell(|row| row.work.status.is_failed().into()),
         Column::new(
             "failure_reason",
             "the latest failure reason; new rows also start as unknown",
         )
-        .low_priority()
         .with_cell(|row| failure_reason(&row.work).into()),
         Column::new(
             "state",
             "waiting, leased, retrying, scheduled, parked or coalescing",
         )
-        .low_priority()
         .with_cell(|row| row.state.name().into()),
         Column::new(
             "scheduled_for",
             "earliest time it can be claimed; infinity if parked",
         )
         .future_time()
-        .low_priority()
         .with_cell(|row| row.work.scheduled_for.into()),
         Column::new(
             "dies_in",
@@ -489,40 +503,29 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
              null if it is parked, leased or coalescing, was never attempted, or will never be \
              claimed",
         )
-        .medium_priority()
         .with_cell(|row| row.dead_lettered_in.into()),
         Column::new("signature", "the error signature")
-            .wide_only()
             .with_cell(|row| signature_cell(row.work.error.as_deref())),
         Column::new("error", "the latest error, truncated to 4,000 characters")
             .with_cell(|row| error_cell(row.work.error.as_deref())),
-        Column::new("created_at", "when it was stored")
-            .low_priority()
-            .with_cell(|row| row.work.created_at.into()),
-        Column::new("stream_id", "the stream")
-            .wide_only()
-            .with_cell(|row| row.work.stream_id.into()),
+        Column::new("created_at", "when it was stored").with_cell(|row| row.work.created_at.into()),
+        Column::new("stream_id", "the stream").with_cell(|row| row.work.stream_id.into()),
         Column::new("destination", "the destination of an outbox row")
-            .wide_only()
             .with_cell(|row| row.work.destination.clone().into()),
         Column::new("handler_name", "the handler of an inbox row")
-            .wide_only()
             .with_cell(|row| row.work.handler_name.clone().into()),
         Column::new(
             "perspective_name",
             "perspective name, for perspective events",
         )
-        .wide_only()
         .with_cell(|row| row.work.perspective_name.clone().into()),
         Column::new(
             "instance_id",
             "the instance that holds or last held the lease",
         )
-        .wide_only()
         .with_cell(|row| row.work.instance_id.into()),
         Column::new("lease_expiry", "when the lease expires")
             .future_time()
-            .wide_only()
             .with_cell(|row| row.work.lease_expiry.into()),
         Column::new("at_most_once", "the at-most-once schedule it belongs to")
             .with_cell(|row| row.work.at_most_once_schedule.clone().into()),
@@ -531,6 +534,6 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
         ATTEMPTS_USED_UP.with_cell(|row| attempts_used_up_cell(row.judged.judgement.as_ref())),
     ],
     id: "message_id",
-    shape: ReportShape::List,
+    shape: ReportShape::Table(TABLE),
     summary: &[],
 };

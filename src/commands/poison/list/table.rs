@@ -1,0 +1,142 @@
+//! The table of `poison list` for people, and the sentences below it.
+
+use std::time::Duration;
+
+use super::{PoisonRow, type_or_perspective};
+use crate::base::duration::format_coarse;
+use crate::base::ids::IdSpace;
+use crate::base::text::counted;
+use crate::domain::work_row::WorkState;
+use crate::output::format::{Cell, Column, Field, InService, Tone};
+use crate::reporting::columns::{ERROR, MESSAGE, queue_name};
+use crate::reporting::error_cells::error_cell;
+
+/// After this many attempts without an error, chance is no longer a likely explanation.
+const MIN_SILENT_ATTEMPTS: i32 = 3;
+
+pub(super) const TABLE: &[Field<InService<PoisonRow>>] = &[
+    Column::titled("ID")
+        .showing("message_id")
+        .short_ids(IdSpace::Messages)
+        .with_cell(|row| row.work.message_id.into()),
+    Column::titled("Queue")
+        .showing("table")
+        .low_priority()
+        .with_cell(|row| queue_name(row.work.table.wh_name()).into()),
+    MESSAGE.with_cell(|row| type_or_perspective(&row.work).into()),
+    Column::titled("Attempts")
+        .align_right()
+        .with_cell(|row| row.work.tries().into()),
+    Column::titled("Status")
+        .medium_priority()
+        .with_cell(|row| row.status_cell()),
+    ERROR.with_cell(|row| match &row.work.error {
+        None if row.fails_silently() => Cell::Absent("(none reported)"),
+        error => error_cell(error.as_deref()),
+    }),
+];
+
+impl PoisonRow {
+    /// What sets the message apart from one that just waits for its next attempt.
+    fn status_cell(&self) -> Cell {
+        match self.state {
+            _ if self.is_stuck => Cell::text("stuck").toned(Tone::Urgent),
+            WorkState::Parked => Cell::text("parked").toned(Tone::Warning),
+            _ if self.work.at_most_once_schedule.is_some() => {
+                Cell::text("at most once").toned(Tone::Warning)
+            }
+            WorkState::Leased => "leased".into(),
+            _ => Cell::None,
+        }
+    }
+
+    fn fails_silently(&self) -> bool {
+        self.work.error.is_none()
+            && !self.work.status.is_failed()
+            && self.work.tries() >= MIN_SILENT_ATTEMPTS
+    }
+}
+
+/// What the listed messages have in common.
+#[derive(Default)]
+pub(super) struct PoisonTotals {
+    has_unreadable: bool,
+    with_attempts_left: u64,
+    used_up: u64,
+    /// For each message without attempts left that the service will dead-letter, the time until it
+    /// does.
+    waits: Vec<Duration>,
+    /// The shortest time until the service could dead-letter a message that has attempts left.
+    earliest_if_failing: Option<Duration>,
+    silent: u64,
+}
+
+impl PoisonTotals {
+    /// Counts a row, which is `None` if it is unreadable.
+    pub fn add(&mut self, row: Option<&PoisonRow>) {
+        let Some(row) = row else {
+            self.has_unreadable = true;
+            return;
+        };
+
+        self.silent += u64::from(row.fails_silently());
+        if row.has_attempts_left {
+            self.with_attempts_left += 1;
+            let waits = [self.earliest_if_failing, row.dead_lettered_in];
+            self.earliest_if_failing = waits.into_iter().flatten().min();
+        } else {
+            self.used_up += 1;
+            self.waits.extend(row.dead_lettered_in);
+        }
+    }
+
+    pub fn describe(&self) -> Option<String> {
+        if self.has_unreadable {
+            return None;
+        }
+
+        let mut sentences = Vec::new();
+        if self.used_up > 0 {
+            sentences.push(counted(
+                self.used_up,
+                "message has used up its attempts.",
+                "messages have used up their attempts.",
+            ));
+            sentences.extend(self.describe_dead_lettering());
+        }
+        if self.with_attempts_left > 0 {
+            sentences.push(counted(
+                self.with_attempts_left,
+                "message has attempts left.",
+                "messages have attempts left.",
+            ));
+            sentences.extend(self.earliest_if_failing.map(|wait| {
+                let wait = format_coarse(wait);
+                format!("If failures continue, dead-lettering could begin in {wait}.")
+            }));
+        }
+        if self.silent > 0 {
+            sentences.push(counted(
+                self.silent,
+                "never reported an error, so it may be crashing the worker.",
+                "never reported an error, so they may be crashing the worker.",
+            ));
+        }
+        Some(sentences.join(" "))
+    }
+
+    fn describe_dead_lettering(&self) -> Option<String> {
+        let longest_wait = *self.waits.iter().max()?;
+        let which = match self.waits.len() as u64 {
+            count if count < self.used_up => format!("{count} of them"),
+            1 => "it".to_owned(),
+            _ => "them".to_owned(),
+        };
+        let when = if longest_wait.is_zero() {
+            "now".to_owned()
+        } else {
+            format!("within {}", format_coarse(longest_wait))
+        };
+        Some(format!("The service is due to dead-letter {which} {when}."))
+    }
+}
