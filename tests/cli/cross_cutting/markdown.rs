@@ -150,7 +150,7 @@ async fn generic_types_keep_their_backticks() {
         .to_string();
 
     for args in [
-        &["dlq", "list"][..],
+        &["dlq", "list", "--wide"][..],
         &["dlq", "show", &id],
         &["message", "report", &id],
     ] {

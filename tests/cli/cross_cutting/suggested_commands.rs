@@ -275,10 +275,10 @@ async fn a_suggested_command_keeps_awkward_values_when_pasted_into_a_shell() {
             .args(["dlq", "list", &format!("--error-contains={value}")])
             .run();
         let suggested = list
-            .stderr
-            .lines()
-            .find_map(|line| line.split_once("whizbang dlq groups "));
-        let (_, flags) = suggested.unwrap_or_else(|| panic!("{list:?}"));
+            .next_steps()
+            .into_iter()
+            .find_map(|step| step.strip_prefix("dlq groups "));
+        let flags = suggested.unwrap_or_else(|| panic!("{list:?}"));
         let script = format!("exec \"$0\" dlq list -o ids {flags}");
         let pasted = Whizbang::new(&db)
             .with_wrapper(["bash", "-c", &script])

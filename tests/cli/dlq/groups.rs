@@ -426,7 +426,7 @@ async fn people_see_a_real_error_and_are_warned_about_mixed_verdicts() {
     // A transport exception is transient, and a validation error is not.
     for reason in [2, 2, 4] {
         let letter = DeadLetter::outbox().status(2).reason(reason).error(error);
-        db.insert(letter).await;
+        db.insert(letter.at("-10m")).await;
     }
 
     assert_eq!(

@@ -550,6 +550,7 @@ async fn no_format_lets_an_error_control_the_terminal() {
     for format in ["table", "json", "ndjson", "csv"] {
         let list = Whizbang::new(&db).args(["dlq", "list", "--columns", "error", "-o", format]);
         let screen = list
+            .env("NO_COLOR", "1")
             .spawn_on_terminal()
             .finish()
             .expect_status(0)

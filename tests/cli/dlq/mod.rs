@@ -13,10 +13,12 @@ mod import;
 mod list;
 mod notes;
 mod purge;
+mod screens;
 mod settled_by_maintenance;
 mod show;
 mod sweep;
 mod time_order;
+mod totals;
 
 use serde_json::Value;
 

@@ -72,7 +72,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
         assert_eq!(rows[0]["envelope"], Value::Null);
     }
 
-    let table = run(&db, &["dlq", "show", &message.to_string()])
+    let table = run(&db, &["dlq", "show", &message.to_string(), "--wide"])
         .expect_status(0)
         .stdout;
     assert!(
@@ -85,6 +85,17 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
         table.contains("\nNotes:\n  broker outage\n  see INC-7\n"),
         "{table}"
     );
+
+    // The screen is about the dead letter that was named, or else about the newest one.
+    for (id, subject, other) in [(message, second, first), (first, first, second)] {
+        let screen = run(&db, &["dlq", "show", &id.to_string()]).stdout;
+        let (headline, rest) = screen.split_once('\n').unwrap();
+        assert!(
+            headline.contains(&subject.to_string()) && rest.contains(&other.to_string()),
+            "{screen}"
+        );
+        assert_eq!(rest.contains("see INC-7"), subject == second, "{screen}");
+    }
 }
 
 async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {

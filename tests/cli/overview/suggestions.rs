@@ -37,6 +37,7 @@ fn run_suggestion(demo: &Demo, output: &Output, start: &str) -> Output {
         .lines()
         .find_map(|line| Some(&line[line.find(&format!("whizbang {start}"))?..]));
     let line = line
+        .and_then(|line| line.split("  ").next())
         .unwrap_or_else(|| panic!("`{start}` is not suggested:\n{text}"))
         .replace("'..'", "r");
 
@@ -102,7 +103,13 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     assert!(!run(&demo, groups).stderr.contains("--verdict retry"));
 
     run_suggestion(&demo, &run(&demo, groups), "dlq hold").expect_status(0);
-    run_suggestion(&demo, &run(&demo, groups), "dlq give-up").expect_status(0);
+
+    // Giving up is suggested only for a group that can't be replayed.
+    let from_broker = run(
+        &demo,
+        &format!("{groups} --failure-reason broker-dead-letter"),
+    );
+    run_suggestion(&demo, &from_broker, "dlq give-up").expect_status(0);
     run(&demo, "dlq hold --status needs-decision --reason r --yes").expect_status(0);
 
     let overview = &fetch_rows(&demo, "overview")[0];

@@ -360,7 +360,8 @@ async fn an_id_in_two_tables_is_two_rows_of_the_list(db: TestDatabase) {
 }
 
 async fn hostile_text_never_reaches_the_terminal(db: TestDatabase) {
-    let hostile = "\u{1b}[2J\u{202e}evil\nline";
+    // This resets the terminal. It has no `[`, at which a table would cut a type name.
+    let hostile = "\u{1b}c\u{202e}evil\nline";
     db.insert(
         Row::outbox()
             .attempts(10)

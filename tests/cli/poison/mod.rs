@@ -3,6 +3,7 @@
 mod filters;
 mod histogram;
 mod list;
+mod screens;
 
 use serde_json::{Value, json};
 use uuid::Uuid;

@@ -15,7 +15,7 @@ on_every_era!(
     an_empty_list_succeeds_without_fail_if_empty,
     pages_follow_each_other_without_gap_or_repetition,
     the_error_for_a_too_small_number_names_the_minimum,
-    a_list_fits_the_terminal_and_says_what_it_left_out,
+    a_list_fits_the_terminal_and_is_whole_in_a_pipe,
     an_unknown_id_exits_6_alone_and_3_among_known_ones,
     utc_and_local_affect_only_tables,
 );
@@ -134,7 +134,7 @@ async fn the_error_for_a_too_small_number_names_the_minimum(db: TestDatabase) {
     }
 }
 
-async fn a_list_fits_the_terminal_and_says_what_it_left_out(db: TestDatabase) {
+async fn a_list_fits_the_terminal_and_is_whole_in_a_pipe(db: TestDatabase) {
     let type_name =
         "Company.Shop.Orders.Contracts.Events.OrderPlaced, Company.Shop.Orders.Contracts";
     let row = Row::outbox()
@@ -159,16 +159,13 @@ async fn a_list_fits_the_terminal_and_says_what_it_left_out(db: TestDatabase) {
     let line = shown
         .stdout
         .lines()
-        .find(|line| line.contains(&id.to_string()))
+        .find(|line| line.starts_with(&id.to_string()[28..]))
         .unwrap();
     assert!(
-        line.contains("OrderPlaced") && shown.stdout.contains("  > a long error"),
+        line.contains("OrderPlaced") && line.contains("a long error"),
         "{}",
         shown.stdout
     );
-
-    let wide_hint = "use --wide";
-    assert!(shown.stdout.contains(wide_hint), "{}", shown.stdout);
 
     // Piped output is never truncated.
     let piped = Whizbang::new(&db)
@@ -176,7 +173,8 @@ async fn a_list_fits_the_terminal_and_says_what_it_left_out(db: TestDatabase) {
         .run()
         .expect_status(0);
     assert!(
-        piped.stdout.contains("CREATED_AT") && !piped.stdout.contains(wide_hint),
+        piped.stdout.contains(&id.to_string())
+            && piped.stdout.matches("a long error text").count() == 20,
         "{}",
         piped.stdout
     );

@@ -294,11 +294,9 @@ async fn one_error_in_several_services_is_one_group_even_if_it_is_the_largest_in
     let table = shop.run("dlq groups --fleet broken").expect_status(3);
     table.assert_stdout_contains("orders 2, payments 2");
 
-    let mut commands = table
-        .stderr
-        .lines()
-        .filter_map(|line| Some(line.split_once("whizbang ")?.1));
-    let preview = commands
+    let preview = table
+        .next_steps()
+        .into_iter()
         .find(|command| command.contains("--dry-run"))
         .unwrap();
 

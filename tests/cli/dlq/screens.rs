@@ -1,0 +1,111 @@
+//! What the read-only `dlq` commands and `classify` show on a terminal.
+
+use serde_json::json;
+use uuid::Uuid;
+
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::time;
+use crate::support::screens::Screens;
+
+const THROTTLED: &str = "Shop.Payments.ThrottledException: 429 Too Many Requests\n   at \
+    System.Net.Http.HttpClient.Send()\n   at Shop.Payments.CaptureClient.SendAsync(Request \
+    request) in /src/Payments/CaptureClient.cs:line 133";
+const UNREADABLE: &str = "System.Text.Json.JsonException: The JSON value could not be converted";
+
+/// Dead letters in several states. The ids are those of the two that need a decision.
+struct Incident {
+    db: TestDatabase,
+    throttled: Uuid,
+    unreadable: Uuid,
+}
+
+impl Incident {
+    async fn new() -> Self {
+        let db = TestDatabase::new(Era::EPlus).await;
+        let letter = |error, reason, age| {
+            DeadLetter::outbox_in_era_e()
+                .stream(Uuid::nil())
+                .error(error)
+                .reason(reason)
+                .at(age)
+        };
+
+        let message = Uuid::now_v7();
+        let earlier = letter(THROTTLED, 2, "-5h").source(message).status(3);
+        db.insert(earlier.column("recovered_at", time("-4h"))).await;
+        let on_hold = letter(UNREADABLE, 4, "-3h").status(2);
+        db.insert(on_hold.column("operator_disposition", 2)).await;
+
+        let unreadable = letter(UNREADABLE, 4, "-2h").body(json!({"total": "many"}));
+        let unreadable = db.insert(unreadable.status(2)).await;
+        let throttled = letter(THROTTLED, 2, "-50m").source(message);
+        let throttled = db.insert(throttled.status(2)).await;
+
+        let retried = letter(THROTTLED, 2, "-20m");
+        db.insert(retried.column("next_recovery_at", time("40m 30s")))
+            .await;
+
+        Self {
+            db,
+            throttled,
+            unreadable,
+        }
+    }
+
+    fn show(&self, line: &str) -> Output {
+        let program = Whizbang::new(&self.db).args(line.split(' '));
+        program.run_on_terminal().expect_status(0)
+    }
+}
+
+#[tokio::test]
+async fn lists_have_a_line_for_each_item_and_end_with_totals() {
+    let incident = Incident::new().await;
+    let mut screens = Screens::new();
+    for line in [
+        "dlq list",
+        "dlq list --limit 2",
+        "dlq groups",
+        "dlq histogram",
+        "dlq histogram --by signature",
+        "dlq due",
+        "dlq campaigns",
+    ] {
+        screens.add(&incident.show(line));
+    }
+}
+
+#[tokio::test]
+async fn the_list_suggests_the_first_dead_letter_that_needs_a_decision() {
+    let incident = Incident::new().await;
+    let list = incident.show("dlq list");
+
+    let shown = incident.show(&format!("{} -o ids", list.next_steps()[1]));
+    assert!(
+        shown.stdout.starts_with(&incident.throttled.to_string()),
+        "{shown:?}"
+    );
+}
+
+#[tokio::test]
+async fn a_dead_letter_is_explained_with_its_error_and_its_cause() {
+    let incident = Incident::new().await;
+    let Incident {
+        throttled,
+        unreadable,
+        ..
+    } = incident;
+
+    let mut screens = Screens::new();
+    for line in [
+        format!("dlq show {throttled}"),
+        format!("dlq show {unreadable} --payload"),
+        format!("dlq diff {throttled} {unreadable}"),
+        format!("classify {throttled}"),
+    ] {
+        screens.add(&incident.show(&line));
+    }
+}
