@@ -266,7 +266,8 @@ impl ClassifyArgs {
             any_found = true;
             if classified.is_empty() {
                 context.console.note(&format!(
-                    "There is nothing to classify, because {id} is neither queued nor dead-lettered."
+                    "There is nothing to classify, because {id} is neither queued nor \
+                     dead-lettered."
                 ));
             }
 
