@@ -65,6 +65,17 @@ impl JourneyStage {
             Self::Recovered => "recovered",
         }
     }
+
+    /// The word for people.
+    pub const fn label(self) -> &'static str {
+        match self {
+            Self::Made => "created",
+            Self::Waits => "waiting",
+            Self::Died => "dead-lettered",
+            Self::Recovered => "requeued",
+            _ => self.name(),
+        }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -78,6 +89,8 @@ pub struct JourneyStep {
     pub message_type: Option<String>,
     pub dead_letter_id: Option<Uuid>,
     pub detail: Option<String>,
+    /// The headline of the error, if the message failed at this step.
+    pub error: Option<String>,
     /// When the step happened, or `None` if no row records that.
     pub time: Option<Instant>,
     /// The sort key. It is set even if `time` is unknown.
@@ -88,6 +101,13 @@ impl JourneyStep {
     fn with_detail(self, detail: impl Into<String>) -> Self {
         Self {
             detail: Some(detail.into()),
+            ..self
+        }
+    }
+
+    fn with_error(self, error: Option<&str>) -> Self {
+        Self {
+            error: error.map(headline),
             ..self
         }
     }
@@ -215,6 +235,7 @@ impl ServiceVisit<'_> {
             message_type: self.message_type.map(str::to_owned),
             dead_letter_id: None,
             detail: None,
+            error: None,
             time: Some(time),
             sort_time: time,
         }
@@ -369,7 +390,9 @@ impl ServiceVisit<'_> {
             if is_failing(row) {
                 let error = summarize_error(row.error.as_deref());
                 steps.push(
-                    step(JourneyStage::Failing).with_detail(format!("{queue}, {state}: {error}")),
+                    step(JourneyStage::Failing)
+                        .with_detail(format!("{queue}, {state}: {error}"))
+                        .with_error(row.error.as_deref()),
                 );
             } else if row.table == WorkTable::Outbox && row.processed_at.is_none() {
                 steps
@@ -397,7 +420,11 @@ impl ServiceVisit<'_> {
                 .as_deref()
                 .unwrap_or(letter.source_table.trim_start_matches("wh_"));
             let detail = format!("{queue}: {}", summarize_error(letter.error_text.as_deref()));
-            steps.push(step(JourneyStage::Died, letter.dead_lettered_at).with_detail(detail));
+            steps.push(
+                step(JourneyStage::Died, letter.dead_lettered_at)
+                    .with_detail(detail)
+                    .with_error(letter.error_text.as_deref()),
+            );
 
             if let Some(recovered_at) = letter.recovered_at {
                 // The service also marks a discarded dead letter as recovered. Only the note tells

@@ -200,7 +200,7 @@ impl WaitCause {
     }
 
     /// Whether a live instance may claim the row now.
-    pub(super) fn is_claimable(&self) -> bool {
+    pub fn is_claimable(&self) -> bool {
         match self {
             Self::NotBlocked | Self::DeadLease(DeadLease::NotReclaimed { .. }) => true,
             Self::Unclaimed(UnclaimedReason::Owned { is_live, .. }) => *is_live,

@@ -6,30 +6,24 @@ use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{ProjectionCursorState, RowFacts, ServiceCircumstances};
 use super::lane::is_blocking;
 use super::service::{LATE_GROUPING_ADVICE, is_overdue_for_grouping};
-use super::wording::{describe_expiry, is_untried};
+use super::wording::{as_sentence, describe_expiry, has_no_attempts_left, is_untried};
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
+use crate::base::text::counted;
 use crate::domain::backoff;
 
-/// Explains why the message does not run, naming the responsible instance, lock or operator.
+/// Explains why the message does not run, with one sentence for each fact.
 pub(super) fn explain_cause(
     facts: &RowFacts,
     cause: &WaitCause,
     circumstances: &ServiceCircumstances,
-) -> String {
-    let row = &facts.row;
+) -> Vec<String> {
     let now = circumstances.now();
-    match cause {
-        WaitCause::RetryScheduled(at) => {
-            let wait =
-                backoff::explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now);
-            let again = if is_untried(facts) { "" } else { " again" };
-            let why =
-                describe_parking(facts, now).unwrap_or_else(|| wait.describe(row.tries(), now));
-            format!("it can run{again} {}: {why}", at.relative_exactly(now))
-        }
-        WaitCause::Parked => describe_parking(facts, now)
-            .unwrap_or_else(|| "scheduled_for is infinity, but whizbang didn't park it".to_owned()),
+    let clauses = match cause {
+        WaitCause::RetryScheduled(at) => explain_schedule(facts, *at, now),
+        WaitCause::Parked => vec![describe_parking(facts, now).unwrap_or_else(|| {
+            "it is scheduled for infinity, but whizbang has no record of parking it".to_owned()
+        })],
         WaitCause::AtMostOnce { schedule } => explain_at_most_once(facts, schedule, now),
         WaitCause::LiveLease {
             instance_id,
@@ -38,72 +32,101 @@ pub(super) fn explain_cause(
             let claimed_note = facts
                 .claimed_at
                 .map_or_else(String::new, |at| format!(" (claimed {})", at.ago(now)));
-            format!(
-                "instance {instance_id}{} is processing it{claimed_note}; the lease {}",
-                host_suffix(circumstances, *instance_id),
-                describe_expiry(*expires, now)
-            )
+            let instance = describe_instance(*instance_id, circumstances);
+            vec![
+                format!("{instance} is processing it{claimed_note}"),
+                format!("the lease {}", describe_expiry(*expires, now)),
+            ]
         }
         WaitCause::DeadLease(lease) => explain_dead_lease(facts, lease, circumstances),
         WaitCause::Unclaimed(unclaimed) => explain_unclaimed(facts, unclaimed, circumstances),
         WaitCause::InstanceStopped {
             instance_id,
             freed_by,
-        } => describe_takeover(*instance_id, *freed_by, circumstances),
-        WaitCause::AwaitsStreamHead => {
-            "the message is fine; the service stores received events in order, and an earlier one \
-             isn't stored yet"
-                .to_owned()
-        }
-        WaitCause::AwaitsSequence { .. } => {
-            "the message is fine, but the commit stamper is late; the service publishes events in \
-             stream order, and only once they have a commit sequence"
-                .to_owned()
-        }
-        WaitCause::Coalescing { group } => {
-            let effect_on_followers = if is_blocking(row, circumstances) {
-                "in this Whizbang version it blocks later messages in the stream until the group \
-                 is sent"
-            } else {
-                "it isn't blocking other messages"
-            };
-
-            let overdue_note = if is_overdue_for_grouping(row, now) {
-                format!("; it should have been sent by now, so {LATE_GROUPING_ADVICE}")
-            } else {
-                String::new()
-            };
-            format!(
-                "it belongs to coalescing group '{group}', and {effect_on_followers}{overdue_note}"
-            )
-        }
+        } => vec![
+            describe_silence(*instance_id, circumstances),
+            forecast_takeover(*freed_by, now),
+        ],
+        WaitCause::AwaitsStreamHead => vec![
+            "the message is fine".to_owned(),
+            "the service stores received events in order, and an earlier one isn't stored yet"
+                .to_owned(),
+        ],
+        WaitCause::AwaitsSequence { .. } => vec![
+            "the message is fine, but the commit stamper is late".to_owned(),
+            "the service publishes events in stream order, and only once they have a commit \
+             sequence"
+                .to_owned(),
+        ],
+        WaitCause::Coalescing { group } => explain_coalescing(facts, group, circumstances),
         WaitCause::Obstructed(obstacle) => explain_obstacle(facts, obstacle, circumstances),
-        WaitCause::FinishedButScheduled(_) => {
+        WaitCause::FinishedButScheduled(_) => vec![
             "a projection item that is scheduled for later blocks the items behind it, even if it \
              is finished"
-                .to_owned()
-        }
-        WaitCause::NotBlocked => "an instance will claim it on its next poll".to_owned(),
-        WaitCause::Unknown => "check the row's columns".to_owned(),
+                .to_owned(),
+        ],
+        WaitCause::NotBlocked if has_no_attempts_left(facts, circumstances) => vec![
+            "the service will dead-letter it without running it, unless it allows more attempts"
+                .to_owned(),
+        ],
+        WaitCause::NotBlocked => vec!["an instance will claim it on its next poll".to_owned()],
+        WaitCause::Unknown => vec!["no known rule explains why it isn't claimed".to_owned()],
+    };
+
+    clauses.iter().map(|clause| as_sentence(clause)).collect()
+}
+
+fn explain_schedule(facts: &RowFacts, at: Instant, now: Instant) -> Vec<String> {
+    let row = &facts.row;
+    let wait = backoff::explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now);
+    let again = if is_untried(facts) { "" } else { " again" };
+
+    vec![
+        format!("it can run{again} {}", at.relative_exactly(now)),
+        describe_parking(facts, now)
+            .unwrap_or_else(|| format!("it is {}", wait.describe(row.tries(), now))),
+    ]
+}
+
+fn explain_coalescing(
+    facts: &RowFacts,
+    group: &str,
+    circumstances: &ServiceCircumstances,
+) -> Vec<String> {
+    let effect_on_followers = if is_blocking(&facts.row, circumstances) {
+        "in this Whizbang version, it blocks later messages in the stream until the group is sent"
+    } else {
+        "it isn't blocking other messages"
+    };
+
+    let mut clauses = vec![
+        format!("it belongs to coalescing group '{group}'"),
+        effect_on_followers.to_owned(),
+    ];
+    if is_overdue_for_grouping(&facts.row, circumstances.now()) {
+        clauses.push(format!(
+            "it should have been sent by now, so {LATE_GROUPING_ADVICE}"
+        ));
     }
+    clauses
 }
 
 /// Describes who parked the row, when and why. Returns `None` unless whizbang parked it.
 fn describe_parking(facts: &RowFacts, now: Instant) -> Option<String> {
     let parked_by = facts.parked_by.as_ref()?;
     Some(format!(
-        "{} parked it {}: {}",
-        parked_by.actor,
+        "it was parked {} by {} (\"{}\")",
         parked_by.at.ago(now),
+        parked_by.actor,
         parked_by.reason
     ))
 }
 
-/// Returns ` at HOST`, or an empty string if the instance is not registered.
-fn host_suffix(circumstances: &ServiceCircumstances, instance_id: Uuid) -> String {
+/// Names an instance, with its host if it is still registered.
+fn describe_instance(instance_id: Uuid, circumstances: &ServiceCircumstances) -> String {
     match circumstances.instance(instance_id) {
-        Some(instance) => format!(" at {}", instance.host_name),
-        None => String::new(),
+        Some(instance) => format!("instance {instance_id} at {}", instance.host_name),
+        None => format!("instance {instance_id}"),
     }
 }
 
@@ -117,10 +140,7 @@ fn describe_silence(instance_id: Uuid, circumstances: &ServiceCircumstances) -> 
         None => "is no longer registered".to_owned(),
     };
 
-    format!(
-        "instance {instance_id}{} {state}",
-        host_suffix(circumstances, instance_id)
-    )
+    format!("{} {state}", describe_instance(instance_id, circumstances))
 }
 
 /// Describes when another instance will take over the work of one that stopped.
@@ -129,59 +149,62 @@ pub(super) fn describe_takeover(
     freed_by: Instant,
     circumstances: &ServiceCircumstances,
 ) -> String {
-    let latest = freed_by.relative_to(circumstances.now());
     format!(
-        "{}; another instance will take over its streams {latest} at the latest",
-        describe_silence(instance_id, circumstances)
+        "{}; {}",
+        describe_silence(instance_id, circumstances),
+        forecast_takeover(freed_by, circumstances.now())
     )
 }
 
-fn explain_at_most_once(facts: &RowFacts, schedule: &str, now: Instant) -> String {
-    let mut text = format!(
-        "the service parked it after a failure because it is an at-most-once message from schedule \
-         {schedule}"
-    );
-    let Some(occurrence) = &facts.occurrence else {
-        return text;
-    };
+fn forecast_takeover(freed_by: Instant, now: Instant) -> String {
+    format!(
+        "another instance will take over its streams {} at the latest",
+        freed_by.relative_to(now)
+    )
+}
 
-    if let Some(key) = &occurrence.schedule_key {
-        text.push_str(&format!(" ('{key}')"));
-    }
-    if let Some(fired_at) = occurrence.fired_at {
-        text.push_str(&format!(", fired {}", fired_at.ago(now)));
-    }
+fn explain_at_most_once(facts: &RowFacts, schedule: &str, now: Instant) -> Vec<String> {
+    let occurrence = facts.occurrence.clone().unwrap_or_default();
+    let schedule = match &occurrence.schedule_key {
+        Some(key) => format!("'{key}' ({schedule})"),
+        None => schedule.to_owned(),
+    };
+    let fired = occurrence
+        .fired_at
+        .map_or_else(String::new, |at| format!(", which fired {}", at.ago(now)));
+
+    let mut clauses = vec![
+        "the service parked it after a failure, because it must run at most once".to_owned(),
+        format!("it comes from schedule {schedule}{fired}"),
+    ];
     if let Some(next_fire_at) = occurrence.next_fire_at {
         let fires = if next_fire_at > now {
-            "next due"
+            "is next due"
         } else {
             "was due to fire again"
         };
-        text.push_str(&format!(", {fires} {}", next_fire_at.relative_to(now)));
-    }
-    if let Some(later_count) = occurrence
-        .later_occurrences
-        .filter(|later_count| *later_count > 0)
-    {
-        let (noun, verb) = if later_count == 1 {
-            ("message", "is waiting")
-        } else {
-            ("messages", "are waiting")
-        };
-
-        text.push_str(&format!(
-            "; {later_count} later {noun} from this schedule {verb} behind it"
+        clauses.push(format!(
+            "the schedule {fires} {}",
+            next_fire_at.relative_to(now)
         ));
     }
+    if let Some(count) = occurrence.later_occurrences.filter(|count| *count > 0) {
+        let messages = counted(
+            count,
+            "later message from this schedule is",
+            "later messages from this schedule are",
+        );
+        clauses.push(format!("{messages} waiting behind it"));
+    }
 
-    text
+    clauses
 }
 
 fn explain_dead_lease(
     facts: &RowFacts,
     lease: &DeadLease,
     circumstances: &ServiceCircumstances,
-) -> String {
+) -> Vec<String> {
     let now = circumstances.now();
     match lease {
         DeadLease::InstanceGone {
@@ -190,37 +213,31 @@ fn explain_dead_lease(
         } => {
             let lease_end = match circumstances.upcoming_removal(*instance_id) {
                 Some(freed_by) if freed_by < *expires => {
-                    format!("which happens {} at the latest", freed_by.relative_to(now))
+                    format!("ends {} at the latest", freed_by.relative_to(now))
                 }
-                _ => format!("and the lease {}", describe_expiry(*expires, now)),
+                _ => describe_expiry(*expires, now),
             };
 
-            format!(
-                "{}; no other instance can claim the message until the lease ends, {lease_end}",
-                describe_silence(*instance_id, circumstances)
-            )
+            vec![
+                describe_silence(*instance_id, circumstances),
+                format!("its lease keeps other instances from the message, and {lease_end}"),
+            ]
         }
         DeadLease::NotReclaimed { instance_id, .. } => {
             let takeover = match circumstances.claimers(facts).as_slice() {
                 [] => "no other instance can take over the message".to_owned(),
-                claimers => {
-                    format!(
-                        "{} can take over the message, but that hasn't happened yet",
-                        join_ids(claimers)
-                    )
-                }
+                claimers => format!(
+                    "{} can take over the message, but that hasn't happened yet",
+                    list_instances(claimers)
+                ),
             };
 
-            format!(
-                "{}; {takeover}",
-                describe_silence(*instance_id, circumstances)
-            )
+            vec![describe_silence(*instance_id, circumstances), takeover]
         }
-        DeadLease::InstanceAlive { instance_id, .. } => format!(
-            "instance {instance_id}{} is live but didn't finish in time, so it is either slow or \
-             hung",
-            host_suffix(circumstances, *instance_id)
-        ),
+        DeadLease::InstanceAlive { instance_id, .. } => vec![format!(
+            "{} is live but didn't finish in time, so it is either slow or hung",
+            describe_instance(*instance_id, circumstances)
+        )],
     }
 }
 
@@ -228,69 +245,76 @@ fn explain_unclaimed(
     facts: &RowFacts,
     unclaimed: &UnclaimedReason,
     circumstances: &ServiceCircumstances,
-) -> String {
+) -> Vec<String> {
     let partition = facts.row.partition_number.unwrap_or_default();
     match unclaimed {
-        UnclaimedReason::NoInstance => {
-            "only the service can run it, so start an instance".to_owned()
-        }
+        UnclaimedReason::NoInstance => vec!["only the service can run it".to_owned()],
         UnclaimedReason::AllIdle => circumstances
-            .diagnose_idle_instances()
-            .map(|problem| problem.detail)
-            .unwrap_or_default(),
-        UnclaimedReason::OwnerIdle { instance_id } => circumstances
-            .describe_idle(*instance_id)
-            .unwrap_or_default(),
-        UnclaimedReason::NoValidMap => {
-            "partition_ownership_mode is 'map', and the map is missing or has expired".to_owned()
+            .live_instances()
+            .filter_map(|instance| circumstances.describe_idle(instance.instance_id))
+            .collect(),
+        UnclaimedReason::OwnerIdle { instance_id } => {
+            Vec::from_iter(circumstances.describe_idle(*instance_id))
         }
+        UnclaimedReason::NoValidMap => vec![
+            "the service's partition_ownership_mode is 'map', and the map is missing or has expired"
+                .to_owned(),
+        ],
         UnclaimedReason::Owned {
             instance_id,
             is_live: true,
-        } => {
+        } => vec![
             format!(
-                "instance {instance_id}{} owns the stream and is live, so it is either busy or \
-                 hung; check its log",
-                host_suffix(circumstances, *instance_id)
-            )
-        }
+                "{} owns the stream",
+                describe_instance(*instance_id, circumstances)
+            ),
+            "that instance is live but busy or hung, so check its log".to_owned(),
+        ],
         UnclaimedReason::Owned {
             instance_id,
             is_live: false,
-        } => match circumstances.removal_deadline(*instance_id) {
-            Some(removal) => format!(
-                "{} and still owns the stream; another instance should have removed it {}",
-                describe_silence(*instance_id, circumstances),
-                removal.relative_to(circumstances.now())
-            ),
-            None => format!(
-                "{}, but is still connected and owns the stream; no other instance can claim the \
-                 message until that changes",
-                describe_silence(*instance_id, circumstances)
-            ),
-        },
+        } => explain_dead_owner(*instance_id, circumstances),
         UnclaimedReason::NoPartitionOwner {
             instance_id: Some(owner),
             ..
-        } => {
-            format!(
-                "partition {partition} belongs to an instance that stopped: {}",
-                describe_silence(*owner, circumstances)
-            )
-        }
+        } => vec![
+            format!("partition {partition} belongs to an instance that stopped"),
+            describe_silence(*owner, circumstances),
+        ],
         UnclaimedReason::NoPartitionOwner {
             instance_id: None, ..
-        } => {
-            format!("partition {partition} has no owner")
-        }
+        } => vec![format!("partition {partition} has no owner")],
         UnclaimedReason::HandoverOverdue { instance_id, .. } => {
             let owner = match instance_id {
                 Some(owner) => format!("instance {owner}"),
                 None => "no instance".to_owned(),
             };
-            format!("partition {partition} still belongs to {owner}")
+            vec![format!("partition {partition} still belongs to {owner}")]
         }
-        UnclaimedReason::NotTaken(claimers) => format!("{} can claim it", join_ids(claimers)),
+        UnclaimedReason::NotTaken(claimers) if claimers.is_empty() => {
+            vec!["no instance is assigned to it".to_owned()]
+        }
+        UnclaimedReason::NotTaken(claimers) => vec![format!(
+            "{} can claim it, but may be busy with other messages",
+            list_instances(claimers)
+        )],
+    }
+}
+
+fn explain_dead_owner(instance_id: Uuid, circumstances: &ServiceCircumstances) -> Vec<String> {
+    let silence = describe_silence(instance_id, circumstances);
+    match circumstances.removal_deadline(instance_id) {
+        Some(removal) => vec![
+            format!("{silence} and still owns the stream"),
+            format!(
+                "another instance should have removed it {}",
+                removal.relative_to(circumstances.now())
+            ),
+        ],
+        None => vec![
+            format!("{silence}, but is still connected and owns the stream"),
+            "no other instance can claim the message until that changes".to_owned(),
+        ],
     }
 }
 
@@ -298,70 +322,74 @@ fn explain_obstacle(
     facts: &RowFacts,
     obstacle: &ClaimObstacle,
     circumstances: &ServiceCircumstances,
-) -> String {
+) -> Vec<String> {
     let row = &facts.row;
+    let event = match row.event_id {
+        Some(id) => format!("event {id}"),
+        None => "its event".to_owned(),
+    };
+    let claims = format!(
+        "the message has been claimed {}, and can't finish or report an error",
+        counted(row.attempts, "time", "times")
+    );
+
     match obstacle {
         ClaimObstacle::NoStream => {
             let holders: Vec<Uuid> = circumstances.stream_holders.iter().copied().collect();
-            format!("streams are owned by {}", join_ids(&holders))
+            vec![
+                "a message without a stream can't run while another instance owns any stream"
+                    .to_owned(),
+                format!("streams are owned by {}", list_instances(&holders)),
+            ]
         }
-        ClaimObstacle::StateMissing => "a retry creates the missing row".to_owned(),
-        ClaimObstacle::NoPartition => {
-            "partition_number is null and the stream has no owner".to_owned()
-        }
-        ClaimObstacle::EventMissing | ClaimObstacle::EventUnstamped => {
-            let event = row
-                .event_id
-                .map_or_else(|| "unknown".to_owned(), |id| id.to_string());
-            format!(
-                "the message for event {event} keeps being claimed without reporting an error \
-                 (claims so far: {})",
-                row.attempts
-            )
-        }
-        ClaimObstacle::EventBodyMissing => {
-            let event = row.event_id.unwrap_or_default();
-            format!(
-                "the body of event {event} is missing (claims so far: {})",
-                row.attempts
-            )
-        }
+        ClaimObstacle::StateMissing => vec![
+            "no instance can see it without its row in wh_inbox_state".to_owned(),
+            "a retry creates the missing row".to_owned(),
+        ],
+        ClaimObstacle::NoPartition => vec![
+            "without a partition, only the stream's owner can claim it, and the stream has none"
+                .to_owned(),
+        ],
+        ClaimObstacle::EventMissing => vec![format!("{event} is not in the event store"), claims],
+        ClaimObstacle::EventUnstamped => vec![
+            format!("projections can't see {event} until it has a commit sequence"),
+            claims,
+        ],
+        ClaimObstacle::EventBodyMissing => vec![format!("the body of {event} is missing"), claims],
         ClaimObstacle::CursorLocked { .. }
         | ClaimObstacle::CursorRewinding
         | ClaimObstacle::RewindOverdue => match &facts.cursor {
             Some(cursor) => describe_cursor(cursor, circumstances.now()),
-            None => String::new(),
+            None => Vec::new(),
         },
-        ClaimObstacle::LeaseWithoutEnd { instance_id } => {
-            format!(
-                "it is leased to instance {instance_id} and lease_expiry is null, so no other \
-                 instance will take over"
-            )
-        }
+        ClaimObstacle::LeaseWithoutEnd { instance_id } => vec![format!(
+            "it is leased to instance {instance_id} without an expiry, so no other instance will \
+             take over"
+        )],
     }
 }
 
 /// Describes who has locked a cursor and why, and whether a rewind is pending.
-fn describe_cursor(cursor: &ProjectionCursorState, now: Instant) -> String {
-    let mut clauses = Vec::new();
-    match (cursor.lock_instance_id, &cursor.lock_reason) {
-        (Some(id), Some(reason)) => clauses.push(format!("{id} holds its lock for {reason}")),
-        (Some(id), None) => clauses.push(format!("{id} holds its lock")),
-        (None, Some(reason)) => clauses.push(format!("it is locked for {reason}")),
-        (None, None) => {}
-    }
+fn describe_cursor(cursor: &ProjectionCursorState, now: Instant) -> Vec<String> {
+    let lock = match (cursor.lock_instance_id, &cursor.lock_reason) {
+        (Some(id), Some(reason)) => Some(format!("instance {id} locked the cursor for {reason}")),
+        (Some(id), None) => Some(format!("instance {id} locked the cursor")),
+        (None, Some(reason)) => Some(format!("the cursor is locked for {reason}")),
+        (None, None) => None,
+    };
+    let rewind = cursor.is_rewinding.then(|| match cursor.rewind_flagged_at {
+        Some(at) => format!("a rewind was requested {}", at.ago(now)),
+        None => "a rewind was requested".to_owned(),
+    });
 
-    if cursor.is_rewinding {
-        clauses.push(match cursor.rewind_flagged_at {
-            Some(at) => format!("a rewind was requested {}", at.ago(now)),
-            None => "a rewind was requested".to_owned(),
-        });
-    }
-
-    clauses.join("; ")
+    lock.into_iter().chain(rewind).collect()
 }
 
-fn join_ids(ids: &[Uuid]) -> String {
+fn list_instances(ids: &[Uuid]) -> String {
     let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
-    ids.join(", ")
+    match ids.split_last() {
+        None => "no instance".to_owned(),
+        Some((only, [])) => format!("instance {only}"),
+        Some((last, others)) => format!("instances {} and {last}", others.join(", ")),
+    }
 }

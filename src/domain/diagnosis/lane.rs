@@ -4,6 +4,8 @@ use uuid::Uuid;
 
 use super::cause::{WaitCause, diagnose_row};
 use super::circumstances::{RowFacts, ServiceCircumstances};
+use super::condition::LaneCondition;
+use super::label::WaitLabel;
 use super::notes::build_notes;
 use super::remedy::{LaneRemedy, sort_by_usefulness, suggest_remedies};
 use super::{explanation, wording};
@@ -17,6 +19,13 @@ use crate::domain::work_row::WorkRow;
 pub struct StreamLane {
     pub table: WorkTable,
     pub perspective: Option<String>,
+}
+
+impl StreamLane {
+    /// Names the lane in a sentence, such as `the outbox`.
+    pub fn describe(&self) -> String {
+        wording::describe_queue(self.table, self.perspective.as_deref())
+    }
 }
 
 /// The rows and counts from which a lane is diagnosed.
@@ -72,18 +81,25 @@ impl LaneStatus {
 pub struct LaneDiagnosis {
     pub lane: StreamLane,
     pub status: LaneStatus,
+    pub condition: LaneCondition,
     /// The row that explains the lane's state, and its cause. This is the head, else the first row
     /// that needs attention, else the first row.
     pub subject: Option<(RowFacts, WaitCause)>,
     /// Whether the subject is a head, so that rows behind it cannot be claimed.
     pub is_blocked: bool,
+    /// The subject's state in a few words.
+    pub subject_label: Option<WaitLabel>,
+    /// The earliest rows behind the head, each with a label if it is a blocker too.
+    pub first_followers: Vec<(WorkRow, Option<WaitLabel>)>,
     /// The earliest blocking rows behind the head.
     pub later_blockers: Vec<(RowFacts, WaitCause)>,
     pub counts: LaneCounts,
-    /// A one-sentence summary.
+    /// The reason why the service claims no work at all, if there is one.
+    pub standstill: Option<&'static str>,
+    /// The state of the lane and its subject, in a few sentences.
     pub summary: String,
-    /// Why the subject is not being processed, in one sentence.
-    pub explanation: Option<String>,
+    /// The sentences that say why the subject is not being processed.
+    pub reasons: Vec<String>,
     /// The state of the requested row, if it is not the subject.
     pub requested_row_state: Option<String>,
     pub notes: Vec<String>,
@@ -91,6 +107,21 @@ pub struct LaneDiagnosis {
 }
 
 impl LaneDiagnosis {
+    /// The [`reasons`](Self::reasons) as one text.
+    pub fn explanation(&self) -> Option<String> {
+        self.subject.as_ref().map(|_| self.reasons.join(" "))
+    }
+
+    pub fn subject_row(&self) -> Option<&WorkRow> {
+        self.subject.as_ref().map(|(facts, _)| &facts.row)
+    }
+
+    /// Whether the diagnosis describes this message, as its subject or as the requested row.
+    pub fn is_about(&self, id: Uuid) -> bool {
+        self.requested_row_state.is_some()
+            || self.subject_row().is_some_and(|row| row.message_id == id)
+    }
+
     /// Returns `(count, is_exact)` for the rows behind the head. An inexact count is a lower bound.
     pub fn follower_count(&self) -> (i64, bool) {
         match self.counts.followers {
@@ -162,6 +193,9 @@ pub fn diagnose(
         Some(head) => diagnosed_rows.split_off(head + 1),
         None => Vec::new(),
     };
+    let first_followers = head
+        .map(|head| list_followers(&diagnosed_rows[head].0.row, &later_blockers, circumstances))
+        .unwrap_or_default();
     later_blockers.retain(|(facts, cause)| blocks_followers(facts, cause, circumstances));
     let notes = build_notes(
         &diagnosed_rows,
@@ -174,32 +208,31 @@ pub fn diagnose(
     let subject = head
         .or_else(|| subject_without_head(&diagnosed_rows))
         .map(|index| diagnosed_rows.swap_remove(index));
-    let status = match &subject {
-        Some(_) if head.is_some() => LaneStatus::Blocked,
-        Some((_, cause)) if cause.is_stalled() => LaneStatus::Stalled,
-        Some((_, cause)) if cause.needs_attention() => LaneStatus::Waiting,
-        None if counts.waiting.is_none() => LaneStatus::Unknown,
-        _ => LaneStatus::Moving,
-    };
-    let why = subject
+    let status = lane_status(subject.as_ref(), head.is_some(), &counts);
+    let reasons = subject
         .as_ref()
         .map(|(facts, cause)| explanation::explain_cause(facts, cause, circumstances));
+    let subject_label = subject
+        .as_ref()
+        .map(|(facts, cause)| WaitLabel::new(facts, cause, circumstances));
     let requested_row_state = match (requested, &subject) {
-        (Some(requested), Some((subject, _))) => {
-            requested.describe(&subject.row, circumstances.now())
-        }
+        (Some(requested), Some((subject, _))) => requested.describe(&subject.row, circumstances),
         _ => None,
     };
 
     let mut diagnosis = LaneDiagnosis {
         lane,
         status,
+        condition: LaneCondition::of(status, subject.as_ref()),
         subject,
         is_blocked: head.is_some(),
+        subject_label,
+        first_followers,
         later_blockers,
         counts,
+        standstill: circumstances.standstill_reason(),
         summary: String::new(),
-        explanation: why,
+        reasons: reasons.unwrap_or_default(),
         requested_row_state,
         notes,
         remedies: Vec::new(),
@@ -208,6 +241,47 @@ pub fn diagnose(
     diagnosis.remedies = suggest_remedies(&diagnosis, circumstances, service);
     diagnosis.rank_remedies(None);
     diagnosis
+}
+
+fn lane_status(
+    subject: Option<&(RowFacts, WaitCause)>,
+    is_head: bool,
+    counts: &LaneCounts,
+) -> LaneStatus {
+    match subject {
+        Some(_) if is_head => LaneStatus::Blocked,
+        Some((_, cause)) if cause.is_stalled() => LaneStatus::Stalled,
+        Some((_, cause)) if cause.needs_attention() => LaneStatus::Waiting,
+        None if counts.waiting.is_none() => LaneStatus::Unknown,
+        _ => LaneStatus::Moving,
+    }
+}
+
+/// Selects the rows that wait for `head` from those that come after it.
+fn list_followers(
+    head: &WorkRow,
+    later_rows: &[(RowFacts, WaitCause)],
+    circumstances: &ServiceCircumstances,
+) -> Vec<(WorkRow, Option<WaitLabel>)> {
+    later_rows
+        .iter()
+        .filter(|(facts, _)| facts.row.processed_at.is_none() && waits_for(&facts.row, head))
+        .map(|(facts, cause)| {
+            let label = blocks_followers(facts, cause, circumstances)
+                .then(|| WaitLabel::new(facts, cause, circumstances));
+            (facts.row.clone(), label)
+        })
+        .collect()
+}
+
+/// Whether a row that comes after `head` has to wait for it.
+fn waits_for(row: &WorkRow, head: &WorkRow) -> bool {
+    match row.table {
+        // Rows that were stored at the same moment do not wait for each other.
+        WorkTable::Outbox => row.created_at > head.created_at,
+        WorkTable::Inbox => row.is_unstored,
+        WorkTable::Perspective => true,
+    }
 }
 
 /// Sorts the rows as claims do, drops duplicates, and pairs each row with its cause.
@@ -288,25 +362,20 @@ impl RequestedRow {
     }
 
     /// Describes the row's state, unless it is the lane's subject.
-    fn describe(&self, subject: &WorkRow, now: Instant) -> Option<String> {
+    fn describe(&self, subject: &WorkRow, circumstances: &ServiceCircumstances) -> Option<String> {
         let row = &self.facts.row;
         if row.message_id == subject.message_id {
             return None;
         }
 
-        // Rows that were stored at the same moment do not wait for each other.
-        let waits_in_line = match row.table {
-            WorkTable::Outbox => row.created_at > subject.created_at,
-            WorkTable::Inbox => row.is_unstored,
-            WorkTable::Perspective => true,
-        };
-        let blocker = (self.is_behind_head && waits_in_line).then_some(subject.message_id);
+        let blocker =
+            (self.is_behind_head && waits_for(row, subject)).then_some(subject.message_id);
 
         Some(wording::describe_requested_row(
             &self.facts,
             &self.cause,
             blocker,
-            now,
+            circumstances,
         ))
     }
 }

@@ -7,8 +7,10 @@
 
 pub mod cause;
 mod circumstances;
+mod condition;
 mod explanation;
 mod health;
+mod label;
 mod lane;
 mod notes;
 mod remedy;
@@ -24,9 +26,12 @@ pub use circumstances::{
     PartitionOwner, ProjectionCursorState, PromotionSupport, RowFacts, ScheduleOccurrence,
     ServiceCircumstances, StreamOwner,
 };
+pub use condition::LaneCondition;
 pub use health::{HealthProblem, HealthSymptoms, HealthTopic};
+pub use label::WaitLabel;
 pub use lane::{
     LaneCounts, LaneDiagnosis, LaneFacts, LaneStatus, StreamLane, diagnose, is_blocking,
 };
 pub use remedy::LaneRemedy;
 pub use survey::{LaneSurvey, SurveyScope, SurveyedStreams};
+pub use wording::{as_sentence, describe_queue};

@@ -7,20 +7,29 @@ use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{PromotionSupport, RowFacts, ServiceCircumstances};
 use super::health::{FINISH_REWIND_ADVICE, RESTORE_MAP_ADVICE, RESUME_INSTANCE_ADVICE};
 use super::lane::LaneDiagnosis;
-use super::wording::{describe_expiry, format_message_count};
+use super::wording::{
+    as_sentence, describe_expiry, format_message_count, has_no_attempts_left, is_untried,
+};
 use crate::base::instant::Instant;
+use crate::base::text::counted;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::judgement::Verdict;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::SuggestedCommand;
+
+/// What the service does next with a message that has no attempts left.
+const LAST_CLAIM: &str = "the service dead-letters it without running it, unless it allows more \
+    attempts";
 
 /// An action that an operator can take.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LaneRemedy {
     /// One of `wait`, `retry`, `release`, `park` and `promote`.
     pub name: &'static str,
-    /// The effect on the message and its followers.
+    /// The effect on the message and its followers, in whole sentences.
     pub effect: String,
+    /// What the command is for, as a short imperative. Empty if there is no command.
+    pub purpose: &'static str,
     /// How many rows become claimable, or `None` if that is not known.
     pub claimable_count: Option<i64>,
     /// How many rows still block the lane afterwards.
@@ -182,29 +191,34 @@ impl RemedyInputs<'_> {
         self.freed_count().map(|followers| followers + 1)
     }
 
-    /// Describes the effect on followers: `3 messages behind it can run, but 2 more are still
-    /// blocking`.
+    /// Describes the effect on followers: `3 messages behind it can then run, but 2 more are still
+    /// blocking.`
     fn describe_followers(&self) -> String {
         if !self.lane.is_blocked {
-            return "it isn't blocking other messages".to_owned();
+            return "It isn't blocking other messages.".to_owned();
         }
 
         let freed = match self.freed_count() {
-            None => "the messages behind it can run (not counted)".to_owned(),
+            None => "The messages behind it (not counted) can then run".to_owned(),
             Some(0) if self.lane.follower_count() == (0, true) => {
-                return "nothing is waiting behind it".to_owned();
+                return "Nothing is waiting behind it.".to_owned();
             }
-            Some(0) => "the messages behind it still can't run".to_owned(),
-            Some(count) => format!("{} behind it can run", format_message_count(count)),
+            Some(0) => "The messages behind it still can't run".to_owned(),
+            Some(count) => format!("{} behind it can then run", format_message_count(count)),
         };
 
         match self.remaining_blocker_count() {
-            0 => freed,
+            0 => format!("{freed}."),
             remaining => format!(
-                "{freed}, but {} still blocking",
-                format_more_with_verb(remaining)
+                "{freed}, but {} still blocking.",
+                counted(remaining, "more is", "more are")
             ),
         }
+    }
+
+    /// Describes an effect on the message, followed by the effect on its followers.
+    fn with_followers(&self, effect: &str) -> String {
+        format!("{} {}", as_sentence(effect), self.describe_followers())
     }
 
     /// Whether the row is delayed by something other than its lease or schedule, so that changing
@@ -233,18 +247,7 @@ impl RemedyInputs<'_> {
 
     /// Whether the next claim dead-letters the row without running it, assuming the default cap.
     fn is_out_of_attempts(&self) -> bool {
-        let row = &self.facts.row;
-        self.circumstances.promotion != PromotionSupport::Impossible
-            && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
-    }
-
-    /// Describes what the service does next with a message that has no attempts left.
-    fn describe_last_claim(&self) -> String {
-        format!(
-            "the service dead-letters it without running it (after {DEFAULT_MAX_ATTEMPTS} attempts \
-             by default); {}",
-            self.describe_followers()
-        )
+        has_no_attempts_left(self.facts, self.circumstances)
     }
 
     /// Whether the row's lease and schedule allow a claim now.
@@ -288,7 +291,7 @@ impl RemedyInputs<'_> {
     }
 
     /// Builds a remedy that makes no row claimable.
-    fn ineffective_remedy(&self, name: &'static str, effect: impl Into<String>) -> LaneRemedy {
+    fn ineffective_remedy(&self, name: &'static str, effect: &str) -> LaneRemedy {
         let still_blocked_by = if self.lane.is_blocked {
             self.lane.counts.blockers
         } else {
@@ -297,7 +300,8 @@ impl RemedyInputs<'_> {
 
         LaneRemedy {
             name,
-            effect: effect.into(),
+            effect: as_sentence(effect),
+            purpose: "",
             claimable_count: Some(0),
             remaining_blocker_count: still_blocked_by,
             command: None,
@@ -306,7 +310,7 @@ impl RemedyInputs<'_> {
 
     fn wait(&self) -> LaneRemedy {
         let Some(effect) = self.describe_effect_of_waiting() else {
-            return self.ineffective_remedy("wait", self.explain_futile_wait());
+            return self.ineffective_remedy("wait", &self.explain_futile_wait());
         };
 
         // A row that is finished or out of attempts never becomes claimable for another run.
@@ -320,6 +324,7 @@ impl RemedyInputs<'_> {
         LaneRemedy {
             name: "wait",
             effect,
+            purpose: "",
             claimable_count: claimable,
             remaining_blocker_count: self.remaining_blocker_count(),
             command: None,
@@ -329,76 +334,74 @@ impl RemedyInputs<'_> {
     /// Describes how waiting resolves the cause, or returns `None` if it doesn't.
     fn describe_effect_of_waiting(&self) -> Option<String> {
         let now = self.circumstances.now();
-        let followers = self.describe_followers();
 
         let effect = match self.cause {
             WaitCause::RetryScheduled(at) if self.is_out_of_attempts() => {
-                format!("{} {}", at.relative_to(now), self.describe_last_claim())
+                format!("{}, {LAST_CLAIM}", at.relative_to(now))
             }
             WaitCause::RetryScheduled(at) if !self.facts.row.status.is_failed() => {
-                format!("it runs {}; then {followers}", at.relative_to(now))
+                format!("it runs {}", at.relative_to(now))
             }
-            WaitCause::RetryScheduled(at) => format!(
-                "it is retried {}; then {followers}, unless it fails again",
-                at.relative_to(now)
-            ),
-            WaitCause::FinishedButScheduled(Instant::Infinity) => return None,
-            WaitCause::FinishedButScheduled(at) => format!(
-                "it stops blocking {}, or when the service's maintenance deletes it; then \
-                 {followers}",
-                at.relative_to(now)
-            ),
-            WaitCause::LiveLease { expires, .. } => format!(
-                "the instance finishes it, or its lease {}; then {followers}",
-                describe_expiry(*expires, now)
-            ),
-            WaitCause::DeadLease(DeadLease::InstanceGone {
+            WaitCause::RetryScheduled(at) => {
+                format!("it is retried {}, and may fail again", at.relative_to(now))
+            }
+            WaitCause::FinishedButScheduled(Instant::Infinity)
+            | WaitCause::DeadLease(DeadLease::InstanceGone {
                 expires: Instant::Infinity,
                 ..
             }) => return None,
-            WaitCause::DeadLease(DeadLease::InstanceGone { expires, .. })
-                if self.is_out_of_attempts() =>
-            {
-                format!(
-                    "its lease {}; then {}",
-                    describe_expiry(*expires, now),
-                    self.describe_last_claim()
-                )
-            }
-            WaitCause::DeadLease(DeadLease::InstanceGone { expires, .. }) => format!(
-                "its lease {}, and another instance can run it; then {followers}",
+            WaitCause::FinishedButScheduled(at) => format!(
+                "it stops blocking {}, or when the service's maintenance deletes it",
+                at.relative_to(now)
+            ),
+            WaitCause::LiveLease { expires, .. } => format!(
+                "the instance finishes it, or its lease {}",
                 describe_expiry(*expires, now)
             ),
-            WaitCause::AwaitsStreamHead => "it runs once the earlier event is stored".to_owned(),
-            WaitCause::AwaitsSequence { until } => format!(
-                "it is published when its event is stamped, {} at the latest; then {followers}. \
-                 Check the service's log to see why the commit stamper is late",
-                until.relative_to(now)
-            ),
-            WaitCause::Coalescing { .. } => format!(
-                "the service groups it with other messages and sends them; then {followers}"
-            ),
-            WaitCause::InstanceStopped { freed_by, .. } => format!(
-                "another instance takes over the stream {} at the latest",
-                freed_by.relative_to(now)
-            ),
-            cause if cause.is_claimable() && self.is_out_of_attempts() => {
-                self.describe_last_claim()
+            WaitCause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
+                let next = if self.is_out_of_attempts() {
+                    LAST_CLAIM
+                } else {
+                    "another instance can run it"
+                };
+                format!("its lease {}, and {next}", describe_expiry(*expires, now))
             }
+            WaitCause::AwaitsStreamHead => {
+                return Some("It runs once the earlier event is stored.".to_owned());
+            }
+            WaitCause::AwaitsSequence { until } => {
+                let publication = self.with_followers(&format!(
+                    "it is published when its event is stamped, {} at the latest",
+                    until.relative_to(now)
+                ));
+                return Some(format!(
+                    "{publication} Check the service's log to see why the commit stamper is late."
+                ));
+            }
+            WaitCause::Coalescing { .. } => {
+                "the service groups it with other messages and sends them".to_owned()
+            }
+            WaitCause::InstanceStopped { freed_by, .. } => {
+                return Some(format!(
+                    "Another instance takes over the stream {} at the latest.",
+                    freed_by.relative_to(now)
+                ));
+            }
+            cause if cause.is_claimable() && self.is_out_of_attempts() => LAST_CLAIM.to_owned(),
             _ => return None,
         };
-        Some(effect)
+        Some(self.with_followers(&effect))
     }
 
     /// Describes what to expect or do if waiting doesn't resolve the cause.
     fn explain_futile_wait(&self) -> String {
         let reason = match self.cause {
             WaitCause::FinishedButScheduled(_) => {
-                "it has finished and can't be changed; service maintenance deletes it within 10 \
-                 minutes unless debug_mode is on"
+                "it has finished and can't be changed. The service's maintenance deletes it \
+                 within 10 minutes unless debug_mode is on"
             }
             WaitCause::DeadLease(DeadLease::InstanceGone { .. }) => {
-                "no effect: its lease never expires"
+                "waiting won't help, because its lease never expires"
             }
             WaitCause::Obstructed(ClaimObstacle::CursorLocked { until }) => {
                 let expiry = describe_expiry(*until, self.circumstances.now());
@@ -414,24 +417,24 @@ impl RemedyInputs<'_> {
             }
             WaitCause::Unclaimed(UnclaimedReason::NoValidMap) => RESTORE_MAP_ADVICE,
             WaitCause::Unclaimed(UnclaimedReason::NoInstance) => {
-                "no effect until you start an instance of the service"
+                "nothing will run until you start an instance of the service"
             }
             WaitCause::Unclaimed(UnclaimedReason::Owned { is_live: false, .. }) => {
-                "no effect: stop the owner's process, or check the other instances' logs to see \
+                "stop the owner's process, or check the other instances' logs to see \
                  why they haven't removed it"
             }
             WaitCause::Unclaimed(UnclaimedReason::NoPartitionOwner { .. }) => {
-                "another instance must take over the partition; if none does, check the service's \
+                "another instance must take over the partition. If none does, check the service's \
                  logs and restart an instance"
             }
             WaitCause::Unclaimed(UnclaimedReason::HandoverOverdue { .. }) => {
-                "the partition must be handed over; check the current owner's log, and restart it \
+                "the partition must be handed over. Check the current owner's log, and restart it \
                  if it is hung"
             }
             WaitCause::Unclaimed(_) | WaitCause::DeadLease(_) => {
                 "it is ready to run, and an instance may still claim it"
             }
-            _ => "no effect: waiting won't help",
+            _ => "waiting won't help",
         };
         reason.to_owned()
     }
@@ -440,11 +443,12 @@ impl RemedyInputs<'_> {
         if self.has_other_obstacle() {
             return self.ineffective_remedy(
                 "retry",
-                "no effect: it isn't blocked by its schedule or its lease",
+                "this has no effect, because it isn't blocked by its schedule or its lease",
             );
         }
         if self.is_already_claimable() && !self.is_out_of_attempts() {
-            return self.ineffective_remedy("retry", "no effect: it is already ready to run");
+            return self
+                .ineffective_remedy("retry", "this has no effect, because it is ready to run");
         }
 
         let row = &self.facts.row;
@@ -476,20 +480,36 @@ impl RemedyInputs<'_> {
 
         LaneRemedy {
             name: "retry",
-            effect: format!("{effect}; {}", self.describe_followers()),
+            effect: self.with_followers(&effect),
+            purpose: self.retry_purpose(),
             claimable_count: self.freed_count_with_head(),
             remaining_blocker_count: self.remaining_blocker_count(),
             command: Some(self.format_command("retry", &flags)),
         }
     }
 
+    fn retry_purpose(&self) -> &'static str {
+        match self.cause {
+            WaitCause::Obstructed(ClaimObstacle::StateMissing) => "create its missing row",
+            _ if self.facts.row.at_most_once_schedule.is_some() => "risk running it twice",
+            _ if self.is_leased_to_live_instance() => "take it from its instance",
+            _ if self.lane.standstill.is_some() => "run it as soon as the service works again",
+            _ if is_untried(self.facts) => "run it now",
+            _ => "run it again now",
+        }
+    }
+
     fn release(&self) -> LaneRemedy {
         let row = &self.facts.row;
         if row.instance_id.is_none() {
-            return self.ineffective_remedy("release", "no effect: it has no lease");
+            return self
+                .ineffective_remedy("release", "this has no effect, because it has no lease");
         }
         if self.is_leased_to_live_instance() && row.lease_expiry.is_some() {
-            return self.ineffective_remedy("release", "refused: it is leased to a live instance");
+            return self.ineffective_remedy(
+                "release",
+                "this is refused, because it is leased to a live instance",
+            );
         }
 
         let is_scheduled_later = row
@@ -505,22 +525,20 @@ impl RemedyInputs<'_> {
         if self.is_already_claimable() {
             return self.ineffective_remedy(
                 "release",
-                "no effect: its lease has expired, so it is already ready to run",
+                "this has no effect, because its lease has already expired",
             );
         }
 
         let (next, claimable) = if self.is_out_of_attempts() {
-            (self.describe_last_claim(), self.freed_count())
+            (LAST_CLAIM, self.freed_count())
         } else {
-            (
-                format!("it can run now; {}", self.describe_followers()),
-                self.freed_count_with_head(),
-            )
+            ("it can run now", self.freed_count_with_head())
         };
 
         LaneRemedy {
             name: "release",
-            effect: format!("its lease is cleared and {next}"),
+            effect: self.with_followers(&format!("its lease is cleared, and {next}")),
+            purpose: "clear its lease without waiting",
             claimable_count: claimable,
             remaining_blocker_count: self.remaining_blocker_count(),
             command: Some(self.format_command("release-lease", &[])),
@@ -530,19 +548,23 @@ impl RemedyInputs<'_> {
     fn park(&self) -> LaneRemedy {
         let row = &self.facts.row;
         if matches!(self.cause, WaitCause::Coalescing { .. }) {
-            return self.ineffective_remedy("park", "refused: it is scheduled as part of a group");
+            return self.ineffective_remedy(
+                "park",
+                "this is refused, because it is scheduled as part of a group",
+            );
         }
         if row.is_parked() {
-            return self.ineffective_remedy("park", "no effect: it is already parked");
+            return self
+                .ineffective_remedy("park", "this has no effect, because it is already parked");
         }
 
         let effect = if row.table == WorkTable::Inbox && !row.is_unstored {
-            "it waits until you unpark it, and other messages bypass it; the service deletes inbox \
+            "it waits until you unpark it, and other messages bypass it. The service deletes inbox \
              messages after several days"
                 .to_owned()
         } else if row.stream_id.is_none() {
             // A row without a stream has no followers.
-            "it waits until you unpark it; it blocks no other messages".to_owned()
+            "it waits until you unpark it, and blocks no other messages".to_owned()
         } else {
             let blocked = match self.lane.follower_count() {
                 (0, true) => "all later messages in the stream".to_owned(),
@@ -557,7 +579,8 @@ impl RemedyInputs<'_> {
 
         LaneRemedy {
             command: Some(self.format_command("park", &[])),
-            ..self.ineffective_remedy("park", effect)
+            purpose: "keep it from running for now",
+            ..self.ineffective_remedy("park", &effect)
         }
     }
 
@@ -568,7 +591,8 @@ impl RemedyInputs<'_> {
         ) {
             return self.ineffective_remedy(
                 "promote",
-                "refused: the service's dead-letter function would destroy it; retry it first",
+                "this is refused, because the service's dead-letter function would destroy it. \
+                 Retry it first",
             );
         }
 
@@ -576,7 +600,7 @@ impl RemedyInputs<'_> {
             PromotionSupport::Impossible => {
                 return self.ineffective_remedy(
                     "promote",
-                    "not available: the service doesn't store dead letters",
+                    "this is not available, because the service doesn't store dead letters",
                 );
             }
             PromotionSupport::NeedsGeneration => vec!["--generation '..'"],
@@ -591,25 +615,26 @@ impl RemedyInputs<'_> {
             flags.push("--give-up");
         }
 
-        let fate = if can_never_run { "given up" } else { "held" };
+        let frees_others = self.freed_count() != Some(0);
+        let purpose = match (can_never_run, frees_others) {
+            (true, true) => "give it up to free the others",
+            (true, false) => "give it up",
+            (false, true) => "dead-letter it to free the others",
+            (false, false) => "move it to the dead letters",
+        };
+
+        let fate = if can_never_run {
+            "given up"
+        } else {
+            "put on hold"
+        };
         LaneRemedy {
             name: "promote",
-            effect: format!(
-                "it is dead-lettered and marked as {fate}; {}",
-                self.describe_followers()
-            ),
+            effect: self.with_followers(&format!("it is dead-lettered and {fate}")),
+            purpose,
             claimable_count: self.freed_count(),
             remaining_blocker_count: self.remaining_blocker_count(),
             command: Some(self.format_command("promote", &flags)),
         }
-    }
-}
-
-/// Formats a count as `1 more is` or `3 more are`.
-fn format_more_with_verb(count: i64) -> String {
-    if count == 1 {
-        "1 more is".to_owned()
-    } else {
-        format!("{count} more are")
     }
 }

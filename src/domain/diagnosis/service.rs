@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::cause::{UnclaimedReason, WaitCause, diagnose_row};
 use super::circumstances::{HeldBackMessages, OwnedPartitions, RowFacts, ServiceCircumstances};
 use super::explanation::{describe_takeover, explain_cause};
-use super::wording::describe_state;
+use super::wording::describe_message;
 use crate::base::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
@@ -86,12 +86,9 @@ impl ServiceCircumstances {
             return None;
         }
 
-        Some(format!(
-            "{} {}: {}",
-            facts.row.message_id,
-            describe_state(facts, &cause, self.now()),
-            explain_cause(facts, &cause, self)
-        ))
+        let mut sentences = vec![describe_message(facts, &cause, self)];
+        sentences.extend(explain_cause(facts, &cause, self));
+        Some(sentences.join(" "))
     }
 
     /// Reports a message that keeps the inbox from being claimed.

@@ -6,6 +6,9 @@
 
 use std::iter::Sum;
 
+use super::wording::as_sentence;
+use crate::base::text::counted;
+
 /// Counts the lanes that are blocked or stalled. A row without a stream is a lane of its own.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LaneSurvey {
@@ -74,6 +77,29 @@ impl LaneSurvey {
         }
 
         clauses.join(", ")
+    }
+
+    /// Like [`summary`](Self::summary), in whole sentences for the end of a list.
+    pub fn describe(&self, standstill: Option<&str>, scope: SurveyScope) -> String {
+        let mut sentences = vec![as_sentence(&self.describe_stuck(scope))];
+
+        let resuming_count = self.streams.resuming_count();
+        if resuming_count != 0 {
+            let streams = if self.streams.stuck == 0 {
+                counted(resuming_count, "stream", "streams")
+            } else {
+                format!("{resuming_count} more")
+            };
+            sentences.push(match standstill {
+                None => format!("{streams} will resume automatically."),
+                Some(reason) => format!("{streams} would resume automatically, but {reason}."),
+            });
+        }
+        if self.is_incomplete {
+            sentences.push("Not all streams could be checked.".to_owned());
+        }
+
+        sentences.join(" ")
     }
 
     fn describe_stuck(&self, scope: SurveyScope) -> String {

@@ -3,18 +3,36 @@
 use uuid::Uuid;
 
 use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
-use super::circumstances::{RowFacts, ServiceCircumstances};
-use super::lane::{LaneDiagnosis, LaneStatus, StreamLane};
+use super::circumstances::{PromotionSupport, RowFacts, ServiceCircumstances};
+use super::condition::LaneCondition;
+use super::lane::LaneDiagnosis;
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::domain::backoff;
 use crate::domain::tables::WorkTable;
 
-/// Formats a lane's name: `outbox`, `inbox` or `projection OrderSummary`.
-fn format_lane_name(lane: &StreamLane) -> String {
-    match &lane.perspective {
-        Some(perspective) => format!("projection {perspective}"),
-        None => lane.table.name().to_owned(),
+/// Gives a clause a capital and a full stop. An id or a column name at its start stays as it is.
+pub fn as_sentence(clause: &str) -> String {
+    let mut sentence = clause.to_owned();
+    let first_word = clause.split([' ', ',', ':', ';']).next().unwrap_or(clause);
+    if first_word.chars().all(|c| c.is_alphabetic() || c == '\'')
+        && let Some(initial) = sentence.get_mut(..1)
+    {
+        initial.make_ascii_uppercase();
+    }
+
+    if !sentence.ends_with('.') {
+        sentence.push('.');
+    }
+    sentence
+}
+
+/// Names a queue in a sentence: `the outbox`, `the inbox` or `projection OrderSummary`.
+pub fn describe_queue(table: WorkTable, projection: Option<&str>) -> String {
+    match (table, projection) {
+        (_, Some(name)) => format!("projection {name}"),
+        (WorkTable::Perspective, None) => "the projection queue".to_owned(),
+        (table, None) => format!("the {}", table.name()),
     }
 }
 
@@ -36,7 +54,7 @@ pub(super) fn describe_expiry(expires: Instant, now: Instant) -> String {
 }
 
 /// Formats a message's id and short type name: `0198.. (OrderPlaced)`.
-pub(super) fn format_id_with_type(facts: &RowFacts) -> String {
+fn format_id_with_type(facts: &RowFacts) -> String {
     let id = facts.row.message_id;
     let short_name = facts.row.message_type.as_deref().and_then(|qualified| {
         let full_name = qualified.split(',').next().unwrap_or(qualified).trim();
@@ -49,78 +67,51 @@ pub(super) fn format_id_with_type(facts: &RowFacts) -> String {
     }
 }
 
-/// Summarizes a lane in one sentence: whether an operator is needed, and what happens otherwise.
+/// Summarizes a lane: whether an operator is needed, and what happens otherwise.
 pub(super) fn summarize_lane(lane: &LaneDiagnosis, circumstances: &ServiceCircumstances) -> String {
-    let name = format_lane_name(&lane.lane);
-    let now = circumstances.now();
+    let queue = lane.lane.describe();
     let Some((facts, cause)) = &lane.subject else {
-        return match lane.status {
-            LaneStatus::Unknown => {
-                format!(
-                    "{name}: status unknown; the search timed out, but no message is scheduled for \
-                     later"
-                )
-            }
-            _ => format!("{name} is not stuck: no messages are waiting"),
-        };
+        return as_sentence(&match lane.condition {
+            LaneCondition::Unknown => format!(
+                "the status of {queue} is unknown because the search timed out. No message is \
+                 scheduled for later"
+            ),
+            _ => format!("{queue} is not stuck. No messages are waiting"),
+        });
     };
 
-    let id = format_id_with_type(facts);
-    let state = describe_state(facts, cause, now);
+    let status = match (lane.condition, lane.standstill) {
+        (LaneCondition::Stuck, _) => "is stuck and needs attention".to_owned(),
+        (LaneCondition::StuckButBypassed, _) => {
+            "is not stuck, but other messages bypass one that needs attention".to_owned()
+        }
+        (LaneCondition::Blocked | LaneCondition::Working, None) => {
+            "is waiting, and no action is needed".to_owned()
+        }
+        (LaneCondition::Blocked | LaneCondition::Working, Some(standstill)) => {
+            format!("is waiting, and {standstill}")
+        }
+        (LaneCondition::Bypassed, _) => {
+            "is not stuck, because other messages bypass the one that waits".to_owned()
+        }
+        (LaneCondition::Delayed, _) => "is delayed".to_owned(),
+        (LaneCondition::Flowing | LaneCondition::Unknown, _) => "is not stuck".to_owned(),
+    };
 
-    match lane.status {
-        LaneStatus::Blocked => {
-            let status = match circumstances.standstill_reason() {
-                _ if cause.is_stalled() => "is stuck (needs attention)".to_owned(),
-                None => "is waiting (no action needed)".to_owned(),
-                Some(standstill) => format!("is waiting, and {standstill}"),
-            };
-            format!(
-                "{name} {status}: {id} {state}; {}",
-                describe_followers(lane, now)
-            )
-        }
-        _ if facts.row.table == WorkTable::Inbox
-            && cause.is_skipped_by_claims()
-            && !is_service_wide(cause) =>
-        {
-            let attention_note = if cause.is_stalled() {
-                "; that message needs attention"
-            } else {
-                ""
-            };
-            format!(
-                "{name} is not stuck: other messages bypass {id}, which {state}{attention_note}"
-            )
-        }
-        LaneStatus::Stalled => format!("{name} is stuck (needs attention): {id} {state}"),
-        _ if matches!(cause, WaitCause::Unclaimed(_)) => {
-            format!(
-                "{name} is delayed: {id} {state}; it was stored {}",
-                facts.row.created_at.ago(now)
-            )
-        }
-        LaneStatus::Moving if cause == &WaitCause::NotBlocked && !has_no_attempts_left(facts) => {
-            let first = match lane.counts.waiting {
-                Some(count) if count > 1 => {
-                    format!("{id}, the first of {},", format_message_count(count))
-                }
-                _ => id,
-            };
-            format!("{name} is not stuck: {first} is next to run")
-        }
-        _ => format!("{name} is not stuck: {id} {state}"),
+    let mut sentences = vec![
+        as_sentence(&format!("{queue} {status}")),
+        describe_message(facts, cause, circumstances),
+    ];
+    let now = circumstances.now();
+    if lane.is_blocked {
+        sentences.push(describe_followers(lane, now));
+    } else if lane.condition == LaneCondition::Delayed {
+        sentences.push(format!("It was stored {}.", facts.row.created_at.ago(now)));
     }
+    sentences.join(" ")
 }
 
-fn is_service_wide(cause: &WaitCause) -> bool {
-    matches!(
-        cause,
-        WaitCause::Unclaimed(UnclaimedReason::AllIdle | UnclaimedReason::NoValidMap)
-    )
-}
-
-/// Describes the followers: `3 messages are waiting behind it, the oldest for 3h`.
+/// Describes the followers: `3 messages are waiting behind it, the oldest for 3h.`
 fn describe_followers(lane: &LaneDiagnosis, now: Instant) -> String {
     let oldest = match lane.counts.oldest_follower_at.and_then(|at| now.since(at)) {
         Some(waited) => format!(", the oldest for {}", format_coarse(waited)),
@@ -128,12 +119,25 @@ fn describe_followers(lane: &LaneDiagnosis, now: Instant) -> String {
     };
 
     match lane.follower_count() {
-        (0, true) => "nothing is waiting behind it yet".to_owned(),
-        (0, false) => "the messages behind it were not counted".to_owned(),
-        (1, true) => format!("1 message is waiting behind it{oldest}"),
-        (count, true) => format!("{count} messages are waiting behind it{oldest}"),
-        (count, false) => format!("at least {} behind it", format_message_count(count)),
+        (0, true) => "Nothing is waiting behind it yet.".to_owned(),
+        (0, false) => "The messages behind it were not counted.".to_owned(),
+        (1, true) => format!("1 message is waiting behind it{oldest}."),
+        (count, true) => format!("{count} messages are waiting behind it{oldest}."),
+        (count, false) => format!("It blocks at least {}.", format_message_count(count)),
     }
+}
+
+/// Names a message and gives its state, in one sentence.
+pub(super) fn describe_message(
+    facts: &RowFacts,
+    cause: &WaitCause,
+    circumstances: &ServiceCircumstances,
+) -> String {
+    format!(
+        "Message {} {}.",
+        format_id_with_type(facts),
+        describe_state(facts, cause, circumstances)
+    )
 }
 
 /// Describes the requested message when it is not the lane's subject. `blocker` is the subject's
@@ -142,35 +146,42 @@ pub(super) fn describe_requested_row(
     facts: &RowFacts,
     cause: &WaitCause,
     blocker: Option<Uuid>,
-    now: Instant,
+    circumstances: &ServiceCircumstances,
 ) -> String {
-    let id = format_id_with_type(facts);
-    let state = describe_state(facts, cause, now);
+    let state = describe_message(facts, cause, circumstances);
+    let only_waits_in_line = matches!(
+        cause,
+        WaitCause::NotBlocked | WaitCause::Unclaimed(_) | WaitCause::AwaitsStreamHead
+    ) && !has_no_attempts_left(facts, circumstances);
+
     match blocker {
-        Some(blocker)
-            if matches!(
-                cause,
-                WaitCause::NotBlocked | WaitCause::Unclaimed(_) | WaitCause::AwaitsStreamHead
-            ) && !has_no_attempts_left(facts) =>
-        {
-            format!(
-                "{id} is waiting behind {blocker} and can run once that message no longer blocks it"
-            )
-        }
-        Some(blocker) => format!("{id} {state}; it is also blocked by {blocker}"),
-        None => format!("{id} {state}"),
+        Some(blocker) if only_waits_in_line => format!(
+            "Message {} is waiting behind {blocker}.",
+            format_id_with_type(facts)
+        ),
+        Some(blocker) => format!("{state} It is also blocked by {blocker}."),
+        None => state,
     }
 }
 
-/// Whether the next instance that claims the message dead-letters it without running it.
-fn has_no_attempts_left(facts: &RowFacts) -> bool {
-    facts.row.is_at_cap(backoff::DEFAULT_MAX_ATTEMPTS)
+/// Whether the next instance that claims the message dead-letters it without running it. A service
+/// without a dead-letter table keeps running it instead.
+pub(super) fn has_no_attempts_left(facts: &RowFacts, circumstances: &ServiceCircumstances) -> bool {
+    circumstances.promotion != PromotionSupport::Impossible
+        && facts.row.is_at_cap(backoff::DEFAULT_MAX_ATTEMPTS)
 }
 
 /// Describes the message's state, as the rest of a sentence that begins with its id.
-pub(super) fn describe_state(facts: &RowFacts, cause: &WaitCause, now: Instant) -> String {
+fn describe_state(
+    facts: &RowFacts,
+    cause: &WaitCause,
+    circumstances: &ServiceCircumstances,
+) -> String {
+    let now = circumstances.now();
+    let is_out_of_attempts = has_no_attempts_left(facts, circumstances);
+
     match cause {
-        cause if cause.is_claimable() && has_no_attempts_left(facts) => {
+        cause if cause.is_claimable() && is_out_of_attempts => {
             "has no attempts left and will be dead-lettered when it is next claimed, unless the \
              service allows more attempts"
                 .to_owned()
@@ -184,7 +195,7 @@ pub(super) fn describe_state(facts: &RowFacts, cause: &WaitCause, now: Instant) 
         WaitCause::RetryScheduled(at) if is_untried(facts) => {
             format!("is scheduled to run {}", at.relative_to(now))
         }
-        WaitCause::RetryScheduled(at) if has_no_attempts_left(facts) => {
+        WaitCause::RetryScheduled(at) if is_out_of_attempts => {
             let at = at.relative_to(now);
             format!(
                 "has no attempts left and will be dead-lettered {at}, unless the service allows \
@@ -199,25 +210,7 @@ pub(super) fn describe_state(facts: &RowFacts, cause: &WaitCause, now: Instant) 
             "failed and won't be retried because it is an at-most-once message".to_owned()
         }
         WaitCause::LiveLease { .. } => "is running".to_owned(),
-        WaitCause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
-            format!(
-                "is leased to an instance that is gone; the lease {}",
-                describe_expiry(*expires, now)
-            )
-        }
-        WaitCause::DeadLease(DeadLease::NotReclaimed { expired, .. }) => {
-            format!(
-                "was leased to an instance that is gone; the lease expired {}, and no other \
-                 instance has claimed it yet",
-                expired.relative_to(now)
-            )
-        }
-        WaitCause::DeadLease(DeadLease::InstanceAlive { expired, .. }) => {
-            format!(
-                "has run past its lease, which expired {}",
-                expired.relative_to(now)
-            )
-        }
+        WaitCause::DeadLease(lease) => describe_dead_lease(lease, now),
         WaitCause::Unclaimed(unclaimed) => describe_unclaimed(unclaimed, now),
         WaitCause::InstanceStopped { .. } => {
             "is waiting for another instance to take over its stream because the owner stopped"
@@ -248,6 +241,23 @@ pub(super) fn describe_state(facts: &RowFacts, cause: &WaitCause, now: Instant) 
         }
         WaitCause::NotBlocked => "is next to run".to_owned(),
         WaitCause::Unknown => "is waiting for an unknown reason".to_owned(),
+    }
+}
+
+fn describe_dead_lease(lease: &DeadLease, now: Instant) -> String {
+    match lease {
+        DeadLease::InstanceGone { expires, .. } => format!(
+            "is leased to an instance that is gone, and the lease {}",
+            describe_expiry(*expires, now)
+        ),
+        DeadLease::NotReclaimed { expired, .. } => format!(
+            "hasn't been claimed since its instance disappeared and its lease expired {}",
+            expired.relative_to(now)
+        ),
+        DeadLease::InstanceAlive { expired, .. } => format!(
+            "has run past its lease, which expired {}",
+            expired.relative_to(now)
+        ),
     }
 }
 

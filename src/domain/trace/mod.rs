@@ -1,6 +1,7 @@
 //! Everything that is known about one message, across all tables.
 
 mod location;
+mod outlook;
 mod timeline;
 
 use std::collections::BTreeSet;
@@ -12,7 +13,8 @@ use super::incarnation::Incarnation;
 use super::work_row::WorkRow;
 use crate::base::instant::Instant;
 
-pub use timeline::TimelineEntry;
+pub use outlook::QueueOutlook;
+pub use timeline::{TimelineEntry, TimelineRemark};
 
 /// The bit of the library's `EventFlags` that marks an ephemeral event.
 const EPHEMERAL_FLAG: i32 = 8;
@@ -145,6 +147,8 @@ pub struct MessageTrace {
     /// The live instances. They are only fetched if a work row is leased.
     pub live_instances: BTreeSet<Uuid>,
     pub recovery_rules: RecoveryRules,
+    /// Whether the service has a dead-letter table. Without one, it retries indefinitely.
+    pub keeps_dead_letters: bool,
     /// A sentence for each work row that could not be read.
     pub work_row_errors: Vec<String>,
     /// A sentence for each dead letter that could not be read.

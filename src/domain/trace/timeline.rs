@@ -7,7 +7,9 @@ use super::{
     TracedSchedule,
 };
 use crate::base::instant::Instant;
+use crate::base::text::counted;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
+use crate::domain::diagnosis::describe_queue;
 use crate::domain::error_text::headline;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::tables::{WorkTable, short_table_name};
@@ -26,6 +28,18 @@ pub struct TimelineEntry {
     pub detail: String,
     /// The id of the dead letter, operation, instance or other object involved.
     pub id: Option<Uuid>,
+    /// The step in a few words for people, or `None` if it tells them nothing new.
+    pub caption: Option<String>,
+    /// What the service or an operator said about the step.
+    pub remark: Option<TimelineRemark>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TimelineRemark {
+    /// The headline of an error.
+    Error(String),
+    /// An operator's reason for a change.
+    Reason(String),
 }
 
 impl TimelineEntry {
@@ -39,6 +53,22 @@ impl TimelineEntry {
             label,
             detail: detail.into(),
             id: None,
+            caption: None,
+            remark: None,
+        }
+    }
+
+    fn captioned(self, caption: impl Into<Option<String>>) -> Self {
+        Self {
+            caption: caption.into(),
+            ..self
+        }
+    }
+
+    fn with_error(self, error: Option<&str>) -> Self {
+        Self {
+            remark: error.map(|error| TimelineRemark::Error(headline(error))),
+            ..self
         }
     }
 
@@ -60,11 +90,13 @@ impl MessageTrace {
                 Some(count) => format!("by deduplication, {count} times so far"),
                 None => "by deduplication".to_owned(),
             };
-            entries.push(TimelineEntry::new(
-                receipt.first_seen_at,
-                "first seen",
-                detail,
-            ));
+            let caption = match receipt.observation_count {
+                Some(count) if count > 1 => format!("First delivered ({count} deliveries so far)"),
+                _ => "First delivered".to_owned(),
+            };
+            entries.push(
+                TimelineEntry::new(receipt.first_seen_at, "first seen", detail).captioned(caption),
+            );
         }
         entries.extend(self.event.as_ref().map(event_entry));
         for row in &self.work_rows {
@@ -97,7 +129,9 @@ impl MessageTrace {
             && row.last_recovery_at != letter.recovered_at
         {
             let detail = format!("attempt {}", letter.recovery_attempts);
-            entries.push(TimelineEntry::new(time, "recovery began", detail).with_id(id));
+            let caption = format!("Recovery attempt {} began", letter.recovery_attempts);
+            let entry = TimelineEntry::new(time, "recovery began", detail);
+            entries.push(entry.with_id(id).captioned(caption));
         }
 
         if let Some(time) = letter.recovered_at {
@@ -106,7 +140,13 @@ impl MessageTrace {
             } else {
                 format!("requeued by recovery attempt {}", letter.recovery_attempts)
             };
-            entries.push(TimelineEntry::new(time, "recovered", detail).with_id(id));
+            let caption = if row.never_ran() {
+                "Closed by maintenance without running"
+            } else {
+                "Requeued from the dead letters"
+            };
+            let entry = TimelineEntry::new(time, "recovered", detail);
+            entries.push(entry.with_id(id).captioned(caption.to_owned()));
         }
 
         let next = letter.next_recovery(self.recovery_rules);
@@ -137,7 +177,24 @@ fn event_entry(event: &StoredEvent) -> TimelineEntry {
     };
 
     let detail = format!("{position}{stamp}, {body}");
-    TimelineEntry::new(event.created_at, "event stored", detail).with_id(event.event_id)
+    TimelineEntry::new(event.created_at, "event stored", detail)
+        .with_id(event.event_id)
+        .captioned(caption_event(event))
+}
+
+fn caption_event(event: &StoredEvent) -> String {
+    let mut caption = match event.version {
+        Some(version) => format!("Stored as event {version} of its stream"),
+        None => "Stored as an event".to_owned(),
+    };
+
+    if event.commit_sequence.is_none() {
+        caption += ". Projections can't see it, because it has no commit sequence";
+    }
+    if !event.has_body && !event.is_ephemeral() {
+        caption += ". Its body is missing";
+    }
+    caption
 }
 
 fn dead_lettered_entry(letter: &DeadLetter) -> TimelineEntry {
@@ -159,8 +216,16 @@ fn dead_lettered_entry(letter: &DeadLetter) -> TimelineEntry {
         "from {source}, {} (attempts: {}){by_instance}, generation {}: {error}",
         letter.failure_reason, letter.attempts, letter.generation
     );
+    let queue = match WorkTable::from_wh_name(&letter.source_table) {
+        Some(table) => describe_queue(table, letter.perspective_name.as_deref()),
+        None => format!("the {source}"),
+    };
+    let attempts = counted(letter.attempts, "attempt", "attempts");
+
     TimelineEntry::new(letter.dead_lettered_at, "dead-lettered", detail)
         .with_id(letter.dead_letter_id)
+        .captioned(format!("Dead-lettered from {queue} after {attempts}"))
+        .with_error(letter.error_text.as_deref())
 }
 
 fn schedule_run_entry(run: &ScheduleRun) -> TimelineEntry {
@@ -174,7 +239,10 @@ fn schedule_run_entry(run: &ScheduleRun) -> TimelineEntry {
     let error = error_suffix(run.error.as_deref());
 
     let detail = format!("run {} of the schedule {status}{error}", run.run_id);
-    TimelineEntry::new(run.fired_at, "schedule fired", detail).with_id(run.schedule_id)
+    TimelineEntry::new(run.fired_at, "schedule fired", detail)
+        .with_id(run.schedule_id)
+        .captioned(format!("Its schedule fired, and the run {status}"))
+        .with_error(run.error.as_deref())
 }
 
 fn schedule_entry(schedule: &TracedSchedule) -> TimelineEntry {
@@ -187,6 +255,10 @@ fn schedule_entry(schedule: &TracedSchedule) -> TimelineEntry {
     let detail = format!("schedule '{}'{paused}", schedule.schedule_key);
     TimelineEntry::new(schedule.next_fire_at, "schedule fires", detail)
         .with_id(schedule.schedule_id)
+        .captioned(format!(
+            "Schedule '{}' is due again{paused}",
+            schedule.schedule_key
+        ))
 }
 
 fn add_receptor(receptor: &ReceptorRun, entries: &mut Vec<TimelineEntry>) {
@@ -196,14 +268,18 @@ fn add_receptor(receptor: &ReceptorRun, entries: &mut Vec<TimelineEntry>) {
         "{name}, status {}, attempt {}{error}",
         receptor.status, receptor.attempts
     );
-    entries.push(TimelineEntry::new(
-        receptor.started_at,
-        "receptor started",
-        detail,
-    ));
+    entries.push(
+        TimelineEntry::new(receptor.started_at, "receptor started", detail)
+            .captioned(format!(
+                "Receptor {name} started attempt {}",
+                receptor.attempts
+            ))
+            .with_error(receptor.error.as_deref()),
+    );
 
     if let Some(time) = receptor.completed_at {
-        entries.push(TimelineEntry::new(time, "receptor done", name));
+        let entry = TimelineEntry::new(time, "receptor done", name);
+        entries.push(entry.captioned(format!("Receptor {name} finished")));
     }
 }
 
@@ -223,8 +299,16 @@ fn cursor_entry(cursor: &TracedCursor, event_id: Option<Uuid>) -> TimelineEntry 
     let error = error_suffix(cursor.error.as_deref());
 
     let detail = format!("{} {position}{rewinding}{error}", cursor.perspective_name);
+
+    // Where a projection was before this event is only of interest if something is wrong with it.
+    let has_reached_event = event_id.is_some() && cursor.last_event_id >= event_id;
+    let caption = (has_reached_event || cursor.rewinding || cursor.error.is_some())
+        .then(|| format!("{} {position}{rewinding}", cursor.perspective_name));
+
     TimelineEntry::new(cursor.processed_at, "projection moved", detail)
         .with_id(cursor.last_event_id)
+        .captioned(caption)
+        .with_error(cursor.error.as_deref())
 }
 
 fn operation_entry(item: &OperationItem) -> TimelineEntry {
@@ -239,7 +323,26 @@ fn operation_entry(item: &OperationItem) -> TimelineEntry {
         detail.push_str(&format!(" ({message})"));
     }
 
-    TimelineEntry::new(item.started_at, "operator", detail).with_id(item.operation_id)
+    let ticket = match &item.ticket {
+        Some(ticket) => format!(" for {ticket}"),
+        None => String::new(),
+    };
+    let outcome = match (item.result.as_str(), &item.message) {
+        ("done", _) => String::new(),
+        (result, Some(message)) => format!(", {result} ({message})"),
+        (result, None) => format!(", {result}"),
+    };
+    let caption = format!(
+        "{} ran `{}`{ticket} (operation {}){outcome}",
+        item.actor, item.action, item.operation_id
+    );
+
+    TimelineEntry {
+        remark: (!item.reason.is_empty()).then(|| TimelineRemark::Reason(item.reason.clone())),
+        ..TimelineEntry::new(item.started_at, "operator", detail)
+            .with_id(item.operation_id)
+            .captioned(caption)
+    }
 }
 
 /// Formats a colon and the headline of the error, or an empty string if there is no error.
@@ -263,7 +366,13 @@ fn add_work_row(row: &WorkRow, entries: &mut Vec<TimelineEntry>) {
     } else {
         "queued"
     };
-    entries.push(TimelineEntry::new(row.created_at, label, queue.clone()).with_id(row.message_id));
+    let place = describe_queue(row.table, row.perspective_name.as_deref());
+    let caption = match row.destination.as_ref().or(row.handler_name.as_ref()) {
+        Some(recipient) => format!("Queued in {place}, for {recipient}"),
+        None => format!("Queued in {place}"),
+    };
+    let entry = TimelineEntry::new(row.created_at, label, queue.clone());
+    entries.push(entry.with_id(row.message_id).captioned(caption));
 
     if let Some(time) = row.lease_expiry {
         entries
@@ -280,11 +389,12 @@ fn add_work_row(row: &WorkRow, entries: &mut Vec<TimelineEntry>) {
     }
 
     if let Some(time) = row.processed_at {
-        let label = if row.was_refused() {
-            "refused"
+        let (label, caption) = if row.was_refused() {
+            ("refused", "Refused by its stream".to_owned())
         } else {
-            "processed"
+            ("processed", format!("Processed in {place}"))
         };
-        entries.push(TimelineEntry::new(time, label, queue).with_id(row.message_id));
+        let entry = TimelineEntry::new(time, label, queue);
+        entries.push(entry.with_id(row.message_id).captioned(caption));
     }
 }

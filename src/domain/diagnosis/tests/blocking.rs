@@ -131,7 +131,7 @@ fn the_head_is_the_earliest_row_that_blocks() {
     assert!(
         lane.remedies[2]
             .effect
-            .ends_with("1 more is still blocking"),
+            .ends_with("1 more is still blocking."),
         "{}",
         lane.remedies[2].effect
     );
@@ -241,7 +241,7 @@ fn an_event_without_a_commit_sequence_delays_its_followers() {
     assert!(
         lane.remedies[0]
             .effect
-            .contains("2 messages behind it can run"),
+            .contains("2 messages behind it can then run"),
         "{:?}",
         lane.remedies
     );

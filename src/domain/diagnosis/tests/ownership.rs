@@ -128,10 +128,10 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
 
     let lane = lane_owned_by_gone(&circumstances_with(minutes_ago(1), 30), |_| {});
     assert_eq!(
-        lane.explanation.unwrap(),
+        lane.explanation().unwrap(),
         format!(
-            "instance {GONE} at h has sent no heartbeat for 1m; another instance will take over \
-             its streams in 14m at the latest"
+            "Instance {GONE} at h has sent no heartbeat for 1m. Another instance will take over \
+             its streams in 14m at the latest."
         )
     );
     assert_eq!(lane.remedies[0].claimable_count, Some(3));

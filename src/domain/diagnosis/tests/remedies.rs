@@ -64,7 +64,7 @@ fn a_live_lease_needs_the_steal_flag_whatever_the_cause() {
 
         let release = remedy(&lane, "release");
         assert_eq!(
-            release.effect == "refused: it is leased to a live instance",
+            release.effect.starts_with("This is refused"),
             expiry.is_some(),
             "{release:?}"
         );
@@ -90,7 +90,7 @@ fn parking_a_row_without_a_stream_freezes_nothing() {
     let park = remedy(&lane, "park");
     assert_eq!(
         park.effect,
-        "it waits until you unpark it; it blocks no other messages"
+        "It waits until you unpark it, and blocks no other messages."
     );
 }
 
@@ -127,7 +127,7 @@ fn a_lane_that_moves_needs_no_remedy() {
     let lane = diagnose_lane(Outbox, vec![row(Outbox, 0)], waiting(1));
     assert_eq!(lane.status, LaneStatus::Moving);
     assert!(lane.remedies.is_empty());
-    assert_eq!(lane.summary.split(':').next(), Some("outbox is not stuck"));
+    assert!(lane.summary.starts_with("The outbox is not stuck."));
 }
 
 #[test]
@@ -165,13 +165,13 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
     assert_eq!((predicts_dead_lettering, claimable), (true, Some(9)));
     assert_eq!(
         effect,
-        "in 4m the service dead-letters it without running it (after 10 attempts by default); 9 \
-         messages behind it can run"
+        "In 4m, the service dead-letters it without running it, unless it allows more attempts. 9 \
+         messages behind it can then run."
     );
 
     let (predicts_dead_lettering, claimable, effect) = advice_for(PromotionSupport::Impossible);
     assert_eq!((predicts_dead_lettering, claimable), (false, Some(10)));
-    assert!(effect.starts_with("it runs in 4m"), "{effect}");
+    assert!(effect.starts_with("It runs in 4m"), "{effect}");
 }
 
 #[test]

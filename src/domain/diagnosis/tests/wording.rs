@@ -23,7 +23,7 @@ fn a_lease_or_lock_without_an_expiry_is_said_to_never_expire() {
         let lane = diagnose_lane(Perspective, vec![facts], LaneCounts::default());
         let effects = lane.remedies.iter().map(|remedy| remedy.effect.clone());
         let texts: Vec<String> = effects
-            .chain(lane.explanation)
+            .chain(lane.explanation())
             .chain([lane.summary])
             .collect();
         let text = texts.join("; ");
@@ -40,7 +40,7 @@ fn a_locked_cursor_names_its_holder_and_reason() {
     let why = |cursor: ProjectionCursorState| {
         let facts = modified(row(Perspective, 5), |facts| facts.cursor = Some(cursor));
         diagnose_lane(Perspective, vec![facts], LaneCounts::default())
-            .explanation
+            .explanation()
             .unwrap()
     };
 
@@ -53,7 +53,7 @@ fn a_locked_cursor_names_its_holder_and_reason() {
     };
     assert_eq!(
         why(locked.clone()),
-        format!("{OTHER} holds its lock for rewind; a rewind was requested")
+        format!("Instance {OTHER} locked the cursor for rewind. A rewind was requested.")
     );
 
     let rewinding = ProjectionCursorState {
@@ -61,7 +61,7 @@ fn a_locked_cursor_names_its_holder_and_reason() {
         rewind_flagged_at: Some(minutes_ago(5)),
         ..ProjectionCursorState::default()
     };
-    assert_eq!(why(rewinding), "a rewind was requested 5m ago");
+    assert_eq!(why(rewinding), "A rewind was requested 5m ago.");
 }
 
 #[test]
@@ -78,16 +78,16 @@ fn a_schedule_that_is_late_is_not_said_to_fire_in_the_past() {
         });
 
         diagnose_lane(Outbox, vec![facts], blockers(1))
-            .explanation
+            .explanation()
             .unwrap()
     };
     assert!(
-        why(minutes_ahead(3)).ends_with("next due in 3m"),
+        why(minutes_ahead(3)).ends_with("next due in 3m."),
         "{}",
         why(minutes_ahead(3))
     );
     assert!(
-        why(minutes_ago(3)).ends_with("was due to fire again 3m ago"),
+        why(minutes_ago(3)).ends_with("was due to fire again 3m ago."),
         "{}",
         why(minutes_ago(3))
     );
@@ -132,9 +132,36 @@ fn the_requested_message_is_described_when_it_is_not_first() {
     assert_eq!(
         state_of(id),
         Some(format!(
-            "{id} (OrderPlaced) is waiting behind {head_id} and can run once that message no \
-             longer blocks it"
+            "Message {id} (OrderPlaced) is waiting behind {head_id}."
         ))
     );
     assert_eq!(state_of(head_id), None);
+}
+
+#[test]
+fn a_service_without_dead_letters_is_not_said_to_dead_letter() {
+    let circumstances = ServiceCircumstances {
+        promotion: PromotionSupport::Impossible,
+        ..circumstances()
+    };
+
+    for facts in [row(Outbox, 0), scheduled(Outbox, 8, minutes_ahead(4))] {
+        let facts = modified(facts, |facts| facts.row.attempts = 11);
+        let facts = lane_facts(Outbox, vec![facts], waiting(1));
+        let lane = diagnose(facts, &circumstances, None);
+
+        let text = format!(
+            "{} {:?} {:?}",
+            lane.summary, lane.reasons, lane.subject_label
+        );
+        assert!(!text.contains("dead-letter"), "{text}");
+        assert!(!text.contains("no attempts left"), "{text}");
+    }
+}
+
+#[test]
+fn a_sentence_keeps_the_case_of_an_id_or_a_column() {
+    assert_eq!(as_sentence("it's parked"), "It's parked.");
+    assert_eq!(as_sentence("ab12-cd is parked."), "ab12-cd is parked.");
+    assert_eq!(as_sentence("wh_inbox is empty"), "wh_inbox is empty.");
 }

@@ -92,6 +92,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         operations: Vec::new(),
         live_instances: BTreeSet::new(),
         recovery_rules: tx.capabilities().recovery_rules(),
+        keeps_dead_letters: tx.capabilities().has_dead_letters(),
         work_row_errors: Vec::new(),
         dead_letter_errors: Vec::new(),
         not_searched: Vec::new(),

@@ -343,7 +343,11 @@ fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Service
         instances,
         grouped_rows_block: tx.capabilities().grouped_rows_block(),
         has_split_inbox: tx.capabilities().has_split_inbox(),
-        promotion: PromotionSupport::default(),
+        promotion: if tx.capabilities().has_dead_letters() {
+            PromotionSupport::default()
+        } else {
+            PromotionSupport::Impossible
+        },
         has_projection_partitions: tx
             .capabilities()
             .has_column("wh_perspective_events", "partition_number"),

@@ -1,0 +1,218 @@
+//! Describes what happens to a message next, reporting only what the rows show.
+
+use uuid::Uuid;
+
+use super::MessageTrace;
+use crate::base::instant::Instant;
+use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain_wait};
+use crate::domain::diagnosis::{as_sentence, describe_queue};
+use crate::domain::incarnation::{Incarnation, NEVER_RAN};
+use crate::domain::work_row::WorkRow;
+use crate::invocation::suggest::{SuggestedCommand, command};
+
+/// What happens next to one work row.
+pub struct QueueOutlook {
+    /// The words between the message and its queue, such as `is parked`.
+    pub state: &'static str,
+    /// Whole sentences about what happens next.
+    pub forecast: Vec<String>,
+    /// The command that lets the message move on, and its purpose. Set if it won't run otherwise.
+    pub remedy: Option<(SuggestedCommand, &'static str)>,
+}
+
+impl QueueOutlook {
+    fn new(state: &'static str, forecast: impl Into<String>) -> Self {
+        Self {
+            state,
+            forecast: vec![forecast.into()],
+            remedy: None,
+        }
+    }
+
+    fn with_remedy(self, command: SuggestedCommand, purpose: &'static str) -> Self {
+        Self {
+            remedy: Some((command, purpose)),
+            ..self
+        }
+    }
+}
+
+impl MessageTrace {
+    /// Describes what happens next in `service`, for each place where the message can still move.
+    pub fn describe_outlook(&self, now: Instant, service: &str) -> String {
+        let mut sentences = Vec::new();
+        for row in &self.work_rows {
+            let outlook = self.queue_outlook(row, now);
+            let queue = describe_queue(row.table, row.perspective_name.as_deref());
+            sentences.push(format!("It {} in {queue}.", outlook.state));
+            sentences.extend(outlook.forecast);
+
+            let explain = || {
+                (
+                    command!("stream blocked {}", row.message_id),
+                    "see why it waits",
+                )
+            };
+            let is_waiting = row.processed_at.is_none() && !row.is_leased(now);
+            if let Some((command, purpose)) = outlook.remedy.or_else(|| is_waiting.then(explain)) {
+                sentences.push(format!(
+                    "Run {} to {purpose}.",
+                    command.for_service(service)
+                ));
+            }
+        }
+
+        for letter in self.unrecovered_dead_letters() {
+            let next = letter.next_recovery(self.recovery_rules);
+            let outlook = letter.describe_outlook(next, Some(service));
+            let id = letter.dead_letter_id;
+            sentences.push(as_sentence(&format!("Dead letter {id}: {outlook}")));
+        }
+        sentences.extend(self.read_errors().map(|problem| as_sentence(problem)));
+
+        if sentences.is_empty() {
+            sentences.push(if self.dead_letters.iter().any(Incarnation::never_ran) {
+                as_sentence(NEVER_RAN)
+            } else {
+                "It is not in any queue.".to_owned()
+            });
+        }
+        sentences.join(" ")
+    }
+
+    pub fn queue_outlook(&self, row: &WorkRow, now: Instant) -> QueueOutlook {
+        if row.was_refused() {
+            QueueOutlook::new(
+                "was refused",
+                "Its stream refused the event, so it never ran. Maintenance will delete the row.",
+            )
+        } else if row.processed_at.is_some() {
+            QueueOutlook::new("was processed", "Nothing more will happen to it there.")
+        } else if row.is_state_missing {
+            QueueOutlook::new(
+                "is stuck",
+                "No instance can see it, because its wh_inbox_state row is missing.",
+            )
+            .with_remedy(self.row_command("retry", row, ""), "create its missing row")
+        } else if row.is_parked() {
+            self.parked_outlook(row)
+        } else if row.coalesce_group.is_some() {
+            QueueOutlook::new(
+                "is waiting",
+                "The service will group it with other messages.",
+            )
+        } else if row.awaits_stream_head() {
+            QueueOutlook::new(
+                "is waiting",
+                "It runs after an earlier event of its stream.",
+            )
+        } else if let Some(holder) = row.instance_id
+            && row.is_leased(now)
+        {
+            self.leased_outlook(row, holder, now)
+        } else {
+            self.unleased_outlook(row, now)
+        }
+    }
+
+    fn parked_outlook(&self, row: &WorkRow) -> QueueOutlook {
+        // The service parks an occurrence when it fails; one that an operator parked may never have
+        // run.
+        if let Some(schedule) = &row.at_most_once_schedule
+            && row.status.is_failed()
+        {
+            let forecast = format!(
+                "It failed and won't be retried, because schedule {schedule} runs it at most once."
+            );
+            return QueueOutlook::new("is stuck", forecast).with_remedy(
+                self.row_command("promote", row, ""),
+                "move it to the dead letters",
+            );
+        }
+
+        let flags = if row.at_most_once_schedule.is_some() {
+            " --break-at-most-once"
+        } else {
+            ""
+        };
+        QueueOutlook::new("is parked", "It won't run until someone unparks it.")
+            .with_remedy(self.row_command("unpark", row, flags), "let it run")
+    }
+
+    fn leased_outlook(&self, row: &WorkRow, holder: Uuid, now: Instant) -> QueueOutlook {
+        let is_live = self.live_instances.contains(&holder);
+
+        // A lease without an expiry counts as running, but nothing ever ends it.
+        let Some(expiry) = row.lease_expiry else {
+            let flags = if is_live { " --steal" } else { "" };
+            let forecast = format!("Instance {holder} has a lease on it that never expires.");
+            return QueueOutlook::new("is stuck", forecast).with_remedy(
+                self.row_command("release-lease", row, flags),
+                "clear the lease",
+            );
+        };
+
+        let expiry = expiry.relative_exactly(now);
+        if is_live {
+            QueueOutlook::new(
+                "is running",
+                format!("Instance {holder} is processing it. The lease expires {expiry}."),
+            )
+        } else {
+            QueueOutlook::new(
+                "is waiting",
+                format!(
+                    "Instance {holder} is gone. Another can run it when the lease expires {expiry}."
+                ),
+            )
+        }
+    }
+
+    fn unleased_outlook(&self, row: &WorkRow, now: Instant) -> QueueOutlook {
+        let is_out_of_attempts = self.keeps_dead_letters && row.is_at_cap(DEFAULT_MAX_ATTEMPTS);
+        let last_claim = "The service will dead-letter it without running it, unless it allows \
+                          more attempts.";
+
+        if let Some(time) = row.scheduled_for.filter(|time| *time > now) {
+            let wait = explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now);
+            let state = if row.status.is_failed() {
+                "is waiting for a retry"
+            } else {
+                "is scheduled"
+            };
+            let forecast = format!(
+                "It is due {} ({}).",
+                time.relative_exactly(now),
+                wait.describe(row.tries(), now)
+            );
+
+            let mut outlook = QueueOutlook::new(state, forecast);
+            outlook
+                .forecast
+                .extend(is_out_of_attempts.then(|| last_claim.to_owned()));
+            outlook
+        } else if is_out_of_attempts {
+            QueueOutlook::new("has no attempts left", last_claim).with_remedy(
+                self.row_command("retry", row, " --reset-attempts"),
+                "run it once more",
+            )
+        } else {
+            QueueOutlook::new(
+                "is waiting",
+                "An instance will run it, unless its stream is blocked.",
+            )
+        }
+    }
+
+    /// Builds a command for a row, naming the table if the id is in two (facts §6.24).
+    fn row_command(&self, verb: &str, row: &WorkRow, flags: &str) -> SuggestedCommand {
+        let id = row.message_id;
+        let rows_with_id = self.work_rows.iter().filter(|other| other.message_id == id);
+        let table = if rows_with_id.count() > 1 {
+            format!(" --table {}", row.table.name())
+        } else {
+            String::new()
+        };
+        command!("{verb} {id}{flags}{table}")
+    }
+}
