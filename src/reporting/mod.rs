@@ -1,5 +1,6 @@
 //! Code that the read-only commands share: paging, histograms, payloads and suggested commands.
 
+pub mod answer;
 pub mod columns;
 pub mod error_cells;
 pub mod histogram;

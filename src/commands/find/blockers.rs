@@ -35,18 +35,19 @@ pub async fn add_advice(
         tx.set_timeout(QUERY_TIMEOUT).await?;
         let mut explanations = Vec::new();
         for blockage in read_blockages(tx, stream_ids).await? {
-            let advice =
-                explain::fetch_advice(tx, blockage.stream_id, blockage.table, settings).await?;
-            explanations.push((blockage, advice));
+            let lanes =
+                explain::fetch_blocked_lanes(tx, blockage.stream_id, blockage.table, settings)
+                    .await?;
+            explanations.push((blockage, lanes));
         }
         Ok(explanations)
     };
 
     let mut explained = BTreeSet::new();
-    for (blockage, advice) in context.store.read_service(service, read).await? {
+    for (blockage, lanes) in context.store.read_service(service, read).await? {
         explained.insert((Some(blockage.stream_id), blockage.table));
         if let Some(index) = blockage.best_group_index(groups) {
-            groups[index].add_advice(advice, blockage.has_followers);
+            groups[index].add_blocked_lanes(lanes, blockage.has_followers);
         }
     }
 
@@ -61,10 +62,10 @@ pub async fn add_advice(
     for (id, table, group) in failing.take(MAX_EXPLAINED_STREAMS) {
         let read = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(QUERY_TIMEOUT).await?;
-            explain::fetch_advice(tx, id, table, settings).await
+            explain::fetch_blocked_lanes(tx, id, table, settings).await
         };
         let has_followers = false;
-        group.add_advice(
+        group.add_blocked_lanes(
             context.store.read_service(service, read).await?,
             has_followers,
         );

@@ -2,6 +2,7 @@
 
 use uuid::Uuid;
 
+use super::follow_up::FollowUp;
 use super::group::{self, HitGroup};
 use crate::base::instant::Instant;
 use crate::domain::other_id::OtherId;
@@ -42,20 +43,32 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<HitGroup>> {
         // The audit log would only repeat what the dead letter says.
         Some(OtherId::Recorded { .. }) if !groups.is_empty() => {}
         Some(other) => {
-            let mut next_steps: Vec<String> = other
-                .suggested_commands(id)
-                .into_iter()
-                .map(|command| command.for_service(service.as_str()).line())
-                .collect();
-            if next_steps.is_empty() {
-                next_steps.push(other.explain(id, &service));
-            }
-
-            groups.push(HitGroup::for_other_id(id, other.name(), next_steps));
+            let follow_ups = follow_ups(&other, id, &service);
+            groups.push(HitGroup::for_other_id(id, other.name(), follow_ups));
         }
     }
 
     Ok(groups)
+}
+
+/// The commands that accept the id, or an explanation if there are none.
+fn follow_ups(other: &OtherId, id: Uuid, service: &str) -> Vec<FollowUp> {
+    let purposes: &[&str] = match other {
+        OtherId::Stream => &["see whether it is blocked", "list its dead letters"],
+        OtherId::Operation => &["see what it did"],
+        OtherId::Schedule { .. } => &["list its occurrences"],
+        _ => &["see what happened to it"],
+    };
+
+    let commands = other.suggested_commands(id);
+    if commands.is_empty() {
+        return vec![FollowUp::Caveat(other.explain(id, service))];
+    }
+    commands
+        .into_iter()
+        .zip(purposes)
+        .map(|(command, purpose)| FollowUp::run(command, service, purpose))
+        .collect()
 }
 
 async fn read_dead_letter_hits(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<SearchHit>> {

@@ -8,32 +8,35 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
+use super::follow_up::FollowUp;
 use crate::changes::verbs::replay::ReplayOutlook;
 use crate::domain::dead_letter::NextRecovery;
+use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::diagnosis::LaneDiagnosis;
 use crate::domain::tables::WorkTable;
-use crate::domain::text_search::{ContentSearch, TextMatch};
+use crate::domain::text_search::TextMatch;
+use crate::domain::work_row::WorkState;
 use crate::error::Result;
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::short_type;
+use crate::output::format::{NextStep, short_type};
 use crate::store::service::messages::search::{SearchHit, SearchPlace};
 use crate::store::service::{dead_letters, work_rows};
 use crate::store::{DecodedRow, ReadTx};
 
-/// The maximum number of ids that one suggested command names.
-const MAX_NAMED_IDS: usize = 3;
-
 /// Rows that contain the text in the same field.
 pub struct HitGroup {
-    kind: GroupKind,
+    pub(super) kind: GroupKind,
     hits: Vec<SearchHit>,
+    /// The state of each hit, as people see it.
+    pub(super) states: Vec<HitState>,
     /// The number of rows in each state.
     statuses: BTreeMap<&'static str, usize>,
     /// The failing message with the most attempts.
     most_failed: Option<FailingMessage>,
     /// The predicted result of replaying each dead letter. Empty if this was not evaluated.
-    replays: Vec<ReplayOutlook>,
-    /// What blocks the messages, and how to unblock them.
-    advice: Vec<String>,
+    pub(super) replays: Vec<ReplayOutlook>,
+    /// The queues in which the messages are blocked or failing.
+    pub(super) blocked_lanes: Vec<LaneDiagnosis>,
     /// Whether other messages wait behind the blocker.
     blocks_others: bool,
 }
@@ -45,19 +48,19 @@ struct FailingMessage {
     id: Uuid,
 }
 
-enum GroupKind {
+pub(super) enum GroupKind {
     Rows(SearchPlace, MatchedField),
     /// An object other than a row, such as an operation or a saga.
     Other {
         id: Option<Uuid>,
         name: &'static str,
-        next_steps: Vec<String>,
+        follow_ups: Vec<FollowUp>,
     },
 }
 
 /// Where in a row the text was found.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum MatchedField {
+pub(super) enum MatchedField {
     Id,
     Error,
     At(TextMatch),
@@ -75,9 +78,24 @@ impl MatchedField {
     }
 }
 
+/// The state of a row as people see it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum HitState {
+    DeadLetter(DeadLetterState),
+    /// A dead letter that maintenance closed without running it.
+    NeverRan,
+    Queued(WorkState),
+    /// A message that is due or running again after it failed.
+    Failing,
+    /// An event, or a row whose state could not be read.
+    Stored,
+}
+
 #[derive(Clone, Copy)]
 struct HitStatus {
+    /// The word in the field `standing`.
     name: &'static str,
+    state: HitState,
     /// The number of attempts, if the message is failing.
     failing_attempts: Option<i32>,
 }
@@ -85,6 +103,7 @@ struct HitStatus {
 impl HitStatus {
     const STORED: Self = Self {
         name: "stored",
+        state: HitState::Stored,
         failing_attempts: None,
     };
 }
@@ -137,15 +156,17 @@ async fn read_dead_letter_statuses(
 
     let mut statuses = BTreeMap::new();
     for letter in &letters {
-        let name = if never_ran.contains(&letter.dead_letter_id) {
-            "never ran"
+        let (name, state) = if never_ran.contains(&letter.dead_letter_id) {
+            ("never ran", HitState::NeverRan)
         } else {
-            letter.next_recovery(recovery).label()
+            let state = HitState::DeadLetter(letter.state(recovery));
+            (letter.next_recovery(recovery).label(), state)
         };
         statuses.insert(
             letter.dead_letter_id,
             HitStatus {
                 name,
+                state,
                 failing_attempts: None,
             },
         );
@@ -168,6 +189,10 @@ async fn read_work_row_statuses(
                 row.processed_at.is_none() && (row.status.is_failed() || row.tries() > 1);
             let status = HitStatus {
                 name: row.state(now).name(),
+                state: match row.state(now) {
+                    WorkState::Waiting if is_failing => HitState::Failing,
+                    state => HitState::Queued(state),
+                },
                 failing_attempts: is_failing.then(|| row.tries()),
             };
             statuses.insert(key.message_id, status);
@@ -181,20 +206,21 @@ impl HitGroup {
         Self {
             kind,
             hits: Vec::new(),
+            states: Vec::new(),
             statuses: BTreeMap::new(),
             most_failed: None,
             replays: Vec::new(),
-            advice: Vec::new(),
+            blocked_lanes: Vec::new(),
             blocks_others: false,
         }
     }
 
     /// Creates a group for an id that belongs to something other than a row.
-    pub fn for_other_id(id: Uuid, name: &'static str, next_steps: Vec<String>) -> Self {
+    pub fn for_other_id(id: Uuid, name: &'static str, follow_ups: Vec<FollowUp>) -> Self {
         Self::new(GroupKind::Other {
             id: Some(id),
             name,
-            next_steps,
+            follow_ups,
         })
     }
 
@@ -203,7 +229,7 @@ impl HitGroup {
         Self::new(GroupKind::Other {
             id: None,
             name: "saga",
-            next_steps: vec![show.line()],
+            follow_ups: vec![FollowUp::Run(NextStep::new(&show, "look at the saga"))],
         })
     }
 
@@ -215,6 +241,7 @@ impl HitGroup {
             }));
         }
         *self.statuses.entry(status.name).or_default() += 1;
+        self.states.push(status.state);
         self.hits.push(hit);
     }
 
@@ -247,10 +274,9 @@ impl HitGroup {
         self.hits.iter().find(|hit| hit.id == id)
     }
 
-    /// Adds an explanation of what blocks the messages, with the commands that free them.
-    pub fn add_advice(&mut self, advice: Vec<String>, blocks_others: bool) {
-        self.blocks_others |= blocks_others && !advice.is_empty();
-        self.advice.extend(advice);
+    pub fn add_blocked_lanes(&mut self, lanes: Vec<LaneDiagnosis>, blocks_others: bool) {
+        self.blocks_others |= blocks_others && !lanes.is_empty();
+        self.blocked_lanes.extend(lanes);
     }
 
     pub fn blocks_others(&self) -> bool {
@@ -291,6 +317,7 @@ impl HitGroup {
 
         self.most_failed = self.most_failed.max(other.most_failed);
         self.hits.extend(other.hits);
+        self.states.extend(other.states);
         for (status, count) in other.statuses {
             *self.statuses.entry(status).or_default() += count;
         }
@@ -368,8 +395,8 @@ impl HitGroup {
             .collect()
     }
 
-    /// Summarizes the group, as in `OrderPlaced, tenant acme: held (matched payload.orderNumber)`.
-    pub fn summary(&self) -> Option<String> {
+    /// Names the message types if there are one or two, and otherwise counts them.
+    pub fn describe_types(&self) -> String {
         let types: BTreeSet<&str> = self
             .hits
             .iter()
@@ -377,11 +404,16 @@ impl HitGroup {
             .map(short_type)
             .collect();
 
-        let types = match Vec::from_iter(types).as_slice() {
+        match Vec::from_iter(types).as_slice() {
             [] => "unknown type".to_owned(),
             few @ ([_] | [_, _]) => few.join(" and "),
             many => format!("{} message types", many.len()),
-        };
+        }
+    }
+
+    /// Summarizes the group, as in `OrderPlaced, tenant acme, held (matched payload.orderNumber)`.
+    pub fn summary(&self) -> Option<String> {
+        let types = self.describe_types();
         let tenants = match self.tenants().as_slice() {
             [] => String::new(),
             [tenant] => format!(", tenant {tenant}"),
@@ -392,147 +424,8 @@ impl HitGroup {
             .replace(NextRecovery::Service(None).label(), "to be retried");
 
         Some(format!(
-            "{types}{tenants}: {status} (matched {})",
+            "{types}{tenants}, {status} (matched {})",
             self.found_in()
         ))
     }
-
-    /// Describes what a replay of the group would do. Omitted if it would requeue several dead
-    /// letters and skip none.
-    fn describe_replay(&self) -> Option<String> {
-        let replayable_count = self
-            .replays
-            .iter()
-            .filter(|replay| replay.is_replayable)
-            .count();
-
-        match &self.replays[..] {
-            [] => None,
-            [only] => Some(only.describe()),
-            all if replayable_count == all.len() => None,
-            [first, ..] if replayable_count == 0 => Some(format!(
-                "a replay would skip all of them; reason for the first: {}{}",
-                first.explanation,
-                first.format_remedy()
-            )),
-            _ => Some(format!(
-                "a replay would requeue {replayable_count} of them and explain why it skips the \
-                 rest"
-            )),
-        }
-    }
-
-    /// Returns the commands to run next, along with any caveats.
-    pub fn next_steps(&self, service: &str, search: &ContentSearch) -> Vec<String> {
-        let (place, field) = match &self.kind {
-            GroupKind::Other { next_steps, .. } => return next_steps.clone(),
-            GroupKind::Rows(place, field) => (*place, field),
-        };
-        let Some(newest) = self.hits.first() else {
-            return Vec::new();
-        };
-        if !self.advice.is_empty() {
-            return self.advice.clone();
-        }
-
-        let id = self.most_failed_hit().unwrap_or(newest).id;
-        let filter = if self.hits.len() > 1 {
-            self.filter_flags(field, search)
-        } else {
-            None
-        };
-
-        let commands = match (place, filter) {
-            (SearchPlace::DeadLetters, filter) => {
-                return self.dead_letter_steps(service, filter.as_deref());
-            }
-            (SearchPlace::Events, _) => match self.common_stream() {
-                Some(stream) => vec![command!("stream show {stream}")],
-                None => vec![command!("message show {id}")],
-            },
-            (_, Some(filter)) => vec![
-                command!("stream blocked {id}"),
-                command!("poison list --min-attempts 0 {filter}"),
-            ],
-            (_, None) => vec![command!("stream blocked {id}")],
-        };
-        commands
-            .into_iter()
-            .map(|command| command.for_service(service).line())
-            .collect()
-    }
-
-    fn dead_letter_steps(&self, service: &str, filter: Option<&str>) -> Vec<String> {
-        let ids: Vec<String> = self
-            .hits
-            .iter()
-            .take(MAX_NAMED_IDS)
-            .map(|hit| hit.id.to_string())
-            .collect();
-        let ids = ids.join(" ");
-
-        let inspect = match filter {
-            Some(filter) => command!("dlq list {filter}"),
-            None => command!("dlq show {ids}"),
-        };
-        let mut steps = vec![inspect.for_service(service).line()];
-        steps.extend(self.describe_replay());
-
-        let can_replay = self
-            .replays
-            .iter()
-            .any(|replay| replay.is_replayable_in_bulk);
-        let can_select_all = filter.is_some() || self.hits.len() <= MAX_NAMED_IDS;
-        if can_replay && can_select_all {
-            let selection = filter.unwrap_or(&ids);
-            steps.push(command!("replay {selection}").for_service(service).line());
-        }
-        steps
-    }
-
-    /// Returns the stream that all hits share, if there are several hits.
-    fn common_stream(&self) -> Option<Uuid> {
-        let stream_id = self.first_stream_id()?;
-        let is_common =
-            self.hits.len() > 1 && self.hits.iter().all(|hit| hit.stream_id == Some(stream_id));
-        is_common.then_some(stream_id)
-    }
-
-    /// Builds the flags that select exactly this group's rows, if that is possible.
-    fn filter_flags(&self, field: &MatchedField, search: &ContentSearch) -> Option<String> {
-        if self.hits.iter().any(|hit| hit.is_scattered) {
-            return None;
-        }
-
-        let text = search.phrase.text();
-        let contains_text = |hit: &SearchHit| {
-            hit.error
-                .as_deref()
-                .is_some_and(|error| error.contains(text))
-        };
-        let condition = match field {
-            MatchedField::Id => return None,
-            MatchedField::At(TextMatch { path, value }) => {
-                format!("--where {}", quote(&format!("{path}={}", value.as_ref()?)))
-            }
-            MatchedField::Error if self.hits.iter().all(contains_text) => {
-                format!("--error-contains {}", quote(text))
-            }
-            MatchedField::Error => {
-                let pattern = format!("(?i){}", search.phrase.pattern());
-                format!("--error-matches {}", quote(&pattern))
-            }
-        };
-
-        Some(condition + &tenant_flag(search))
-    }
-}
-
-/// Formats the search's `--tenant` flag with a leading space, or returns an empty string.
-pub fn tenant_flag(search: &ContentSearch) -> String {
-    search
-        .tenant
-        .as_ref()
-        .map(|tenant| format!(" --tenant {}", quote(tenant)))
-        .unwrap_or_default()
 }

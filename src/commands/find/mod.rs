@@ -2,7 +2,9 @@
 
 mod blockers;
 mod by_id;
+mod follow_up;
 mod group;
+mod screen;
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -13,7 +15,6 @@ use serde_json::{Value, json};
 use self::group::HitGroup;
 use crate::base::duration::{self, format_exact};
 use crate::base::ids::parse_uuid;
-use crate::base::text::counted;
 use crate::base::time_input::parse_duration;
 use crate::changes::verbs::replay::predict_replays;
 use crate::domain::scope::ServiceScope;
@@ -21,6 +22,7 @@ use crate::domain::text_search::ContentSearch;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::{Column, InService, ReportKind, ReportShape, Summary};
+use crate::reporting::answer::show_answer;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::messages::search::{MAX_HITS, SearchOutcome, SearchPlace, search};
@@ -84,7 +86,7 @@ impl SearchArea {
     const fn singular(self) -> &'static str {
         match self {
             Self::DeadLetters => "dead letter",
-            Self::Work => "work row",
+            Self::Work => "queued message",
             Self::Events => "event",
         }
     }
@@ -92,7 +94,7 @@ impl SearchArea {
     const fn plural(self) -> &'static str {
         match self {
             Self::DeadLetters => "dead letters",
-            Self::Work => "work rows",
+            Self::Work => "queued messages",
             Self::Events => "events",
         }
     }
@@ -133,9 +135,9 @@ impl FindArgs {
             service, groups, ..
         } in &mut results
         {
-            // The hits matter more than the advice, so a failure here is only a note.
+            // The hits matter more than the advice, so a failure here is only a warning.
             if let Err(error) = blockers::add_advice(context, service, groups).await {
-                context.console.note(&format!(
+                context.console.warn(&format!(
                     "could not determine what is blocking these messages: {error}"
                 ));
             }
@@ -307,15 +309,15 @@ impl FindArgs {
             rows.extend(groups.into_iter().map(|group| to_row(&service, group)));
         }
         rows.extend(sagas.into_iter().map(|group| to_row("", group)));
-        let status = context.emit(&KIND, &rows, &summary)?;
 
-        if rows.is_empty() && context.console.layout().is_human_readable() {
-            context.console.print(&format!(
-                "No matches for `{}`.\n{}.\n",
-                query.phrase.text(),
-                describe_extents(&extents)
-            ))?;
+        for row in &rows {
+            screen::abbreviate_ids(context.console, &row.group);
         }
+        let steps = screen::next_steps(&rows);
+        let status = show_answer(context, &KIND, &rows, &summary, steps, |layout| {
+            screen::draw(query, &rows, &extents, layout)
+        })?;
+
         for extent in extents.iter().filter(|extent| !extent.complete) {
             context.console.note(&self.incomplete_note(query, extent));
         }
@@ -348,20 +350,19 @@ impl FindArgs {
     fn incomplete_note(&self, query: &ContentSearch, extent: &SearchExtent) -> String {
         let rows = extent.area.plural();
         if extent.reached_hit_limit {
-            return format!("more than {MAX_HITS} {rows} match; only the newest are counted");
+            return format!("More than {MAX_HITS} {rows} match. Only the newest are counted.");
         }
 
         let words: Vec<String> = self.text.iter().map(|word| quote(word)).collect();
         let text = words.join(" ");
-        let tenant = group::tenant_flag(query);
+        let tenant = follow_up::tenant_flag(query);
         let area = extent.area.name();
         let within = self.retry_timeout();
         let retry = command!("find {text}{tenant} --in {area} --within {within}");
 
         format!(
-            "could not search all {rows} within {}; to search longer: {}",
-            format_exact(self.within),
-            retry.line()
+            "Not all {rows} could be searched within {}. To search longer, run {retry}.",
+            format_exact(self.within)
         )
     }
 
@@ -423,20 +424,6 @@ fn search_extents(results: &[ServiceResults]) -> Vec<SearchExtent> {
         }
     }
     extents
-}
-
-/// Describes what was searched, as in `Searched 40 dead letters and 12 events`.
-fn describe_extents(extents: &[SearchExtent]) -> String {
-    let counts: Vec<String> = extents
-        .iter()
-        .map(|extent| counted(extent.rows, extent.area.singular(), extent.area.plural()))
-        .collect();
-
-    match counts.split_last() {
-        Some((last, [])) => format!("Searched {last}"),
-        Some((last, others)) => format!("Searched {} and {last}", others.join(", ")),
-        None => "Nothing was searched".to_owned(),
-    }
 }
 
 /// A group of hits, with the search text that its suggested commands repeat.
@@ -507,7 +494,7 @@ pub static KIND: ReportKind<InService<SearchLine>> = ReportKind {
             "next",
             "the next command to run, and what to know before running it",
         )
-        .with_cell(|line| line.group.next_steps(&line.service, &line.query).into()),
+        .with_cell(|line| line.group.next_lines(&line.service, &line.query).into()),
         Column::new("tenants", "tenants of the matches")
             .wide_only()
             .with_cell(|line| line.group.tenants().into()),

@@ -15,12 +15,15 @@ use crate::base::ids::uuid_v7_millis;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::correlation::Correlation;
-use crate::domain::journey::{JourneyEvidence, JourneyStep, build_steps, is_failing};
+use crate::domain::journey::{JourneyEvidence, JourneyStage, JourneyStep, build_steps, is_failing};
 use crate::domain::trace::MessageTrace;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::output::format::{
+    Cell, Column, Field, NextStep, ReportKind, ReportShape, Screen, Summary, Tone, short_type,
+};
+use crate::reporting::columns::MESSAGE;
 use crate::reporting::other_ids;
 use crate::session::context::Context;
 use crate::session::fleet::Fleet;
@@ -63,6 +66,8 @@ struct JourneyProblem {
     is_other_message: bool,
     since: Instant,
     command: String,
+    /// The rest of a sentence about the message, such as `is failing`.
+    state: &'static str,
 }
 
 impl MessageShowArgs {
@@ -102,17 +107,18 @@ impl MessageShowArgs {
                 for reason in &evidence.read_errors {
                     omissions.push(format!("{}: {reason}", answer.profile));
                 }
-                problems.extend(problem);
+                problems.extend(problem.map(|problem| (problem, answer.profile.clone())));
                 services.push((answer.profile.clone(), evidence));
             }
         }
 
-        let (label, next_command) = match problems.iter().min() {
-            Some(problem) if problem.is_only_waiting => {
-                ("view the waiting message", &problem.command)
+        let worst = problems.iter().min();
+        let (purpose, next_command) = match worst {
+            Some((problem, _)) if problem.is_only_waiting => {
+                ("look at the waiting message", &problem.command)
             }
-            Some(problem) => ("view the failure", &problem.command),
-            None => ("view the full message", &first.command),
+            Some((problem, _)) => ("look at the failure", &problem.command),
+            None => ("look at the message", &first.command),
         };
         let summary = summary(
             Some(message_id),
@@ -120,15 +126,20 @@ impl MessageShowArgs {
             &omissions,
             Some(next_command),
         );
-        fleet.emit(&KIND, &build_steps(&services, &ids, message_id), summary)?;
 
-        if fleet.console.layout().is_human_readable() {
-            fleet
-                .console
-                .note(&format!("* marks the requested message: {message_id}"));
+        let steps = build_steps(&services, &ids, message_id);
+        if fleet.console.layout().shows_screen() {
+            let mut screen = Screen::with_headline(headline(&steps, worst));
+            fleet.console.show(screen.gap().table(TABLE, &steps))?;
+        } else {
+            fleet.emit(&KIND, &steps, summary)?;
         }
+
+        fleet.console.suggest([NextStep {
+            line: next_command.clone(),
+            purpose: purpose.to_owned(),
+        }]);
         print_search_notes(fleet, correlation.as_ref(), &omissions);
-        fleet.console.note(&format!("{label}: {next_command}"));
         Ok(ExitStatus::Ok)
     }
 
@@ -146,6 +157,26 @@ impl MessageShowArgs {
                     .hint("pass exactly one id"))
             }
         }
+    }
+}
+
+/// Says where the journey stopped. `worst` is the most relevant problem, with its profile.
+fn headline(steps: &[JourneyStep], worst: Option<&(JourneyProblem, String)>) -> String {
+    let name = steps
+        .iter()
+        .filter(|step| step.is_requested)
+        .find_map(|step| step.message_type.as_deref())
+        .map_or("This message", short_type);
+
+    match worst {
+        Some((problem, profile)) if problem.is_other_message => {
+            format!(
+                "{name} has a related message that {} in {profile}.",
+                problem.state
+            )
+        }
+        Some((problem, profile)) => format!("{name} {} in {profile}.", problem.state),
+        None => format!("{name} is not failing or waiting in any service that was searched."),
     }
 }
 
@@ -328,6 +359,7 @@ fn most_relevant_problem(evidence: &JourneyEvidence, message_id: Uuid) -> Option
             is_only_waiting: false,
             is_other_message: row.event_id.unwrap_or(row.letter.source_id) != message_id,
             since: row.letter.dead_lettered_at,
+            state: "was dead-lettered",
             command: command!("dlq show {}", row.letter.dead_letter_id)
                 .for_service(service)
                 .line(),
@@ -341,6 +373,11 @@ fn most_relevant_problem(evidence: &JourneyEvidence, message_id: Uuid) -> Option
             is_only_waiting: !is_failing(row),
             is_other_message: row.event_id.unwrap_or(row.message_id) != message_id,
             since: row.created_at,
+            state: if is_failing(row) {
+                "is failing"
+            } else {
+                "is waiting"
+            },
             command: command!("message show {}", row.message_id)
                 .for_service(service)
                 .line(),
@@ -354,14 +391,19 @@ fn print_search_notes(
     correlation: Option<&Correlation>,
     omissions: &[String],
 ) {
+    if fleet.console.layout().is_human_readable() {
+        fleet
+            .console
+            .note("An asterisk marks the steps of the message that you asked about.");
+    }
     match correlation {
         Some(correlation) => fleet.console.note(&format!(
-            "followed {} {}, searching ids created within a day of the message",
+            "Followed {} {} through the messages created within a day of this one.",
             correlation.name(),
             correlation.id
         )),
         None => fleet.console.note(
-            "no correlation id or traceparent was found, so only the message id was followed",
+            "No correlation id or traceparent was found, so only the message id was followed.",
         ),
     }
 
@@ -370,10 +412,10 @@ fn print_search_notes(
     }
 
     if let Some(correlation) = correlation {
-        fleet.console.note(&format!(
-            "search further: {}",
-            command!("find {}", quote(&correlation.id)).line()
-        ));
+        let find = command!("find {}", quote(&correlation.id));
+        fleet
+            .console
+            .suggest([NextStep::new(&find, "search for more related messages")]);
     }
 }
 
@@ -424,6 +466,25 @@ fn summary(
         .collect()
 }
 
+const TABLE: &[Field<JourneyStep>] = &[
+    Column::titled("").with_cell(|step| if step.is_requested { "*" } else { "" }.into()),
+    Column::titled("When").with_cell(|step| Cell::from(step.time).toned(Tone::Muted)),
+    Column::titled("Profile").with_cell(|step| step.profile.as_str().into()),
+    Column::titled("Service")
+        .low_priority()
+        .with_cell(|step| step.service.as_str().into()),
+    MESSAGE.with_cell(|step| step.message_type.clone().into()),
+    Column::titled("ID")
+        .low_priority()
+        .with_cell(|step| step.message_id.into()),
+    Column::titled("Step").with_cell(|step| {
+        let is_failure = matches!(step.stage, JourneyStage::Failing | JourneyStage::Died);
+        Cell::text(step.stage.label()).toned(is_failure.then_some(Tone::Urgent))
+    }),
+    Column::titled("Detail")
+        .with_cell(|step| step.error.as_deref().or(step.detail.as_deref()).into()),
+];
+
 pub static KIND: ReportKind<JourneyStep> = ReportKind {
     name: "message-journey",
     version: 1,
@@ -450,7 +511,6 @@ pub static KIND: ReportKind<JourneyStep> = ReportKind {
             "service",
             "the service's schema, or the schema of the shared dead letters",
         )
-        .low_priority()
         .with_cell(|step| step.service.as_str().into()),
         Column::new(
             "step",
@@ -461,18 +521,16 @@ pub static KIND: ReportKind<JourneyStep> = ReportKind {
             .strip_namespace()
             .with_cell(|step| step.message_type.clone().into()),
         Column::new("message_id", "the message; for a projection, its event")
-            .medium_priority()
             .with_cell(|step| step.message_id.into()),
         Column::new(
             "dead_letter_id",
             "the dead letter, if the message was dead-lettered or recovered at this step",
         )
-        .wide_only()
         .with_cell(|step| step.dead_letter_id.into()),
         Column::new("detail", "additional details").with_cell(|step| step.detail.clone().into()),
     ],
     id: "message_id",
-    shape: ReportShape::List,
+    shape: ReportShape::Table(TABLE),
     summary: &[
         (
             "message_id",

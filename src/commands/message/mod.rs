@@ -2,6 +2,7 @@
 
 pub mod journey;
 pub mod report;
+mod screen;
 pub mod show;
 
 use clap::Subcommand;

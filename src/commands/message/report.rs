@@ -5,7 +5,7 @@ use std::fmt::Write;
 use clap::Args;
 use uuid::Uuid;
 
-use super::show::{TracedMessage, find_messages};
+use super::show::{TracedMessage, describe_malformed, find_messages};
 use crate::base::text::counted;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::redact::{Redactor, redact_formats};
@@ -71,7 +71,7 @@ impl MessageReportArgs {
         let redactor = load_redactor(&context.settings)?;
 
         let mut reports = Vec::new();
-        let mut warnings = input.malformed;
+        let mut warnings = describe_malformed(&input.malformed);
         let mut viewed = ViewedMessages::default();
         for id in input.ids {
             let with_body = true;

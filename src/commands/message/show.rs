@@ -4,9 +4,11 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::report::read_full_error;
+use super::screen;
 use crate::base::instant::Instant;
 use crate::changes::verbs::replay::predict_replays;
 use crate::domain::correlation::Correlation;
+use crate::domain::diagnosis::as_sentence;
 use crate::domain::tables::WorkTable;
 use crate::domain::trace::{MessageTrace, TimelineEntry};
 use crate::domain::work_row::WorkRow;
@@ -14,8 +16,10 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, lookup_status};
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, Field, InService, NestedRows, ReportKind, ReportShape, Summary, short_type,
+    Cell, Column, Field, InService, NestedRows, NextStep, ReportKind, ReportShape, Screen, Summary,
+    short_type,
 };
+use crate::reporting::answer::show_answer;
 use crate::reporting::error_cells::truncate_error;
 use crate::reporting::other_ids;
 use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
@@ -57,11 +61,7 @@ impl MessageShowArgs {
         let input = self.ids.read(context.console)?;
         let payload = self.payload.formatter(context)?;
 
-        let mut warnings: Vec<String> = input
-            .malformed
-            .iter()
-            .map(|word| format!("'{word}' is not a valid id"))
-            .collect();
+        let mut warnings = describe_malformed(&input.malformed);
         let mut rows = Vec::new();
         let mut notes = Vec::new();
         let mut viewed = ViewedMessages::default();
@@ -80,33 +80,43 @@ impl MessageShowArgs {
 
             context.update_layout();
             for message in messages {
-                notes.extend(message.notes().cloned());
+                notes.extend(message.notes().map(|note| as_sentence(note)));
+                screen::abbreviate_ids(context.console, &message.trace);
                 message.mark_viewed(&mut viewed);
                 rows.push(message.into_row(payload.clone(), context.now()));
             }
         }
         notes.dedup();
 
-        let suggestion = match rows.as_slice() {
-            [only] => suggest_next(context, &only.service, &only.trace).await?,
-            _ => None,
-        };
+        let mut steps = Vec::new();
+        if let [only] = rows.as_slice()
+            && context.console.layout().is_human_readable()
+        {
+            let replay = advise_replay(context, &only.service, &only.trace).await?;
+            steps = screen::next_steps(only);
+            steps.extend(replay.step);
+            notes.extend(replay.caveat);
+        }
+
         viewed
             .record(
                 context,
                 &self.payload.view_reason.action_reason(&context.settings),
             )
             .await;
-        let status = context.emit(&KIND, &rows, &Summary::new())?;
+        let status = show_answer(context, &KIND, &rows, &Summary::new(), steps, |layout| {
+            let mut all = Screen::default();
+            for message in &rows {
+                all.gap().append(screen::draw(message, layout));
+            }
+            all
+        })?;
 
         for note in &notes {
             context.console.note(note);
         }
         for warning in &warnings {
             context.console.warn(warning);
-        }
-        if let Some(suggestion) = suggestion {
-            context.console.note(&suggestion);
         }
 
         Ok(lookup_status(
@@ -117,46 +127,60 @@ impl MessageShowArgs {
     }
 }
 
-async fn suggest_next(
+/// The warnings for arguments that are not ids.
+pub(super) fn describe_malformed(words: &[String]) -> Vec<String> {
+    words
+        .iter()
+        .map(|word| format!("'{word}' is not a valid id"))
+        .collect()
+}
+
+#[derive(Default)]
+struct ReplayAdvice {
+    /// A replay command that would work.
+    step: Option<NextStep>,
+    /// The risk of that command, or the reason why none would work.
+    caveat: Option<String>,
+}
+
+/// Works out how the message's dead letter could be replayed, unless the message is still queued.
+async fn advise_replay(
     context: &mut Context<'_>,
     service: &str,
     trace: &MessageTrace,
-) -> Result<Option<String>> {
-    match (trace.next_command(service), trace.open_dead_letter()) {
-        (None, Some(id)) if context.console.layout().is_human_readable() => {
-            suggest_replay(context, service, id).await
-        }
-        (suggestion, _) => Ok(suggestion),
-    }
-}
+) -> Result<ReplayAdvice> {
+    let is_queued = trace.work_rows.iter().any(|row| row.processed_at.is_none());
+    let Some(id) = trace.open_dead_letter().filter(|_| !is_queued) else {
+        return Ok(ReplayAdvice::default());
+    };
 
-/// Suggests a replay command that would work for a dead letter, or explains why none would.
-async fn suggest_replay(
-    context: &mut Context<'_>,
-    service: &str,
-    id: Uuid,
-) -> Result<Option<String>> {
     let letters = [(service.to_owned(), id)];
     let mut outlooks = predict_replays(&mut context.store, &context.settings, &letters).await?;
     let Some(outlook) = outlooks.remove(&id) else {
-        return Ok(None);
+        return Ok(ReplayAdvice::default());
     };
 
-    let suggestion = match outlook.flags.as_deref() {
+    Ok(match outlook.flags.as_deref() {
         Some([]) => {
             let replay = command!("replay {id}").for_service(service);
-            format!("next: {replay} returns it to its original queue")
+            ReplayAdvice {
+                step: Some(NextStep::new(&replay, "run it again")),
+                caveat: None,
+            }
         }
         Some(flags) => {
             let replay = command!("replay {id} {}", flags.join(" ")).for_service(service);
-            format!(
-                "next: {replay} replays it despite this risk: {}",
-                outlook.explanation
-            )
+            let risk = as_sentence(&outlook.explanation);
+            ReplayAdvice {
+                step: Some(NextStep::new(&replay, "run it again, despite the risk")),
+                caveat: Some(format!("A replay has a risk. {risk}")),
+            }
         }
-        None => outlook.describe(),
-    };
-    Ok(Some(suggestion))
+        None => ReplayAdvice {
+            step: None,
+            caveat: Some(as_sentence(&outlook.describe())),
+        },
+    })
 }
 
 impl TracedMessage {
@@ -373,11 +397,11 @@ pub async fn fetch_operation_message_ids(context: &mut Context<'_>, id: Uuid) ->
 }
 
 pub struct MessageDetails {
-    trace: MessageTrace,
-    body: Option<FoundBody>,
-    trace_url: Option<String>,
+    pub(super) trace: MessageTrace,
+    pub(super) body: Option<FoundBody>,
+    pub(super) trace_url: Option<String>,
     payload: Option<PayloadFormatter>,
-    now: Instant,
+    pub(super) now: Instant,
 }
 
 impl MessageDetails {
@@ -391,18 +415,14 @@ impl MessageDetails {
     }
 
     /// Returns the id of the underlying event, if it differs from the message id.
-    fn event_id(&self) -> Option<Uuid> {
+    pub(super) fn event_id(&self) -> Option<Uuid> {
         self.trace
             .event_id()
             .filter(|id| *id != self.trace.message_id)
     }
 
-    fn describe_outlook(&self, service: &str) -> String {
-        self.trace.outlooks(self.now, service).join("; ")
-    }
-
     /// One part of the stored message, redacted unless `--raw` was given.
-    fn stored_cell(&self, part: fn(&StoredBody) -> &Option<String>) -> Cell {
+    pub(super) fn stored_cell(&self, part: fn(&StoredBody) -> &Option<String>) -> Cell {
         match (&self.payload, &self.body) {
             (Some(payload), Some(body)) => payload.to_cell(part(&body.stored).clone()),
             _ => Cell::None,
@@ -501,7 +521,12 @@ pub static KIND: ReportKind<InService<MessageDetails>> = ReportKind {
         Column::new("next", "description of what happens to it next")
             .leading()
             .with_label("What's next")
-            .with_cell(|message| message.describe_outlook(&message.service).into()),
+            .with_cell(|message| {
+                message
+                    .trace
+                    .describe_outlook(message.now, &message.service)
+                    .into()
+            }),
         Column::new(
             "trace_url",
             "link to its trace; null without `trace_url` in the profile, or without a trace id",

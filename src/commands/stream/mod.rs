@@ -5,6 +5,7 @@ pub mod erase;
 pub mod park;
 pub mod show;
 pub mod unpark;
+mod wait_cell;
 
 use clap::Subcommand;
 

@@ -5,12 +5,17 @@ use std::collections::BTreeSet;
 use clap::Args;
 use uuid::Uuid;
 
+use super::wait_cell::wait_cell;
 use crate::base::cursor::CursorKey;
-use crate::base::ids::parse_uuid;
+use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
-use crate::domain::dead_letter::DeadLetter;
-use crate::domain::diagnosis::{ServiceCircumstances, WaitCause, diagnose_row, is_blocking};
+use crate::base::text::counted;
+use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
+use crate::domain::diagnosis::{
+    ServiceCircumstances, WaitCause, WaitLabel, diagnose_row, is_blocking,
+};
 use crate::domain::tables::short_table_name;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
@@ -18,9 +23,10 @@ use crate::flags::filters::with_tenant;
 use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, ColumnSelection, InService, ReportKind, ReportShape, TimedStatus,
+    Cell, Column, ColumnSelection, Field, InService, ReportKind, ReportShape, TimedStatus, Tone,
 };
-use crate::reporting::error_cells::first_line_cell;
+use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell, queue_name};
+use crate::reporting::error_cells::{error_cell, first_line_cell};
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::other_ids;
 use crate::session::context::Context;
@@ -60,13 +66,18 @@ impl StreamShowArgs {
             notes: BTreeSet::new(),
             is_id_known: false,
             first_blocked_stream: None,
+            waiting_count: 0,
+            dead_letters: DeadLetterTotals::default(),
+            is_any_unknown: false,
         };
         let status = listing::run(context, &mut list, &self.page).await?;
 
-        if let Some(id) = list.first_blocked_stream {
+        if let Some(stream) = &list.first_blocked_stream {
+            let id = stream.row;
+            context.console.abbreviate(IdSpace::Messages, [id]);
             context.suggest(
-                &command!("stream blocked {id}"),
-                "see why messages are waiting and what you can do",
+                &command!("stream blocked {id}").for_service(stream.service.as_str()),
+                "see why it is blocked",
             );
         }
 
@@ -91,7 +102,12 @@ struct StreamRows {
     /// Whether any service has the id.
     is_id_known: bool,
     /// The first stream shown that has a blocking message.
-    first_blocked_stream: Option<Uuid>,
+    first_blocked_stream: Option<InService<Uuid>>,
+    /// How many of the messages shown are waiting.
+    waiting_count: u64,
+    dead_letters: DeadLetterTotals,
+    /// Whether the state of any row shown is unknown, so that the totals would be wrong.
+    is_any_unknown: bool,
 }
 
 /// The entries to list.
@@ -112,12 +128,13 @@ impl StreamRows {
 
             let DiagnosisSubject::Stream(stream_id) = resolved.subject(id) else {
                 let blocked = command!("stream blocked {id}");
-                let note = format!("{id} has no stream; run {blocked} to see its status");
+                let note = format!("This message has no stream. Run {blocked} to see its status.");
                 self.notes.insert(note);
                 return Ok(StreamSelection::default());
             };
             if stream_id != id {
-                self.notes.insert(format!("{id} is in stream {stream_id}"));
+                self.notes
+                    .insert(format!("This id belongs to stream {stream_id}."));
             }
             stream = Some(stream_id);
         }
@@ -145,8 +162,8 @@ impl StreamRows {
 /// Formats the note that `--where` matched more than `limit` messages.
 pub(super) fn truncation_note(limit: i64) -> String {
     format!(
-        "more than {limit} messages have this value; only the first {limit} were checked, so some \
-         streams may be missing"
+        "More than {limit} messages have this value. Only the first {limit} were checked, so some \
+         streams may be missing."
     )
 }
 
@@ -227,11 +244,78 @@ pub(in crate::commands) fn entry_status(
 
 /// A row of the report.
 pub struct ExplainedEntry {
+    service: String,
     entry: StreamTimelineEntry,
     status: EntryStatus,
+    /// `None` if the row is unreadable or gone.
+    progress: Option<EntryProgress>,
+    /// Whether the list may cover several streams, so that each row must name its own.
+    names_stream: bool,
+}
+
+/// The state of an entry as people see it.
+enum EntryProgress {
+    Done,
+    Refused,
+    /// The message only waits for an earlier one.
+    InLine,
+    /// The message waits for a reason of its own.
+    Waiting(WaitCause, WaitLabel),
+    DeadLetter(DeadLetterState),
+}
+
+impl EntryProgress {
+    fn of(
+        entry: &StreamTimelineEntry,
+        circumstances: &ServiceCircumstances,
+        recovery: RecoveryRules,
+    ) -> Option<Self> {
+        let facts = match entry.content.as_ref()?.as_read()? {
+            EntryContent::Row(facts) => facts,
+            EntryContent::DeadLetter(letter) => {
+                return Some(Self::DeadLetter(letter.state(recovery)));
+            }
+        };
+
+        let cause = diagnose_row(facts, circumstances);
+        let is_in_line = entry.earlier_blocker_count > 0 && !is_blocking(&facts.row, circumstances);
+        Some(match cause {
+            _ if facts.row.was_refused() => Self::Refused,
+            WaitCause::NotBlocked if facts.row.processed_at.is_some() => Self::Done,
+            WaitCause::AwaitsStreamHead => Self::InLine,
+            _ if is_in_line && !matches!(cause, WaitCause::LiveLease { .. }) => Self::InLine,
+            cause => {
+                let label = WaitLabel::new(facts, &cause, circumstances);
+                Self::Waiting(cause, label)
+            }
+        })
+    }
 }
 
 impl ExplainedEntry {
+    fn progress_cell(&self) -> Cell {
+        match (&self.progress, self.content()) {
+            (Some(EntryProgress::Done), _) => Cell::text("done").toned(Tone::Muted),
+            (Some(EntryProgress::Refused), _) => {
+                Cell::text("refused, never ran").toned(Tone::Warning)
+            }
+            (Some(EntryProgress::InLine), _) => Cell::text("blocked"),
+            (Some(EntryProgress::Waiting(cause, label)), Some(EntryContent::Row(facts))) => {
+                wait_cell(facts, cause, *label)
+            }
+            (Some(EntryProgress::DeadLetter(state)), _) => dead_letter_state_cell(*state),
+            _ => Cell::Absent("gone"),
+        }
+    }
+
+    /// The queue that holds the entry now.
+    fn queue(&self) -> Option<String> {
+        self.map_content(
+            |work_row| queue_name(work_row.table.wh_name()),
+            |_| "dead letter".to_owned(),
+        )
+    }
+
     /// The entry's work row or dead letter. This is `None` if it was deleted between two
     /// statements, in which case only its stream is shown.
     fn content(&self) -> Option<&EntryContent> {
@@ -352,8 +436,12 @@ impl listing::PagedList for StreamRows {
             streams::fetch_timeline(tx, &streams, messages.as_deref(), after, limit).await?;
         self.is_id_known |= !entries.is_empty();
 
+        let capabilities = tx.capabilities();
         let rows = entries.into_iter().map(|entry| ExplainedEntry {
+            service: capabilities.service.clone(),
             status: entry_status(&entry, &circumstances),
+            progress: EntryProgress::of(&entry, &circumstances, capabilities.recovery_rules()),
+            names_stream: self.id.is_none(),
             entry,
         });
         Ok(rows.collect())
@@ -385,8 +473,30 @@ impl listing::PagedList for StreamRows {
 
     fn on_row_shown(&mut self, row: &ExplainedEntry) {
         if row.status.blocks && self.first_blocked_stream.is_none() {
-            self.first_blocked_stream = Some(row.entry.key.stream_id);
+            self.first_blocked_stream = Some(InService::new(&row.service, row.entry.key.stream_id));
         }
+
+        match &row.progress {
+            Some(EntryProgress::InLine | EntryProgress::Waiting(..)) => self.waiting_count += 1,
+            Some(EntryProgress::DeadLetter(state)) => self.dead_letters.add(*state),
+            Some(EntryProgress::Done | EntryProgress::Refused) => {}
+            None => self.is_any_unknown = true,
+        }
+    }
+
+    fn footer(&self) -> Option<String> {
+        if self.is_any_unknown {
+            return None;
+        }
+
+        let waiting = match self.waiting_count {
+            0 => "No messages are waiting.".to_owned(),
+            count => counted(count, "message is waiting.", "messages are waiting."),
+        };
+        Some(match self.dead_letters.total() {
+            0 => waiting,
+            _ => format!("{waiting} {}", self.dead_letters.describe()),
+        })
     }
 
     fn to_line(&self, row: ExplainedEntry) -> DecodedRow<ExplainedEntry> {
@@ -401,31 +511,46 @@ impl listing::PagedList for StreamRows {
     }
 }
 
+const TABLE: &[Field<InService<ExplainedEntry>>] = &[
+    Column::titled("Stream")
+        .short_ids(IdSpace::Messages)
+        .with_cell(|row| row.names_stream.then_some(row.entry.key.stream_id).into()),
+    Column::titled("ID")
+        .showing("message_id")
+        .short_ids(IdSpace::Messages)
+        .with_cell(|row| row.dead_letter_id().unwrap_or(row.entry.message_id).into()),
+    Column::titled("Age")
+        .align_right()
+        .low_priority()
+        .with_cell(|row| row.stored_at().map(Cell::Age).into()),
+    Column::titled("Queue").with_cell(|row| row.queue().into()),
+    MESSAGE.with_cell(|row| row.perspective_name().or(row.message_type()).into()),
+    Column::titled("Status").with_cell(|row| row.progress_cell()),
+    ERROR
+        .low_priority()
+        .with_cell(|row| error_cell(row.error())),
+];
+
 pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
     name: "stream-rows",
     version: 1,
     doc: "One of a stream's messages or dead letters, in order",
     columns: &[
         InService::SERVICE,
-        Column::new("stream_id", "stream id")
-            .wide_only()
-            .with_cell(|row| row.entry.key.stream_id.into()),
+        Column::new("stream_id", "stream id").with_cell(|row| row.entry.key.stream_id.into()),
         Column::new(
             "table",
             "outbox, inbox, perspective, or broker (for a dead letter from the broker)",
         )
-        .low_priority()
         .with_cell(|row| row.table().into()),
         Column::new("perspective_name", "perspective name, for projections")
             .strip_namespace()
-            .low_priority()
             .with_cell(|row| row.perspective_name().into()),
         Column::new(
             "position",
             "position among the waiting messages, starting at 1; null if the message isn't waiting",
         )
         .align_right()
-        .wide_only()
         .with_cell(|row| row.work_row().and(row.entry.position).into()),
         Column::new(
             "state",
@@ -434,7 +559,6 @@ pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
         )
         .with_cell(|row| row.state_cell()),
         Column::new("blocks", "whether it blocks later messages")
-            .wide_only()
             .with_cell(|row| row.content().map(|_| row.status.blocks).into()),
         Column::new(
             "message_id",
@@ -442,38 +566,30 @@ pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
         )
         .with_cell(|row| row.message_id().into()),
         Column::new("dead_letter_id", "dead letter id, if it is a dead letter")
-            .low_priority()
             .with_cell(|row| row.dead_letter_id().into()),
         Column::new("message_type", "message type")
             .strip_namespace()
-            .medium_priority()
             .with_cell(|row| row.message_type().into()),
         Column::new("attempts", "number of attempts")
             .align_right()
-            .low_priority()
             .with_cell(|row| row.attempts().into()),
         Column::new("at", "when the message was stored or dead-lettered")
-            .low_priority()
             .with_cell(|row| row.stored_at().into()),
         Column::new(
             "next_at",
             "when the next automatic action is due; infinity means never",
         )
         .future_time()
-        .low_priority()
         .with_cell(|row| row.status.next_at.into()),
         Column::new("error", "first line of the last error")
             .with_cell(|row| first_line_cell(row.error())),
-        Column::new("instance_id", "instance that holds the lease")
-            .wide_only()
-            .with_cell(|row| {
-                row.work_row()
-                    .and_then(|work_row| work_row.instance_id)
-                    .into()
-            }),
+        Column::new("instance_id", "instance that holds the lease").with_cell(|row| {
+            row.work_row()
+                .and_then(|work_row| work_row.instance_id)
+                .into()
+        }),
         Column::new("lease_expiry", "when the lease expires")
             .future_time()
-            .wide_only()
             .with_cell(|row| {
                 row.work_row()
                     .and_then(|work_row| work_row.lease_expiry)
@@ -481,24 +597,20 @@ pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
             }),
         Column::new("scheduled_for", "earliest time it can run")
             .future_time()
-            .wide_only()
             .with_cell(|row| {
                 row.work_row()
                     .and_then(|work_row| work_row.scheduled_for)
                     .into()
             }),
         Column::new("event_id", "event id, for projections")
-            .wide_only()
             .with_cell(|row| row.work_row().and_then(|work_row| work_row.event_id).into()),
-        Column::new("processed_at", "when it finished")
-            .wide_only()
-            .with_cell(|row| {
-                row.work_row()
-                    .and_then(|work_row| work_row.processed_at)
-                    .into()
-            }),
+        Column::new("processed_at", "when it finished").with_cell(|row| {
+            row.work_row()
+                .and_then(|work_row| work_row.processed_at)
+                .into()
+        }),
     ],
     id: "message_id",
-    shape: ReportShape::List,
+    shape: ReportShape::Table(TABLE),
     summary: &[],
 };

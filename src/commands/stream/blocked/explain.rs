@@ -6,9 +6,10 @@ use std::time::Duration;
 use serde_json::json;
 use uuid::Uuid;
 
-pub use super::lane_report::KIND;
-use super::lane_report::{LaneReport, remedy_lines, useful_remedies};
-use crate::base::text::counted;
+use super::lane_report::LaneReport;
+pub use super::lane_report::{KIND, remedy_lines, useful_remedies};
+use super::screen::StreamScreen;
+use crate::base::ids::IdSpace;
 use crate::domain::diagnosis::{HealthTopic, LaneDiagnosis, LaneStatus, diagnose};
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};
@@ -17,8 +18,8 @@ use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::judge_for;
 use crate::flags::ids::lookup_status;
-use crate::invocation::suggest::command;
-use crate::output::format::{ColumnLookup, InService, Summary};
+use crate::output::format::{ColumnLookup, InService, Screen, Summary};
+use crate::reporting::answer::{interleave_steps, show_answer};
 use crate::reporting::other_ids;
 use crate::reporting::verdicts::judge_rows;
 use crate::session::context::Context;
@@ -57,8 +58,9 @@ pub async fn run(
         judge: judge_for(&filter.verdicts, &context.settings)?,
         ..MessageFilter::default()
     };
-    let needs_verdicts =
-        columns.needs(ColumnLookup::Verdict) || verdict_filter.has_client_side_conditions();
+    let needs_verdicts = context.console.layout().shows_screen()
+        || columns.needs(ColumnLookup::Verdict)
+        || verdict_filter.has_client_side_conditions();
 
     let examine = async |tx: &mut ReadTx<'_>| {
         examine(
@@ -72,139 +74,139 @@ pub async fn run(
         .await
     };
     let diagnoses = context.store.read_each(examine).await?;
+    print(context, id, filter, &diagnoses).await
+}
 
-    let is_human_readable = context.console.layout().is_human_readable();
-    let mut explanation = StreamExplanation::default();
-    for diagnosis in diagnoses {
-        explanation.add(id, diagnosis, is_human_readable);
+/// Answers `--oldest` when there is nothing to explain.
+pub(super) fn report_nothing_waiting(context: &mut Context<'_>) -> Result<ExitStatus> {
+    let answer = "No waiting messages are ready to run.";
+    if !context.console.layout().shows_screen() {
+        context.console.note(answer);
     }
-    explanation.print(context, id, &filter.tables).await
+
+    show_answer(context, &KIND, &[], &summary(0, &[]), Vec::new(), |_| {
+        Screen::with_headline(answer)
+    })
 }
 
 /// The diagnosis of the stream in one service.
-struct StreamDiagnosis {
-    service: String,
-    resolved: ResolvedStream,
-    lanes: Vec<(LaneDiagnosis, Option<Judgement>)>,
+pub(super) struct StreamDiagnosis {
+    pub service: String,
+    pub resolved: ResolvedStream,
+    /// The lanes, each with the judgement of its subject's error.
+    pub lanes: Vec<(LaneDiagnosis, Option<Judgement>)>,
     /// The searches that didn't finish.
-    gaps: Vec<String>,
+    pub gaps: Vec<String>,
     /// Whether the service has the id, or might have it because a search didn't finish.
     is_known: bool,
     /// Problems of the service as a whole.
-    problems: Vec<String>,
+    pub problems: Vec<String>,
 }
 
-/// The diagnoses of all services together.
-#[derive(Default)]
-struct StreamExplanation {
-    rows: Vec<InService<LaneReport>>,
-    /// A description of the id from each service where it isn't a stream's id.
-    id_descriptions: Vec<String>,
-    problems: Vec<String>,
-    gaps: Vec<String>,
-    dead_letter_count: i64,
-    is_known: bool,
-    /// Whether the id names a message that is waiting.
-    is_waiting: bool,
-}
-
-impl StreamExplanation {
-    fn add(&mut self, id: Uuid, diagnosis: StreamDiagnosis, is_human_readable: bool) {
-        let resolved = &diagnosis.resolved;
-        self.id_descriptions.extend(describe_id(id, resolved));
-        self.problems.extend(diagnosis.problems);
-        self.gaps.extend(diagnosis.gaps);
-        self.dead_letter_count += resolved.dead_letters;
-        self.is_known |= diagnosis.is_known;
-
-        let mut lanes = diagnosis.lanes;
-        lanes.sort_by(|(a, _), (b, _)| (a.status, &a.lane).cmp(&(b.status, &b.lane)));
-
-        let has_message =
-            |lane: &LaneDiagnosis| lane.requested_row_state.is_some() || has_subject(lane, id);
-        if lanes.iter().any(|(lane, _)| has_message(lane)) {
-            self.is_waiting = true;
-            // A user who asked about one message doesn't need the healthy lanes of its stream.
-            if is_human_readable {
-                lanes.retain(|(lane, _)| has_message(lane) || is_blocked(lane));
-            }
-        }
-
-        let stream = match resolved.subject(id) {
+impl StreamDiagnosis {
+    /// The stream that `id` belongs to, or `None` for a message without one.
+    pub fn stream(&self, id: Uuid) -> Option<Uuid> {
+        match self.resolved.subject(id) {
             DiagnosisSubject::Stream(stream) => Some(stream),
             DiagnosisSubject::Message(_) => None,
-        };
-        for (lane, judgement) in lanes {
+        }
+    }
+
+    /// The ids that a search of the queues and dead letters finds by their short form.
+    fn queued_ids(&self, id: Uuid) -> Vec<Uuid> {
+        let mut ids = Vec::new();
+        for (lane, _) in &self.lanes {
+            let followers = lane.first_followers.iter().map(|(row, _)| row);
+            let rows = lane.subject_row().into_iter().chain(followers);
+            ids.extend(rows.map(|row| row.message_id));
+            ids.extend(lane.is_about(id).then_some(id));
+        }
+
+        if !ids.is_empty() || self.resolved.dead_letters > 0 {
+            ids.extend(self.stream(id));
+        }
+        ids
+    }
+
+    fn to_reports(&self, id: Uuid, is_human_readable: bool) -> Vec<InService<LaneReport>> {
+        let mut lanes = self.lanes.clone();
+        lanes.sort_by(|(a, _), (b, _)| (a.status, &a.lane).cmp(&(b.status, &b.lane)));
+
+        // A user who asked about one message doesn't need the healthy lanes of its stream.
+        if is_human_readable && lanes.iter().any(|(lane, _)| lane.is_about(id)) {
+            lanes.retain(|(lane, _)| lane.is_about(id) || is_blocked(lane));
+        }
+
+        let to_report = |(diagnosis, judgement)| {
             let report = LaneReport {
-                stream,
-                diagnosis: lane,
+                stream: self.stream(id),
+                diagnosis,
                 judgement,
             };
-            self.rows.push(InService::new(&diagnosis.service, report));
-        }
+            InService::new(&self.service, report)
+        };
+        lanes.into_iter().map(to_report).collect()
     }
+}
 
-    async fn print(
-        self,
-        context: &mut Context<'_>,
-        id: Uuid,
-        tables: &[WorkTable],
-    ) -> Result<ExitStatus> {
-        for warning in self.problems.iter().chain(&self.gaps) {
+/// Prints the diagnoses of all services together.
+async fn print(
+    context: &mut Context<'_>,
+    id: Uuid,
+    filter: &LaneFilter,
+    diagnoses: &[StreamDiagnosis],
+) -> Result<ExitStatus> {
+    let is_human_readable = context.console.layout().is_human_readable();
+    let mut rows = Vec::new();
+    let mut gaps = Vec::new();
+    let mut dead_letter_count = 0;
+    for diagnosis in diagnoses {
+        for warning in diagnosis.problems.iter().chain(&diagnosis.gaps) {
             context.console.warn(warning);
         }
-        if self.is_known && self.rows.is_empty() {
-            context
-                .console
-                .note(&self.describe_empty_stream(id, tables));
-        }
+        context
+            .console
+            .abbreviate(IdSpace::Messages, diagnosis.queued_ids(id));
 
-        let status = context.emit(
-            &KIND,
-            &self.rows,
-            &summary(self.dead_letter_count, &self.gaps),
-        )?;
-
-        // Warn about an unknown id, so that a typo isn't mistaken for a healthy stream.
-        if !self.is_known {
-            let explanation = other_ids::explain(context, id).await?;
-            context.console.warn(&explanation);
-            let any_found = false;
-            let any_unknown = true;
-            return Ok(lookup_status(status, any_found, any_unknown));
-        }
-
-        for description in &self.id_descriptions {
-            context.console.note(description);
-        }
-        if self.is_waiting {
-            context.suggest(&command!("message report {id}"), "report for a ticket");
-        }
-        if self.dead_letter_count > 0 {
-            let dead_letters = counted(self.dead_letter_count, "dead letter", "dead letters");
-            context.suggest(
-                &command!("stream show {id}"),
-                format!("the stream also has {dead_letters}"),
-            );
-        }
-        Ok(status)
+        rows.extend(diagnosis.to_reports(id, is_human_readable));
+        gaps.extend_from_slice(&diagnosis.gaps);
+        dead_letter_count += diagnosis.resolved.dead_letters;
     }
 
-    fn describe_empty_stream(&self, id: Uuid, tables: &[WorkTable]) -> String {
-        if !tables.is_empty() {
-            let names: Vec<&str> = tables.iter().map(|table| table.name()).collect();
-            let names = names.join(" or ");
-            format!("no {names} messages are waiting in the stream for {id}")
-        } else if self.problems.is_empty() {
-            format!("the stream for {id} is not stuck: no messages are waiting")
-        } else {
-            format!("no messages are waiting in the stream for {id}")
+    let screens: Vec<StreamScreen<'_>> = diagnoses
+        .iter()
+        .filter(|diagnosis| diagnosis.is_known)
+        .map(|diagnosis| StreamScreen::new(id, filter, diagnosis))
+        .collect();
+    let steps = interleave_steps(screens.iter().map(StreamScreen::next_steps));
+    let summary = summary(dead_letter_count, &gaps);
+    let status = show_answer(context, &KIND, &rows, &summary, steps, |layout| {
+        let mut screen = Screen::default();
+        for stream in &screens {
+            screen.gap().append(stream.draw(layout));
+        }
+        screen
+    })?;
+
+    // Warn about an unknown id, so that a typo isn't mistaken for a healthy stream.
+    if screens.is_empty() {
+        let explanation = other_ids::explain(context, id).await?;
+        context.console.warn(&explanation);
+        let any_found = false;
+        let any_unknown = true;
+        return Ok(lookup_status(status, any_found, any_unknown));
+    }
+
+    if !context.console.layout().shows_screen() {
+        for note in screens.iter().flat_map(StreamScreen::notes_for_report) {
+            context.console.note(&note);
         }
     }
+    Ok(status)
 }
 
 /// The summary of [`KIND`].
-pub(super) fn summary(dead_letter_count: i64, gaps: &[String]) -> Summary {
+fn summary(dead_letter_count: i64, gaps: &[String]) -> Summary {
     let mut summary = Summary::new();
     summary.insert("dead_letters".to_owned(), json!(dead_letter_count));
     summary.insert("not_searched".to_owned(), json!(gaps));
@@ -253,16 +255,15 @@ async fn examine(
     })
 }
 
-/// Explains why a stream's messages wait in this table, and gives the best remedy.
+/// Diagnoses the lanes of this table in which a stream is blocked.
 ///
-/// Returns no lines if nothing blocks the stream. If `id` is a message, that message is explained
-/// even if it blocks no other.
-pub async fn fetch_advice(
+/// If `id` is a message, its lane is included even if it blocks no other message.
+pub async fn fetch_blocked_lanes(
     tx: &mut ReadTx<'_>,
     id: Uuid,
     table: WorkTable,
     settings: &Settings,
-) -> Result<Vec<String>> {
+) -> Result<Vec<LaneDiagnosis>> {
     let verdict_filter = MessageFilter {
         judge: judge_for(&[], settings)?,
         ..MessageFilter::default()
@@ -274,33 +275,16 @@ pub async fn fetch_advice(
     let needs_verdicts = true;
     let diagnosis = examine(tx, id, search, &[table], &verdict_filter, needs_verdicts).await?;
 
-    let mut lines = Vec::new();
-    for (lane, _) in &diagnosis.lanes {
-        if !is_blocked(lane) && !has_subject(lane, id) {
-            continue;
-        }
-
-        lines.push(lane.summary.clone());
-        lines.extend(lane.explanation.clone());
-        let best = useful_remedies(lane).find(|remedy| remedy.command.is_some());
-        if let Some(remedy) = best {
-            lines.extend(remedy_lines(remedy));
-        }
-    }
-    Ok(lines)
+    let lanes = diagnosis.lanes.into_iter().map(|(lane, _)| lane);
+    Ok(lanes
+        .filter(|lane| {
+            is_blocked(lane) || lane.subject_row().is_some_and(|row| row.message_id == id)
+        })
+        .collect())
 }
 
 fn is_blocked(lane: &LaneDiagnosis) -> bool {
     matches!(lane.status, LaneStatus::Blocked | LaneStatus::Stalled)
-}
-
-fn subject_row(lane: &LaneDiagnosis) -> Option<&WorkRow> {
-    lane.subject.as_ref().map(|(facts, _)| &facts.row)
-}
-
-/// Whether this message is the subject of the lane's diagnosis.
-fn has_subject(lane: &LaneDiagnosis, id: Uuid) -> bool {
-    subject_row(lane).is_some_and(|row| row.message_id == id)
 }
 
 /// Judges the error of each lane's subject row, and drops the lanes whose verdict the filter
@@ -311,7 +295,10 @@ async fn judge_lanes(
     needs_verdicts: bool,
     lanes: Vec<LaneDiagnosis>,
 ) -> Result<Vec<(LaneDiagnosis, Option<Judgement>)>> {
-    let subjects: Vec<&WorkRow> = lanes.iter().filter_map(subject_row).collect();
+    let subjects: Vec<&WorkRow> = lanes
+        .iter()
+        .filter_map(LaneDiagnosis::subject_row)
+        .collect();
     let mut judged = judge_rows(tx, filter, needs_verdicts, &subjects)
         .await?
         .into_iter();
@@ -331,29 +318,4 @@ async fn judge_lanes(
         }
     }
     Ok(admitted)
-}
-
-/// Describes the object that `id` refers to and its stream. Returns `None` for a stream's id.
-fn describe_id(id: Uuid, resolved: &ResolvedStream) -> Option<String> {
-    if resolved.is_stream {
-        return None;
-    }
-
-    let source = resolved.source_table.as_ref()?;
-    let kind = match (resolved.dead_letter_id, source.as_str()) {
-        (Some(dead_letter_id), _) if dead_letter_id == id => "a dead letter".to_owned(),
-        (Some(_), _) => "a dead-lettered message".to_owned(),
-        (None, "wh_event_store") => "an event".to_owned(),
-        (None, source) => match WorkTable::from_wh_name(source) {
-            Some(WorkTable::Perspective) => "an event queued for a projection".to_owned(),
-            Some(table) => format!("a message in the {}", table.name()),
-            None => format!("a row in {source}"),
-        },
-    };
-
-    let stream = match resolved.stream_id {
-        Some(stream) => format!("in stream {stream}"),
-        None => "without a stream, so it neither waits for nor blocks other messages".to_owned(),
-    };
-    Some(format!("this id is {kind}, {stream}"))
 }

@@ -18,7 +18,7 @@ use crate::reporting::verdicts::{rule_cell, verdict_cell};
 
 /// Selects the remedies worth showing. If the message neither fails nor blocks others, these are
 /// only the ones that make it run sooner.
-pub(super) fn useful_remedies(lane: &LaneDiagnosis) -> impl Iterator<Item = &LaneRemedy> {
+pub fn useful_remedies(lane: &LaneDiagnosis) -> impl Iterator<Item = &LaneRemedy> {
     let is_failing = lane
         .subject
         .as_ref()
@@ -35,7 +35,7 @@ pub(super) fn useful_remedies(lane: &LaneDiagnosis) -> impl Iterator<Item = &Lan
 }
 
 /// Formats a line for the remedy, followed by its command if it has one.
-pub(super) fn remedy_lines(remedy: &LaneRemedy) -> Vec<String> {
+pub fn remedy_lines(remedy: &LaneRemedy) -> Vec<String> {
     let mut lines = vec![format!("{}: {}", remedy.name, remedy.effect)];
     lines.extend(remedy.command.clone());
     lines
@@ -58,7 +58,7 @@ impl LaneReport {
     }
 
     fn subject(&self) -> Option<&WorkRow> {
-        self.facts().map(|facts| &facts.row)
+        self.diagnosis.subject_row()
     }
 
     fn occurrence(&self) -> Option<&ScheduleOccurrence> {
@@ -226,11 +226,11 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
     doc: "One queue of a stream: its outbox, its inbox, or its items for one perspective",
     columns: &[
         InService::SERVICE,
-        Column::new("verdict", "status, in one sentence")
+        Column::new("verdict", "status, in words")
             .headline()
             .with_cell(|lane| lane.diagnosis.summary.clone().into()),
-        Column::new("why", "why the row isn't running, in one sentence")
-            .with_cell(|lane| lane.diagnosis.explanation.clone().into()),
+        Column::new("why", "why the row isn't running, in words")
+            .with_cell(|lane| lane.diagnosis.explanation().into()),
         Column::new(
             "asked",
             "status of the message you asked about, if the verdict is about a different message",
@@ -388,7 +388,6 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
             "recommended action for its error (see `classify`): retry, compensate, quarantine, \
              probe or page; null if nothing has failed",
         )
-        .with_label("Error advice")
         .requires_lookup(ColumnLookup::Verdict)
         .with_cell(|lane| verdict_cell(lane.judgement.as_ref())),
         Column::new("error_rule", "rule that decided error_verdict")

@@ -3,6 +3,9 @@
 
 pub mod explain;
 mod lane_report;
+pub mod queue;
+mod screen;
+mod table;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,7 +21,8 @@ use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::base::time_input::parse_duration;
 use crate::domain::diagnosis::{
-    LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, diagnose_row,
+    LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, WaitLabel, as_sentence,
+    diagnose_row,
 };
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};
@@ -28,7 +32,8 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::filters::{judge_for, with_tenant};
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, ColumnSelection, InService, ReportKind, ReportShape, Summary,
+    Cell, Column, ColumnLookup, ColumnSelection, InService, NextStep, ReportKind, ReportShape,
+    Summary,
 };
 use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::listing::{self, PageArgs, PageStart};
@@ -98,8 +103,7 @@ impl StreamBlockedArgs {
                 .map(|waiting| waiting.message_id);
 
             if self.id.is_none() {
-                context.console.note("no waiting messages are ready to run");
-                return context.emit(&explain::KIND, &[], &explain::summary(0, &[]));
+                return explain::report_nothing_waiting(context);
             }
         }
 
@@ -136,9 +140,12 @@ impl StreamBlockedArgs {
             verdict_filter,
             is_truncated: false,
             by_service: BTreeMap::new(),
+            worst_shown: None,
         };
 
-        listing::run(context, &mut list, &self.page).await
+        let status = listing::run(context, &mut list, &self.page).await?;
+        list.suggest_next_steps(context);
+        Ok(status)
     }
 }
 
@@ -150,6 +157,62 @@ struct BlockedStreams {
     /// Whether `--where` matched more than [`MAX_MATCHES`] messages.
     is_truncated: bool,
     by_service: BTreeMap<String, ServiceSurvey>,
+    /// The first stuck lane that was shown, or else the first lane.
+    worst_shown: Option<ShownLane>,
+}
+
+struct ShownLane {
+    service: String,
+    /// The stream, or the message if it has none.
+    id: Uuid,
+    is_stuck: bool,
+}
+
+impl BlockedStreams {
+    fn scope(&self) -> SurveyScope {
+        let is_filtered = !self.conditions.is_empty()
+            || !self.filter.tables.is_empty()
+            || self.filter.stalled_only
+            || self.verdict_filter.has_client_side_conditions();
+
+        if is_filtered {
+            SurveyScope::Filtered
+        } else {
+            SurveyScope::All
+        }
+    }
+
+    fn survey(&self) -> LaneSurvey {
+        self.by_service.values().map(|service| service.survey).sum()
+    }
+
+    fn suggest_next_steps(&self, context: &mut Context<'_>) {
+        let Some(lane) = &self.worst_shown else {
+            return;
+        };
+
+        // The list is ordered by age, so stuck streams may be among the others or on a later page.
+        let survey = self.survey();
+        let is_mixed = survey.stalled > 0 && survey.resuming_count() > 0;
+        let list_stuck = (is_mixed && self.scope() == SurveyScope::All).then(|| {
+            let command = command!("stream blocked --stalled").in_whole_fleet();
+            NextStep::new(&command, "list only the stuck streams")
+        });
+
+        let explain = command!("stream blocked {}", lane.id).for_service(lane.service.as_str());
+        let steps = if lane.is_stuck {
+            [
+                Some(NextStep::new(&explain, "see why it is stuck")),
+                list_stuck,
+            ]
+        } else {
+            [
+                list_stuck,
+                Some(NextStep::new(&explain, "see why it waits")),
+            ]
+        };
+        context.console.suggest(steps.into_iter().flatten());
+    }
 }
 
 /// Totals for all streams of a service, shown or not.
@@ -164,6 +227,7 @@ struct ServiceSurvey {
 
 /// A blocked lane. Its position is known even if its head is unreadable.
 struct BlockedLane {
+    service: String,
     position: LanePosition,
     stream_id: Option<Uuid>,
     head: DecodedRow<BlockedHead>,
@@ -176,26 +240,34 @@ pub struct BlockedHead {
     followers: Option<i64>,
     facts: RowFacts,
     cause: WaitCause,
+    label: WaitLabel,
     judgement: Option<Judgement>,
 }
 
 impl BlockedLane {
     /// Diagnoses a lane. `next_judgement` is called only if the lane's head is readable.
     fn new(
+        service: &str,
         lane: streams::BlockedLaneHead,
         circumstances: &ServiceCircumstances,
         next_judgement: impl FnOnce() -> Option<Judgement>,
     ) -> Self {
         let stream_id = lane.stream_id();
-        let head = lane.head.map(|facts| BlockedHead {
-            stream_id,
-            since: lane.position.since,
-            followers: lane.follower_count,
-            cause: diagnose_row(&facts, circumstances),
-            facts,
-            judgement: next_judgement(),
+        let head = lane.head.map(|facts| {
+            let cause = diagnose_row(&facts, circumstances);
+            BlockedHead {
+                stream_id,
+                since: lane.position.since,
+                followers: lane.follower_count,
+                label: WaitLabel::new(&facts, &cause, circumstances),
+                cause,
+                facts,
+                judgement: next_judgement(),
+            }
         });
+
         Self {
+            service: service.to_owned(),
             position: lane.position,
             stream_id,
             head,
@@ -276,7 +348,7 @@ impl listing::PagedList for BlockedStreams {
             standstill: circumstances.standstill_reason(),
             notes,
         };
-        self.by_service.insert(service, service_survey);
+        self.by_service.insert(service.clone(), service_survey);
 
         let heads: Vec<&WorkRow> = blocked
             .lanes
@@ -290,10 +362,9 @@ impl listing::PagedList for BlockedStreams {
             .await?
             .into_iter();
 
-        let lanes = blocked
-            .lanes
-            .into_iter()
-            .map(|lane| BlockedLane::new(lane, &circumstances, || judged.next()?.judgement));
+        let lanes = blocked.lanes.into_iter().map(|lane| {
+            BlockedLane::new(&service, lane, &circumstances, || judged.next()?.judgement)
+        });
         Ok(lanes.collect())
     }
 
@@ -308,6 +379,22 @@ impl listing::PagedList for BlockedStreams {
 
     fn key(&self, row: &Self::Row) -> LanePosition {
         row.position.clone()
+    }
+
+    fn on_row_shown(&mut self, row: &Self::Row) {
+        let is_stuck = row
+            .head
+            .as_read()
+            .is_some_and(|head| head.cause.is_stalled());
+        let worst = self.worst_shown.as_ref();
+
+        if worst.is_none_or(|worst| is_stuck && !worst.is_stuck) {
+            self.worst_shown = Some(ShownLane {
+                service: row.service.clone(),
+                id: row.stream_id.unwrap_or(row.position.head),
+                is_stuck,
+            });
+        }
     }
 
     fn known_cells(&self, row: &Self::Row) -> Vec<(&'static str, Cell)> {
@@ -329,51 +416,36 @@ impl listing::PagedList for BlockedStreams {
 
     fn summary(&self) -> Summary {
         let services = || self.by_service.values();
-        let survey: LaneSurvey = services().map(|service| service.survey).sum();
         let gaps: Vec<&String> = services().flat_map(|service| &service.gaps).collect();
 
-        let mut summary: Summary = survey_fields(&survey).collect();
+        let mut summary: Summary = survey_fields(&self.survey()).collect();
         summary.insert("not_searched".to_owned(), json!(gaps));
         summary
     }
 
     fn notes(&self) -> Vec<String> {
-        let is_filtered = !self.conditions.is_empty()
-            || !self.filter.tables.is_empty()
-            || self.filter.stalled_only
-            || self.verdict_filter.has_client_side_conditions();
-        let scope = if is_filtered {
-            SurveyScope::Filtered
-        } else {
-            SurveyScope::All
-        };
-
         let mut notes = Vec::new();
         for (name, service) in &self.by_service {
-            let sentence = service.survey.summary(service.standstill, scope);
+            // An empty list already says that nothing is blocked.
+            let survey = service.survey;
+            if survey.total == 0 && !survey.is_incomplete && self.scope() == SurveyScope::All {
+                continue;
+            }
+
+            let totals = survey.describe(service.standstill, self.scope());
             if self.by_service.len() > 1 {
-                notes.push(format!("{name}: {sentence}"));
+                notes.push(format!("{name}: {totals}"));
             } else {
-                notes.push(sentence);
+                notes.push(totals);
             }
         }
-        for service in self.by_service.values() {
-            notes.extend_from_slice(&service.notes);
-            notes.extend_from_slice(&service.gaps);
-        }
 
+        for service in self.by_service.values() {
+            let remarks = service.notes.iter().chain(&service.gaps);
+            notes.extend(remarks.map(|remark| as_sentence(remark)));
+        }
         if self.is_truncated {
             notes.push(truncation_note(MAX_MATCHES));
-        }
-        if self
-            .by_service
-            .values()
-            .any(|service| service.survey.total > 0)
-        {
-            let explain = command!("stream blocked STREAM_ID");
-            notes.push(format!(
-                "run {explain} to see the cause and what you can do"
-            ));
         }
         notes
     }
@@ -398,17 +470,14 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
         Column::new("stream_id", "stream id; null if the row has no stream")
             .with_cell(|head| head.stream_id.into()),
         Column::new("table", "outbox, inbox or perspective")
-            .low_priority()
             .with_cell(|head| head.facts.row.table.name().into()),
         Column::new("perspective_name", "perspective name, for projections")
-            .medium_priority()
             .with_cell(|head| head.facts.row.perspective_name.clone().into()),
         Column::new(
             "message_id",
             "the head: the blocking row or, if none is blocking, the stuck row (event_work_id for \
              a perspective event)",
         )
-        .low_priority()
         .with_cell(|head| head.facts.row.message_id.into()),
         Column::new(
             "cause",
@@ -420,11 +489,8 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
             "stalled",
             "whether the head is stuck until someone intervenes",
         )
-        .low_priority()
         .with_cell(|head| head.cause.is_stalled().into()),
-        Column::new("since", "when the head was created")
-            .low_priority()
-            .with_cell(|head| head.since.into()),
+        Column::new("since", "when the head was created").with_cell(|head| head.since.into()),
         Column::new(
             "next_at",
             "when the next automatic action is due; infinity means never",
@@ -433,7 +499,6 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
         .with_cell(|head| head.cause.next_change_at().into()),
         Column::new("attempts", "number of times the head has been claimed")
             .align_right()
-            .low_priority()
             .with_cell(|head| head.facts.row.attempts.into()),
         Column::new(
             "followers",
@@ -441,24 +506,20 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
              --count-followers)",
         )
         .align_right()
-        .medium_priority()
         .with_cell(|head| head.followers.into()),
         Column::new("message_type", "message type of the head")
-            .wide_only()
             .with_cell(|head| head.facts.row.message_type.clone().into()),
         Column::new("error", "first line of the head's last error")
             .with_cell(|head| first_line_cell(head.facts.row.error.as_deref())),
         Column::new("instance_id", "instance that holds the head's lease")
-            .wide_only()
             .with_cell(|head| head.facts.row.instance_id.into()),
         Column::new("operation_id", "whizbang operation that parked the head")
-            .wide_only()
             .with_cell(|head| head.parked_by().into()),
         VERDICT.with_cell(|head| verdict_cell(head.judgement.as_ref())),
         RULE.with_cell(|head| rule_cell(head.judgement.as_ref())),
     ],
     id: "message_id",
-    shape: ReportShape::List,
+    shape: ReportShape::Table(table::COLUMNS),
     summary: SURVEY_FIELDS,
 };
 

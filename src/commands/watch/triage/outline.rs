@@ -109,7 +109,7 @@ fn problem_section(item: &attention::AttentionItem<'_>) -> Section {
     let details =
         if listing.is_none() && item.remedy.is_none() && args.starts_with("stream blocked") {
             // A diagnosis would offer keys, but this heading has no message for them to act on.
-            RowDetails::Report(args.to_owned())
+            RowDetails::ReportWithSteps(args.to_owned())
         } else {
             let mut lines = vec![format!("{}: {summary}", state.name())];
             lines.extend(item.remedy.map(str::to_owned));

@@ -22,7 +22,7 @@ use crate::error::{Error, Result};
 use crate::health::CheckOptions;
 use crate::invocation::catalog::{self, CommandEffect};
 use crate::invocation::suggest::{SuggestedCommand, program_name};
-use crate::output::format::{Format, Layout};
+use crate::output::format::{Format, Layout, NextStep};
 use crate::output::terminal::{Console, Transcript};
 use crate::session::context::Context;
 use crate::store::operator::audit::{self, AuditedOperation, OperationFilter};
@@ -238,21 +238,24 @@ impl TriageReader<'_> {
             RowDetails::Diagnosis(command) => {
                 Ok(format_diagnosis(&self.run_as_json(command, None).await?))
             }
-            RowDetails::Report(command) => {
+            RowDetails::Report(command) | RowDetails::ReportWithSteps(command) => {
                 let layout = Layout {
                     format: Format::Table,
                     width: Some(width),
                     ..self.layout.clone()
                 };
-                let (text, Transcript { remarks, .. }) = self.run(command, layout).await?;
-                let lines = text
+                let (text, transcript) = self.run(command, layout.clone()).await?;
+
+                let mut lines: Vec<String> = text
                     .lines()
                     .filter(|line| !line.is_empty())
-                    .map(str::to_owned);
-
-                Ok(lines
-                    .chain(remarks.into_iter().map(|(_, text)| text))
-                    .collect())
+                    .map(str::to_owned)
+                    .collect();
+                lines.extend(transcript.remarks.into_iter().map(|(_, text)| text));
+                if matches!(details, RowDetails::ReportWithSteps(_)) {
+                    lines.extend(NextStep::render_all(&transcript.next_steps, &layout));
+                }
+                Ok(lines)
             }
         }
     }
@@ -356,7 +359,7 @@ fn format_diagnosis(report: &Value) -> Vec<String> {
         {
             lines.extend(remedies.iter().filter_map(format_remedy).take(MAX_REMEDIES));
         }
-        lines.extend(text("why").map(|why| format!("Why: {why}")));
+        lines.extend(text("why"));
         lines.extend(text("error").map(|error| format!("Error: {error}")));
     }
 

@@ -88,6 +88,8 @@ pub enum RowDetails {
     Report(String),
     /// The `stream blocked` command for a message. Its remedies are shown with their keys.
     Diagnosis(String),
+    /// Like `Report`, followed by the command's next steps, because no key offers them.
+    ReportWithSteps(String),
 }
 
 impl Default for RowDetails {
@@ -100,7 +102,9 @@ impl RowDetails {
     pub fn command(&self) -> Option<&str> {
         match self {
             Self::Text(_) => None,
-            Self::Report(command) | Self::Diagnosis(command) => Some(command),
+            Self::Report(command) | Self::ReportWithSteps(command) | Self::Diagnosis(command) => {
+                Some(command)
+            }
         }
     }
 }

@@ -1,0 +1,223 @@
+//! What to run next for a group of hits, and what to know before running it.
+
+use uuid::Uuid;
+
+use super::group::{GroupKind, HitGroup, MatchedField};
+use crate::commands::stream::blocked::explain::{remedy_lines, useful_remedies};
+use crate::commands::stream::blocked::queue::remedy_steps;
+use crate::domain::diagnosis::{LaneDiagnosis, as_sentence, describe_queue};
+use crate::domain::text_search::{ContentSearch, TextMatch};
+use crate::invocation::suggest::{SuggestedCommand, command, quote};
+use crate::output::format::NextStep;
+use crate::store::service::messages::search::{SearchHit, SearchPlace};
+
+/// The maximum number of ids that one suggested command names.
+const MAX_NAMED_IDS: usize = 3;
+
+#[derive(Clone)]
+pub enum FollowUp {
+    Run(NextStep),
+    /// Something that might change the operator's decision.
+    Caveat(String),
+    /// A confirmation that nothing is wrong, which the screen leaves out.
+    Reassurance(String),
+}
+
+impl FollowUp {
+    pub fn run(command: SuggestedCommand, service: &str, purpose: &str) -> Self {
+        Self::Run(NextStep::new(&command.for_service(service), purpose))
+    }
+}
+
+impl HitGroup {
+    /// The lines of the field `next`. If the messages are blocked, they explain how to free them.
+    pub fn next_lines(&self, service: &str, search: &ContentSearch) -> Vec<String> {
+        if !self.blocked_lanes.is_empty() {
+            return self.blocked_lanes.iter().flat_map(lane_lines).collect();
+        }
+
+        let to_line = |follow_up| match follow_up {
+            FollowUp::Run(step) => step.line,
+            FollowUp::Caveat(text) | FollowUp::Reassurance(text) => as_sentence(&text),
+        };
+        self.follow_ups(service, search)
+            .into_iter()
+            .map(to_line)
+            .collect()
+    }
+
+    pub fn follow_ups(&self, service: &str, search: &ContentSearch) -> Vec<FollowUp> {
+        let (place, field) = match &self.kind {
+            GroupKind::Other { follow_ups, .. } => return follow_ups.clone(),
+            GroupKind::Rows(place, field) => (*place, field),
+        };
+        let Some(newest) = self.hits().first() else {
+            return Vec::new();
+        };
+        if let Some(lane) = self.blocked_lanes.iter().min_by_key(|lane| lane.condition) {
+            return lane_follow_ups(lane, service);
+        }
+
+        let id = self.most_failed_hit().unwrap_or(newest).id;
+        let filter = if self.hits().len() > 1 {
+            self.filter_flags(field, search)
+        } else {
+            None
+        };
+
+        let run = |command, purpose| FollowUp::run(command, service, purpose);
+        match place {
+            SearchPlace::DeadLetters => self.dead_letter_follow_ups(service, filter.as_deref()),
+            SearchPlace::Events => vec![match self.common_stream() {
+                Some(stream) => run(
+                    command!("stream show {stream}"),
+                    "list the stream's messages",
+                ),
+                None => run(command!("message show {id}"), "see the event's history"),
+            }],
+            _ => {
+                let queue = place.table().map(|table| describe_queue(table, None));
+                let purpose = format!("explain the wait in {}", queue.unwrap_or_default());
+                let explain = FollowUp::run(command!("stream blocked {id}"), service, &purpose);
+                let list = filter.map(|filter| {
+                    run(
+                        command!("poison list --min-attempts 0 {filter}"),
+                        "list the waiting messages",
+                    )
+                });
+                [explain].into_iter().chain(list).collect()
+            }
+        }
+    }
+
+    fn dead_letter_follow_ups(&self, service: &str, filter: Option<&str>) -> Vec<FollowUp> {
+        let named_hits = self.hits().iter().take(MAX_NAMED_IDS);
+        let ids: Vec<String> = named_hits.map(|hit| hit.id.to_string()).collect();
+        let ids = ids.join(" ");
+        let (look, replay) = match self.hits().len() {
+            1 => ("look at the dead letter", "replay the dead letter"),
+            _ => ("look at the dead letters", "replay the dead letters"),
+        };
+
+        let inspect = match filter {
+            Some(filter) => command!("dlq list {filter}"),
+            None => command!("dlq show {ids}"),
+        };
+        let mut follow_ups = vec![FollowUp::run(inspect, service, look)];
+        follow_ups.extend(self.describe_replay());
+
+        let can_replay = self
+            .replays
+            .iter()
+            .any(|replay| replay.is_replayable_in_bulk);
+        let can_select_all = filter.is_some() || self.hits().len() <= MAX_NAMED_IDS;
+        if can_replay && can_select_all {
+            let selection = filter.unwrap_or(&ids);
+            follow_ups.push(FollowUp::run(
+                command!("replay {selection}"),
+                service,
+                replay,
+            ));
+        }
+        follow_ups
+    }
+
+    /// Describes what a replay of the group would do. Omitted if it would requeue several dead
+    /// letters and skip none.
+    fn describe_replay(&self) -> Option<FollowUp> {
+        let replayable_count = self
+            .replays
+            .iter()
+            .filter(|replay| replay.is_replayable)
+            .count();
+
+        Some(match &self.replays[..] {
+            [only] if only.is_replayable => FollowUp::Reassurance(only.describe()),
+            [only] => FollowUp::Caveat(only.describe()),
+            all if replayable_count == all.len() => return None,
+            [first, ..] if replayable_count == 0 => FollowUp::Caveat(format!(
+                "A replay would skip all of them, the first because {}{}",
+                first.explanation,
+                first.format_remedy()
+            )),
+            _ => FollowUp::Caveat(format!(
+                "A replay would requeue {replayable_count} of them and explain why it skips the \
+                 rest."
+            )),
+        })
+    }
+
+    /// Returns the stream that all hits share, if there are several hits.
+    fn common_stream(&self) -> Option<Uuid> {
+        let stream_id = self.first_stream_id()?;
+        let is_common = self.hits().len() > 1
+            && self
+                .hits()
+                .iter()
+                .all(|hit| hit.stream_id == Some(stream_id));
+        is_common.then_some(stream_id)
+    }
+
+    /// Builds the flags that select exactly this group's rows, if that is possible.
+    fn filter_flags(&self, field: &MatchedField, search: &ContentSearch) -> Option<String> {
+        if self.hits().iter().any(|hit| hit.is_scattered) {
+            return None;
+        }
+
+        let text = search.phrase.text();
+        let contains_text = |hit: &SearchHit| {
+            hit.error
+                .as_deref()
+                .is_some_and(|error| error.contains(text))
+        };
+        let condition = match field {
+            MatchedField::Id => return None,
+            MatchedField::At(TextMatch { path, value }) => {
+                format!("--where {}", quote(&format!("{path}={}", value.as_ref()?)))
+            }
+            MatchedField::Error if self.hits().iter().all(contains_text) => {
+                format!("--error-contains {}", quote(text))
+            }
+            MatchedField::Error => {
+                let pattern = format!("(?i){}", search.phrase.pattern());
+                format!("--error-matches {}", quote(&pattern))
+            }
+        };
+
+        Some(condition + &tenant_flag(search))
+    }
+}
+
+/// Formats the search's `--tenant` flag with a leading space, or returns an empty string.
+pub fn tenant_flag(search: &ContentSearch) -> String {
+    search
+        .tenant
+        .as_ref()
+        .map(|tenant| format!(" --tenant {}", quote(tenant)))
+        .unwrap_or_default()
+}
+
+/// Explains a blocked lane and gives its best remedy.
+fn lane_lines(lane: &LaneDiagnosis) -> Vec<String> {
+    let best = useful_remedies(lane).find(|remedy| remedy.command.is_some());
+
+    let mut lines = vec![lane.summary.clone()];
+    lines.extend(lane.explanation());
+    lines.extend(best.into_iter().flat_map(remedy_lines));
+    lines
+}
+
+/// Suggests the full explanation first, because `find` doesn't show enough to choose a remedy.
+fn lane_follow_ups(lane: &LaneDiagnosis, service: &str) -> Vec<FollowUp> {
+    let explain = lane.subject_row().map(|row| {
+        let command = command!("stream blocked {}", row.stream_id.unwrap_or(row.message_id));
+        FollowUp::run(command, service, "see what you can do about it")
+    });
+
+    let remedy = remedy_steps(lane).into_iter().next();
+    let remedy = remedy.filter(|_| lane.condition.is_stuck());
+    explain
+        .into_iter()
+        .chain(remedy.map(FollowUp::Run))
+        .collect()
+}

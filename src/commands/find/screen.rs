@@ -1,0 +1,292 @@
+//! The screen of `find`: how many messages match, where they are, and what holds them up.
+
+use std::collections::BTreeSet;
+
+use super::follow_up::FollowUp;
+use super::group::{GroupKind, HitGroup, HitState, MatchedField};
+use super::{SearchExtent, SearchLine};
+use crate::base::ids::IdSpace;
+use crate::base::text::counted;
+use crate::commands::stream::blocked::queue::{describe_backlog, describe_lane, subject_entry};
+use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::diagnosis::{as_sentence, describe_queue};
+use crate::domain::text_search::ContentSearch;
+use crate::domain::work_row::WorkState;
+use crate::output::format::{Entry, InService, Layout, NextStep, Screen, Text, Tone};
+use crate::output::terminal::Console;
+use crate::reporting::answer::interleave_steps;
+use crate::store::service::messages::search::SearchPlace;
+
+type Line = InService<SearchLine>;
+
+pub(super) fn draw(
+    query: &ContentSearch,
+    lines: &[Line],
+    extents: &[SearchExtent],
+    layout: &Layout,
+) -> Screen {
+    let mut screen = Screen::with_headline(headline(query, lines, extents));
+    if lines.is_empty() {
+        screen.line(Text::muted(describe_extents(extents)));
+        return screen;
+    }
+
+    let fields: BTreeSet<&str> = lines.iter().map(|line| line.group.found_in()).collect();
+    let names_fields = fields.len() > 1;
+    screen.gap().indented(|list| {
+        list.entries(
+            lines
+                .iter()
+                .filter_map(|line| group_entry(line, names_fields, layout)),
+        );
+    });
+
+    // Without any rows, the headline names the first object.
+    let objects = lines.iter().filter(|line| line.group.hits().is_empty());
+    let has_rows = lines.iter().any(|line| !line.group.hits().is_empty());
+    for (index, line) in objects.enumerate() {
+        if has_rows || index > 0 {
+            screen
+                .gap()
+                .line(format!("It is also {}.", describe_object(&line.group)));
+        }
+        screen.gap().lines(caveats(line));
+    }
+
+    for lane in lines.iter().flat_map(|line| &line.group.blocked_lanes) {
+        let Some(row) = lane.subject_row() else {
+            continue;
+        };
+        let name = match row.stream_id {
+            Some(stream) => format!("Stream {stream}"),
+            None => format!("Message {}", row.message_id),
+        };
+
+        screen
+            .heading(describe_lane(&name, lane))
+            .lines(describe_backlog(lane, layout));
+        screen.gap().indented(|queue| {
+            queue.entries(subject_entry(lane, layout));
+        });
+    }
+    screen
+}
+
+pub(super) fn next_steps(lines: &[Line]) -> Vec<NextStep> {
+    interleave_steps(lines.iter().map(|line| {
+        let follow_ups = line.group.follow_ups(&line.service, &line.query);
+        let steps = follow_ups
+            .into_iter()
+            .filter_map(|follow_up| match follow_up {
+                FollowUp::Run(step) => Some(step),
+                FollowUp::Caveat(_) | FollowUp::Reassurance(_) => None,
+            });
+        steps.collect()
+    }))
+}
+
+/// Declares the ids that may be shortened. Those of events are not, because a search for a short id
+/// leaves out the event store.
+pub(super) fn abbreviate_ids(console: &mut Console, group: &HitGroup) {
+    let space = match group.kind {
+        GroupKind::Rows(SearchPlace::Events, _) | GroupKind::Other { .. } => return,
+        GroupKind::Rows(SearchPlace::DeadLetters, _) => IdSpace::DeadLetters,
+        GroupKind::Rows(..) => IdSpace::Messages,
+    };
+    console.abbreviate(space, group.hits().iter().map(|hit| hit.id));
+
+    let streams = group.hits().iter().filter_map(|hit| hit.stream_id);
+    let blockers = group
+        .blocked_lanes
+        .iter()
+        .filter_map(|lane| lane.subject_row());
+    console.abbreviate(
+        IdSpace::Messages,
+        streams.chain(blockers.map(|row| row.message_id)),
+    );
+}
+
+fn headline(query: &ContentSearch, lines: &[Line], extents: &[SearchExtent]) -> String {
+    let text = query.phrase.text();
+    let is_complete = extents.iter().all(|extent| extent.complete);
+    let count: usize = lines.iter().map(|line| line.group.hits().len()).sum();
+    let messages = counted(count, "message", "messages");
+
+    let tenants: BTreeSet<String> = lines.iter().flat_map(|line| line.group.tenants()).collect();
+    let tenant = match Vec::from_iter(tenants).as_slice() {
+        [tenant] if tenant != text => format!(" (tenant {tenant})"),
+        [] | [_] => String::new(),
+        many => format!(" ({} tenants)", many.len()),
+    };
+    let is_id = lines.iter().all(|line| line.group.found_in() == "id");
+
+    match lines.first() {
+        None if is_complete => format!("No messages contain \"{text}\"."),
+        None => format!("\"{text}\" was not found, but the search is incomplete."),
+        Some(first) if count == 0 => format!("{text} is {}.", describe_object(&first.group)),
+        Some(_) if is_id => format!("{text}{tenant} is the id of {messages}."),
+        Some(_) if is_complete => format!("{text}{tenant} appears in {messages}."),
+        Some(_) => format!("{text}{tenant} appears in at least {messages}."),
+    }
+}
+
+/// Says what an id stands for, if it is not that of a dead letter or a queued message.
+fn describe_object(group: &HitGroup) -> String {
+    match group.place_name() {
+        "record" => "in the audit log".to_owned(),
+        name if name.starts_with(['e', 'i', 'o']) => format!("an {name}"),
+        name => format!("a {name}"),
+    }
+}
+
+/// Describes what was searched, as in `Searched 40 dead letters and 12 events.`
+fn describe_extents(extents: &[SearchExtent]) -> String {
+    let counts: Vec<String> = extents
+        .iter()
+        .map(|extent| counted(extent.rows, extent.area.singular(), extent.area.plural()))
+        .collect();
+
+    match counts.split_last() {
+        Some((last, [])) => format!("Searched {last}."),
+        Some((last, others)) => format!("Searched {} and {last}.", others.join(", ")),
+        None => "Nothing was searched.".to_owned(),
+    }
+}
+
+/// Draws a group of rows. `names_field` adds where in them the text was found.
+fn group_entry(line: &Line, names_field: bool, layout: &Layout) -> Option<Entry> {
+    let group = &line.group;
+    let GroupKind::Rows(place, field) = &group.kind else {
+        return None;
+    };
+    let count = group.hits().len();
+    let states = count_states(&group.states, layout);
+
+    let (kind, mut description) = match place.table() {
+        None if *place == SearchPlace::Events => ("stored", "in the event store".to_owned()),
+        None => {
+            let kind = if count == 1 {
+                "dead letter"
+            } else {
+                "dead letters"
+            };
+            (
+                kind,
+                format!("{}, {}", group.describe_types(), list_states(&states)),
+            )
+        }
+        Some(table) => {
+            let queue = describe_queue(table, None);
+            match (&states[..], group.states.first()) {
+                ([_], Some(state)) => {
+                    let wait = describe_wait(group, layout);
+                    (name_state(*state, count), format!("in {queue}, {wait}"))
+                }
+                _ => ("queued", format!("in {queue}, {}", list_states(&states))),
+            }
+        }
+    };
+    if layout.has_several_services {
+        description += &format!(" ({})", line.service);
+    }
+
+    let field = match field {
+        MatchedField::Id => "the id",
+        MatchedField::Error => "the error",
+        MatchedField::At(text_match) => &text_match.path,
+    };
+    let entry = Entry::counted(count, Text::from(kind).toned(urgency(&group.states)))
+        .cell(description)
+        .details(names_field.then(|| Text::muted(format!("matched in {field}"))))
+        .details(caveats(line));
+    Some(entry)
+}
+
+fn caveats(line: &Line) -> impl Iterator<Item = String> {
+    let follow_ups = line.group.follow_ups(&line.service, &line.query);
+    follow_ups
+        .into_iter()
+        .filter_map(|follow_up| match follow_up {
+            FollowUp::Caveat(text) => Some(as_sentence(&text)),
+            FollowUp::Run(_) | FollowUp::Reassurance(_) => None,
+        })
+}
+
+/// Says how long the group's messages have been queued, and names a single one.
+fn describe_wait(group: &HitGroup, layout: &Layout) -> String {
+    let oldest = group.hits().iter().map(|hit| hit.created_at).min();
+    let wait = match oldest {
+        Some(time) if layout.absolute_times => format!("since {}", layout.format_past(time)),
+        Some(time) => format!("for {}", layout.format_age(time)),
+        None => String::new(),
+    };
+
+    match group.hits() {
+        [_] => format!("{}, queued {wait}", group.describe_types()),
+        _ => format!("the oldest {wait}"),
+    }
+}
+
+/// Counts the hits in each state, most frequent first.
+fn count_states(states: &[HitState], layout: &Layout) -> Vec<(usize, String)> {
+    if let [HitState::DeadLetter(DeadLetterState::WillBeRetried(Some(at)))] = states
+        && *at > layout.now
+    {
+        return vec![(1, format!("retry {}", layout.format_due(*at)))];
+    }
+
+    let mut counts: Vec<(usize, HitState)> = Vec::new();
+    for &state in states {
+        match counts
+            .iter_mut()
+            .find(|(_, seen)| name_state(*seen, 1) == name_state(state, 1))
+        {
+            Some((count, _)) => *count += 1,
+            None => counts.push((1, state)),
+        }
+    }
+    counts.sort_by_key(|(count, _)| std::cmp::Reverse(*count));
+
+    let name = |(count, state)| (count, name_state(state, count).to_owned());
+    counts.into_iter().map(name).collect()
+}
+
+/// Formats states as `on hold` or `3 need a decision, 1 on hold`.
+fn list_states(states: &[(usize, String)]) -> String {
+    if let [(_, only)] = states {
+        return only.clone();
+    }
+
+    let parts: Vec<String> = states
+        .iter()
+        .map(|(count, name)| format!("{count} {name}"))
+        .collect();
+    parts.join(", ")
+}
+
+/// The words that follow a count of rows in this state.
+fn name_state(state: HitState, count: usize) -> &'static str {
+    match state {
+        HitState::DeadLetter(DeadLetterState::NeedsDecision) if count > 1 => "need a decision",
+        HitState::DeadLetter(DeadLetterState::WillBeRetried(_)) => "will be retried",
+        HitState::DeadLetter(state) => state.label(),
+        HitState::NeverRan => "closed without running",
+        HitState::Queued(WorkState::Leased) => "claimed",
+        HitState::Queued(WorkState::Coalescing) => "waiting",
+        HitState::Queued(state) => state.name(),
+        HitState::Failing => "failing",
+        HitState::Stored => "stored",
+    }
+}
+
+fn urgency(states: &[HitState]) -> Option<Tone> {
+    let needs_attention = |state: &HitState| {
+        matches!(
+            state,
+            HitState::DeadLetter(DeadLetterState::NeedsDecision)
+                | HitState::Queued(WorkState::Parked)
+                | HitState::Failing
+        )
+    };
+    states.iter().any(needs_attention).then_some(Tone::Warning)
+}

@@ -1,0 +1,252 @@
+//! Draws one queue of a stream: the message that holds it up, those behind it, and why.
+
+use super::lane_report::useful_remedies;
+use crate::base::duration::format_largest_unit;
+use crate::base::text::counted;
+use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis, RowFacts, WaitCause, WaitLabel};
+use crate::domain::judgement::Verdict;
+use crate::domain::work_row::WorkRow;
+use crate::output::format::{Entry, Layout, Mark, NextStep, Screen, Text, Tone, short_type};
+use crate::reporting::error_cells::short_headline;
+
+/// How many of the messages behind the head are named.
+const NAMED_FOLLOWERS: usize = 2;
+
+/// Answers whether `name`, a stream or a message without one, is held up in this lane.
+pub fn describe_lane(name: &str, lane: &LaneDiagnosis) -> String {
+    let queue = lane.lane.describe();
+    let is_retrying = lane.subject.as_ref().is_some_and(|(facts, cause)| {
+        matches!(cause, WaitCause::RetryScheduled(_)) && facts.row.status.is_failed()
+    });
+    let has_stream = lane.subject_row().is_none_or(|row| row.stream_id.is_some());
+
+    match (lane.condition, lane.standstill) {
+        (LaneCondition::StuckButBypassed, _) if has_stream => {
+            format!("{name} has a stuck message in {queue}. Other messages bypass it.")
+        }
+        (LaneCondition::Stuck | LaneCondition::StuckButBypassed, _) => {
+            format!("{name} is stuck in {queue}.")
+        }
+        (LaneCondition::Unknown, _) => {
+            format!("{name} could not be checked in {queue}, because the search timed out.")
+        }
+        (_, Some(standstill)) => format!("{name} is waiting in {queue}, and {standstill}."),
+        (LaneCondition::Bypassed, None) if has_stream => {
+            format!("{name} is not blocked in {queue}. Other messages bypass one that waits.")
+        }
+        (LaneCondition::Blocked | LaneCondition::Bypassed, None) if is_retrying => {
+            format!("{name} is waiting for a retry in {queue}.")
+        }
+        (LaneCondition::Blocked, None) => format!("{name} is blocked for now in {queue}."),
+        (LaneCondition::Delayed | LaneCondition::Bypassed, None) => {
+            format!("{name} is delayed in {queue}, but not blocked.")
+        }
+        (LaneCondition::Working, None) => format!("{name} is being processed in {queue}."),
+        (LaneCondition::Flowing, None) => format!("{name} is not blocked in {queue}."),
+    }
+}
+
+/// Says how many messages wait behind the head, and for how long.
+pub fn describe_backlog(lane: &LaneDiagnosis, layout: &Layout) -> Option<String> {
+    let count = lane.counts.followers.filter(|_| lane.is_blocked)?;
+    let waited = layout.now.since(lane.counts.oldest_follower_at?)?;
+    let waited = format_largest_unit(waited);
+
+    match count {
+        0 => None,
+        1 => Some(format!("1 message has waited {waited}.")),
+        _ => Some(format!("{count} messages have waited up to {waited}.")),
+    }
+}
+
+/// Draws the lane's messages, followed by the sentences that explain them.
+pub(super) fn draw_lane(lane: &LaneDiagnosis, verdict: Option<Verdict>, layout: &Layout) -> Screen {
+    let mut screen = Screen::default();
+    let Some((facts, cause)) = &lane.subject else {
+        return screen;
+    };
+
+    screen.indented(|queue| {
+        let head = subject_entry(lane, layout);
+        queue.entries(head.into_iter().chain(follower_entries(lane, layout)));
+    });
+
+    screen.gap();
+    if !is_explained_by_entry(facts, cause) {
+        screen.lines(lane.reasons.clone());
+    }
+    if matches!(cause, WaitCause::Unknown) {
+        screen.line("Use --wide to see the columns of its row.");
+    }
+    screen.lines(verdict.map(Verdict::advice));
+    screen.lines(advise_waiting(lane, cause));
+
+    if lane.is_blocked && lane.counts.blockers > 1 {
+        let blockers = counted(
+            lane.counts.blockers - 1,
+            "later message also blocks",
+            "later messages also block",
+        );
+        screen.line(format!("{blockers} the stream."));
+    }
+    screen.lines(lane.notes.clone());
+
+    screen.gap().lines(lane.requested_row_state.clone());
+    screen
+}
+
+/// Draws the message that the diagnosis is about, with the reason for parking it and its error.
+pub fn subject_entry(lane: &LaneDiagnosis, layout: &Layout) -> Option<Entry> {
+    let (facts, cause) = lane.subject.as_ref()?;
+    let row = &facts.row;
+    let label = format_label(lane.subject_label?, layout);
+    let parking = facts.parked_by.as_ref().filter(|_| is_scheduled(cause));
+
+    let state = match (parking, cause) {
+        (Some(parking), _) => {
+            let parked = format!(
+                "parked {} by {}",
+                layout.format_past(parking.at),
+                parking.actor
+            );
+            match cause {
+                WaitCause::RetryScheduled(_) => format!("{parked}, {label}"),
+                _ => parked,
+            }
+        }
+        (None, WaitCause::RetryScheduled(_)) if row.status.is_failed() && row.tries() > 0 => {
+            format!("failed {}, {label}", counted(row.tries(), "time", "times"))
+        }
+        (None, WaitCause::Unclaimed(_)) => {
+            format!("{label}, stored {}", layout.format_past(row.created_at))
+        }
+        (None, _) => label,
+    };
+
+    let (mark, tone) = match lane.condition {
+        condition if condition.is_stuck() => (Mark::Failed, Some(Tone::Urgent)),
+        condition if condition.is_healthy() => (Mark::Bullet, None),
+        _ => (Mark::Warning, None),
+    };
+    let run_error = facts
+        .occurrence
+        .as_ref()
+        .and_then(|run| run.run_error.as_deref());
+    let error = row.error.as_deref().or(run_error).map(short_headline);
+
+    let entry = message_entry(mark, row)
+        .cell(Text::from(state).toned(tone))
+        .details(parking.map(|parking| Text::data(format!("\"{}\"", parking.reason))))
+        .details(error.filter(|error| !error.is_empty()).map(Text::data));
+    Some(entry)
+}
+
+/// Draws the first messages behind the head, and counts the rest.
+fn follower_entries(lane: &LaneDiagnosis, layout: &Layout) -> Vec<Entry> {
+    if !lane.is_blocked {
+        return Vec::new();
+    }
+
+    let mut entries = Vec::new();
+    for (row, label) in lane.first_followers.iter().take(NAMED_FOLLOWERS) {
+        let state = match label {
+            Some(label) => Text::from(format_label(*label, layout)),
+            None if layout.absolute_times => Text::muted(format!(
+                "waiting since {}",
+                layout.format_past(row.created_at)
+            )),
+            None => Text::muted(format!("waiting {}", layout.format_age(row.created_at))),
+        };
+        entries.push(message_entry(Mark::Waiting, row).cell(state));
+    }
+
+    let named_count = i64::try_from(entries.len()).unwrap_or(i64::MAX);
+    let rest = match lane.counts.followers {
+        Some(count) if count > named_count => Some(format!("{} more", count - named_count)),
+        Some(_) => None,
+        None => Some("more may be waiting, but they were not counted".to_owned()),
+    };
+    entries.extend(rest.map(|rest| Entry::marked(Mark::Waiting, Text::muted(rest))));
+    entries
+}
+
+/// Begins the entry of a message with its id and type. A projection item has no type.
+fn message_entry(mark: Mark, row: &WorkRow) -> Entry {
+    let entry = Entry::marked(mark, Text::muted(row.message_id));
+    match &row.message_type {
+        Some(name) => entry.cell(Text::data(short_type(name))),
+        None => entry,
+    }
+}
+
+fn format_label(label: WaitLabel, layout: &Layout) -> String {
+    match label.at {
+        Some(at) => format!("{} {}", label.words, layout.format_due(at)),
+        None => label.words.to_owned(),
+    }
+}
+
+fn is_scheduled(cause: &WaitCause) -> bool {
+    matches!(cause, WaitCause::Parked | WaitCause::RetryScheduled(_))
+}
+
+/// Whether the reasons would only repeat what the message's entry says.
+fn is_explained_by_entry(facts: &RowFacts, cause: &WaitCause) -> bool {
+    match cause {
+        WaitCause::Parked => facts.parked_by.is_some(),
+        WaitCause::RetryScheduled(_) => true,
+        _ => false,
+    }
+}
+
+/// Says what to expect or do, if no command is better than waiting.
+fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause) -> Option<String> {
+    let wait = lane
+        .remedies
+        .first()
+        .filter(|best| best.command.is_none())?;
+
+    match cause {
+        WaitCause::RetryScheduled(_)
+        | WaitCause::LiveLease { .. }
+        | WaitCause::InstanceStopped { .. } => lane
+            .standstill
+            .is_none()
+            .then(|| "No action is needed yet.".to_owned()),
+        _ if only_awaits_claim(lane) => None,
+        _ => Some(wait.effect.clone()),
+    }
+}
+
+/// Whether a live instance may run the message at any moment, so that changing it wouldn't help.
+pub(super) fn only_awaits_claim(lane: &LaneDiagnosis) -> bool {
+    let is_claimable = lane
+        .subject
+        .as_ref()
+        .is_some_and(|(_, cause)| matches!(cause, WaitCause::Unclaimed(_)) && cause.is_claimable());
+
+    // A message without attempts left is claimable too, but only a retry lets it run.
+    is_claimable
+        && !lane
+            .remedies
+            .iter()
+            .any(|remedy| remedy.name == "retry" && remedy.has_effect())
+}
+
+/// The commands that help, the recommended one first.
+pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
+    if only_awaits_claim(lane) {
+        return Vec::new();
+    }
+
+    useful_remedies(lane)
+        // Parking the head would only keep its followers waiting longer.
+        .filter(|remedy| !(lane.is_blocked && remedy.name == "park"))
+        .filter_map(|remedy| {
+            Some(NextStep {
+                line: remedy.command.clone()?,
+                purpose: remedy.purpose.to_owned(),
+            })
+        })
+        .collect()
+}

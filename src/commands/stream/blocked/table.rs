@@ -1,0 +1,57 @@
+//! The list of blocked streams as people see it.
+
+use super::BlockedHead;
+use crate::base::ids::IdSpace;
+use crate::commands::stream::wait_cell::wait_cell;
+use crate::output::format::{Cell, Column, Field, InService, Tone};
+use crate::reporting::columns::queue_name;
+use crate::reporting::error_cells::error_cell;
+
+pub(super) const COLUMNS: &[Field<InService<BlockedHead>>] = &[
+    Column::titled("Stream")
+        .showing("stream_id")
+        .short_ids(IdSpace::Messages)
+        .with_cell(|head| head.stream_id.map_or(Cell::Absent("none"), Cell::Id)),
+    // A message without a stream can only be looked up by its own id.
+    Column::titled("Message ID")
+        .short_ids(IdSpace::Messages)
+        .with_cell(|head| match head.stream_id {
+            Some(_) => Cell::None,
+            None => head.facts.row.message_id.into(),
+        }),
+    Column::titled("Queue")
+        .showing("table")
+        .medium_priority()
+        .with_cell(|head| head.mute_unless_stuck(queue_name(head.facts.row.table.wh_name()))),
+    Column::titled("Blocked by")
+        .strip_namespace()
+        .with_cell(|head| head.mute_unless_stuck(head.subject_name())),
+    Column::titled("Waiting")
+        .align_right()
+        .with_cell(|head| head.mute_unless_stuck(head.followers)),
+    Column::titled("For")
+        .align_right()
+        .with_cell(|head| Cell::Age(head.since)),
+    Column::titled("Why")
+        .showing("error")
+        .with_cell(|head| head.mute_unless_stuck(wait_cell(&head.facts, &head.cause, head.label))),
+    Column::titled("Error")
+        .low_priority()
+        .with_cell(|head| head.mute_unless_stuck(error_cell(head.facts.row.error.as_deref()))),
+];
+
+impl BlockedHead {
+    /// The message type, or the name of the projection.
+    fn subject_name(&self) -> Option<&str> {
+        let row = &self.facts.row;
+        row.perspective_name
+            .as_deref()
+            .or(row.message_type.as_deref())
+    }
+
+    /// Lets the stuck streams stand out from those that resume automatically.
+    fn mute_unless_stuck(&self, value: impl Into<Cell>) -> Cell {
+        let tone = (!self.cause.is_stalled()).then_some(Tone::Muted);
+        value.into().toned(tone)
+    }
+}
