@@ -37,9 +37,11 @@ async fn a_report_has_all_that_a_ticket_needs_and_no_secret(db: TestDatabase) {
         .stderr
         .lines()
         .find_map(|line| line.split_once("whizbang message report "));
+    let command = printed.expect(&promoted.stderr).1;
+    let arguments = command.split("  ").next().unwrap();
     let args = ["message", "report"]
         .into_iter()
-        .chain(printed.expect(&promoted.stderr).1.split(' '));
+        .chain(arguments.split(' '));
     let report = Whizbang::new(&db).args(args).run().expect_status(0).stdout;
 
     for expected in [

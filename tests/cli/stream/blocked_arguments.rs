@@ -15,7 +15,7 @@ use crate::support::screens::Screens;
 on_every_era!(
     any_id_leads_to_its_stream,
     an_unknown_id_is_not_reported_as_unblocked,
-    a_table_in_which_the_stream_is_not_blocked_takes_two_lines,
+    a_table_in_which_the_stream_is_not_blocked_is_only_mentioned,
     commands_name_the_schema_that_was_given,
     the_where_flag_leads_from_an_order_to_its_stream,
 );
@@ -75,7 +75,7 @@ async fn an_unknown_id_is_not_reported_as_unblocked(db: TestDatabase) {
     }
 }
 
-async fn a_table_in_which_the_stream_is_not_blocked_takes_two_lines(db: TestDatabase) {
+async fn a_table_in_which_the_stream_is_not_blocked_is_only_mentioned(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-9m").parked())
@@ -86,21 +86,15 @@ async fn a_table_in_which_the_stream_is_not_blocked_takes_two_lines(db: TestData
         .args(["stream", "blocked", &stream.to_string()])
         .run()
         .expect_status(0);
-    shown.assert_stdout_contains("whizbang promote");
-
-    let (_, inbox_lane) = shown.stdout.rsplit_once("\n\ninbox").unwrap();
-    assert!(inbox_lane.contains(&inbox.to_string()), "{inbox_lane}");
-    assert_eq!(
-        inbox_lane.lines().filter(|line| !line.is_empty()).count(),
-        2,
-        "{inbox_lane}"
-    );
+    shown.assert_stderr_contains("whizbang promote");
+    assert!(!shown.stdout.contains(&inbox.to_string()), "{shown:?}");
     screens.add(&shown);
 
     let wide = Whizbang::new(&db)
         .args(["stream", "blocked", &stream.to_string(), "--wide"])
         .run()
         .expect_status(0);
+    wide.assert_stdout_contains(&inbox.to_string());
     screens.add(&wide);
 
     let json = run(&db, &["stream", "blocked", &stream.to_string()]);
@@ -138,12 +132,8 @@ async fn commands_name_the_schema_that_was_given(db: TestDatabase) {
         .args(["stream", "blocked", &stream.to_string()])
         .run()
         .expect_status(0);
-    assert!(
-        table.stdout.starts_with("outbox is stuck"),
-        "{}",
-        table.stdout
-    );
-    table.assert_stdout_contains(&format!(" whizbang promote {head} --reason '..'\n"));
+    table.assert_stdout_contains("is stuck in the outbox");
+    table.assert_stderr_contains(&format!(" whizbang promote {head} --reason '..'"));
 
     let ids = Whizbang::new(&db)
         .args(["stream", "blocked", &stream.to_string(), "-o", "ids"])

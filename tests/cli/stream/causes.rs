@@ -162,7 +162,7 @@ async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase
         .args(["message", "show", &head])
         .run()
         .expect_status(0)
-        .stdout;
+        .stderr;
     assert!(
         shown.contains(&format!("whizbang unpark {head} --break-at-most-once")),
         "{shown}"

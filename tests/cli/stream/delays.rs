@@ -76,12 +76,12 @@ fn mentioned_by(db: &TestDatabase, message: Uuid, words: &str) -> [bool; 4] {
 
     commands.map(|command| {
         let output = Whizbang::new(db).args(command).run().expect_status(0);
-        let text = format!("{} {}", output.stdout, output.stderr);
+        let text = format!("{} {}", output.stdout, output.stderr).to_lowercase();
 
         text.split_whitespace()
             .collect::<Vec<_>>()
             .join(" ")
-            .contains(words)
+            .contains(&words.to_lowercase())
     })
 }
 

@@ -12,6 +12,7 @@ mod inbox_chain;
 mod odd_rows;
 mod outbox;
 mod perspective;
+mod screens;
 mod show;
 
 use std::collections::BTreeSet;

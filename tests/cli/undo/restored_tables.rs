@@ -467,7 +467,7 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
                 .run()
                 .expect_status(0);
             assert!(
-                blocked.stdout.contains("ada "),
+                blocked.stdout.contains("by ada"),
                 "{keep:?}: {}",
                 blocked.stdout
             );
