@@ -40,7 +40,7 @@ pub use settings::Env;
 #[doc(hidden)]
 pub mod testing {
     pub use crate::cli::args::Cli;
-    pub use crate::cli::help::{examples, with_pages};
+    pub use crate::cli::help::{examples, with_flag_headings, with_pages};
     pub use crate::cli::report_kinds::all_report_kinds;
     pub use crate::demo::{packages, server, worker};
     pub use crate::domain::change::{Actor, ChangeAction, ItemOutcome, ItemResult};

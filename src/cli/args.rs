@@ -153,7 +153,10 @@ impl TopLevelCommand {
             Self::Config(command) => command.run(console, globals, env).map(Some),
             Self::Connect(command) => command.run(console, globals, env).map(Some),
             Self::Completions(command) => command.run(console).map(Some),
-            Self::Man(command) => command.run(console, Cli::full_command()).map(Some),
+            Self::Man(command) => {
+                let program = help::with_flag_headings(Cli::full_command());
+                command.run(console, program).map(Some)
+            }
             Self::Demo(command) => command.run(console, env).map(Some),
             Self::Help(command) => command.run(console, &mut Cli::full_command()).map(Some),
             Self::Runbook(command) => command.run_offline(console, env, Cli::command()),

@@ -340,7 +340,7 @@ fn handle_parse_error(
         ErrorKind::DisplayHelp | ErrorKind::DisplayVersion
     );
     if error.kind() == ErrorKind::DisplayVersion {
-        return print_page(&error, is_help, streams);
+        return print_page(&error, is_help, env, streams);
     }
 
     if is_help || error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
@@ -356,7 +356,7 @@ fn handle_parse_error(
         // The process is about to end, and freeing the whole command tree would take a quarter of
         // its time.
         std::mem::forget(program);
-        return print_page(&page, is_help, streams);
+        return print_page(&page, is_help, env, streams);
     }
 
     report_usage_error(&error, argv, env, streams)
@@ -396,7 +396,12 @@ fn unquoted_reason_error(error: &clap::Error, argv: &[OsString]) -> Option<Error
 
 /// Prints help to standard output if it was requested, and to standard error if arguments were
 /// missing.
-fn print_page(page: &clap::Error, was_requested: bool, mut streams: StandardStreams) -> ExitStatus {
+fn print_page(
+    page: &clap::Error,
+    was_requested: bool,
+    env: &Env,
+    mut streams: StandardStreams,
+) -> ExitStatus {
     let (out, is_terminal) = if was_requested {
         (&mut streams.stdout, streams.stdout_is_terminal)
     } else {
@@ -404,7 +409,8 @@ fn print_page(page: &clap::Error, was_requested: bool, mut streams: StandardStre
     };
 
     let styled = page.render();
-    let text = if is_terminal {
+    let no_color = false;
+    let text = if should_use_colour(no_color, env, is_terminal) {
         with_program_name(&styled.ansi().to_string())
     } else {
         with_program_name(&styled.to_string())

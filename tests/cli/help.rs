@@ -43,6 +43,17 @@ fn shell_words(line: &str) -> Vec<String> {
         .collect()
 }
 
+/// Whether a page has an entry for the flag, rather than a mention in another one's description.
+fn lists_flag(page: &str, name: &str) -> bool {
+    page.lines()
+        .filter(|line| line.starts_with("  -"))
+        .any(|line| {
+            line.split_whitespace()
+                .take(2)
+                .any(|word| word == format!("--{name}"))
+        })
+}
+
 fn collect_commands(parent: &clap::Command, path: &str, found: &mut Vec<(String, bool)>) {
     for child in parent.get_subcommands() {
         let path = format!("{path} {}", child.get_name())
@@ -93,7 +104,7 @@ fn every_command_that_does_something_has_an_example() {
 }
 
 #[test]
-fn a_short_page_fits_a_screen_and_a_long_one_has_every_flag() {
+fn a_short_page_fits_a_screen_and_the_full_one_has_every_flag() {
     let root = Cli::full_command();
     let mut program = with_pages(Cli::full_command(), |_| true);
     for (path, _) in every_command() {
@@ -106,8 +117,15 @@ fn a_short_page_fits_a_screen_and_a_long_one_has_every_flag() {
                 .unwrap_err()
                 .to_string()
         };
-        let short = page("-h");
-        let long = page("--help");
+        let short = page("--help");
+        assert_eq!(page("-h"), short, "{path}");
+
+        let last_line = short.trim_end().lines().last().unwrap();
+        assert!(
+            last_line.contains(&format!("whizbang help {path}")),
+            "{short}"
+        );
+        let long = help_page(&[&["help"], &words[..]].concat());
 
         for line in short.lines().chain(long.lines()) {
             assert!(line.chars().count() <= 80, "{path}: {line}");
@@ -134,67 +152,72 @@ fn a_short_page_fits_a_screen_and_a_long_one_has_every_flag() {
                 continue;
             };
 
-            assert!(
-                long.contains(&format!("--{name}")),
-                "{path} does not mention --{name}"
-            );
+            assert!(lists_flag(&long, name), "{path} does not list --{name}");
         }
 
         assert!(
             !long.contains("--connect-timeout"),
-            "{path}: global flags belong on the first page"
+            "{path}: global flags belong on their own page"
         );
     }
 }
 
 #[test]
-fn the_first_page_has_the_incident_commands_and_the_global_flags() {
-    let first = help_page(&["--help"]);
-    assert_eq!(help_page(&["help"]), first);
+fn the_first_page_is_short_and_begins_with_the_main_commands() {
+    let first = run(&["--help"]).expect_status(0);
+    assert_eq!(help_page(&["help"]), first.stdout);
+    assert_eq!(help_page(&["-h"]), first.stdout);
 
-    for word in [
-        "stream blocked",
-        "replay",
-        "undo",
-        "whizbang help all",
-        "--database-url",
-        "--output",
-    ] {
-        assert!(first.contains(word), "{word}: {first}");
+    assert!(first.stdout.lines().count() <= MAX_PAGE_LINES);
+    assert!(first.stdout.lines().all(|line| line.chars().count() <= 80));
+    Screens::new().add(&first);
+}
+
+#[test]
+fn every_global_flag_is_listed() {
+    let page = help_page(&["help", "flags"]);
+    assert!(page.lines().all(|line| line.chars().count() <= 80));
+
+    for flag in Cli::command().get_arguments() {
+        let name = flag.get_long().unwrap();
+        assert!(flag.is_hide_set() || lists_flag(&page, name), "--{name}");
     }
+}
 
-    assert!(!first.contains("reconcile"), "{first}");
-    assert!(
-        first
-            .lines()
-            .chain(help_page(&["-h"]).lines())
-            .all(|line| line.chars().count() <= 80),
-        "{first}"
-    );
-
-    let all = help_page(&["help", "all"]);
+#[test]
+fn every_command_is_listed_for_everyday_use_or_for_specialists() {
+    let all = run(&["help", "all"]).expect_status(0);
     for command in Cli::command().get_subcommands() {
-        assert!(
-            all.contains(&format!("  {} ", command.get_name())),
-            "{}: {all}",
-            command.get_name()
-        );
+        all.assert_stdout_contains(&format!("  {} ", command.get_name()));
     }
+    Screens::new().add(&all);
 }
 
 #[test]
-fn the_help_command_prints_the_same_page_as_the_help_flag() {
-    let mut screens = Screens::new();
+fn overrides_and_tuning_flags_are_only_in_the_full_help() {
+    let short = run(&["replay", "--help"]).expect_status(0);
+    let full = help_page(&["help", "replay"]);
+    let manual = help_page(&["man", "replay"]);
 
-    assert_eq!(
-        help_page(&["help", "dlq", "list"]),
-        help_page(&["dlq", "list", "--help"])
-    );
-    assert_eq!(
-        help_page(&["help", "stream"]),
-        help_page(&["stream", "--help"])
-    );
-    screens.add(&run(&["help", "dlq", "lost"]).expect_status(2));
+    for (heading, flag) in [("Overrides", "allow-out-of-order"), ("Tuning", "chunk")] {
+        assert!(!lists_flag(&short.stdout, flag), "{flag}");
+
+        let (_, rest) = full.split_once(&format!("\n{heading}:\n")).unwrap();
+        assert!(
+            lists_flag(rest.split("\n\n").next().unwrap(), flag),
+            "{full}"
+        );
+        assert!(
+            manual.contains(&format!(".SH {}", heading.to_uppercase())),
+            "{manual}"
+        );
+    }
+    Screens::new().add(&short);
+}
+
+#[test]
+fn help_for_an_unknown_command_says_where_to_look() {
+    Screens::new().add(&run(&["help", "dlq", "lost"]).expect_status(2));
 }
 
 #[test]

@@ -273,12 +273,12 @@ async fn a_failed_step_ends_the_runbook_with_its_exit_code(db: TestDatabase) {
     assert_eq!(recorded, json!([["runbook", "failed", 1, 1, 2]]));
 }
 
-/// The example of `whizbang runbook --help`.
+/// The example of `whizbang help runbook`.
 const EXAMPLE: &str = include_str!("../../src/commands/runbook/example.toml");
 
 async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: TestDatabase) {
     let help = Whizbang::without_database()
-        .args(["runbook", "--help"])
+        .args(["help", "runbook"])
         .run()
         .expect_status(0);
     help.assert_stdout_contains(EXAMPLE.trim_end());

@@ -2,19 +2,22 @@
 
 use std::collections::HashSet;
 
-use clap::{Arg, Command};
+use clap::Command;
 
 use super::examples::{HelpExample, examples};
-use super::flags::{own_flags, render_section, render_table, select_common_flags};
+use super::flags::{
+    own_flags, render_by_heading, render_common_flags, render_table, select_common_flags,
+};
 use super::{PageLength, WIDTH, format_heading};
+use crate::base::text::counted;
 use crate::output::format::wrap;
 
 /// The maximum number of examples on a short page.
 const MAX_SHORT_EXAMPLES: usize = 3;
 /// The maximum number of examples on the page of a command that has subcommands.
 const MAX_SUBCOMMAND_EXAMPLES: usize = 2;
-/// Refers to the first page, which is the only one that lists the global flags.
-const GLOBAL_FLAGS_HINT: &str = "Global flags (output, connection, timeouts): whizbang --help";
+/// No page of a command lists the global flags.
+const GLOBAL_FLAGS_HINT: &str = "Global flags (output, connection, timeouts): whizbang help flags";
 
 /// Renders the page of a command, which must already be built.
 pub(super) fn render(command: &mut Command, length: PageLength) -> String {
@@ -28,31 +31,41 @@ pub(super) fn render(command: &mut Command, length: PageLength) -> String {
     text.push_str(&format!("\n{} {usage}\n", format_heading("Usage")));
     text.push_str(&subcommands_section(command));
 
-    let mut other_flags = own_flags(command);
-    let everyday = select_common_flags(path, &other_flags);
-    other_flags.retain(|flag| !everyday.iter().any(|shown| shown.get_id() == flag.get_id()));
-    text.push_str(&render_section("Flags", &everyday));
-
-    match length {
-        PageLength::Long => {
-            text.push_str(&render_flags_by_heading(&other_flags));
+    let flags = own_flags(command);
+    let closing_line = match length {
+        PageLength::Short => {
+            let common = select_common_flags(path, &flags);
+            text.push_str(&render_common_flags(&common));
+            text.push('\n');
+            full_page_hint(command, path, flags.len() - common.len())
+        }
+        PageLength::Full => {
+            text.push_str(&render_by_heading(&flags));
             text.push('\n');
             text.push_str(&extra_help_section(command));
+            GLOBAL_FLAGS_HINT.to_owned()
         }
-        PageLength::Short if other_flags.is_empty() => text.push('\n'),
-        PageLength::Short => {
-            let count = other_flags.len();
-            text.push_str(&format!("\n{count} more flags: {full_name} --help\n"));
-        }
-    }
+    };
 
-    text + GLOBAL_FLAGS_HINT + "\n"
+    text + &closing_line + "\n"
+}
+
+/// Says where to find what a short page leaves out.
+fn full_page_hint(command: &Command, path: &str, omitted_count: usize) -> String {
+    if command.has_subcommands() {
+        format!("Full help: whizbang help {path} COMMAND")
+    } else if omitted_count == 0 {
+        format!("Full help: whizbang help {path}")
+    } else {
+        let omitted = counted(omitted_count, "more flag", "more flags");
+        format!("Full help, with {omitted}: whizbang help {path}")
+    }
 }
 
 fn about_section(command: &Command, length: PageLength) -> String {
     let about = match length {
         PageLength::Short => command.get_about(),
-        PageLength::Long => command.get_long_about().or(command.get_about()),
+        PageLength::Full => command.get_long_about().or(command.get_about()),
     };
     let about = about.map(ToString::to_string).unwrap_or_default();
 
@@ -69,7 +82,7 @@ fn examples_section(command: &Command, path: &str, length: PageLength) -> String
     } else {
         let limit = match length {
             PageLength::Short => MAX_SHORT_EXAMPLES,
-            PageLength::Long => usize::MAX,
+            PageLength::Full => usize::MAX,
         };
         examples()
             .filter(|example| example.command == path)
@@ -134,26 +147,4 @@ fn extra_help_section(command: &Command) -> String {
         }
     }
     text + "\n"
-}
-
-/// Groups flags by heading, in order of first appearance.
-pub(super) fn render_flags_by_heading(flags: &[&Arg]) -> String {
-    let mut headings: Vec<Option<&str>> = Vec::new();
-    for flag in flags {
-        let heading = flag.get_help_heading();
-        if !headings.contains(&heading) {
-            headings.push(heading);
-        }
-    }
-
-    let mut text = String::new();
-    for heading in headings {
-        let group: Vec<&Arg> = flags
-            .iter()
-            .copied()
-            .filter(|flag| flag.get_help_heading() == heading)
-            .collect();
-        text.push_str(&render_section(heading.unwrap_or("More"), &group));
-    }
-    text
 }

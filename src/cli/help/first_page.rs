@@ -1,116 +1,165 @@
-//! Renders the top-level help page, which shows the commands for an incident, and the list of all
-//! commands.
+//! Renders the top-level help page, which shows the commands for an incident, and the pages that it
+//! refers to: `help all` and `help flags`.
 
 use clap::{Arg, Command};
 
-use super::command_page::{render_flags_by_heading, summary};
-use super::flags::{is_builtin, render_table};
-use super::{PageLength, WIDTH, format_heading};
+use super::command_page::summary;
+use super::flags::{is_builtin, render_by_heading, render_section, render_table};
+use super::{WIDTH, format_heading};
 use crate::invocation::catalog::TOPICS;
 use crate::output::format::wrap;
 
-/// The commands an on-call engineer needs: first to investigate, then to act.
-const INCIDENT_COMMANDS: [(&str, &[&str]); 2] = [
-    (
-        "Investigate",
-        &[
-            "overview",
-            "find",
-            "stream blocked",
-            "poison list",
-            "dlq groups",
-            "message show",
-            "audit list",
-            "watch",
-        ],
-    ),
-    ("Act", &["retry", "replay", "park", "promote", "undo"]),
+/// Commands that an on-call engineer uses regularly.
+struct EverydayGroup {
+    title: &'static str,
+    on_first_page: &'static [&'static str],
+    /// The commands that only `help all` lists.
+    others: &'static [&'static str],
+}
+
+impl EverydayGroup {
+    fn all(&self) -> Vec<&'static str> {
+        [self.on_first_page, self.others].concat()
+    }
+}
+
+/// Every other command is for specialists.
+const EVERYDAY_GROUPS: [EverydayGroup; 4] = [
+    EverydayGroup {
+        title: "Start here",
+        on_first_page: &["dlq list", "stream blocked", "replay"],
+        others: &[],
+    },
+    EverydayGroup {
+        title: "Investigate",
+        on_first_page: &["overview", "find", "dlq groups", "poison list", "watch"],
+        others: &["dlq show", "message show", "saga stuck", "audit list"],
+    },
+    EverydayGroup {
+        title: "Act",
+        on_first_page: &["retry", "park", "promote", "undo"],
+        others: &["unpark", "dlq hold", "dlq unhold", "dlq give-up"],
+    },
+    EverydayGroup {
+        title: "Set up",
+        on_first_page: &[],
+        others: &["connect", "doctor", "demo", "help"],
+    },
 ];
 
-/// Subcommands that repeat a top-level command, as (parent, name). `help all` omits them.
-const DUPLICATE_SUBCOMMANDS: [(&str, &str); 2] = [("dlq", "replay"), ("operation", "undo")];
+/// The global flags that the first page explains.
+const FIRST_PAGE_FLAGS: [&str; 4] = ["output", "wide", "database-url", "profile"];
 
-pub(super) fn render(program: &Command, length: PageLength) -> String {
-    let mut text = program
-        .get_about()
-        .map(|about| format!("{about}\n"))
-        .unwrap_or_default();
-    let usage = format_heading("Usage");
-    text.push_str(&format!(
-        "\n{usage} whizbang [COMMAND]        (default: overview)\n"
-    ));
+/// Subcommands that repeat a top-level command. `help all` omits them.
+const DUPLICATE_SUBCOMMANDS: [&str; 2] = ["dlq replay", "operation undo"];
 
-    for (title, paths) in INCIDENT_COMMANDS {
-        let lines: Vec<_> = paths
-            .iter()
-            .filter_map(|path| name_and_summary(program, path))
-            .collect();
-        text.push_str(&format!(
-            "\n{}\n{}",
-            format_heading(title),
-            render_table(&lines)
-        ));
-    }
+/// The width of the names in a list of commands, so that the summaries of all lists line up.
+const NAME_WIDTH: usize = 14;
 
-    text.push_str(
-        "\nCommand help:  whizbang help dlq list
-All commands:  whizbang help all      (sagas, audit log, approvals, setup)
-Try it out:    whizbang demo          (no database needed)\n",
+pub(super) fn render(program: &Command) -> String {
+    let mut text = format!(
+        "{}\n\n{} whizbang [COMMAND]        (default: overview)\n",
+        summary(program),
+        format_heading("Usage")
     );
 
-    if length == PageLength::Short {
-        return text + "Global flags:  whizbang --help\n";
+    for group in &EVERYDAY_GROUPS {
+        text.push_str(&render_commands(program, group.title, group.on_first_page));
     }
 
-    text.push_str("\nThese flags apply to all commands.\n");
-    let flags: Vec<&Arg> = program
+    let mut flags = global_flags(program);
+    flags.retain(|flag| {
+        flag.get_long()
+            .is_some_and(|name| FIRST_PAGE_FLAGS.contains(&name))
+    });
+    text.push_str(&render_section("Flags", &flags));
+
+    text + "
+Command help:  whizbang replay --help
+All commands:  whizbang help all      (sagas, audit log, approvals, setup)
+Global flags:  whizbang help flags    (output, connection, timeouts)
+Try it out:    whizbang demo          (no database needed)
+"
+}
+
+/// Renders the page of `help flags`.
+pub(super) fn render_global_flags(program: &Command) -> String {
+    let sections = render_by_heading(&global_flags(program));
+    format!("These flags apply to all commands.\n{sections}")
+}
+
+fn global_flags(program: &Command) -> Vec<&Arg> {
+    program
         .get_arguments()
         .filter(|arg| !is_builtin(arg) && !arg.is_hide_set())
-        .collect();
-    text + &render_flags_by_heading(&flags)
+        .collect()
 }
 
-fn name_and_summary(program: &Command, path: &str) -> Option<(String, String)> {
-    let command = path
-        .split(' ')
-        .try_fold(program, |parent, name| parent.find_subcommand(name))?;
-    Some((path.to_owned(), summary(command)))
+/// Renders a titled list of commands, preceded by a blank line. Returns nothing if there are none.
+fn render_commands(program: &Command, title: &str, paths: &[&str]) -> String {
+    if paths.is_empty() {
+        return String::new();
+    }
+
+    let mut text = format!("\n{}\n", format_heading(title));
+    for path in paths {
+        let command = path
+            .split(' ')
+            .try_fold(program, |parent, name| parent.find_subcommand(name));
+        text.extend(command.map(|command| render_summary(path, command)));
+    }
+    text
 }
 
-/// Renders the page of `help all`: every visible command, by topic.
+fn render_summary(path: &str, command: &Command) -> String {
+    render_table(&[(format!("{path:<NAME_WIDTH$}"), summary(command))])
+}
+
+/// Renders the page of `help all`: the everyday commands, and then all others by topic.
 pub(super) fn render_all_commands(program: &Command) -> String {
-    let mut text = String::new();
+    let mut text = "EVERYDAY COMMANDS\n".to_owned();
+    for group in &EVERYDAY_GROUPS {
+        text.push_str(&render_commands(program, group.title, &group.all()));
+    }
+
+    text.push_str("\nSPECIALIST COMMANDS\n");
     for (title, commands) in TOPICS {
         let mut names: Vec<&str> = commands
             .iter()
             .filter_map(|command| command.path.split(' ').next())
+            .filter(|name| !is_everyday(name))
             .collect();
         names.dedup();
 
-        text.push_str(&format!("{}\n", format_heading(title)));
+        text.push_str(&format!("\n{}\n", format_heading(title)));
         for name in names {
-            if let Some(command) =
-                visible_subcommands(program).find(|command| command.get_name() == name)
-            {
-                text.push_str(&render_command_entry(command));
-            }
+            let command = visible_subcommands(program).find(|command| command.get_name() == name);
+            text.extend(command.map(render_specialist_entry));
         }
-        text.push('\n');
     }
 
-    text + "Command help: whizbang help dlq list\n"
+    text + "\nCommand help: whizbang help dlq sweep\n"
 }
 
-/// Renders a command's name and summary, followed by the names of its subcommands.
-fn render_command_entry(command: &Command) -> String {
-    const INDENT: usize = 19;
+fn is_everyday(path: &str) -> bool {
+    EVERYDAY_GROUPS
+        .iter()
+        .any(|group| group.all().contains(&path))
+}
+
+/// Renders a command's name and summary, followed by the names of its specialist subcommands.
+fn render_specialist_entry(command: &Command) -> String {
+    const INDENT: usize = NAME_WIDTH + 6;
 
     let name = command.get_name();
-    let mut text = render_table(&[(format!("{name:<13}"), summary(command))]);
+    let mut text = render_summary(name, command);
 
     let subcommands: Vec<&str> = visible_subcommands(command)
         .map(Command::get_name)
-        .filter(|subcommand| !DUPLICATE_SUBCOMMANDS.contains(&(name, subcommand)))
+        .filter(|subcommand| {
+            let path = format!("{name} {subcommand}");
+            !is_everyday(&path) && !DUPLICATE_SUBCOMMANDS.contains(&path.as_str())
+        })
         .collect();
     if !subcommands.is_empty() {
         for line in wrap(&subcommands.join(", "), WIDTH - INDENT) {

@@ -3,6 +3,7 @@
 use clap::{Arg, ArgAction, Command};
 
 use super::examples::examples;
+use super::rare_flags::{OVERRIDES_HEADING, TUNING_HEADING, is_rare, special_heading};
 use super::{WIDTH, format_heading};
 use crate::output::format::wrap;
 
@@ -10,10 +11,9 @@ use crate::output::format::wrap;
 const DESCRIPTION_COLUMN: usize = 26;
 /// The space around a name: two columns of indentation, and two before the description.
 const NAME_PADDING: usize = 4;
-/// Short help shows all of a command's flags if it has at most this many.
-const MAX_UNFILTERED_FLAGS: usize = 8;
-/// The flags that short help always shows for a command that makes changes.
-const BASIC_CHANGE_FLAGS: [&str; 3] = ["reason", "dry_run", "yes"];
+/// The heading of the flags that were declared without one.
+const DEFAULT_HEADING: &str = "Flags";
+const FILTER_HEADING: &str = "Filter";
 
 /// The command's visible arguments and flags, without the global ones.
 pub(super) fn own_flags(command: &Command) -> Vec<&Arg> {
@@ -28,13 +28,9 @@ pub(super) fn is_builtin(arg: &Arg) -> bool {
     matches!(arg.get_id().as_str(), "help" | "version")
 }
 
-/// Picks the flags for short help: all if there are few, otherwise the arguments, the flags used in
-/// examples, and the basic change flags.
+/// Picks the flags for a short page. A rare flag is included if the command requires it, or if one
+/// of its examples uses it.
 pub(super) fn select_common_flags<'c>(path: &str, flags: &[&'c Arg]) -> Vec<&'c Arg> {
-    if flags.len() <= MAX_UNFILTERED_FLAGS {
-        return flags.to_vec();
-    }
-
     let flags_in_examples: Vec<&str> = examples()
         .filter(|example| example.command == path)
         .flat_map(|example| example.line.split([' ', '=']))
@@ -45,13 +41,51 @@ pub(super) fn select_common_flags<'c>(path: &str, flags: &[&'c Arg]) -> Vec<&'c 
         .iter()
         .copied()
         .filter(|arg| {
-            arg.is_positional()
+            !is_rare(arg)
+                || arg.is_required_set()
                 || arg
                     .get_long()
                     .is_some_and(|long| flags_in_examples.contains(&long))
-                || BASIC_CHANGE_FLAGS.contains(&arg.get_id().as_str())
         })
         .collect()
+}
+
+/// Renders the flags of a short page, which are too few for a heading each. Only filters have one.
+pub(super) fn render_common_flags(flags: &[&Arg]) -> String {
+    let (filters, others): (Vec<&Arg>, Vec<&Arg>) = flags
+        .iter()
+        .partition(|flag| heading(flag) == FILTER_HEADING);
+    render_section(DEFAULT_HEADING, &others) + &render_section(FILTER_HEADING, &filters)
+}
+
+/// Groups flags by heading. Overrides and tuning flags come last.
+pub(super) fn render_by_heading(flags: &[&Arg]) -> String {
+    let mut titles: Vec<&str> = Vec::new();
+    for flag in flags {
+        if !titles.contains(&heading(flag)) {
+            titles.push(heading(flag));
+        }
+    }
+    titles.sort_by_key(|title| match *title {
+        DEFAULT_HEADING => 0,
+        OVERRIDES_HEADING => 2,
+        TUNING_HEADING => 3,
+        _ => 1,
+    });
+
+    let mut text = String::new();
+    for title in titles {
+        let mut group = flags.to_vec();
+        group.retain(|flag| heading(flag) == title);
+        text.push_str(&render_section(title, &group));
+    }
+    text
+}
+
+fn heading(flag: &Arg) -> &str {
+    special_heading(flag)
+        .or(flag.get_help_heading())
+        .unwrap_or(DEFAULT_HEADING)
 }
 
 /// Renders a titled list of flags, preceded by a blank line. Returns nothing if there are no flags.

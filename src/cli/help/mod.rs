@@ -1,5 +1,5 @@
 //! The help pages: a first page with the commands for an incident, and for each command a short
-//! page (`-h`) and a long one (`--help`).
+//! page (`-h` or `--help`) and a full one (`help COMMAND`).
 //!
 //! They are built from the clap definitions and `examples.txt`. This module uses neither the
 //! commands nor the database.
@@ -8,6 +8,7 @@ mod command_page;
 pub mod examples;
 mod first_page;
 mod flags;
+mod rare_flags;
 mod usage_errors;
 
 use anstyle::Style;
@@ -15,6 +16,7 @@ use clap::builder::StyledStr;
 use clap::{Args, Command};
 
 pub use examples::examples;
+pub use rare_flags::with_flag_headings;
 pub use usage_errors::explain;
 
 use crate::error::{Error, ExitStatus, Result};
@@ -26,7 +28,7 @@ const WIDTH: usize = 80;
 
 #[derive(Args, Clone, Debug)]
 pub struct HelpArgs {
-    /// The command, such as `dlq list`; `all` lists all commands
+    /// The command, such as `dlq list`; `all` lists all commands, and `flags` the global flags
     #[arg(value_name = "COMMAND")]
     command: Vec<String>,
 }
@@ -35,19 +37,20 @@ pub struct HelpArgs {
 enum PageLength {
     /// Only the summary, a few examples, and the everyday flags.
     Short,
-    Long,
+    Full,
 }
 
 impl HelpArgs {
-    /// Prints the page of a command, as `--help` does.
+    /// Prints the full page of a command, or one of the top-level pages.
     pub fn run(&self, console: &mut Console, program: &mut Command) -> Result<ExitStatus> {
         let words: Vec<&str> = self.command.iter().map(String::as_str).collect();
         let text = match words.as_slice() {
-            [] => first_page::render(program, PageLength::Long),
+            [] => first_page::render(program),
+            ["flags"] => first_page::render_global_flags(program),
             ["all"] => first_page::render_all_commands(program),
             words => {
                 let command = find_command(program, words)?;
-                command_page::render(command, PageLength::Long)
+                command_page::render(command, PageLength::Full)
             }
         };
         let text = StyledStr::from(with_program_name(&text));
@@ -94,30 +97,20 @@ fn unknown_command_error(words: &[&str], index: usize) -> Error {
 
 /// Replaces clap's help with our pages. Only commands whose names pass `is_wanted` are rendered.
 pub fn with_pages(program: Command, is_wanted: impl Fn(&str) -> bool) -> Command {
-    let short = first_page::render(&program, PageLength::Short);
-    let long = first_page::render(&program, PageLength::Long);
-    attach_pages(program, short, long, &is_wanted)
+    let page = first_page::render(&program);
+    attach_pages(program, page, &is_wanted)
 }
 
-/// Attaches the short and long pages to a command and its subcommands. Clap picks which to show.
-fn attach_pages(
-    command: Command,
-    short: String,
-    long: String,
-    is_wanted: &dyn Fn(&str) -> bool,
-) -> Command {
-    let command = command
-        .help_template("{before-help}")
-        .before_help(short)
-        .before_long_help(long);
+/// Attaches the short pages to a command and its subcommands.
+fn attach_pages(command: Command, page: String, is_wanted: &dyn Fn(&str) -> bool) -> Command {
+    let command = command.help_template("{before-help}").before_help(page);
 
     command.mut_subcommands(|mut subcommand| {
         if !is_wanted(subcommand.get_name()) && !subcommand.get_all_aliases().any(is_wanted) {
             return subcommand;
         }
 
-        let short = command_page::render(&mut subcommand, PageLength::Short);
-        let long = command_page::render(&mut subcommand, PageLength::Long);
-        attach_pages(subcommand, short, long, is_wanted)
+        let page = command_page::render(&mut subcommand, PageLength::Short);
+        attach_pages(subcommand, page, is_wanted)
     })
 }

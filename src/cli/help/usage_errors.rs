@@ -65,8 +65,14 @@ fn explain_unknown_argument(error: &clap::Error) -> Option<Error> {
         "got an unexpected argument:"
     };
     let hint = did_you_mean(error, ContextKind::SuggestedArg)
-        .unwrap_or_else(|| format!("run `{command} -h` to list its flags"));
+        .unwrap_or_else(|| format!("run `{}` to list its flags", full_help_command(&command)));
     Some(Error::usage(format!("`{command}` {problem} {word}")).hint(hint))
+}
+
+/// The command line that lists every flag of `command`, which begins with the program name.
+fn full_help_command(command: &str) -> String {
+    let (program, path) = command.split_once(' ').unwrap_or((command, "flags"));
+    format!("{program} help {path}")
 }
 
 fn explain_missing_argument(error: &clap::Error) -> Error {

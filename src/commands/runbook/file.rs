@@ -19,7 +19,7 @@ use crate::invocation::catalog::is_change;
 use crate::invocation::suggest::command;
 use crate::output::format::Format;
 
-/// The format description that `--help` shows, one key per line.
+/// The format description that `help runbook` shows, one key per line.
 const FORMAT_HELP: &str = include_str!("format.txt");
 
 /// Commands that a step may not run, because they need a terminal or would take the runbook's own

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use whizbang::error::ExitStatus;
-use whizbang::testing::{Cli, VARIABLES, man};
+use whizbang::testing::{Cli, VARIABLES, man, with_flag_headings};
 
 use super::collect_paths;
 use crate::support::command::Whizbang;
@@ -14,11 +14,12 @@ fn every_command_has_its_page() {
     let mut paths = Vec::new();
     collect_paths(&root, &mut Vec::new(), &mut paths);
 
-    let pages: BTreeMap<String, String> = man::render_pages(Cli::full_command())
-        .unwrap()
-        .into_iter()
-        .map(|page| (page.name, page.text))
-        .collect();
+    let pages: BTreeMap<String, String> =
+        man::render_pages(with_flag_headings(Cli::full_command()))
+            .unwrap()
+            .into_iter()
+            .map(|page| (page.name, page.text))
+            .collect();
     let file = |path: &[&str]| [&["whizbang"], path].concat().join("-") + ".1";
     for path in paths {
         assert!(pages.contains_key(&file(&path)), "{path:?}");

@@ -10,7 +10,9 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use whizbang::testing::{Cli, all_report_kinds, completions, fields_markdown, man};
+use whizbang::testing::{
+    Cli, all_report_kinds, completions, fields_markdown, man, with_flag_headings,
+};
 
 use crate::support::command::Whizbang;
 
@@ -69,7 +71,7 @@ fn completions_and_pages_are_printed_as_committed() {
 
     let program = Whizbang::without_database().args(["man", "--dir", "pages"]);
     program.run().expect_status(0);
-    for page in man::render_pages(Cli::full_command()).unwrap() {
+    for page in man::render_pages(with_flag_headings(Cli::full_command())).unwrap() {
         assert_eq!(
             fs::read_to_string(program.home().join("pages").join(page.name)).unwrap(),
             page.text
