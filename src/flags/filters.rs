@@ -75,8 +75,8 @@ pub struct MessageFilterArgs {
     /// `2026-12-22 22:00`
     #[arg(long, value_name = "TIME|DURATION")]
     older_than: Option<String>,
-    /// Only messages dead-lettered or stored after this time, in the same format as --older-than
-    /// (alias: --since)
+    /// Only messages dead-lettered or stored after this time, such as `2h` or `22:00` (alias:
+    /// --since)
     #[arg(long, alias = "since", value_name = "TIME|DURATION")]
     newer_than: Option<String>,
     /// Match a value in the message, such as `payload.orderNumber=4711`
@@ -284,7 +284,8 @@ fn format_flags(tables: Vec<&str>, conditions: &Conditions, except: &[&str]) -> 
     text
 }
 
-fn format_condition(flag: &str, value: &Value) -> String {
+/// Formats one recorded condition as flags, each with a leading space.
+pub fn format_condition(flag: &str, value: &Value) -> String {
     match value {
         Value::Array(bounds) if flag == "attempts" => match &bounds[..] {
             [min, max] if min == max => format!(" --attempts {min}"),

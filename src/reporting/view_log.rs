@@ -161,17 +161,3 @@ pub fn describe_count(selection: &Value) -> String {
         None => "seen".to_owned(),
     }
 }
-
-/// Describes which messages a recorded view covered.
-pub fn describe_selection(selection: &Value) -> String {
-    let count = describe_count(selection);
-    let filter = &selection["filter"];
-    match selection["ids"].as_array() {
-        Some(ids) => {
-            let ids: Vec<&str> = ids.iter().filter_map(Value::as_str).collect();
-            format!("{count}: {}", ids.join(", "))
-        }
-        None if *filter == json!({}) => format!("{count}: every dead letter"),
-        None => format!("{count}: every dead letter that matches {filter}"),
-    }
-}

@@ -1,9 +1,9 @@
 //! `whizbang operation approve` and `reject`: record an approver's decision on an operation.
 
 use clap::Args;
-use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
+use super::screen;
 use super::show::{fetch_open_operation, fetch_operation, repeat_warnings};
 use crate::base::ids::parse_uuid;
 use crate::base::text::counted;
@@ -14,6 +14,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
+use crate::output::format::{Entry, Mark, NextStep, Screen};
 use crate::session::context::Context;
 use crate::store::OperationSpec;
 use crate::store::operator::approvals::ApprovalDecision;
@@ -72,23 +73,8 @@ impl OperationDecideArgs {
 }
 
 fn print_plan(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress) -> Result<()> {
-    let planned_ago = operation.started_at.ago(context.now());
-    let console = &mut *context.console;
-    console.note(&format!(
-        "{} of {}, planned {planned_ago} by {} (role {}): {}",
-        operation.action,
-        counted(operation.matched, "item", "items"),
-        operation.actor,
-        operation.database_role,
-        operation.reason
-    ));
-    console.note(&format!("selection: {}", operation.selection));
-
-    let options = notable_options(&operation.parameters);
-    if !options.is_empty() {
-        console.note(&format!("options: {}", Value::Object(options)));
-    }
-    console.note(&format!("items: {}", command!("audit show {id}")));
+    let plan = screen::draw_plan(id, operation, context.console.layout());
+    context.console.show_before_prompt(&plan);
 
     repeat_warnings(context, &recorded::parse_options(&operation.parameters)?);
     Ok(())
@@ -107,40 +93,36 @@ async fn record_decision(
         .await?;
 
     let operation = fetch_operation(context, id).await?;
-    report::report_recorded(context, id, spec.action.name(), operation.tally()).await?;
-
-    let note = match decision {
-        ApprovalDecision::Approved if operation.selection.get("runner").is_some() => {
-            format!(
-                "approved; its requester (role {}) can now apply it within 24 hours",
-                operation.database_role
-            )
+    let is_requested = operation.selection.get("runner").is_some();
+    let sentence = match (decision, operation.tally().done) {
+        (ApprovalDecision::Approved, _) if is_requested => format!(
+            "Approved. Its requester (role {}) can apply it within 24 hours.",
+            operation.database_role
+        ),
+        (ApprovalDecision::Approved, _) => {
+            "Approved. It can be applied within 24 hours.".to_owned()
         }
-        ApprovalDecision::Approved => {
-            format!(
-                "approved; apply it within 24 hours with {}",
-                command!("operation apply {id}")
-            )
+        (ApprovalDecision::Rejected, 0) => {
+            "Rejected. The operation has ended, and nothing was changed.".to_owned()
         }
-        ApprovalDecision::Rejected => match operation.tally().done {
-            0 => "rejected; the operation has ended and nothing was changed".to_owned(),
-            done => format!(
-                "rejected; the operation has ended, but {} already changed",
-                counted(done, "item was", "items were")
-            ),
-        },
+        (ApprovalDecision::Rejected, done) => format!(
+            "Rejected. The operation has ended, but {} already changed.",
+            counted(done, "item was", "items were")
+        ),
     };
-    context.console.note(&note);
 
+    if context.console.layout().shows_screen() {
+        let mut screen = Screen::default();
+        screen.entries([Entry::marked(Mark::Done, sentence)]);
+        context.console.show(&screen)?;
+    } else {
+        report::report_recorded(context, id, spec.action.name(), operation.tally()).await?;
+        context.console.note(&sentence);
+    }
+
+    if decision == ApprovalDecision::Approved && !is_requested {
+        let apply = NextStep::new(&command!("operation apply {id}"), "apply it");
+        context.console.suggest_in_any_format(apply);
+    }
     Ok(ExitStatus::Ok.into())
-}
-
-/// Returns the recorded options, excluding the pace, the warnings and empty values.
-fn notable_options(parameters: &Value) -> Map<String, Value> {
-    let empty_values = [json!(null), json!(false), json!([]), json!({})];
-    let mut options = parameters.as_object().cloned().unwrap_or_default();
-    options.retain(|name, value| {
-        name != "pace" && name != "warnings" && !empty_values.contains(value)
-    });
-    options
 }

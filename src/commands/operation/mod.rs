@@ -3,8 +3,10 @@
 pub mod apply;
 pub mod cancel;
 pub mod decide;
+pub mod describe;
 pub mod list;
 pub mod outcomes;
+mod screen;
 pub mod show;
 pub mod watch;
 

@@ -3,10 +3,9 @@
 use clap::Args;
 use uuid::Uuid;
 
-use super::outcomes;
-use crate::base::ids::parse_uuid;
-use crate::base::text::counted;
-use crate::changes::consent::approver;
+use super::describe::{OperationFacts, describe_approval, describe_pruning};
+use super::{outcomes, screen};
+use crate::base::ids::{IdSpace, parse_uuid};
 use crate::changes::engine::bulk::PlanOptions;
 use crate::changes::engine::bulk::pace::runs_messages;
 use crate::changes::report;
@@ -38,59 +37,33 @@ impl OperationShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let id = self.id;
         let operation = fetch_operation(context, id).await?;
-        self.print_heading(context, &operation).await?;
+        print_heading(context, id, &operation)?;
 
         if self.outcomes {
             outcomes::report(context, &operation, id, self.each).await?;
-            return Ok(ExitStatus::Ok);
+        } else {
+            report::report_recorded(context, id, &operation.action, operation.tally()).await?;
+            if operation.is_open() {
+                let state = OperationFacts::from(&operation).state;
+                context.console.suggest(steps_to_finish(id, state));
+            }
+            print_outcomes(context, id, &operation).await?;
         }
 
-        report::report_recorded(context, id, &operation.action, operation.tally()).await?;
-        print_outcomes(context, id, &operation).await;
-        if operation.is_open() {
-            let state = if operation.awaits {
-                "awaiting-approval"
-            } else {
-                &operation.state
-            };
-            context.console.suggest(steps_to_finish(id, state));
-        }
+        self.note_pruning(context).await?;
         Ok(ExitStatus::Ok)
     }
 
-    /// Prints who planned the operation and why, and whether it was approved or pruned.
-    async fn print_heading(
-        &self,
-        context: &mut Context<'_>,
-        operation: &OperationProgress,
-    ) -> Result<()> {
-        let OperationProgress {
-            action,
-            state,
-            actor,
-            database_role,
-            reason,
-            started_at,
-            ..
-        } = operation;
-        let planned_ago = started_at.ago(context.now());
-        context.console.note(&format!(
-            "{action}, {state}; planned {planned_ago} by {actor} (role {database_role}): {reason}"
-        ));
-
-        if let Some(approval) = approver::describe_approval_status(operation, context.now()) {
-            context.console.note(&approval);
-        }
-
+    async fn note_pruning(&self, context: &mut Context<'_>) -> Result<()> {
         let pruned = context
             .store
             .read_without_service(async |tx| retention::fetch_prune_summary(tx, self.id).await)
             .await?;
+
         if let Some(pruned) = pruned {
-            let items = counted(pruned.images, "item", "items");
-            let mut note = format!("the saved rows of {items} were {pruned}");
+            let mut note = describe_pruning(self.id, pruned, context.console.layout());
             if self.outcomes {
-                note.push_str("; their message types and attempt counts are unknown");
+                note.push_str(" Their message types and attempt counts are unknown.");
             }
             context.console.note(&note);
         }
@@ -98,23 +71,48 @@ impl OperationShowArgs {
     }
 }
 
+/// Prints who made the change and why. Beside a report, which has no fields for that, it is a note.
+fn print_heading(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress) -> Result<()> {
+    let console = &mut *context.console;
+    let layout = console.layout();
+    if layout.shows_screen() {
+        let heading = screen::draw_operation(operation, layout);
+        console.show(&heading)?;
+        return console.print("\n");
+    }
+
+    let facts = OperationFacts::from(operation);
+    let notes = [
+        Some(facts.headline(layout)),
+        Some(format!("Reason: {}", operation.reason)),
+        Some(format!("Role: {}", operation.database_role)),
+        Some(format!("State: {}", facts.state)),
+        describe_approval(&format!("Operation {id}"), operation, layout),
+    ];
+    for note in notes.iter().flatten() {
+        console.note(note);
+    }
+    Ok(())
+}
+
 /// For more messages than this, looking up the outcomes takes too long to do by default.
 const MAX_DEFAULT_OUTCOMES: u64 = 2_000;
 
-/// Summarizes the outcomes of the messages that the operation made runnable, and lists those that
-/// failed again.
-async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress) {
+/// Summarizes the outcomes of the messages that the operation made runnable.
+async fn print_outcomes(
+    context: &mut Context<'_>,
+    id: Uuid,
+    operation: &OperationProgress,
+) -> Result<()> {
     let done_count = operation.tally().done;
     if done_count == 0 || !operation.action().is_some_and(runs_messages) {
-        return;
+        return Ok(());
     }
 
     if done_count > MAX_DEFAULT_OUTCOMES {
         let show_outcomes = command!("operation show {id} --outcomes");
-        context
-            .console
-            .note(&format!("view message outcomes: {}", show_outcomes.line()));
-        return;
+        context.suggest(&show_outcomes, "see whether the messages succeeded");
+        return Ok(());
     }
 
     let items = context
@@ -125,22 +123,14 @@ async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operati
         .await;
 
     match items {
-        Ok(items) if items.is_empty() => context.console.note("since then: undone"),
-        Ok(items) => {
-            context
-                .console
-                .note(&format!("since then: {}", outcomes::summarize(&items)));
-            let failures: Vec<_> = items
-                .iter()
-                .filter(|item| item.fate.failed_again())
-                .collect();
-            outcomes::print_repeated_failures(context.console, id, &failures);
-        }
-        // The requested report is already printed, so this is only a note.
+        Ok(items) if items.is_empty() => context.console.note("It was undone later."),
+        Ok(items) => outcomes::print_below_results(context.console, id, &items)?,
+        // The requested report is already printed, so this is not an error.
         Err(error) => context
             .console
-            .note(&format!("could not determine message outcomes: {error}")),
+            .warn(&format!("could not determine message outcomes: {error}")),
     }
+    Ok(())
 }
 
 /// Like [`fetch_operation`], but fails with a conflict if the operation is not open.
@@ -220,6 +210,7 @@ pub(in crate::commands) async fn fetch_operation(
         _ => true,
     });
     if let Some(progress) = progress {
+        context.console.abbreviate(IdSpace::Operations, [id]);
         return Ok(progress);
     }
 

@@ -14,6 +14,7 @@ use crate::base::time_input::parse_duration;
 use crate::domain::outcome::MessageFate;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
+use crate::store::operator::bulk::OperationProgress;
 use crate::store::operator::outcomes::{ItemFate, fetch_item_fates};
 
 const DEFAULT_INTERVAL: Duration = Duration::from_secs(2);
@@ -68,14 +69,7 @@ impl OperationWatchArgs {
                 });
             }
 
-            let mut progress = outcomes::summarize(&items);
-            if operation.is_open() {
-                let remaining = counted(operation.pending, "item", "items");
-                progress.push_str(&format!(
-                    "; the {} has {remaining} remaining",
-                    operation.action
-                ));
-            }
+            let progress = describe_progress(&operation, &items);
             if progress != last_progress {
                 context.console.note(&progress);
                 last_progress = progress;
@@ -89,7 +83,7 @@ impl OperationWatchArgs {
                     .filter(|item| item.fate.failed_again())
                     .filter(|item| reported_failures.insert((item.message_id, item.dead_letter_id)))
                     .collect();
-                outcomes::print_repeated_failures(context.console, id, &new_failures);
+                outcomes::warn_about_failures(context.console, id, &new_failures);
             }
 
             tokio::time::sleep(self.every).await;
@@ -102,5 +96,19 @@ impl OperationWatchArgs {
         } else {
             fate.is_pending()
         }
+    }
+}
+
+fn describe_progress(operation: &OperationProgress, items: &[ItemFate]) -> String {
+    if !operation.is_open() {
+        return outcomes::summarize(items);
+    }
+
+    let left = counted(operation.pending, "item", "items");
+    let remaining = format!("The operation has {left} left to change.");
+    if items.is_empty() {
+        remaining
+    } else {
+        format!("{} {remaining}", outcomes::summarize(items))
     }
 }

@@ -131,7 +131,11 @@ async fn a_list_shows_what_was_undone(db: TestDatabase) {
     // Only human-readable output suggests a next step.
     let table = audit(&db, &["list"]).expect_status(0);
     screens.add(&table);
-    table.assert_stdout_contains(&format!("whizbang audit show {undone}"));
+    let newest = list["data"][0]["operation_id"].as_str().unwrap();
+    assert_eq!(
+        table.next_steps(),
+        [&format!("audit show {newest}"), "undo"]
+    );
     assert_eq!(
         audit(&db, &["list", "-o", "ndjson"])
             .expect_status(0)

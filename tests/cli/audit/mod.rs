@@ -4,6 +4,7 @@ mod export;
 mod list;
 mod privileges;
 mod prune;
+mod screens;
 mod show;
 mod verify;
 

@@ -39,11 +39,11 @@ fn dead_letters_can_be_tried_on_staging() {
         replay.wait()
     };
     let output = try_build(replay).expect_status(3);
-    let verdict = regex_lite::Regex::new(r"\n[1-9]\d* of 2\d handled, \d+ failed again\n").unwrap();
+    let verdict = r"\n[1-9]\d* of 2\d messages \w+ been handled\. \d+ failed again\.\n";
+    let verdict = regex_lite::Regex::new(verdict).unwrap();
     assert!(
-        verdict.is_match(&output.stderr) && !output.stderr.contains("held by an operator"),
-        "{}",
-        output.stderr
+        verdict.is_match(&output.stdout) && !output.stderr.contains("held by an operator"),
+        "{output:#?}"
     );
     output.assert_stdout_contains("JsonException");
 
@@ -67,7 +67,7 @@ fn dead_letters_can_be_tried_on_staging() {
 
     let second = try_build(&replay.replace("@letters.ndjson", "--again --since 1m"));
     assert!(
-        second.stdout.contains("JsonException") && second.stderr.contains("failed again"),
+        second.stdout.contains("JsonException") && second.stdout.contains("failed again"),
         "{second:#?}"
     );
 }

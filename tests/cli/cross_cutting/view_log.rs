@@ -163,7 +163,7 @@ fn assert_view_is_not_a_change(
     let shown = production_command(db, &["audit", "show", &look])
         .run()
         .expect_status(0);
-    let line = shown.stderr.lines().find(|line| line.contains(letter));
+    let line = shown.stdout.lines().find(|line| line.contains(letter));
     screens.add_part(&shown, "what was seen", line.unwrap());
 }
 

@@ -88,10 +88,7 @@ async fn the_audit_log_names_the_requesters_role_and_the_runner() {
         .command(&team.requester, &["audit", "list"])
         .run()
         .stdout;
-    assert!(
-        listed.contains(&format!("as {}", team.requester.name)),
-        "{listed}"
-    );
+    assert!(listed.contains(&team.requester.name), "{listed}");
 
     team.assert_audit_log_is_intact();
 }

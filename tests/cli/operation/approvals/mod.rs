@@ -5,6 +5,7 @@ mod decisions;
 mod enforcement;
 mod guarded_changes;
 mod policy;
+mod screens;
 
 use crate::migrate::{migrate, psql};
 use crate::support::command::{Output, Whizbang};

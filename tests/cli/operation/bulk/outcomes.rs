@@ -162,7 +162,7 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
             .run()
             .expect_status(status)
     };
-    screens.add_stderr(&run("show", 0));
+    screens.add(&run("show", 0));
 
     let mut worker = Worker::start(&db).await;
     let mut kept = None;
@@ -183,7 +183,7 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
 
     for (verb, status) in [("show", 0), ("watch", 3)] {
         let output = run(verb, status);
-        screens.add_stderr(&output);
+        screens.add(&output);
         assert!(
             output
                 .stderr

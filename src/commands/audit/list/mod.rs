@@ -3,6 +3,8 @@
 //! This needs only the `whizbang_operator` schema, not a service. An *idle* operation is an
 //! unattended run that changed nothing.
 
+mod table;
+
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use uuid::Uuid;
@@ -17,8 +19,9 @@ use crate::domain::sort_order::{TimeOrder, TimePosition};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::time::parse_bound;
 use crate::invocation::suggest::command;
-use crate::output::format::NextStep;
-use crate::output::format::{Column, ColumnSelection, InService, ReportKind, ReportShape};
+use crate::output::format::{
+    Column, ColumnSelection, InService, NextStep, ReportKind, ReportShape,
+};
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::view_log;
 use crate::session::context::Context;
@@ -110,12 +113,7 @@ impl AuditListArgs {
             ..filter.clone()
         };
 
-        let mut operations = OperationListing::new(
-            context,
-            filter,
-            self.sort,
-            "No matching changes in the audit log.",
-        );
+        let mut operations = OperationListing::new(context, filter, self.sort);
         let status = listing::run(context, &mut operations, &self.page).await?;
 
         let read_first_hidden = async |tx: &mut ReadTx<'_>| {
@@ -130,9 +128,12 @@ impl AuditListArgs {
         {
             context
                 .console
-                .note("unattended runs that changed nothing are hidden; use --all to show them");
+                .note("Unattended runs that changed nothing are hidden. Use --all to list them.");
         }
 
+        if let Some(id) = operations.first_shown {
+            context.suggest(&command!("audit show {id}"), "see the details");
+        }
         if operations.showed_own_change {
             context.suggest(&command!("undo"), "undo your last change");
         }
@@ -147,17 +148,23 @@ pub async fn list_operations_in_states(
     states: Vec<String>,
     page: &PageArgs,
 ) -> Result<ExitStatus> {
+    let hides_ended = !states.is_empty();
     let filter = OperationFilter {
         services: selected_services(context),
         states,
         ..OperationFilter::default()
     };
-    let empty_note = "No operations are awaiting approval, planned or running.";
-    let mut operations = OperationListing::new(context, filter, TimeOrder::Newest, empty_note);
+    let mut operations = OperationListing::new(context, filter, TimeOrder::Newest);
     let status = listing::run(context, &mut operations, page).await?;
 
     if let Some((id, state)) = operations.unfinished {
+        context.suggest(&command!("operation show {id}"), "review it");
         context.console.suggest(steps_to_finish(id, &state));
+    } else if let Some(id) = operations.first_shown {
+        context.suggest(&command!("operation show {id}"), "see its results");
+    } else if hides_ended {
+        let list_all = command!("operation list --ended").in_whole_fleet();
+        context.suggest(&list_all, "include those that have ended");
     }
 
     Ok(status)
@@ -173,18 +180,18 @@ fn selected_services(context: &Context<'_>) -> Vec<String> {
 
 /// Suggests how to continue or cancel an unfinished operation.
 pub(in crate::commands) fn steps_to_finish(id: Uuid, state: &str) -> [NextStep; 2] {
-    let cancel = NextStep::new(&command!("operation cancel {id}"), "cancel");
+    let cancel = NextStep::new(&command!("operation cancel {id}"), "cancel it");
     match state {
         "running" => [
-            NextStep::new(&command!("operation resume {id}"), "resume"),
+            NextStep::new(&command!("operation resume {id}"), "resume it"),
             cancel,
         ],
         "planned" => [
-            NextStep::new(&command!("operation apply {id}"), "apply"),
+            NextStep::new(&command!("operation apply {id}"), "apply it"),
             cancel,
         ],
         _ => [
-            NextStep::new(&command!("operation approve {id}"), "approve"),
+            NextStep::new(&command!("operation approve {id}"), "approve it"),
             cancel,
         ],
     }
@@ -193,7 +200,7 @@ pub(in crate::commands) fn steps_to_finish(id: Uuid, state: &str) -> [NextStep; 
 struct OperationListing {
     filter: OperationFilter,
     order: TimeOrder,
-    /// With `--wide`, columns replace the details below each row.
+    /// With `--wide`, other columns replace the column `details`.
     wide: bool,
     /// The name of the current actor, if it can be determined.
     actor: Option<String>,
@@ -202,16 +209,11 @@ struct OperationListing {
     /// The id and state of the operation to suggest next steps for: the first one shown that has
     /// pending items, with preference for a running one.
     unfinished: Option<(Uuid, String)>,
-    empty_note: &'static str,
+    first_shown: Option<Uuid>,
 }
 
 impl OperationListing {
-    fn new(
-        context: &Context<'_>,
-        filter: OperationFilter,
-        order: TimeOrder,
-        empty_note: &'static str,
-    ) -> Self {
+    fn new(context: &Context<'_>, filter: OperationFilter, order: TimeOrder) -> Self {
         Self {
             filter,
             order,
@@ -219,7 +221,7 @@ impl OperationListing {
             actor: context.actor().ok().map(|actor| actor.name),
             showed_own_change: false,
             unfinished: None,
-            empty_note,
+            first_shown: None,
         }
     }
 }
@@ -259,7 +261,7 @@ pub(in crate::commands) fn format_item_counts(row: &AuditedOperation) -> String 
     }
 }
 
-/// Builds the lines below a row: the reason, any error, any later undo, and a command for details.
+/// Builds the column `details`: the reason, any error, any later undo, and a command.
 fn detail_lines(row: &AuditedOperation) -> Vec<String> {
     let mut lines = vec![match &row.ticket {
         Some(ticket) => format!("{} ({ticket})", row.reason),
@@ -308,10 +310,6 @@ impl listing::PagedList for OperationListing {
         false
     }
 
-    fn note_when_empty(&self) -> Option<&'static str> {
-        Some(self.empty_note)
-    }
-
     async fn fetch_page(
         &mut self,
         tx: &mut ReadTx<'_>,
@@ -332,8 +330,8 @@ impl listing::PagedList for OperationListing {
     }
 
     fn on_row_shown(&mut self, row: &AuditedOperation) {
-        self.showed_own_change |=
-            row.action != ChangeAction::Look.name() && Some(row.ran_by()) == self.actor.as_deref();
+        self.first_shown.get_or_insert(row.operation_id);
+        self.showed_own_change |= row.done > 0 && Some(row.ran_by()) == self.actor.as_deref();
 
         let replaces_unfinished = self
             .unfinished
@@ -361,17 +359,17 @@ pub struct OperationLine {
     with_details: bool,
 }
 
-/// Returns `as ROLE` unless the actor (`NAME` or `NAME@HOST`) is named after the database role.
+/// Returns the database role, unless the actor (`NAME` or `NAME@HOST`) is named after it.
 ///
 /// The actor is self-reported, whereas the role is authenticated.
-fn format_differing_role(operation: &AuditedOperation) -> Option<String> {
+fn differing_role(operation: &AuditedOperation) -> Option<&str> {
     let role = operation
         .applied_by_role
         .as_deref()
         .unwrap_or(&operation.database_role);
     let rest = operation.ran_by().strip_prefix(role);
     let is_named_after_role = rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('@'));
-    (!is_named_after_role).then(|| format!("as {role}"))
+    (!is_named_after_role).then_some(role)
 }
 
 /// The report of `audit list` and `operation list`.
@@ -381,7 +379,6 @@ pub static KIND: ReportKind<InService<OperationLine>> = ReportKind {
     doc: "One operation: a change to one or more items, with who made it and why",
     columns: &[
         Column::new("operation_id", "operation ID")
-            .wide_only()
             .with_cell(|line| line.operation.operation_id.into()),
         Column::new("time", "when the operation ran")
             .table_only()
@@ -393,14 +390,16 @@ pub static KIND: ReportKind<InService<OperationLine>> = ReportKind {
             "started_at",
             "start time, which for a plan is when it was stored",
         )
-        .wide_only()
         .with_cell(|line| line.operation.started_at.into()),
         Column::new("actor", "who started the operation or stored the plan")
-            .wide_only()
             .with_cell(|line| line.operation.actor.clone().into()),
         Column::new("role", "the database role, if different from the actor")
             .table_only()
-            .with_cell(|line| format_differing_role(&line.operation).into()),
+            .with_cell(|line| {
+                differing_role(&line.operation)
+                    .map(|role| format!("as {role}"))
+                    .into()
+            }),
         Column::new("action", "the action performed")
             .with_cell(|line| line.operation.action.clone().into()),
         Column::new("result", "summary of the item results")
@@ -411,82 +410,60 @@ pub static KIND: ReportKind<InService<OperationLine>> = ReportKind {
             "awaiting-approval, planned, running, settled (finished), refused (nothing was \
              changed), failed or cancelled",
         )
-        .wide_only()
         .with_cell(|line| line.operation.state.clone().into()),
         Column::new(
             "matched",
             "total number of items: done + skipped + failed + pending",
         )
-        .wide_only()
         .align_right()
         .with_cell(|line| line.operation.matched.into()),
         Column::new("done", "number of items changed")
-            .wide_only()
             .align_right()
             .with_cell(|line| line.operation.done.into()),
         Column::new("first_item", "ID of the first item, as entered")
-            .wide_only()
             .with_cell(|line| line.operation.first_item.clone().into()),
         Column::new("reason", "reason for the change")
-            .wide_only()
             .with_cell(|line| line.operation.reason.clone().into()),
         Column::new("ticket", "incident ticket")
-            .wide_only()
             .with_cell(|line| line.operation.ticket.clone().into()),
         Column::new("service", "service schema")
-            .wide_only()
             .with_cell(|line| line.operation.service.clone().into()),
         Column::new("skipped", "number of items skipped because of their state")
-            .wide_only()
             .align_right()
             .with_cell(|line| line.operation.skipped.into()),
         Column::new("failed", "number of items that could not be changed")
-            .wide_only()
             .align_right()
             .with_cell(|line| line.operation.failed.into()),
         Column::new("pending", "number of items not processed")
-            .wide_only()
             .align_right()
             .with_cell(|line| line.operation.pending.into()),
-        Column::new("error", "error message")
-            .wide_only()
-            .with_cell(|line| line.operation.error.clone().into()),
-        Column::new("settled_at", "end time")
-            .wide_only()
-            .with_cell(|line| line.operation.settled_at.into()),
+        Column::new("error", "error message").with_cell(|line| line.operation.error.clone().into()),
+        Column::new("settled_at", "end time").with_cell(|line| line.operation.settled_at.into()),
         Column::new("os_user", "the OS user")
-            .wide_only()
             .with_cell(|line| line.operation.os_user.clone().into()),
         Column::new("host", "host the command ran on")
-            .wide_only()
             .with_cell(|line| line.operation.host.clone().into()),
         Column::new("database_role", "the database role")
-            .wide_only()
             .with_cell(|line| line.operation.database_role.clone().into()),
         Column::new("tool_version", "whizbang version")
-            .wide_only()
             .with_cell(|line| line.operation.tool_version.clone().into()),
         Column::new("era", "era (version family) of the service schema")
-            .wide_only()
             .with_cell(|line| line.operation.era.clone().into()),
         Column::new(
             "undone",
             "number of changed items that were later undone; null if none",
         )
-        .wide_only()
         .align_right()
         .with_cell(|line| line.operation.undone.into()),
         Column::new(
             "applied_at",
             "when a stored plan was first applied; otherwise null",
         )
-        .wide_only()
         .with_cell(|line| line.operation.applied_at.into()),
         Column::new(
             "applied_by",
             "who first applied a stored plan; otherwise null",
         )
-        .wide_only()
         .with_cell(|line| line.operation.applied_by.clone().into()),
         Column::new(
             "details",
@@ -500,6 +477,6 @@ pub static KIND: ReportKind<InService<OperationLine>> = ReportKind {
         }),
     ],
     id: "operation_id",
-    shape: ReportShape::List,
+    shape: ReportShape::Table(table::TABLE),
     summary: &[],
 };

@@ -1,6 +1,8 @@
 //! `whizbang audit verify`: recomputes the hash chain and compares each record with the data it
 //! describes.
 
+mod screen;
+
 use clap::Args;
 use uuid::Uuid;
 
@@ -102,7 +104,10 @@ impl AuditVerifyArgs {
             verified,
             alteration,
         };
-        context.emit(&KIND, std::slice::from_ref(&verification), &Summary::new())?;
+        let rows = std::slice::from_ref(&verification);
+        context.show_or_emit(&KIND, rows, &Summary::new(), |layout| {
+            screen::draw(&verification, layout)
+        })?;
 
         match verification.alteration {
             None => Ok(ExitStatus::Ok),

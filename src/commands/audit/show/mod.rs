@@ -1,5 +1,7 @@
 //! `whizbang audit show`: shows operations and their effect on each item.
 
+mod screen;
+
 use std::collections::BTreeSet;
 
 use clap::Args;
@@ -7,21 +9,24 @@ use serde_json::{Map, Value};
 use uuid::Uuid;
 
 use super::row_changes::describe_changes;
+use crate::base::ids::IdSpace;
 use crate::base::text::counted;
-use crate::changes::consent::approver;
+use crate::commands::operation::describe::{describe_approval, describe_pruning};
 use crate::domain::change::ChangeAction;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::{IdArgs, lookup_status};
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Cell, Column, Field, NestedRows, ReportKind, ReportShape, Summary};
+use crate::output::format::{
+    Cell, Column, Field, Layout, NestedRows, ReportKind, ReportShape, Summary,
+};
 use crate::reporting::payload::PayloadFormatter;
-use crate::reporting::view_log::{self, ViewReasonArgs, ViewedMessages};
+use crate::reporting::view_log::{ViewReasonArgs, ViewedMessages};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::audit::{self, AuditedItem, AuditedOperation, OperationFilter};
-use crate::store::operator::bulk;
+use crate::store::operator::bulk::{self, OperationProgress};
 use crate::store::operator::retention::{self, PruneSummary};
 
 #[derive(Args, Clone, Debug)]
@@ -100,14 +105,20 @@ impl AuditShowArgs {
         }
 
         let undoable_id = undoable_change(&operations);
-        let notes = self.notes(&operations);
+        let ids = operations
+            .iter()
+            .map(|recorded| recorded.operation.operation_id);
+        context.console.abbreviate(IdSpace::Operations, ids);
+
         let rows: Vec<OperationRow> = operations
             .into_iter()
             .map(|recorded| recorded.into_row(&payload))
             .collect();
-        let status = context.emit(&KIND, &rows, &Summary::new())?;
+        let status = context.show_or_emit(&KIND, &rows, &Summary::new(), |layout| {
+            screen::draw(&rows, self.raw, layout)
+        })?;
 
-        for note in notes {
+        for note in self.notes(&rows, context.console.layout()) {
             context.console.note(&note);
         }
         if let Some(id) = undoable_id {
@@ -122,38 +133,35 @@ impl AuditShowArgs {
         ))
     }
 
-    /// Builds the notes below the report: approvals first, then details that the rows omit.
-    fn notes(&self, operations: &[RecordedOperation]) -> Vec<String> {
+    /// Builds the notes on what the output omits.
+    fn notes(&self, rows: &[OperationRow], layout: &Layout) -> Vec<String> {
         let mut notes = Vec::new();
-        for recorded in operations {
-            if let Some(approval) = &recorded.approval {
-                notes.push(format!("{}: {approval}", recorded.operation.operation_id));
-            }
-        }
+        for row in rows {
+            let id = row.operation.operation_id;
 
-        for recorded in operations {
-            let operation = &recorded.operation;
-            let id = operation.operation_id;
-
-            let hidden_count = self
-                .count_matching(operation)
-                .saturating_sub(recorded.items.len() as i64);
-            if hidden_count > 0 {
-                notes.push(format!(
-                    "operation {id} has more items ({hidden_count} not shown); use `--items N` to \
-                     see more"
+            // The report has no field for the approval.
+            if !layout.shows_screen()
+                && let Some(progress) = &row.progress
+            {
+                notes.extend(describe_approval(
+                    &format!("Operation {id}"),
+                    progress,
+                    layout,
                 ));
             }
-            if operation.action == ChangeAction::Look.name() {
-                let selection = view_log::describe_selection(&operation.selection);
-                notes.push(format!("{id}: {selection}"));
-            }
-            if let Some(pruned) = recorded.pruned {
-                let items = counted(pruned.images, "item", "items");
-                notes.push(format!("{id}: the saved rows of {items} were {pruned}"));
-            }
-        }
 
+            let hidden_count = self.count_matching(&row.operation) - row.items.len() as i64;
+            if hidden_count > 0 {
+                let hidden = counted(hidden_count, "more item", "more items");
+                notes.push(format!(
+                    "Operation {id} has {hidden}. Raise --items to see all."
+                ));
+            }
+            notes.extend(
+                row.pruned
+                    .map(|pruned| describe_pruning(id, pruned, layout)),
+            );
+        }
         notes
     }
 
@@ -183,7 +191,7 @@ impl AuditShowArgs {
                     operation,
                     items: audit::fetch_items(tx, id, item_limit, self.raw, &self.results).await?,
                     pruned: retention::fetch_prune_summary(tx, id).await?,
-                    approval: read_approval_status(tx, id).await?,
+                    progress: fetch_progress(tx, id).await?,
                 });
             }
             Ok(recorded_operations)
@@ -227,8 +235,8 @@ struct RecordedOperation {
     operation: AuditedOperation,
     items: Vec<AuditedItem>,
     pruned: Option<PruneSummary>,
-    /// Describes the approval, if one was needed.
-    approval: Option<String>,
+    /// Has the approver's decision. `None` if the schema predates approvals.
+    progress: Option<OperationProgress>,
 }
 
 impl RecordedOperation {
@@ -241,6 +249,7 @@ impl RecordedOperation {
                 .map(|item| AuditItemRow::new(item, payload))
                 .collect(),
             pruned: self.pruned,
+            progress: self.progress,
         }
     }
 }
@@ -249,6 +258,7 @@ pub struct OperationRow {
     operation: AuditedOperation,
     items: Vec<AuditItemRow>,
     pruned: Option<PruneSummary>,
+    progress: Option<OperationProgress>,
 }
 
 /// An item prepared for display, with its saved rows redacted unless `--raw` was given.
@@ -270,12 +280,11 @@ impl AuditItemRow {
     }
 }
 
-async fn read_approval_status(tx: &mut ReadTx<'_>, operation_id: Uuid) -> Result<Option<String>> {
+async fn fetch_progress(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<OperationProgress>> {
     if !tx.capabilities().has_approvals {
         return Ok(None);
     }
-    let operation = bulk::fetch_operation(tx, operation_id).await?;
-    Ok(operation.and_then(|operation| approver::describe_approval_status(&operation, tx.now())))
+    bulk::fetch_operation(tx, id).await
 }
 
 /// Returns the id to suggest for `undo`, if exactly one change is shown and it can be undone.
@@ -326,10 +335,7 @@ fn warn_about_unknown_ids(
     }
 
     if !any_found && !unknown_ids.is_empty() {
-        context.console.note(&format!(
-            "run {} to list recorded changes",
-            command!("audit list")
-        ));
+        context.suggest(&command!("audit list"), "list the recorded changes");
     }
 
     lookup_status(status, any_found, !unknown_ids.is_empty())

@@ -1,5 +1,7 @@
 //! `whizbang policy show`: lists the rules for approvals and payload view logging.
 
+mod screen;
+
 use clap::Args;
 
 use crate::error::{ExitStatus, Result};
@@ -17,17 +19,10 @@ impl PolicyShowArgs {
             .store
             .read_without_service(async |tx| approvals::list_rules(tx).await)
             .await?;
-        let status = context.emit(&KIND, &rules, &Summary::new())?;
+        let status =
+            context.show_or_emit(&KIND, &rules, &Summary::new(), |_| screen::draw(&rules))?;
 
-        context.console.note(
-            "All matching rules apply. Completing a saga or resolving a finding with money at risk \
-             always needs approval.",
-        );
-        context.console.note(
-            "A rule for `look` doesn't require approval. It records payload views over the limit \
-             in the audit log.",
-        );
-        context.suggest(&command!("operation list"), "list pending approvals");
+        context.suggest(&command!("operation list"), "see what is waiting");
         context.suggest(&command!("policy set replay --over 1000"), "change a rule");
         Ok(status)
     }

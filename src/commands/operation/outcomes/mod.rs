@@ -1,20 +1,24 @@
 //! Reports what has happened to messages since an operation changed them.
 
+mod screen;
+
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::base::text::{escape_terminal, truncate_width};
-use crate::domain::error_text::headline;
+use crate::base::ids::IdSpace;
+use crate::base::text::{counted, escape_terminal, truncate_width};
 use crate::domain::outcome::MessageFate;
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
-use crate::invocation::suggest::{SuggestedCommand, command};
-use crate::output::format::{Cell, Column, Format, ReportKind, ReportShape, Summary, TimedStatus};
+use crate::invocation::suggest::command;
+use crate::output::format::{
+    Cell, Column, Format, NextStep, ReportKind, ReportShape, Summary, TimedStatus,
+};
 use crate::output::terminal::Console;
-use crate::reporting::error_cells::error_cell;
+use crate::reporting::error_cells::{error_cell, short_headline};
 use crate::session::context::Context;
 use crate::store::operator::bulk::OperationProgress;
 use crate::store::operator::outcomes::{self, ItemFate};
@@ -28,53 +32,129 @@ pub struct OutcomeGroup {
     signature: Option<ErrorSignature>,
 }
 
+impl OutcomeGroup {
+    /// The position of the outcome, counted from the worst.
+    fn rank(&self) -> Option<usize> {
+        MessageFate::ALL
+            .iter()
+            .position(|fate| *fate == self.first.fate)
+    }
+}
+
 /// The maximum number of repeated failures that are listed individually.
 pub const MAX_LISTED_FAILURES: usize = 5;
 const ERROR_WIDTH: usize = 120;
 
-/// Summarizes the outcomes, as in `8 of 10 handled, 2 failed again`.
-pub fn summarize(items: &[ItemFate]) -> String {
-    let count =
-        |matches: fn(MessageFate) -> bool| items.iter().filter(|item| matches(item.fate)).count();
-    let handled = count(|fate| matches!(fate, MessageFate::Processed | MessageFate::Settled));
-    let others = [
-        (count(|fate| fate == MessageFate::Waiting), "still waiting"),
-        (count(MessageFate::failed_again), "failed again"),
-        (
-            count(|fate| fate == MessageFate::MaybeDeleted),
-            "possibly deleted without being handled",
-        ),
-    ];
-
-    let mut sentence = format!("{handled} of {} handled", items.len());
-    for (count, label) in others {
-        if count > 0 {
-            sentence.push_str(&format!(", {count} {label}"));
-        }
-    }
-    sentence
+fn count_items(items: &[ItemFate], matches: fn(MessageFate) -> bool) -> usize {
+    items.iter().filter(|item| matches(item.fate)).count()
 }
 
-/// Prints the new errors of the first few messages that failed again, with commands that show more.
-pub fn print_repeated_failures(console: &mut Console, operation: Uuid, failures: &[&ItemFate]) {
+fn are_all_waiting(items: &[ItemFate]) -> bool {
+    items.iter().all(|item| item.fate == MessageFate::Waiting)
+}
+
+/// Says whether the messages succeeded: `8 of 10 messages have been handled. 2 failed again.`
+fn headline(items: &[ItemFate]) -> String {
+    let handled = count_items(items, |fate| {
+        matches!(fate, MessageFate::Processed | MessageFate::Settled)
+    });
+
+    let sentence = match (handled, items.len()) {
+        (_, 0) => "There are no outcomes, because nothing was changed or it was undone.".to_owned(),
+        (_, 1) if are_all_waiting(items) => "The message is still waiting.".to_owned(),
+        (_, total) if are_all_waiting(items) => format!("All {total} messages are still waiting."),
+        (1, 1) => "The message has been handled.".to_owned(),
+        (_, total) if handled == total => format!("All {total} messages have been handled."),
+        (_, total) => format!(
+            "{handled} of {} {} been handled.",
+            counted(total, "message", "messages"),
+            if handled == 1 || total == 1 {
+                "has"
+            } else {
+                "have"
+            }
+        ),
+    };
+
+    match count_items(items, MessageFate::failed_again) {
+        0 => sentence,
+        failed => format!("{sentence} {failed} failed again."),
+    }
+}
+
+/// The [`headline`], followed by the outcomes that it doesn't count.
+pub fn summarize(items: &[ItemFate]) -> String {
+    let mut text = headline(items);
+
+    let maybe_deleted = count_items(items, |fate| fate == MessageFate::MaybeDeleted);
+    if maybe_deleted > 0 {
+        text.push_str(&format!(" {maybe_deleted} may have been deleted instead."));
+    }
+
+    let waiting = count_items(items, |fate| fate == MessageFate::Waiting);
+    if waiting > 0 && !are_all_waiting(items) {
+        let subject = counted(waiting, "is", "are");
+        text.push_str(&format!(" {subject} still waiting."));
+    }
+    text
+}
+
+/// Warns about the first few messages that failed again, with their new errors.
+pub fn warn_about_failures(console: &mut Console, operation: Uuid, failures: &[&ItemFate]) {
     for item in failures.iter().take(MAX_LISTED_FAILURES) {
-        let error = item.error.as_deref().map(headline).unwrap_or_default();
+        let error = item
+            .error
+            .as_deref()
+            .map(short_headline)
+            .unwrap_or_default();
         let error = truncate_width(&escape_terminal(&error), ERROR_WIDTH).into_owned();
         console.warn(&format!("{} failed again: {error}", item.message_id));
-        console.note(&format!("  details: {}", details_command(item).line()));
     }
 
     if failures.len() > MAX_LISTED_FAILURES {
         let list = command!("operation show {operation} --outcomes --each");
-        console.note(&format!("  list all failures: {}", list.line()));
+        console.note(&format!("Run {list} to list all failures."));
     }
 }
 
-fn details_command(item: &ItemFate) -> SuggestedCommand {
-    match item.dead_letter_id {
-        Some(id) => command!("dlq show {id}"),
-        None => command!("message show {}", item.message_id),
+/// Suggests how to investigate the first failure, and how to follow the messages that still wait.
+fn suggest_steps(console: &mut Console, operation: Uuid, groups: &[OutcomeGroup]) {
+    let mut examples = groups.iter().map(|group| &group.first);
+
+    if let Some(item) = examples.clone().find(|item| item.fate.failed_again()) {
+        console.abbreviate(IdSpace::DeadLetters, item.dead_letter_id);
+        let show = match item.dead_letter_id {
+            Some(id) => command!("dlq show {id}"),
+            None => command!("message show {}", item.message_id),
+        };
+        console.suggest([NextStep::new(&show, "see the first failure")]);
     }
+
+    if examples.any(|item| item.fate.is_pending()) {
+        let watch = command!("operation watch {operation}");
+        console.suggest([NextStep::new(&watch, "wait for the messages to run")]);
+    }
+}
+
+/// Adds the outcomes to the results that `operation show` has printed.
+pub fn print_below_results(console: &mut Console, id: Uuid, items: &[ItemFate]) -> Result<()> {
+    let per_message = false;
+    let groups = group_items(id, items, per_message);
+
+    if console.layout().shows_screen() {
+        console.print("\n")?;
+        console.show(&screen::draw_groups(items, &groups))?;
+    } else {
+        console.note(&summarize(items));
+        let failures: Vec<_> = items
+            .iter()
+            .filter(|item| item.fate.failed_again())
+            .collect();
+        warn_about_failures(console, id, &failures);
+    }
+
+    suggest_steps(console, id, &groups);
+    Ok(())
 }
 
 /// Prints the outcomes of the changed messages in groups, or individually with `per_message`.
@@ -93,40 +173,39 @@ pub async fn report(
         .await?;
     context.update_layout();
 
-    let note = if items.is_empty() {
-        "nothing to follow, because nothing was changed or all changes were undone".to_owned()
+    let console = &mut *context.console;
+    let per_message = per_message || console.layout().format == Format::Ids;
+    let groups = group_items(id, &items, per_message);
+
+    if !console.layout().shows_screen() {
+        console.emit(&KIND, &groups, None, &summary(id, &items))?;
+        console.note(&summarize(&items));
+        if is_any_maybe_deleted(&items) {
+            console.note(screen::MAYBE_DELETED_EXPLANATION);
+        }
+    } else if per_message {
+        console.show(&screen::draw_messages(&items, &groups))?;
     } else {
-        summarize(&items)
-    };
-    let summary = summary(id, &items);
-    let any_maybe_deleted = items
-        .iter()
-        .any(|item| item.fate == MessageFate::MaybeDeleted);
-    let per_message = per_message || context.console.layout().format == Format::Ids;
-    let groups = group_items(id, items, per_message);
-
-    context.console.emit(&KIND, &groups, None, &summary)?;
-    context.console.note(&note);
-    if let Some(group) = groups.iter().find(|group| group.first.fate.failed_again()) {
-        context.suggest(&details_command(&group.first), "see the first failure");
-    }
-    if any_maybe_deleted {
-        context.console.note(
-            "some messages may have been deleted without being handled; the service deletes inbox \
-             rows that have no handler or aren't leased within its retention period",
-        );
+        console.show(&screen::draw_groups(&items, &groups))?;
     }
 
+    suggest_steps(console, id, &groups);
     Ok(())
+}
+
+fn is_any_maybe_deleted(items: &[ItemFate]) -> bool {
+    items
+        .iter()
+        .any(|item| item.fate == MessageFate::MaybeDeleted)
 }
 
 /// Groups the items by outcome, evidence and new error, unless `per_message` is set. The groups are
 /// in the order of `MessageFate::ALL`, and then largest first.
-fn group_items(operation: Uuid, items: Vec<ItemFate>, per_message: bool) -> Vec<OutcomeGroup> {
+fn group_items(operation: Uuid, items: &[ItemFate], per_message: bool) -> Vec<OutcomeGroup> {
     let mut groups: Vec<OutcomeGroup> = Vec::new();
     let mut indexes = BTreeMap::new();
     for item in items {
-        let signature = new_error(&item).and_then(signature);
+        let signature = new_error(item).and_then(signature);
         let key = (
             item.fate,
             item.evidence,
@@ -144,18 +223,13 @@ fn group_items(operation: Uuid, items: Vec<ItemFate>, per_message: bool) -> Vec<
                 operation,
                 count: 1,
                 incarnations: item.incarnations,
-                first: item,
+                first: item.clone(),
                 signature,
             }),
         }
     }
 
-    groups.sort_by_key(|group| {
-        let rank = MessageFate::ALL
-            .iter()
-            .position(|fate| *fate == group.first.fate);
-        (rank, Reverse(group.count), group.first.ordinal)
-    });
+    groups.sort_by_key(|group| (group.rank(), Reverse(group.count), group.first.ordinal));
     groups
 }
 

@@ -1,0 +1,47 @@
+//! The table of operations for people.
+
+use super::{OperationLine, differing_role};
+use crate::base::ids::IdSpace;
+use crate::commands::operation::describe::OperationFacts;
+use crate::output::format::{Cell, Column, Field, InService, Tone};
+use crate::store::operator::audit::AuditedOperation;
+
+pub(super) const TABLE: &[Field<InService<OperationLine>>] = &[
+    Column::titled("ID")
+        .showing("operation_id")
+        .short_ids(IdSpace::Operations)
+        .with_cell(|line| line.operation.operation_id.into()),
+    Column::titled("When").with_cell(|line| Cell::Time(line.operation.ran_at()).toned(Tone::Muted)),
+    Column::titled("Who").with_cell(|line| line.operation.ran_by().into()),
+    Column::titled("Role")
+        .low_priority()
+        .with_cell(|line| Cell::from(differing_role(&line.operation)).toned(Tone::Muted)),
+    Column::titled("Change").with_cell(|line| OperationFacts::from(&line.operation).label().into()),
+    Column::titled("Status").with_cell(|line| status_cell(&line.operation)),
+    Column::titled("Ticket")
+        .low_priority()
+        .with_cell(|line| line.operation.ticket.clone().into()),
+    Column::titled("Reason").with_cell(|line| line.operation.reason.as_str().into()),
+];
+
+/// The most important way in which an operation differs from one that simply succeeded.
+fn status_cell(operation: &AuditedOperation) -> Cell {
+    let warning = |text: String| Cell::Text(text).toned(Tone::Warning);
+
+    match (operation.state.as_str(), operation.undone) {
+        ("awaiting-approval", _) => warning("needs approval".to_owned()),
+        ("running", _) if operation.pending > 0 => warning(format!("{} left", operation.pending)),
+        ("running", _) => warning("running".to_owned()),
+        ("failed", _) => Cell::text("failed").toned(Tone::Urgent),
+        _ if operation.glass_broken_at.is_some() => warning("approval skipped".to_owned()),
+        (_, Some(undone)) if undone >= operation.done => Cell::text("undone"),
+        (_, Some(undone)) => Cell::Text(format!("{undone} undone")),
+        ("settled", _) if operation.failed > 0 => {
+            Cell::Text(format!("{} failed", operation.failed)).toned(Tone::Urgent)
+        }
+        ("settled", _) if operation.skipped > 0 => format!("{} skipped", operation.skipped).into(),
+        ("settled", _) if operation.pending > 0 => format!("{} not done", operation.pending).into(),
+        ("settled", _) => Cell::None,
+        (state, _) => Cell::text(state),
+    }
+}

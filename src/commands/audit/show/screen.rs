@@ -1,0 +1,159 @@
+//! Shows people who made a change and why, and what it did to each item.
+
+use super::{AuditItemRow, OperationRow, format_command_line};
+use crate::commands::audit::list::format_item_counts;
+use crate::commands::operation::describe::terms::OperationTerms;
+use crate::commands::operation::describe::{OperationFacts, approval_line};
+use crate::domain::change::ChangeAction;
+use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
+use crate::store::operator::audit::AuditedOperation;
+
+/// Draws each operation. `with_saved_rows` adds the rows as they were before the change.
+pub(super) fn draw(rows: &[OperationRow], with_saved_rows: bool, layout: &Layout) -> Screen {
+    let mut screen = Screen::default();
+    for row in rows {
+        screen.gap().append(draw_operation(row, layout));
+        if with_saved_rows {
+            draw_saved_rows(&mut screen, &row.items);
+        }
+    }
+    screen
+}
+
+fn draw_operation(row: &OperationRow, layout: &Layout) -> Screen {
+    let operation = &row.operation;
+    let facts = OperationFacts::from(operation);
+    let progress = row.progress.as_ref();
+
+    let mut screen = Screen::with_headline(facts.headline(layout));
+    screen
+        .lines(facts.status())
+        .lines(progress.and_then(|progress| approval_line(progress, layout)))
+        .lines(describe_undo(operation))
+        .gap()
+        .indented(|screen| {
+            screen
+                .entries(fields(operation, &facts, layout))
+                .gap()
+                .entries(item_entries(&row.items, layout));
+        });
+    screen
+}
+
+fn describe_undo(operation: &AuditedOperation) -> Option<String> {
+    Some(match operation.undone? {
+        undone if undone >= operation.done => "It was undone later.".to_owned(),
+        undone => format!("It was undone later for {undone} of them."),
+    })
+}
+
+fn fields(operation: &AuditedOperation, facts: &OperationFacts<'_>, layout: &Layout) -> Vec<Entry> {
+    let has_mixed_results = operation.done > 0 && operation.done < operation.matched;
+    let results = has_mixed_results.then(|| Text::from(format_item_counts(operation)));
+    let error = operation.error.as_ref().map(Text::data);
+    let why = [
+        ("Error", error.map(|error| error.toned(Tone::Urgent))),
+        ("Reason", Some(Text::data(&operation.reason))),
+        ("Ticket", operation.ticket.as_ref().map(Text::data)),
+        ("Results", results),
+    ];
+
+    // The command line says what was selected, unless whizbang worked that out.
+    let terms = if facts.is_view() || operation.action == ChangeAction::Undo.name() {
+        OperationTerms::new(&operation.selection, &operation.parameters)
+    } else {
+        OperationTerms::overrides(&operation.parameters)
+    };
+
+    let non_empty = |text: &str| (!text.is_empty()).then(|| Text::data(text));
+    let applier_role = operation.applied_by_role.as_ref();
+    let role = match applier_role.filter(|role| **role != operation.database_role) {
+        Some(role) => format!("{role} (planned as {})", operation.database_role),
+        None => operation.database_role.clone(),
+    };
+    let how = [
+        ("Command", non_empty(&format_command(&operation.argv))),
+        ("Planned", facts.planning(layout)),
+        ("Service", non_empty(&operation.service)),
+        ("Role", non_empty(&role)),
+        ("ID", Some(operation.operation_id.to_string().into())),
+    ];
+
+    let entry =
+        |(label, value): (&str, Option<Text>)| Some(Entry::new(Text::muted(label)).cell(value?));
+    why.into_iter()
+        .filter_map(entry)
+        .chain(terms.into_entries())
+        .chain(how.into_iter().filter_map(entry))
+        .collect()
+}
+
+/// Formats a recorded command line, without the directory of the program.
+fn format_command(argv: &[String]) -> String {
+    let mut argv = argv.to_vec();
+    if let Some(program) = argv.first_mut()
+        && let Some((_, name)) = program.rsplit_once('/')
+    {
+        *program = name.to_owned();
+    }
+    format_command_line(&argv)
+}
+
+/// Lists the items, the worst result first. Those to which the same thing happened share an
+/// entry.
+fn item_entries(rows: &[AuditItemRow], layout: &Layout) -> Vec<Entry> {
+    let mut groups: Vec<(&AuditItemRow, Vec<&str>)> = Vec::new();
+    for row in rows {
+        let id = row.item.requested_id.as_str();
+        match groups.iter_mut().find(|(first, _)| is_alike(first, row)) {
+            Some((_, ids)) => ids.push(id),
+            None => groups.push((row, vec![id])),
+        }
+    }
+
+    groups.sort_by_key(|(first, _)| match first.item.result.as_str() {
+        "failed" => 0,
+        "skipped" => 1,
+        "done" => 3,
+        _ => 2,
+    });
+
+    let arrow = if layout.is_ascii { "->" } else { "→" };
+    let entry = |(first, ids): (&AuditItemRow, Vec<&str>)| {
+        let item = &first.item;
+        let changes = first.changes.iter().map(|text| text.replace('→', arrow));
+
+        // The ids stay whole, because their rows may be gone and a short id would find nothing.
+        Entry::marked(mark(&item.result), format!("{} {}", ids.len(), item.result))
+            .details(item.message.as_ref().or(item.code.as_ref()).map(Text::data))
+            .details(changes.map(Text::data))
+            .details(ids.iter().map(|id| Text::data(id).toned(Tone::Muted)))
+    };
+    groups.into_iter().map(entry).collect()
+}
+
+fn is_alike(a: &AuditItemRow, b: &AuditItemRow) -> bool {
+    a.item.result == b.item.result
+        && a.item.code == b.item.code
+        && a.item.message == b.item.message
+        && a.changes == b.changes
+}
+
+fn mark(result: &str) -> Mark {
+    match result {
+        "done" => Mark::Done,
+        "failed" => Mark::Failed,
+        "skipped" => Mark::Warning,
+        _ => Mark::Bullet,
+    }
+}
+
+fn draw_saved_rows(screen: &mut Screen, rows: &[AuditItemRow]) {
+    for AuditItemRow { item, .. } in rows {
+        if let Some(before) = item.before.as_ref().filter(|before| !before.is_null()) {
+            screen
+                .heading(format!("{} before the change", item.requested_id))
+                .verbatim(format!("{before:#}"));
+        }
+    }
+}

@@ -1,0 +1,221 @@
+//! Describes a recorded operation for people, in the same words for `audit` and `operation`.
+
+mod action_words;
+pub mod terms;
+
+use std::time::Duration;
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use self::action_words::ActionWords;
+use crate::base::instant::Instant;
+use crate::base::text::counted;
+use crate::domain::change::{ChangeAction, ItemTally};
+use crate::output::format::{Layout, Text, Tone};
+use crate::store::operator::audit::AuditedOperation;
+use crate::store::operator::bulk::OperationProgress;
+use crate::store::operator::retention::PruneSummary;
+
+/// An event that is more recent than this happened "just now".
+const JUST_NOW: Duration = Duration::from_secs(60);
+
+/// Who did what and when, from either of the two forms in which an operation is read.
+pub struct OperationFacts<'a> {
+    action: &'a str,
+    /// The state, which is `awaiting-approval` whenever an approver has to act next.
+    pub state: &'a str,
+    planned_by: &'a str,
+    planned_at: Instant,
+    ran_by: &'a str,
+    ran_at: Instant,
+    tally: ItemTally,
+    selection: &'a Value,
+    parameters: &'a Value,
+}
+
+impl<'a> From<&'a AuditedOperation> for OperationFacts<'a> {
+    fn from(operation: &'a AuditedOperation) -> Self {
+        Self {
+            action: &operation.action,
+            state: &operation.state,
+            planned_by: &operation.actor,
+            planned_at: operation.started_at,
+            ran_by: operation.ran_by(),
+            ran_at: operation.ran_at(),
+            tally: ItemTally {
+                done: operation.done.unsigned_abs(),
+                skipped: operation.skipped.unsigned_abs(),
+                failed: operation.failed.unsigned_abs(),
+                pending: operation.pending.unsigned_abs(),
+            },
+            selection: &operation.selection,
+            parameters: &operation.parameters,
+        }
+    }
+}
+
+impl<'a> From<&'a OperationProgress> for OperationFacts<'a> {
+    fn from(operation: &'a OperationProgress) -> Self {
+        Self {
+            action: &operation.action,
+            state: if operation.awaits && operation.is_open() {
+                "awaiting-approval"
+            } else {
+                &operation.state
+            },
+            planned_by: &operation.actor,
+            planned_at: operation.started_at,
+            ran_by: &operation.ran_by,
+            ran_at: operation.ran_at,
+            tally: operation.tally(),
+            selection: &operation.selection,
+            parameters: &operation.parameters,
+        }
+    }
+}
+
+impl OperationFacts<'_> {
+    /// A sentence such as `maria replayed 3 dead letters 2m ago.`
+    pub fn headline(&self, layout: &Layout) -> String {
+        let words = self.words();
+        let matched = self.tally.matched();
+        let items = words.count((matched > 0).then_some(matched));
+
+        let what = match (self.tally.done, self.state) {
+            _ if self.is_view() => format!("{} {}", words.past, words.count(self.viewed_count())),
+            (0, "awaiting-approval" | "planned" | "cancelled") => {
+                return self.plan_headline(layout);
+            }
+            (0, "running") => format!("began to {} {items}", words.infinitive),
+            (0, _) => format!("tried to {} {items}", words.infinitive),
+            (done, _) if done == matched => format!("{} {items}", words.past),
+            (done, _) => format!("{} {done} of {items}", words.past),
+        };
+        let when = format_when(self.ran_at, layout);
+        format!("{} {what} {when}.", self.ran_by)
+    }
+
+    /// A sentence such as `maria planned to replay 3 dead letters 2m ago.`
+    pub fn plan_headline(&self, layout: &Layout) -> String {
+        let words = self.words();
+        format!(
+            "{} planned to {} {} {}.",
+            self.planned_by,
+            words.infinitive,
+            words.count(Some(self.tally.matched())),
+            format_when(self.planned_at, layout)
+        )
+    }
+
+    /// The change in a few words: `replayed 3`, or `replay 3` if nothing was replayed.
+    pub fn label(&self) -> String {
+        let words = self.words();
+        let (verb, count) = match self.tally.done {
+            _ if self.is_view() => (words.label, self.viewed_count()),
+            0 => (self.action, Some(self.tally.matched())),
+            done => (words.label, Some(done)),
+        };
+
+        match count {
+            Some(count) if count > 0 && words.is_label_counted => format!("{verb} {count}"),
+            _ => verb.to_owned(),
+        }
+    }
+
+    /// A sentence on the operation's state, unless the headline says everything.
+    pub fn status(&self) -> Option<Text> {
+        let left = counted(self.tally.pending, "item", "items");
+        let (sentence, tone) = match self.state {
+            "awaiting-approval" => ("It is waiting for approval.".into(), Some(Tone::Warning)),
+            "planned" => ("It has not been applied yet.".into(), None),
+            "running" if self.tally.pending > 0 => (
+                format!("It is still running or was interrupted, with {left} left."),
+                Some(Tone::Warning),
+            ),
+            "running" => (
+                "It is still running or was interrupted.".into(),
+                Some(Tone::Warning),
+            ),
+            "cancelled" => ("It was cancelled.".into(), None),
+            "refused" => ("It was refused, so nothing was changed.".into(), None),
+            "failed" => ("It failed.".into(), Some(Tone::Urgent)),
+            _ if self.tally.matched() == 0 && !self.is_view() => ("Nothing matched.".into(), None),
+            _ => return None,
+        };
+        Some(Text::from(sentence).toned(tone))
+    }
+
+    /// Who stored the plan and when, if it was applied later.
+    pub fn planning(&self, layout: &Layout) -> Option<Text> {
+        let when = format_when(self.planned_at, layout);
+        (self.ran_at != self.planned_at).then(|| format!("{when} by {}", self.planned_by).into())
+    }
+
+    pub fn is_view(&self) -> bool {
+        self.action == ChangeAction::Look.name()
+    }
+
+    fn viewed_count(&self) -> Option<u64> {
+        self.selection["messages"].as_u64()
+    }
+
+    fn words(&self) -> ActionWords<'_> {
+        // `reconcile` records the repair that it chose.
+        let action = match self.parameters["repair"].as_str() {
+            Some(repair) if self.action == ChangeAction::Reconcile.name() => repair,
+            _ => self.action,
+        };
+        ActionWords::of(action)
+    }
+}
+
+/// Formats the time of an event for the end of a sentence, such as `2m ago`.
+pub fn format_when(time: Instant, layout: &Layout) -> String {
+    match layout.now.since(time) {
+        _ if layout.absolute_times => format!("at {}", layout.format_past(time)),
+        Some(age) if age >= JUST_NOW => format!("{} ago", layout.format_age(time)),
+        _ => "just now".to_owned(),
+    }
+}
+
+/// Says who decided on an operation, or that its approval was skipped. `subject` names the
+/// operation.
+pub fn describe_approval(
+    subject: &str,
+    operation: &OperationProgress,
+    layout: &Layout,
+) -> Option<String> {
+    if let Some(skipped_at) = operation.glass_broken_at {
+        let when = format_when(skipped_at, layout);
+        return Some(format!(
+            "{subject} needed approval, which was skipped with --break-glass {when}."
+        ));
+    }
+
+    let decision = operation.decision.as_deref()?;
+    let when = format_when(operation.decided_at?, layout);
+    let approver = operation.decided_by.as_deref().unwrap_or("somebody");
+    let reason = operation.decided_why.as_deref().unwrap_or_default();
+
+    let mut text = format!("{subject} was {decision} by {approver} {when} (\"{reason}\").");
+    if operation.awaits && operation.is_open() {
+        text.push_str(" That decision is no longer valid.");
+    }
+    Some(text)
+}
+
+/// [`describe_approval`] for a screen, where a skipped approval stands out.
+pub fn approval_line(operation: &OperationProgress, layout: &Layout) -> Option<Text> {
+    let sentence = describe_approval("It", operation, layout)?;
+    Some(Text::data(sentence).toned(operation.glass_broken_at.map(|_| Tone::Warning)))
+}
+
+pub fn describe_pruning(operation: Uuid, pruned: PruneSummary, layout: &Layout) -> String {
+    format!(
+        "The saved rows of {} of operation {operation} were pruned {} by operation {}.",
+        counted(pruned.images, "item", "items"),
+        format_when(pruned.pruned_at, layout),
+        pruned.pruned_by
+    )
+}

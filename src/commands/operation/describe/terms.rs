@@ -1,0 +1,209 @@
+//! Turns the recorded selection and parameters of an operation into flags and labelled values.
+//!
+//! An approver agrees to all of them. A key that this module doesn't know is therefore shown under
+//! its own name, and never dropped.
+
+use std::time::Duration;
+
+use serde_json::Value;
+
+use crate::base::duration::format_exact;
+use crate::base::text::counted;
+use crate::changes::verbs::replay::ReplayOptions;
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::flags::filters::format_condition;
+use crate::output::format::{Entry, Text, Tone};
+
+const OVERRIDES_LABEL: &str = "Overrides";
+/// These come first, in this order.
+const LEADING_LABELS: [&str; 4] = ["Selection", "Only", "Except", OVERRIDES_LABEL];
+
+/// What an operation applies to and how, as labelled values.
+#[derive(Debug, Default)]
+pub struct OperationTerms {
+    values: Vec<(String, String)>,
+}
+
+impl OperationTerms {
+    pub fn new(selection: &Value, parameters: &Value) -> Self {
+        let mut terms = Self::default();
+        for (key, value) in set_fields(selection).chain(set_fields(parameters)) {
+            terms.add_field(key, value);
+        }
+
+        terms.values.sort_by_key(|(label, _)| {
+            let position = LEADING_LABELS.iter().position(|leading| leading == label);
+            position.unwrap_or(LEADING_LABELS.len())
+        });
+        terms
+    }
+
+    /// Only the overrides. A recorded command line lacks those that were granted at the prompt.
+    pub fn overrides(parameters: &Value) -> Self {
+        let mut terms = Self::default();
+        for (key, value) in set_fields(parameters).filter(|(key, _)| *key == "overrides") {
+            terms.add_field(key, value);
+        }
+        terms
+    }
+
+    pub fn into_entries(self) -> impl Iterator<Item = Entry> {
+        self.values.into_iter().map(|(label, value)| {
+            let tone = (label == OVERRIDES_LABEL).then_some(Tone::Warning);
+            Entry::new(Text::muted(label)).cell(Text::data(value).toned(tone))
+        })
+    }
+
+    fn add_field(&mut self, key: &str, value: &Value) {
+        match (key, value) {
+            // The planner's warnings are repeated as warnings, and a view's count is in the
+            // headline.
+            ("warnings" | "messages", _) => {}
+            _ if is_default(key, value) => {}
+
+            ("filter", Value::Object(conditions)) => {
+                for (flag, value) in conditions {
+                    self.add("Selection", format_condition(flag, value).trim_start());
+                }
+            }
+            ("all", _) => self.add("Selection", "--all"),
+            ("ids", Value::Number(count)) => {
+                let ids = counted(count.as_u64().unwrap_or_default(), "id", "ids");
+                self.add("Selection", ids);
+            }
+            ("ids", ids) => self.add("IDs", format_value(ids)),
+            ("found_unasked", _) => self.add("Except", "dead letters on hold"),
+            ("finished", _) => self.add("Only", "dead letters that were requeued or given up"),
+            ("quarantine", stream) => self.add("Stream", format_value(stream)),
+            ("sagas", names) => self.add("Sagas checked", format_value(names)),
+            ("content", digest) => self.add("File digest", format_value(digest)),
+
+            ("overrides", Value::Array(flags)) => {
+                for flag in flags {
+                    self.add(OVERRIDES_LABEL, format_value(flag));
+                }
+            }
+            ("again" | "keep_attempts" | "reset_attempts", Value::Bool(_)) => {
+                self.add(OVERRIDES_LABEL, flag_name(key));
+            }
+            ("pace", Value::Object(_)) => {
+                for (key, value) in set_fields(value) {
+                    self.add("Pace", format_pace_flag(key, value));
+                }
+            }
+            (_, Value::Bool(_)) => self.add("Options", flag_name(key)),
+
+            _ => match (key.strip_suffix("_seconds"), value.as_u64()) {
+                (Some(key), Some(seconds)) => {
+                    self.add(&label(key), format_exact(Duration::from_secs(seconds)));
+                }
+                _ => self.add(&label(key), format_value(value)),
+            },
+        }
+    }
+
+    /// Adds a value to those of its label. The selection and the parameters may both have it.
+    fn add(&mut self, label: &str, value: impl Into<String>) {
+        let value = value.into();
+        match self.values.iter_mut().find(|(other, _)| other == label) {
+            None => self.values.push((label.to_owned(), value)),
+            Some((_, text)) if *text == value || text.split(' ').any(|word| word == value) => {}
+            Some((_, text)) => *text = format!("{text} {value}"),
+        }
+    }
+}
+
+/// The fields of an object, without those that are off or empty.
+fn set_fields(object: &Value) -> impl Iterator<Item = (&str, &Value)> {
+    let is_set = |value: &Value| match value {
+        Value::Null | Value::Bool(false) => false,
+        Value::Array(values) => !values.is_empty(),
+        Value::Object(fields) => !fields.is_empty(),
+        _ => true,
+    };
+
+    let fields = object.as_object().into_iter().flatten();
+    fields
+        .filter(move |(_, value)| is_set(value))
+        .map(|(key, value)| (key.as_str(), value))
+}
+
+/// Whether this is a limit that every operation records, and that nobody changed.
+fn is_default(key: &str, value: &Value) -> bool {
+    match key {
+        "max_attempts" => value.as_i64() == Some(DEFAULT_MAX_ATTEMPTS.into()),
+        "max_incarnations" => {
+            value.as_u64() == Some(ReplayOptions::default().max_incarnations.into())
+        }
+        _ => false,
+    }
+}
+
+fn format_pace_flag(key: &str, value: &Value) -> String {
+    let unit = match key {
+        "rate" => "/s",
+        "max_drift" | "stop_on_refailure" => "%",
+        "canary_wait" => "s",
+        _ => "",
+    };
+    format!("{} {}{unit}", flag_name(key), format_value(value))
+}
+
+fn flag_name(key: &str) -> String {
+    format!("--{}", key.replace('_', "-"))
+}
+
+/// The label for a key: `Saga id` for `saga_id`.
+fn label(key: &str) -> String {
+    let words = key.replace('_', " ");
+    let mut letters = words.chars();
+    let first = letters.next().into_iter().flat_map(char::to_uppercase);
+    first.chain(letters).collect()
+}
+
+fn format_value(value: &Value) -> String {
+    let parts: Vec<String> = match value {
+        Value::String(text) => return text.clone(),
+        Value::Array(values) => values.iter().map(format_value).collect(),
+        Value::Object(_) => set_fields(value)
+            .map(|(key, value)| format!("{} {}", key.replace('_', " "), format_value(value)))
+            .collect(),
+        other => return other.to_string(),
+    };
+    parts.join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn lines(selection: &Value, parameters: &Value) -> Vec<String> {
+        let values = OperationTerms::new(selection, parameters).values;
+        let line = |(label, value)| format!("{label}: {value}");
+        values.into_iter().map(line).collect()
+    }
+
+    #[test]
+    fn a_changed_limit_and_an_unknown_key_are_shown() {
+        assert!(lines(&json!({}), &json!({"max_incarnations": 2})).is_empty());
+        assert_eq!(
+            lines(
+                &json!({"from_the_future": ["a", "b"]}),
+                &json!({"max_incarnations": 99, "new_switch": true})
+            ),
+            [
+                "From the future: a, b",
+                "Max incarnations: 99",
+                "Options: --new-switch"
+            ]
+        );
+    }
+
+    #[test]
+    fn a_value_that_was_recorded_twice_is_shown_once() {
+        let saga = json!({"saga_id": "order 7"});
+        assert_eq!(lines(&saga, &saga), ["Saga id: order 7"]);
+    }
+}

@@ -1,0 +1,61 @@
+//! The top of `operation show`, and the plan that an approver decides on.
+
+use uuid::Uuid;
+
+use super::describe::terms::OperationTerms;
+use super::describe::{OperationFacts, approval_line};
+use crate::base::text::counted;
+use crate::invocation::suggest::command;
+use crate::output::format::{Entry, Layout, Screen, Text};
+use crate::store::operator::bulk::OperationProgress;
+
+/// Draws who did what and why, and how far the operation has got.
+pub(super) fn draw_operation(operation: &OperationProgress, layout: &Layout) -> Screen {
+    let facts = OperationFacts::from(operation);
+    let planning = facts.planning(layout).map(|text| field("Planned", text));
+
+    let mut screen = Screen::with_headline(facts.headline(layout));
+    screen
+        .lines(facts.status())
+        .lines(approval_line(operation, layout))
+        .gap()
+        .indented(|screen| {
+            screen.entries(plan_fields(operation).chain(planning));
+        });
+    screen
+}
+
+/// Draws everything that an approver agrees to.
+pub(super) fn draw_plan(id: Uuid, operation: &OperationProgress, layout: &Layout) -> Screen {
+    let facts = OperationFacts::from(operation);
+    let items = field("Items", &command!("audit show {id}"));
+
+    let mut screen = Screen::with_headline(facts.plan_headline(layout));
+    let done_count = operation.tally().done;
+    if done_count > 0 {
+        let done = counted(done_count, "item has", "items have");
+        screen.line(format!("{done} already been changed."));
+    }
+
+    screen
+        .lines(approval_line(operation, layout))
+        .gap()
+        .indented(|screen| {
+            screen.entries(plan_fields(operation).chain([items]));
+        });
+    screen
+}
+
+fn plan_fields(operation: &OperationProgress) -> impl Iterator<Item = Entry> {
+    let terms = OperationTerms::new(&operation.selection, &operation.parameters);
+    let service = Some(&operation.service).filter(|service| !service.is_empty());
+
+    std::iter::once(field("Reason", Text::data(&operation.reason)))
+        .chain(terms.into_entries())
+        .chain(service.map(|service| field("Service", Text::data(service))))
+        .chain([field("Role", Text::data(&operation.database_role))])
+}
+
+fn field(label: &str, value: impl Into<Text>) -> Entry {
+    Entry::new(Text::muted(label)).cell(value)
+}
