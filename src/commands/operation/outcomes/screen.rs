@@ -1,7 +1,5 @@
 //! Shows people what became of the messages of an operation.
 
-use std::cmp::Reverse;
-
 use super::{OutcomeGroup, are_all_waiting, headline, is_any_maybe_deleted, new_error};
 use crate::domain::outcome::MessageFate;
 use crate::output::format::{Cell, Column, Entry, Field, Mark, Screen, Text, Tone};
@@ -29,31 +27,33 @@ pub(super) fn draw_groups(items: &[ItemFate], groups: &[OutcomeGroup]) -> Screen
         return screen;
     }
 
-    // People don't need to know which evidence proves an outcome.
-    let mut counts: Vec<(&OutcomeGroup, i64)> = Vec::new();
-    for group in groups {
-        let same = counts.iter_mut().find(|(other, _)| {
-            other.first.fate == group.first.fate && other.signature == group.signature
-        });
-        match same {
-            Some((_, count)) => *count += group.count,
-            None => counts.push((group, group.count)),
-        }
-    }
-    counts.sort_by_key(|(group, count)| (group.rank(), Reverse(*count)));
-
-    let entries = counts.into_iter().map(|(group, count)| {
-        let fate = group.first.fate;
-        let error = new_error(&group.first).map(short_headline);
-        Entry::marked(mark(fate), format!("{count} {}", fate.label()))
-            .details(error.map(|error| Text::data(error).one_line()))
-    });
+    // Groups also differ in the evidence for their outcome, which people don't need.
+    let entries = groups
+        .chunk_by(|a, b| a.first.fate == b.first.fate)
+        .filter_map(outcome_entry);
 
     screen.indented(|screen| {
         screen.entries(entries);
     });
     explain_deletions(&mut screen, items);
     screen
+}
+
+/// The entry for groups that have the same outcome, with a line for each of their errors.
+fn outcome_entry(groups: &[OutcomeGroup]) -> Option<Entry> {
+    let fate = groups.first()?.first.fate;
+    let total: i64 = groups.iter().map(|group| group.count).sum();
+    let count_width = total.to_string().len();
+
+    let errors = groups.iter().filter_map(|group| {
+        let error = short_headline(new_error(&group.first)?);
+        let line = match group.count {
+            count if count == total => error,
+            count => format!("{count:>count_width$}  {error}"),
+        };
+        Some(Text::data(line).one_line())
+    });
+    Some(Entry::marked(mark(fate), format!("{total} {}", fate.label())).details(errors))
 }
 
 /// Draws a line for each message. Each of the `groups` has one message.
