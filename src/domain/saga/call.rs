@@ -110,6 +110,21 @@ impl ProbeAnswer {
         }
     }
 
+    /// The words for people.
+    pub const fn label(&self) -> &'static str {
+        match self {
+            Self::Durable { .. } => "done",
+            Self::Repeated => "done more than once",
+            Self::NotDurable => "not done",
+            Self::Unknown(_) => "unknown",
+        }
+    }
+
+    /// Whether the participant confirms that the effect exists.
+    pub const fn is_done(&self) -> bool {
+        matches!(self, Self::Durable { .. } | Self::Repeated)
+    }
+
     /// The reason why the answer is unknown, if it is.
     pub fn unknown_reason(&self) -> Option<&str> {
         match self {

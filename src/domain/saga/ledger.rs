@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::money::format_money;
 use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::amount::Amount;
 use crate::base::ids::parse_uuid;
@@ -273,13 +274,6 @@ fn currency_differs(reported: &Option<String>, saga: &Saga) -> bool {
     match (reported, &saga.currency) {
         (Some(reported), Some(expected)) => !reported.eq_ignore_ascii_case(expected),
         _ => false,
-    }
-}
-
-fn format_money(amount: Amount, currency: Option<&str>) -> String {
-    match currency {
-        Some(currency) => format!("{amount} {currency}"),
-        None => amount.to_string(),
     }
 }
 

@@ -8,11 +8,13 @@ pub mod call;
 pub mod closed;
 pub mod ledger;
 pub mod library;
+pub mod money;
 pub mod repair;
 pub mod report;
 pub mod row;
 pub mod steps;
 pub mod stuck;
+pub mod wording;
 
 use std::fmt;
 use std::str::FromStr;
@@ -128,6 +130,19 @@ impl SagaStatus {
     /// The name used in machine-readable output and flags.
     pub fn name(self) -> &'static str {
         self.into()
+    }
+
+    /// The words for people.
+    pub const fn label(self) -> &'static str {
+        match self {
+            Self::Running => "running",
+            Self::Compensating => "compensating",
+            Self::CompensationFailed => "failed to compensate",
+            Self::Succeeded => "succeeded",
+            Self::Failed => "failed",
+            Self::Ended => "ended",
+            Self::Unknown => "unknown",
+        }
     }
 
     /// Whether the saga has ended, or `None` if that is not known.

@@ -45,6 +45,18 @@ impl Default for MoneyAtRisk {
     }
 }
 
+impl MoneyAtRisk {
+    pub(super) fn add(&mut self, amount: Option<Amount>) {
+        match amount {
+            Some(amount) => {
+                self.amount = self.amount.and_then(|sum| sum.checked_add(amount));
+                self.saga_count += 1;
+            }
+            None => self.unknown_amount_count += 1,
+        }
+    }
+}
+
 impl SagaStatistics {
     pub fn add(&mut self, definition: &SagaDefinition, saga: &Saga, now: Instant) {
         let status = definition.status(saga);
@@ -70,13 +82,7 @@ impl SagaStatistics {
 
     fn add_unfinished(&mut self, definition: &SagaDefinition, saga: &Saga, now: Instant) {
         let money = self.at_risk.entry(saga.currency.clone()).or_default();
-        match saga.amount {
-            Some(amount) => {
-                money.amount = money.amount.and_then(|sum| sum.checked_add(amount));
-                money.saga_count += 1;
-            }
-            None => money.unknown_amount_count += 1,
-        }
+        money.add(saga.amount);
 
         if let Some(judgement) = definition.judge(saga, now) {
             if judgement.is_late() {

@@ -339,8 +339,10 @@ async fn take_over_held(
 
     for operation in held.operations() {
         context.console.note(&format!(
-            "messages for {} are still held because it is {saga_status}; run {} to release them",
+            "The messages of saga {} stay on hold, because its status is \"{}\". To release \
+             them, run {}.",
             interrupted.saga_id,
+            saga_status.label(),
             command!("undo {operation}")
         ));
     }

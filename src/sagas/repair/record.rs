@@ -13,6 +13,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::saga::repair::{
     ParticipantAnswer, RepairKey, RepairResult, RepairState, SagaRepair,
 };
+use crate::domain::saga::wording::{as_sentence, list_in_prose};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ActionReason;
 use crate::invocation::suggest::{command, quote};
@@ -147,31 +148,38 @@ pub(super) fn build_outcome(
 }
 
 fn describe_result(task: &RepairTask<'_>, judged: &RepairResult) -> String {
-    let format_list = |names: &[String]| {
-        if names.is_empty() {
-            "nothing".to_owned()
-        } else {
-            names.join(", ")
-        }
-    };
-    let undone = format_list(&judged.confirmed_probes);
-    let remains = format_list(&judged.remaining);
-    let why = judged.why.as_deref().unwrap_or_default();
-    let saga_id = quote(&task.saga.saga_id);
-
-    match (judged.state, task.repair) {
-        (RepairState::Done, SagaRepair::Compensate) => {
-            format!("compensated; confirmed by probes: {undone}")
-        }
-        (RepairState::Done, SagaRepair::Complete) => {
-            format!("completed; confirmed by probes: {undone}")
-        }
-        (RepairState::CompensationFailed, _) => format!(
-            "COMPENSATION_FAILED: {why}; undone: {undone}; remaining: {remains}; retry with {}",
-            command!("saga compensate {saga_id} --again")
-        ),
-        (state, repair) => format!("{repair} is {}: {why}; remaining: {remains}", state.name()),
+    let saga = task.describe_saga();
+    let confirmed = list_in_prose(&judged.confirmed_probes);
+    if judged.state == RepairState::Done {
+        return match task.repair {
+            SagaRepair::Compensate => {
+                format!("Compensated {saga}. The probes find nothing left of {confirmed}.")
+            }
+            SagaRepair::Complete => format!("Completed {saga}. The probes confirm {confirmed}."),
+        };
     }
+
+    let repair = task.repair.noun();
+    let mut sentences = vec![format!(
+        "The {repair} of {saga} {}.",
+        judged.state.predicate()
+    )];
+    // The reason for an unconfirmed repair only repeats its state.
+    if judged.state != RepairState::Made {
+        sentences.extend(judged.why.as_deref().map(as_sentence));
+    }
+    if task.repair == SagaRepair::Compensate && !confirmed.is_empty() {
+        sentences.push(format!("Nothing is left of {confirmed}."));
+    }
+    if !judged.remaining.is_empty() {
+        let remaining = list_in_prose(&judged.remaining);
+        sentences.push(format!("That leaves {remaining}."));
+    }
+    if judged.state == RepairState::CompensationFailed {
+        let retry = command!("saga compensate {} --again", quote(&task.saga.saga_id));
+        sentences.push(format!("To retry, run {retry}."));
+    }
+    sentences.join(" ")
 }
 
 /// Returns the exit status for some repairs: 1 if one failed, 3 if one is unconfirmed or only some

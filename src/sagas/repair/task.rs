@@ -5,6 +5,7 @@ use uuid::Uuid;
 
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::call::{ProbeAnswer, SagaCall};
+use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::repair::{
     NOTHING_LEFT, NextRepairStep, ParticipantAnswer, RecordedRepair, RepairKey, RepairProposal,
     RepairState, SagaRepair, first_unproved_answer,
@@ -49,6 +50,12 @@ impl RepairTask<'_> {
             invariant: self.invariant.to_owned(),
             repair: self.repair,
         }
+    }
+
+    /// Names the saga with its amount: `the checkout saga worth 12.50 EUR`.
+    pub fn describe_saga(&self) -> String {
+        let worth = MoneyTotals::of_sagas([Some(self.saga)]).worth_or_unknown();
+        format!("the {} saga{worth}", self.definition.name)
     }
 
     /// The configured statement or command for this repair.
@@ -141,9 +148,11 @@ impl RepairTask<'_> {
                 ))
             }
             SagaRepair::Complete => first_unproved_answer(answers).map(|answer| {
-                let reason = format!(
-                    "can't confirm that every effect happened exactly once: one is {answer}"
-                );
+                let doubt = match answer {
+                    ProbeAnswer::Durable { .. } => "may have been done more than once".to_owned(),
+                    answer => format!("is {}", answer.label()),
+                };
+                let reason = format!("every step must be done exactly once, but one {doubt}");
                 RepairRefusal::new("not-proved", reason)
             }),
         }
@@ -165,12 +174,12 @@ impl RepairTask<'_> {
             .iter()
             .find(|other| other.state.is_open() && !other.was_interrupted_before_any_effect())
         {
-            let repair = other.repair;
+            let repair = other.repair.noun();
             let invariant = &other.invariant;
-            let state = other.state.name();
+            let state = other.state.predicate();
             return refused(
                 "other-repair",
-                format!("another repair is open for this saga: {repair} for {invariant}, {state}"),
+                format!("another repair is open, because the {repair} for {invariant} {state}"),
             );
         }
 

@@ -11,12 +11,13 @@ use uuid::Uuid;
 
 use super::call::ProbeAnswer;
 use super::stuck::StuckCriterion;
+use super::wording::list_in_prose;
 use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::instant::Instant;
 use crate::domain::change::ChangeAction;
 use crate::domain::invariant::RepairPolicy;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum SagaRepair {
     Compensate,
@@ -27,6 +28,25 @@ pub enum SagaRepair {
 impl SagaRepair {
     pub fn name(self) -> &'static str {
         self.into()
+    }
+
+    pub const fn noun(self) -> &'static str {
+        match self {
+            Self::Compensate => "compensation",
+            Self::Complete => "completion",
+        }
+    }
+
+    /// Says what the repair does to a saga whose participants gave these answers.
+    pub fn describe_effect(self, answers: &[ParticipantAnswer]) -> String {
+        let done = steps_done(answers);
+        match self {
+            Self::Compensate if done.is_empty() => {
+                "No step is done, so there is nothing to undo.".to_owned()
+            }
+            Self::Compensate => format!("This undoes {}.", list_in_prose(&done)),
+            Self::Complete => "Every step is done, so only the outcome is recorded.".to_owned(),
+        }
     }
 
     pub const fn action(self) -> ChangeAction {
@@ -120,6 +140,18 @@ impl RepairState {
         self.into()
     }
 
+    /// The state as it follows "the compensation" in a sentence.
+    pub const fn predicate(self) -> &'static str {
+        match self {
+            Self::Started => "has started",
+            Self::Made => "is not confirmed yet",
+            Self::Unknown => "may or may not have taken effect",
+            Self::Refused => "was refused",
+            Self::Done => "is done",
+            Self::CompensationFailed | Self::Failed => "failed",
+        }
+    }
+
     /// Whether the repair may still be under way, or has work left.
     pub const fn is_open(self) -> bool {
         matches!(
@@ -208,6 +240,12 @@ impl RecordedRepair {
 pub struct ParticipantAnswer {
     pub probe: String,
     pub answer: ProbeAnswer,
+}
+
+/// The names of the probes that found their effect.
+pub fn steps_done(answers: &[ParticipantAnswer]) -> Vec<&str> {
+    let done = answers.iter().filter(|reply| reply.answer.is_done());
+    done.map(|reply| reply.probe.as_str()).collect()
 }
 
 /// The proposed action for a saga.
