@@ -4,6 +4,7 @@
 use serde_json::Value;
 use uuid::Uuid;
 
+use super::invariant::{BuiltInInvariant, InvariantSeverity};
 use crate::base::instant::Instant;
 
 /// The states of a finding. It is open if the last conclusive check saw it, and closed if not. It
@@ -53,6 +54,22 @@ impl InvariantFinding {
     /// Whether the last conclusive check saw the violation and it has not been resolved.
     pub fn is_open(&self) -> bool {
         self.state == STATES[0]
+    }
+
+    /// Whether an operator settled it.
+    pub fn is_resolved(&self) -> bool {
+        self.state == STATES[2]
+    }
+
+    pub fn is_critical(&self) -> bool {
+        self.severity == InvariantSeverity::Critical.name()
+    }
+
+    /// The invariant, unless it comes from the configuration or from a saga.
+    pub fn built_in_invariant(&self) -> Option<BuiltInInvariant> {
+        BuiltInInvariant::ALL
+            .into_iter()
+            .find(|built_in| built_in.name() == self.invariant)
     }
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use crate::invocation::suggest::command;
+use crate::invocation::suggest::{SuggestedCommand, command};
 
 /// The maximum length of a violation's key in bytes, so that it fits in an index.
 const MAX_KEY_BYTES: usize = 1_000;
@@ -49,6 +49,15 @@ impl RepairPolicy {
 
     pub fn name(self) -> &'static str {
         self.into()
+    }
+
+    /// The words for people.
+    pub const fn label(self) -> &'static str {
+        match self {
+            Self::Compensate => "compensate",
+            Self::ProbeAndComplete => "complete or compensate",
+            Self::Human => "needs a person",
+        }
     }
 }
 
@@ -241,29 +250,42 @@ impl BuiltInInvariant {
     }
 
     /// Suggests the command that deals with the violation `key` in `service`.
-    pub fn suggest_remedy(self, key: &str, service: &str) -> String {
-        let (command, effect) = match self {
-            Self::InboxWithoutState => ("retry", "creates the missing state row"),
+    pub fn suggest_remedy(self, key: &str, service: &str) -> ViolationRemedy {
+        let (command, purpose) = match self {
+            Self::InboxWithoutState => ("retry", "create the missing state row"),
             Self::RecoveredButNowhere | Self::TwoUnrecoveredIncarnations => {
-                ("message show", "shows the details")
+                ("message show", "see the details")
             }
-            Self::DeadLetterInTwoPlaces => ("dlq show", "shows both copies"),
-            Self::LeaseOfGoneInstance => ("release-lease", "clears the lease"),
+            Self::DeadLetterInTwoPlaces => ("dlq show", "see both copies"),
+            Self::LeaseOfGoneInstance => ("release-lease", "clear the lease"),
             Self::PerspectiveEventWithoutEvent | Self::PastCapWithoutError => {
-                ("promote", "dead-letters it and puts it on hold")
+                ("promote", "dead-letter it and put it on hold")
             }
-            Self::ParkedPastUntil => ("stream blocked", "explains why it isn't being claimed"),
-            Self::StreamBlockedForEver => (
-                "promote",
-                "unblocks the stream without running the message again",
-            ),
-            Self::InboxAboutToBeDeleted => ("promote", "keeps it permanently"),
+            Self::ParkedPastUntil => ("stream blocked", "see why it isn't being claimed"),
+            Self::StreamBlockedForEver => {
+                ("promote", "unblock the stream without running it again")
+            }
+            Self::InboxAboutToBeDeleted => ("promote", "keep it as a dead letter"),
         };
 
-        format!(
-            "{} {effect}",
-            command!("{command} {key}").for_service(service)
-        )
+        ViolationRemedy {
+            command: command!("{command} {key}").for_service(service),
+            purpose,
+        }
+    }
+}
+
+/// The command that deals with a violation.
+#[derive(Clone, Debug)]
+pub struct ViolationRemedy {
+    pub command: SuggestedCommand,
+    /// A short imperative in lower case.
+    pub purpose: &'static str,
+}
+
+impl fmt::Display for ViolationRemedy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "To {}, run {}.", self.purpose, self.command)
     }
 }
 

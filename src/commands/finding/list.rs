@@ -6,7 +6,10 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use uuid::Uuid;
 
+use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
+use crate::base::text::counted;
+use crate::commands::invariant::details::describe_amount;
 use crate::domain::finding::{InvariantFinding, STATES};
 use crate::domain::invariant::InvariantSeverity;
 use crate::domain::scope::ServiceScope;
@@ -14,7 +17,9 @@ use crate::domain::sort_order::{TimeOrder, TimePosition};
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::parse_bound;
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, ColumnSelection, InService, ReportKind, ReportShape};
+use crate::output::format::{
+    Cell, Column, ColumnSelection, Field, InService, NextStep, ReportKind, ReportShape, Tone,
+};
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::session::context::Context;
 use crate::store::operator::findings::{self, FindingFilter};
@@ -83,18 +88,9 @@ impl FindingListArgs {
         let mut findings = FindingListing {
             filter,
             order: self.sort,
-            first_shown_id: None,
+            shown: FindingTotals::default(),
         };
-        let status = listing::run(context, &mut findings, &self.page).await?;
-
-        if let Some(id) = findings.first_shown_id {
-            context.suggest(
-                &command!("finding show {id}"),
-                "see details of the first one",
-            );
-        }
-
-        Ok(status)
+        listing::run(context, &mut findings, &self.page).await
     }
 }
 
@@ -109,7 +105,41 @@ pub(super) fn selected_services(context: &Context<'_>) -> Vec<String> {
 struct FindingListing {
     filter: FindingFilter,
     order: TimeOrder,
-    first_shown_id: Option<Uuid>,
+    shown: FindingTotals,
+}
+
+/// Counts findings. Their amounts are not added up, because several may be about the same money.
+#[derive(Default)]
+struct FindingTotals {
+    /// Open findings that are critical.
+    critical: u64,
+    /// The other open findings.
+    warnings: u64,
+    /// Findings that are closed or resolved.
+    settled: u64,
+}
+
+impl FindingTotals {
+    fn describe(&self) -> String {
+        let open = counted(
+            self.critical + self.warnings,
+            "finding is open",
+            "findings are open",
+        );
+        let open = match (self.critical, self.warnings) {
+            (0, 0) => return "None of these findings is open.".to_owned(),
+            (0, _) => format!("{open}."),
+            (_, 0) => format!("{open} and critical."),
+            (critical, _) => format!("{open}, {critical} of them critical."),
+        };
+        match self.settled {
+            0 => open,
+            settled => format!(
+                "{open} {} closed or resolved.",
+                counted(settled, "is", "are")
+            ),
+        }
+    }
 }
 
 /// The time at which a finding was first seen, and its id.
@@ -148,7 +178,22 @@ impl listing::PagedList for FindingListing {
     }
 
     fn on_row_shown(&mut self, row: &InvariantFinding) {
-        self.first_shown_id.get_or_insert(row.finding_id);
+        if !row.is_open() {
+            self.shown.settled += 1;
+        } else if row.is_critical() {
+            self.shown.critical += 1;
+        } else {
+            self.shown.warnings += 1;
+        }
+    }
+
+    fn footer(&self) -> Option<String> {
+        Some(self.shown.describe())
+    }
+
+    fn next_steps(&self, first: &InvariantFinding, _service: &str) -> Vec<NextStep> {
+        let show = command!("finding show {}", first.finding_id);
+        vec![NextStep::new(&show, "look at the first one")]
     }
 
     fn to_line(&self, row: InvariantFinding) -> DecodedRow<InvariantFinding> {
@@ -156,14 +201,45 @@ impl listing::PagedList for FindingListing {
     }
 }
 
+/// An open finding shows its severity, which no longer matters once it is closed or resolved.
+fn status_cell(finding: &InvariantFinding) -> Cell {
+    if !finding.is_open() {
+        return Cell::text(&finding.state).toned(Tone::Muted);
+    }
+
+    let tone = if finding.is_critical() {
+        Tone::Urgent
+    } else {
+        Tone::Warning
+    };
+    Cell::text(&finding.severity).toned(tone)
+}
+
+const TABLE: &[Field<InService<InvariantFinding>>] = &[
+    Column::titled("ID")
+        .short_ids(IdSpace::Findings)
+        .with_cell(|finding| finding.finding_id.into()),
+    Column::titled("Age")
+        .align_right()
+        .medium_priority()
+        .with_cell(|finding| Cell::Age(finding.first_seen_at)),
+    Column::titled("Status").with_cell(|finding| status_cell(finding)),
+    Column::titled("Invariant").with_cell(|finding| finding.invariant.clone().into()),
+    Column::titled("Amount")
+        .align_right()
+        .medium_priority()
+        .with_cell(|finding| describe_amount(&finding.details).into()),
+    Column::titled("About")
+        .low_priority()
+        .with_cell(|finding| finding.key.clone().into()),
+];
+
 pub static KIND: ReportKind<InService<InvariantFinding>> = ReportKind {
     name: "invariant-findings",
     version: 1,
     doc: "One finding: an invariant violation and its current state",
     columns: &[
-        Column::new("finding_id", "finding ID")
-            .medium_priority()
-            .with_cell(|finding| finding.finding_id.into()),
+        Column::new("finding_id", "finding ID").with_cell(|finding| finding.finding_id.into()),
         Column::new("invariant", "invariant name")
             .no_truncate()
             .with_cell(|finding| finding.invariant.clone().into()),
@@ -180,56 +256,41 @@ pub static KIND: ReportKind<InService<InvariantFinding>> = ReportKind {
         )
         .with_cell(|finding| finding.state.clone().into()),
         Column::new("severity", "warning or critical")
-            .low_priority()
             .with_cell(|finding| finding.severity.clone().into()),
         Column::new("first_seen_at", "when it was first seen")
-            .medium_priority()
             .with_cell(|finding| finding.first_seen_at.into()),
         Column::new("last_seen_at", "when it was last seen")
-            .low_priority()
             .with_cell(|finding| finding.last_seen_at.into()),
         Column::new("saga_id", "the related saga")
             .with_cell(|finding| finding.saga_id.clone().into()),
         Column::new("occurrences", "number of checks that found it")
             .align_right()
-            .low_priority()
             .with_cell(|finding| finding.occurrences.into()),
         Column::new("details", "latest details returned by the query")
-            .low_priority()
             .with_cell(|finding| finding.details.clone().into()),
         Column::new("service", "service schema")
-            .wide_only()
             .with_cell(|finding| finding.row.service.clone().into()),
-        Column::new("saga", "name of the saga")
-            .wide_only()
-            .with_cell(|finding| finding.saga.clone().into()),
+        Column::new("saga", "name of the saga").with_cell(|finding| finding.saga.clone().into()),
         Column::new("repair", "compensate, probe-and-complete or human")
-            .wide_only()
             .with_cell(|finding| finding.repair.clone().into()),
         Column::new("reopened", "number of times it was reopened")
-            .wide_only()
             .align_right()
             .with_cell(|finding| finding.reopened.into()),
         Column::new("changed_at", "when it entered its current state")
-            .wide_only()
             .with_cell(|finding| finding.changed_at.into()),
         Column::new("checked_at", "when it was last checked")
-            .wide_only()
             .with_cell(|finding| finding.checked_at.into()),
         Column::new(
             "needs_approval",
             "whether resolving it requires approval because money is at risk",
         )
-        .wide_only()
         .with_cell(|finding| finding.needs_approval.into()),
         Column::new("evidence", "evidence provided when it was resolved")
-            .wide_only()
             .with_cell(|finding| finding.evidence.clone().into()),
         Column::new("operation_id", "the operation that resolved it")
-            .wide_only()
             .with_cell(|finding| finding.operation_id.into()),
     ],
     id: "finding_id",
-    shape: ReportShape::List,
+    shape: ReportShape::Table(TABLE),
     summary: &[],
 };

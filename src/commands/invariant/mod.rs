@@ -1,6 +1,7 @@
 //! `whizbang invariant`: subcommands that list and check the rules that must always hold.
 
 pub mod check;
+pub(super) mod details;
 pub mod list;
 mod selection;
 

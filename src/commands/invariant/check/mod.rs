@@ -1,17 +1,22 @@
 //! `whizbang invariant check`: runs the queries, reports violations, and records them as findings.
 
+mod screen;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
 
+use super::details::describe_details;
 use super::selection;
+use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
 use crate::base::time_input::parse_duration;
-use crate::domain::invariant::{Invariant, InvariantQuery, InvariantVerdict, Violation};
+use crate::domain::invariant::{
+    Invariant, InvariantQuery, InvariantVerdict, Violation, ViolationRemedy,
+};
 use crate::error::{Error, ExitStatus, Result};
-use crate::invocation::suggest::command;
 use crate::output::format::{Cell, Column, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
 use crate::session::single_run::SingleRunArgs;
@@ -91,7 +96,7 @@ impl InvariantCheckArgs {
             };
 
             match next_round.await {
-                Ok(Some(_)) => {}
+                Ok(Some(_)) => context.console.print_next_steps(),
                 Ok(None) => return Ok(ExitStatus::Ok),
                 Err(error) if error.status() == ExitStatus::Unavailable => {
                     context
@@ -328,35 +333,63 @@ impl InvariantResult {
         self.outcome.as_ref().map(|outcome| outcome.checked_at)
     }
 
-    /// Returns the reason why the check failed, or a few violations with unresolved ones first.
-    fn notes(&self) -> Vec<String> {
-        if let Some(error) = &self.error {
-            return vec![format!("unknown: {}", error.message_with_causes())];
-        }
-
+    /// The violations with their findings, the unresolved ones first.
+    fn violations_with_findings(&self) -> Vec<(&Violation, Option<&RecordedFinding>)> {
         let findings: BTreeMap<&str, &RecordedFinding> = self
             .recorded
             .iter()
             .flatten()
             .map(|finding| (finding.key.as_str(), finding))
             .collect();
-        let was_resolved = |violation: &Violation| {
-            findings
-                .get(violation.key.as_str())
-                .is_some_and(|finding| is_resolved(finding))
-        };
-        let mut violations: Vec<&Violation> = self.violations().iter().collect();
-        violations.sort_by_key(|violation| was_resolved(violation));
 
-        let mut notes = Vec::new();
-        for violation in violations.iter().take(MAX_EXAMPLES) {
-            let mut note = format!("{}: {}", violation.key, format_details(&violation.details));
-            if let InvariantQuery::BuiltIn(built_in) = self.invariant.query {
-                let remedy = built_in.suggest_remedy(&violation.key, &self.service);
-                note.push_str(&format!("; {remedy}"));
+        let mut violations: Vec<_> = self
+            .violations()
+            .iter()
+            .map(|violation| (violation, findings.get(violation.key.as_str()).copied()))
+            .collect();
+        violations.sort_by_key(|(_, finding)| finding.is_some_and(is_resolved));
+        violations
+    }
+
+    /// The command that deals with a violation of a built-in invariant.
+    fn remedy(&self, violation: &Violation) -> Option<ViolationRemedy> {
+        match self.invariant.query {
+            InvariantQuery::BuiltIn(built_in) => {
+                Some(built_in.suggest_remedy(&violation.key, &self.service))
             }
-            if was_resolved(violation) {
+            InvariantQuery::Configured(_) => None,
+        }
+    }
+
+    fn is_built_in(&self) -> bool {
+        matches!(self.invariant.query, InvariantQuery::BuiltIn(_))
+    }
+
+    fn has_unread_violations(&self) -> bool {
+        self.outcome
+            .as_ref()
+            .is_some_and(|outcome| !outcome.is_complete)
+    }
+
+    /// Returns the reason why the check failed, or a few violations with unresolved ones first.
+    fn notes(&self) -> Vec<String> {
+        if let Some(error) = &self.error {
+            return vec![format!("unknown: {}", error.message_with_causes())];
+        }
+
+        let violations = self.violations_with_findings();
+        let mut notes = Vec::new();
+        for (violation, finding) in violations.iter().take(MAX_EXAMPLES) {
+            let mut note = format!(
+                "{}: {}",
+                violation.key,
+                describe_details(&violation.details)
+            );
+            if finding.is_some_and(is_resolved) {
                 note.push_str(" (resolved)");
+            }
+            if let Some(remedy) = self.remedy(violation) {
+                note.push_str(&format!(". {remedy}"));
             }
             notes.push(note);
         }
@@ -365,11 +398,7 @@ impl InvariantResult {
         if hidden_count > 0 {
             notes.push(format!("and {hidden_count} more"));
         }
-        if self
-            .outcome
-            .as_ref()
-            .is_some_and(|outcome| !outcome.is_complete)
-        {
+        if self.has_unread_violations() {
             notes.push("more violations exist but were not read".to_owned());
         }
 
@@ -392,33 +421,6 @@ impl InvariantResult {
 
 fn is_resolved(finding: &RecordedFinding) -> bool {
     finding.state == "resolved"
-}
-
-/// Formats the details of one or more rows as `state: SHIPPED, paid: -`.
-fn format_details(details: &Value) -> String {
-    match details {
-        Value::Object(columns) => {
-            let columns: Vec<String> = columns
-                .iter()
-                .map(|(name, value)| format!("{name}: {}", format_value(value)))
-                .collect();
-            columns.join(", ")
-        }
-        Value::Array(rows) => rows
-            .iter()
-            .map(format_details)
-            .collect::<Vec<_>>()
-            .join(" | "),
-        other => format_value(other),
-    }
-}
-
-fn format_value(value: &Value) -> String {
-    match value {
-        Value::Null => "-".to_owned(),
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }
 }
 
 fn count_cell(count: usize) -> Cell {
@@ -455,17 +457,25 @@ fn print_results(
     .into_iter()
     .map(|(key, value)| (key.to_owned(), value))
     .collect();
-    context.emit(&KIND, results, &summary)?;
 
-    context.console.note(&format!(
-        "invariants: {holds} passed, {violated} violated, {unknown} could not be checked"
-    ));
-    if unresolved_count > 0 && was_recorded {
-        context.suggest(
-            &command!("finding list --state open"),
-            "see all open findings",
+    for result in results {
+        let keys = screen::message_ids(result);
+        context.console.abbreviate(IdSpace::Messages, keys);
+        let findings = result.recorded.iter().flatten();
+        context.console.abbreviate(
+            IdSpace::Findings,
+            findings.map(|finding| finding.finding_id),
         );
     }
+    let has_partial_view = context.store.has_partial_view();
+    context.show_or_emit(&KIND, results, &summary, |layout| {
+        screen::draw(results, has_partial_view, layout)
+    })?;
+
+    if !context.console.layout().shows_screen() {
+        context.console.note(&screen::headline(results));
+    }
+    context.console.suggest(screen::next_steps(results));
 
     Ok(match (unresolved_count, unknown) {
         (0, 0) => ExitStatus::Ok,
@@ -498,18 +508,15 @@ pub static KIND: ReportKind<InvariantResult> = ReportKind {
             "number of new findings; null if nothing was recorded",
         )
         .align_right()
-        .low_priority()
         .with_cell(|check| check.count_changes("opened")),
         Column::new(
             "reopened",
             "number of closed or resolved findings that recurred or changed",
         )
         .align_right()
-        .low_priority()
         .with_cell(|check| check.count_changes("reopened")),
         Column::new("closed", "number of findings that no longer occur")
             .align_right()
-            .low_priority()
             .with_cell(|check| check.count_changes("closed")),
         Column::new(
             "resolved",

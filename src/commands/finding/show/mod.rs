@@ -1,19 +1,23 @@
 //! `whizbang finding show`: shows findings in full, with their history.
 
+mod screen;
+
 use std::collections::BTreeMap;
 
 use clap::Args;
 
 use super::list::selected_services;
-use crate::base::ids::parse_uuid;
+use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::text::escape_terminal;
 use crate::domain::finding::{FindingChange, InvariantFinding};
-use crate::domain::invariant::{BuiltInInvariant, RepairPolicy};
+use crate::domain::invariant::{RepairPolicy, ViolationRemedy};
 use crate::domain::saga::SagaDefinition;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Column, Field, NestedRows, ReportKind, ReportShape, Summary};
+use crate::output::format::{
+    Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary,
+};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::findings;
@@ -33,7 +37,19 @@ impl FindingShowArgs {
             .store
             .read_without_service(async |tx| read_findings(tx, &services, &self.ids, sagas).await)
             .await?;
-        let status = context.emit(&KIND, &rows, &Summary::new())?;
+
+        let ids = rows.iter().map(|row| row.finding.finding_id);
+        context.console.abbreviate(IdSpace::Findings, ids);
+        let status = context.show_or_emit(&KIND, &rows, &Summary::new(), |layout| {
+            screen::draw(&rows, layout)
+        })?;
+        for remedy in rows.iter().filter_map(|row| row.remedy.as_ref()) {
+            context.suggest(&remedy.command, remedy.purpose);
+        }
+        if let [only] = rows.as_slice() {
+            let step = show_saga_step(&only.finding, &context.settings.sagas.or_default().value);
+            context.console.suggest(step);
+        }
 
         let unmatched: Vec<&String> = self
             .ids
@@ -99,7 +115,7 @@ fn matches_input(finding: &InvariantFinding, input: &str) -> bool {
 pub struct FindingWithHistory {
     finding: InvariantFinding,
     history: Vec<FindingChange>,
-    remedy: Option<String>,
+    remedy: Option<ViolationRemedy>,
 }
 
 /// Suggests how to fix an open finding. `related` must include all findings of its saga.
@@ -107,15 +123,12 @@ fn suggest_remedy(
     finding: &InvariantFinding,
     related: &[InvariantFinding],
     sagas: &[SagaDefinition],
-) -> Option<String> {
+) -> Option<ViolationRemedy> {
     if !finding.is_open() {
         return None;
     }
 
-    if let Some(built_in) = BuiltInInvariant::ALL
-        .into_iter()
-        .find(|built_in| built_in.name() == finding.invariant)
-    {
+    if let Some(built_in) = finding.built_in_invariant() {
         return Some(built_in.suggest_remedy(&finding.key, &finding.service));
     }
 
@@ -129,7 +142,7 @@ fn suggest_remedy(
 
     let saga = finding.saga.as_deref().map(quote);
     let saga_id = finding.saga_id.as_deref().map(quote);
-    let (label, command) = match (saga, saga_id) {
+    let (purpose, command) = match (saga, saga_id) {
         (Some(saga), Some(id)) if compensation_failed => (
             "retry the compensation",
             command!("saga compensate {id} --saga {saga} --again"),
@@ -138,13 +151,25 @@ fn suggest_remedy(
             ("repair its saga", command!("reconcile {saga} --apply"))
         }
         _ => (
-            "fix it manually, then resolve it",
+            "resolve it after fixing it by hand",
             command!("finding resolve {} --evidence '..'", finding.finding_id),
         ),
     };
 
-    let command = command.for_service(finding.service.as_str()).line();
-    Some(format!("{label}: {command}"))
+    Some(ViolationRemedy {
+        command: command.for_service(finding.service.as_str()),
+        purpose,
+    })
+}
+
+/// Suggests looking at the finding's saga, if its kind is configured.
+fn show_saga_step(finding: &InvariantFinding, sagas: &[SagaDefinition]) -> Option<NextStep> {
+    let kind = finding.saga.as_ref()?;
+    let show = command!("saga show {}", quote(finding.saga_id.as_ref()?))
+        .for_service(finding.service.as_str());
+
+    let is_configured = sagas.iter().any(|saga| saga.name == *kind);
+    is_configured.then(|| NextStep::new(&show, "look at the saga"))
 }
 
 /// Whether the finding is about a failed repair, or saw its saga in a `compensation_failed` state.
@@ -218,7 +243,7 @@ pub static KIND: ReportKind<FindingWithHistory> = ReportKind {
         Column::new("next", "suggested fix for an open finding")
             .leading()
             .with_label("Remedy")
-            .with_cell(|row| row.remedy.clone().into()),
+            .with_cell(|row| row.remedy.as_ref().map(ToString::to_string).into()),
         Column::new("details", "latest details returned by the query")
             .with_cell(|row| row.finding.details.clone().into()),
         Column::nested("history", "state changes, oldest first", &HISTORY_COLUMNS)

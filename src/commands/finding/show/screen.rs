@@ -1,0 +1,120 @@
+//! Shows what violates an invariant, whether that is still so, and what it takes to fix it.
+
+use super::FindingWithHistory;
+use crate::base::text::counted;
+use crate::commands::invariant::details::{detail_rows, labelled_values};
+use crate::domain::finding::{FindingChange, InvariantFinding};
+use crate::domain::invariant::{BuiltInInvariant, RepairPolicy};
+use crate::domain::saga::wording::capitalized;
+use crate::output::format::{Entry, Layout, Screen, Text};
+
+pub(super) fn draw(rows: &[FindingWithHistory], layout: &Layout) -> Screen {
+    let mut screen = Screen::default();
+    for FindingWithHistory {
+        finding, history, ..
+    } in rows
+    {
+        screen
+            .heading(headline(finding))
+            .lines(explain(finding))
+            .gap()
+            .indented(|body| {
+                add_details(body, finding);
+                body.fields(fields(finding, layout));
+            });
+
+        // The fields already say when it was opened.
+        if history.len() > 1 {
+            screen.heading("History").indented(|body| {
+                body.entries(history.iter().map(|change| history_entry(change, layout)));
+            });
+        }
+    }
+    screen
+}
+
+fn headline(finding: &InvariantFinding) -> String {
+    let key = &finding.key;
+    let subject = match finding.built_in_invariant() {
+        Some(BuiltInInvariant::DeadLetterInTwoPlaces) => format!("Dead letter {key}"),
+        Some(_) => format!("Message {key}"),
+        None if finding.saga_id.as_ref() == Some(key) => format!("Saga {key}"),
+        None => format!("'{key}'"),
+    };
+
+    let invariant = &finding.invariant;
+    if finding.is_open() {
+        format!("{subject} violates {invariant}.")
+    } else if finding.is_resolved() {
+        format!("{subject} violated {invariant}, and an operator resolved it.")
+    } else {
+        format!("{subject} no longer violates {invariant}.")
+    }
+}
+
+fn explain(finding: &InvariantFinding) -> Vec<String> {
+    let mut sentences = Vec::new();
+    if let Some(built_in) = finding.built_in_invariant() {
+        sentences.push(format!("The rule is that {}.", built_in.rule()));
+    }
+    if !finding.is_open() {
+        return sentences;
+    }
+
+    let severity = if finding.is_critical() {
+        "critical"
+    } else {
+        "a warning"
+    };
+    sentences.push(if finding.repair == RepairPolicy::Human.name() {
+        format!("This is {severity}, and needs a person.")
+    } else {
+        format!("This is {severity}.")
+    });
+    if finding.needs_approval {
+        sentences.push("Resolving it needs approval, because money is at risk.".to_owned());
+    }
+    sentences
+}
+
+fn add_details(body: &mut Screen, finding: &InvariantFinding) {
+    for row in detail_rows(&finding.details) {
+        let entries = labelled_values(row).into_iter().map(|(label, value)| {
+            Entry::new(Text::muted(capitalized(&label))).cell(Text::data(value))
+        });
+        body.entries(entries).gap();
+    }
+}
+
+fn fields(finding: &InvariantFinding, layout: &Layout) -> [(&'static str, Option<Text>); 6] {
+    let checks = counted(finding.occurrences, "check", "checks");
+    let last_seen = format!(
+        "{} ({checks} in all)",
+        layout.format_past(finding.last_seen_at)
+    );
+    let other_saga_id = finding.saga_id.as_ref().filter(|id| **id != finding.key);
+    [
+        ("Finding", Some(finding.finding_id.to_string().into())),
+        ("Service", Some(Text::data(&finding.service))),
+        ("Saga", other_saga_id.map(Text::data)),
+        (
+            "First seen",
+            Some(layout.format_past(finding.first_seen_at).into()),
+        ),
+        (
+            "Last seen",
+            (finding.occurrences > 1).then(|| last_seen.into()),
+        ),
+        ("Evidence", finding.evidence.as_ref().map(Text::data)),
+    ]
+}
+
+fn history_entry(change: &FindingChange, layout: &Layout) -> Entry {
+    let what = match &change.actor {
+        Some(actor) => format!("{} by {actor}", change.change),
+        None => change.change.clone(),
+    };
+    Entry::new(Text::muted(layout.format_past(change.at)))
+        .cell(Text::data(capitalized(&what)))
+        .details(change.reason.as_ref().map(Text::data))
+}
