@@ -1,16 +1,20 @@
 //! `whizbang saga list`: lists sagas and their status, newest first.
 
+use std::collections::BTreeMap;
+
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use serde_json::json;
 
+use super::columns::{AMOUNT, ID, id_cell, status_tone, unreadable_values_cell};
 use super::pages::{PageCollector, SagaSortKey};
+use super::short_ids::SagaIdCollector;
 use super::sources::{self, SagaFlags};
 use crate::base::text::counted;
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::parse_bound;
-use crate::output::format::{Cell, Column, Field, ReportKind, ReportShape, Summary};
+use crate::output::format::{Cell, Column, Field, ReportKind, ReportShape, Summary, Tone};
 use crate::reporting::listing::PageArgs;
 use crate::session::context::Context;
 
@@ -43,11 +47,14 @@ impl SagaListArgs {
         let until = parse_bound("--until", self.until.clone())?;
         let has_time_filter = since.is_some() || until.is_some();
 
-        let mut matched_count = 0_u64;
+        let mut ids = SagaIdCollector::start(context.console, self.sagas.selects_every_kind());
+        let mut matched: BTreeMap<SagaStatus, u64> = BTreeMap::new();
         let mut unreadable_count = 0_u64;
         let mut undated_count = 0_u64;
         let query_status =
             sources::for_each_saga(context, &definitions, |definition, saga, now| {
+                ids.add(&saga);
+
                 // A bound keeps its first value, so resolve both before any saga is skipped.
                 let since = since.as_ref().map(|bound| bound.resolve(now));
                 let until = until.as_ref().map(|bound| bound.resolve(now));
@@ -68,7 +75,7 @@ impl SagaListArgs {
                     }
                 }
 
-                matched_count += 1;
+                *matched.entry(status).or_default() += 1;
                 if !saga.problems.is_empty() {
                     unreadable_count += 1;
                 }
@@ -83,13 +90,17 @@ impl SagaListArgs {
             })
             .await?;
 
+        ids.finish(context.console, query_status);
+
+        let matched_count: u64 = matched.values().sum();
+        let footer = (query_status == ExitStatus::Ok).then(|| describe_totals(&matched));
         let summary = Summary::from_iter([("matched".to_owned(), json!(matched_count))]);
-        let shown_count = collector.print(context, &KIND, &summary)?;
+        let shown_count = collector.print(context, &KIND, &summary, footer)?;
         sources::note_unreadable(context, unreadable_count);
         if undated_count > 0 {
             context.console.note(&format!(
-                "excluded {} with an unknown start time",
-                counted(undated_count, "saga", "sagas")
+                "{} left out because the start time is unknown.",
+                counted(undated_count, "saga is", "sagas are")
             ));
         }
 
@@ -116,6 +127,7 @@ impl SagaListArgs {
 fn sort_key(definition: &SagaDefinition, saga: &Saga) -> SagaSortKey {
     SagaSortKey {
         order: "newest".to_owned(),
+        tier: 0,
         // The bitwise complement reverses the order, and can't overflow as negation could.
         rank: saga
             .started_at
@@ -133,13 +145,41 @@ pub struct SagaRow<T> {
     pub details: T,
 }
 
-pub(super) fn unreadable_values_cell(saga: &Saga) -> Cell {
-    if saga.problems.is_empty() {
-        Cell::None
-    } else {
-        saga.problems.clone().into()
-    }
+/// Counts the sagas by status: `12 sagas: 2 running, 10 succeeded.`
+fn describe_totals(counts: &BTreeMap<SagaStatus, u64>) -> String {
+    let parts: Vec<String> = counts
+        .iter()
+        .map(|(status, count)| format!("{count} {}", status.label()))
+        .collect();
+    let total = counted(counts.values().sum::<u64>(), "saga", "sagas");
+    format!("{total}: {}.", parts.join(", "))
 }
+
+const TABLE: &[Field<SagaRow<()>>] = &[
+    ID.with_cell(|row| id_cell(&row.saga)),
+    Column::titled("Age")
+        .align_right()
+        .medium_priority()
+        .with_cell(|row| row.saga.started_at.map(Cell::Age).into()),
+    Column::titled("Saga")
+        .medium_priority()
+        .with_cell(|row| row.kind.clone().into()),
+    Column::titled("State").with_cell(|row| {
+        let state = row.saga.state.as_deref().unwrap_or(row.status.label());
+        Cell::text(state).toned(status_tone(row.status))
+    }),
+    AMOUNT.with_cell(|row| row.saga.money().into()),
+    Column::titled("Updated")
+        .low_priority()
+        .with_cell(|row| Cell::from(row.saga.updated_at).toned(Tone::Muted)),
+    Column::titled("Deadline")
+        .future_time()
+        .low_priority()
+        .with_cell(|row| row.saga.deadline.into()),
+    Column::titled("Progress")
+        .low_priority()
+        .with_cell(|row| row.saga.progress.clone().into()),
+];
 
 /// The columns that `saga list` and `saga show` share.
 pub(super) const fn common_columns<T>() -> [Field<SagaRow<T>>; 12] {
@@ -160,30 +200,22 @@ pub(super) const fn common_columns<T>() -> [Field<SagaRow<T>>; 12] {
              compensation-failed, succeeded, failed, ended (outcome unknown) or unknown",
         )
         .with_label("Status")
-        .low_priority()
         .with_cell(|row| row.status.name().into()),
         Column::new("progress", "its progress, as returned by the query")
-            .low_priority()
             .with_cell(|row| row.saga.progress.clone().into()),
-        Column::new("started_at", "when it started")
-            .medium_priority()
-            .with_cell(|row| row.saga.started_at.into()),
+        Column::new("started_at", "when it started").with_cell(|row| row.saga.started_at.into()),
         Column::new("updated_at", "when it last changed")
-            .low_priority()
             .with_cell(|row| row.saga.updated_at.into()),
         Column::new("deadline", "when it must finish")
             .future_time()
-            .low_priority()
             .with_cell(|row| row.saga.deadline.into()),
         Column::new(
             "amount",
             "money at risk until it ends, as an exact decimal string",
         )
         .align_right()
-        .medium_priority()
         .with_cell(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
         Column::new("currency", "the currency of the amount")
-            .low_priority()
             .with_cell(|row| row.saga.currency.clone().into()),
         Column::new("version", "the version that the next update must match")
             .wide_only()
@@ -199,7 +231,7 @@ pub static KIND: ReportKind<SagaRow<()>> = ReportKind {
     doc: "One saga; fields that its query doesn't return are null",
     columns: &common_columns(),
     id: "saga_id",
-    shape: ReportShape::List,
+    shape: ReportShape::Table(TABLE),
     summary: &[(
         "matched",
         "number of matching sagas, including those not shown",

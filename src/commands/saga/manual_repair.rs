@@ -4,6 +4,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::sources::{self, SagaFlags, SagaIds, SagaSource, SagaWithDefinition};
+use crate::base::text::counted;
 use crate::changes::{self, OneStepChange};
 use crate::commands::reconcile::refresh_findings;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
@@ -12,6 +13,7 @@ use crate::domain::finding::InvariantFinding;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::call::SagaCallee;
 use crate::domain::saga::repair::{ParticipantAnswer, RecordedRepair, RepairKey, SagaRepair};
+use crate::domain::saga::wording::capitalized;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
@@ -127,8 +129,8 @@ impl ManualRepairArgs {
 
         if runs_probe_commands(&definition) && context.fleet_member().is_some() {
             context.console.note(
-                "the saga was found, but the repair was not checked because --fleet doesn't run \
-                 external probe commands",
+                "The saga was found, but the repair was not checked because --fleet doesn't run \
+                 external probe commands.",
             );
             return Ok(PreviewCounts::ready(1).into());
         }
@@ -349,26 +351,28 @@ async fn predict_outcome(
     })
 }
 
+/// Says what the repair will do. This is all that the operator sees before the prompt.
 fn describe_effect(
     task: &RepairTask<'_>,
     messages_to_hold: usize,
     answers: &[ParticipantAnswer],
 ) -> String {
-    let descriptions: Vec<String> = answers
-        .iter()
-        .map(|reply| format!("{} {}", reply.probe, reply.answer))
-        .collect();
-    let hold_note = match messages_to_hold {
-        0 => String::new(),
-        count => format!("; {count} of its messages will be held first"),
-    };
-
-    let repair = task.repair;
-    let saga = &task.definition.name;
-    let invariant = task.invariant;
-
-    format!(
-        "{repair} {saga} for {invariant}; currently {}{hold_note}",
-        descriptions.join(", ")
-    )
+    let verb = capitalized(task.repair.name());
+    let mut sentences = vec![
+        format!("{verb} {}.", task.describe_saga()),
+        task.repair.describe_effect(answers),
+    ];
+    if messages_to_hold > 0 {
+        let messages = counted(
+            messages_to_hold,
+            "of its messages is",
+            "of its messages are",
+        );
+        sentences.push(format!("{messages} put on hold first."));
+    }
+    sentences.push(format!(
+        "The repair is recorded under {}, and can't be undone.",
+        task.invariant
+    ));
+    sentences.join(" ")
 }

@@ -1,5 +1,6 @@
 //! `whizbang saga ..`. The configuration defines where sagas are stored and what their states mean.
 
+mod columns;
 pub mod compensate;
 pub mod complete;
 pub mod list;
@@ -7,10 +8,10 @@ pub mod manual_repair;
 mod pages;
 pub mod probe;
 pub mod report;
+mod short_ids;
 pub mod show;
 pub mod sources;
 pub mod stuck;
-mod timeline;
 
 use clap::Subcommand;
 

@@ -17,6 +17,9 @@ const MIN_BUFFERED_ROWS: usize = 1_000;
 pub struct SagaSortKey {
     /// The name of the sort order.
     pub order: String,
+    /// Orders the sagas before their rank does. It is not part of a cursor, so it must be 0 on a
+    /// page whose cursor is printed.
+    pub tier: u8,
     /// Smaller ranks come first.
     pub rank: i64,
     /// The kind of saga.
@@ -41,6 +44,7 @@ impl CursorKey for SagaSortKey {
 
         Some(Self {
             order: (*order).to_owned(),
+            tier: 0,
             rank: rank.parse().ok()?,
             kind: (*saga).to_owned(),
             saga_id: (*saga_id).to_owned(),
@@ -111,12 +115,13 @@ impl<R> PageCollector<R> {
         self.rows.truncate(self.rows_to_keep());
     }
 
-    /// Prints the page and returns its number of rows.
+    /// Prints the page and returns its number of rows. People see the `footer` below it.
     pub fn print(
         mut self,
         context: &mut Context<'_>,
         kind: &ReportKind<R>,
         summary: &Summary,
+        footer: Option<String>,
     ) -> Result<u64> {
         self.sort_and_truncate();
         let has_more = self.rows.len() == self.rows_to_keep();
@@ -139,10 +144,16 @@ impl<R> PageCollector<R> {
         }
         writer.finish(Some(&page), summary).map_err(output_error)?;
 
+        if let Some(footer) = footer
+            && page.count > 0
+            && context.console.layout().shows_screen()
+        {
+            context.console.note(&footer);
+        }
         context.console.offer_next_page(&page);
         if let Some((first, _)) = self.rows.first() {
             let show = command!("saga show {}", quote(&first.saga_id));
-            context.suggest(&show, "show the first saga");
+            context.suggest(&show, "look at the first one");
         }
 
         Ok(page.count)

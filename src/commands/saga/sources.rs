@@ -38,6 +38,10 @@ pub enum SagaSource {
 }
 
 impl SagaFlags {
+    pub(super) fn selects_every_kind(&self) -> bool {
+        self.names.is_empty()
+    }
+
     /// Returns the named kinds, or all kinds if none is named. Only configured kinds can be probed
     /// and repaired.
     pub async fn load_definitions(
@@ -168,7 +172,7 @@ fn no_sagas_error(context: &Context<'_>, has_library: bool) -> Error {
 pub fn note_unreadable(context: &mut Context<'_>, count: u64) {
     if count > 0 {
         context.console.note(&format!(
-            "{} unreadable values; see the `odd` column",
+            "{} unreadable values. `--columns saga_id,odd` lists them.",
             counted(count, "saga has", "sagas have")
         ));
     }

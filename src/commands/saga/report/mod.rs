@@ -1,5 +1,7 @@
 //! `whizbang saga report`: statistics about sagas, by kind and over time.
 
+mod screen;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -11,6 +13,7 @@ use crate::domain::saga::report::{MoneyAtRisk, ReportPeriod, SagaStatistics};
 use crate::domain::saga::{Saga, SagaStatus};
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::parse_bound;
+use crate::invocation::suggest::command;
 use crate::output::format::{Cell, Column, Field, NestedRows, ReportKind, ReportShape, Summary};
 use crate::reporting::histogram::ratio;
 use crate::session::context::Context;
@@ -82,7 +85,11 @@ impl SagaReportArgs {
             .into_iter()
             .map(|(kind, kind_statistics)| self.build_row(kind, kind_statistics))
             .collect();
-        let emit_status = context.emit(&KIND, &rows, &Summary::new())?;
+        let emit_status =
+            context.show_or_emit(&KIND, &rows, &Summary::new(), |_| screen::draw(&rows))?;
+        if rows.iter().any(|row| row.figures.has_stuck_sagas()) {
+            context.suggest(&command!("saga stuck"), "list the stuck sagas");
+        }
 
         Ok(if query_status == ExitStatus::Ok {
             emit_status
@@ -163,6 +170,14 @@ impl SagaFigures {
             .filter(|status| status.is_terminal() == Some(true))
             .map(|status| self.statistics.count(status))
             .sum()
+    }
+
+    fn unfinished_count(&self) -> i64 {
+        self.statistics.total() - self.ended_count() - self.statistics.count(SagaStatus::Unknown)
+    }
+
+    fn has_stuck_sagas(&self) -> bool {
+        self.statistics.late_count > 0 || self.statistics.count(SagaStatus::CompensationFailed) > 0
     }
 
     fn success_rate(&self) -> Option<f64> {

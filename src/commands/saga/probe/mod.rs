@@ -1,5 +1,7 @@
 //! `whizbang saga probe`: asks a saga's participants whether its steps took effect.
 
+mod screen;
+
 use clap::Args;
 use serde_json::json;
 
@@ -53,7 +55,8 @@ impl SagaProbeArgs {
             }
         }
 
-        let emit_status = context.emit(&KIND, &rows, &summary(&rows))?;
+        let emit_status =
+            context.show_or_emit(&KIND, &rows, &summary(&rows), |_| screen::draw(&rows))?;
         sources::warn_unknown_ids(context, &matches.unknown_ids);
 
         if matches.status != ExitStatus::Ok {

@@ -3,14 +3,18 @@
 //! A saga is stuck if it fails one of three *tests* (see [`StuckCriterion`]): it is too old, it
 //! makes no progress, or it is in a state that it can't leave.
 
+mod screen;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use serde_json::json;
 
-use super::list::unreadable_values_cell;
+use self::screen::{StuckTotals, TABLE};
+use super::columns::unreadable_values_cell;
 use super::pages::{PageCollector, SagaSortKey};
+use super::short_ids::SagaIdCollector;
 use super::sources::{self, SagaFlags, SagaSource};
 use crate::base::text::counted;
 use crate::domain::invariant::RepairPolicy;
@@ -51,7 +55,7 @@ struct StuckCounts {
     untested: BTreeMap<(StuckCriterion, String), i64>,
     /// The selected sagas that have unreadable values.
     unreadable: u64,
-    /// The kinds with stuck sagas that `reconcile` may repair.
+    /// The kinds with selected sagas that `reconcile` may repair.
     repairable_kinds: BTreeSet<String>,
 }
 
@@ -63,9 +67,19 @@ impl SagaStuckArgs {
             .await?;
         let mut collector = PageCollector::new(context, &self.page, "stuck")?;
 
+        // A terminal prints no cursor, so its order can differ from the one that scripts page
+        // through.
+        let puts_worst_first = context.console.is_on_terminal()
+            && context.console.layout().shows_screen()
+            && self.page.after.is_none();
+        let scans_every_kind = self.sagas.selects_every_kind() && self.source.is_none();
+
+        let mut ids = SagaIdCollector::start(context.console, scans_every_kind);
         let mut counts = StuckCounts::default();
+        let mut totals = StuckTotals::default();
         let query_status =
             sources::for_each_saga(context, &definitions, |definition, saga, now| {
+                ids.add(&saga);
                 let judgement = definition.judge(&saga, now);
                 counts.add(definition, &saga, judgement.as_ref());
                 let Some(judgement) =
@@ -74,28 +88,27 @@ impl SagaStuckArgs {
                     return;
                 };
 
-                if !saga.problems.is_empty() {
-                    counts.unreadable += 1;
-                }
-                let key = sort_key(definition, &saga, &judgement);
                 let row = StuckSaga {
                     kind: definition.name.clone(),
+                    status: definition.status(&saga),
                     next_step: definition
                         .is_library_saga()
                         .then(|| library::stuck_advice(&saga)),
                     saga,
                     judgement,
                 };
-                collector.add(key, row);
+                counts.add_selected(definition, &row);
+                totals.add(&row);
+                collector.add(sort_key(&row, puts_worst_first), row);
             })
             .await?;
+        ids.finish(context.console, query_status);
 
-        let shown_count = collector.print(context, &KIND, &counts.summary())?;
+        let footer = (query_status == ExitStatus::Ok).then(|| totals.describe());
+        let shown_count = collector.print(context, &KIND, &counts.summary(), footer)?;
         for name in &counts.repairable_kinds {
-            context.suggest(
-                &command!("reconcile {} --apply", quote(name)),
-                "repair them",
-            );
+            let reconcile = command!("reconcile {}", quote(name));
+            context.suggest(&reconcile, "see which can be repaired");
         }
         for note in counts.notes(&definitions) {
             context.console.note(&note);
@@ -121,14 +134,20 @@ impl SagaStuckArgs {
 }
 
 /// Sorts the longest stuck first. Sagas that are stuck for an unknown time come last.
-fn sort_key(definition: &SagaDefinition, saga: &Saga, judgement: &SagaJudgement) -> SagaSortKey {
+fn sort_key(row: &StuckSaga, puts_worst_first: bool) -> SagaSortKey {
     SagaSortKey {
         order: "stuck".to_owned(),
-        rank: judgement
+        tier: if puts_worst_first {
+            row.severity_tier()
+        } else {
+            0
+        },
+        rank: row
+            .judgement
             .stuck_since()
             .map_or(i64::MAX, |since| since.to_pg_micros()),
-        kind: definition.name.clone(),
-        saga_id: saga.saga_id.clone(),
+        kind: row.kind.clone(),
+        saga_id: row.saga.saga_id.clone(),
     }
 }
 
@@ -147,12 +166,6 @@ impl StuckCounts {
 
         if !judgement.reasons.is_empty() {
             self.stuck += 1;
-            let is_automatic = definition
-                .repair
-                .is_some_and(|policy| policy != RepairPolicy::Human);
-            if is_automatic && definition.status(saga) != SagaStatus::CompensationFailed {
-                self.repairable_kinds.insert(definition.name.clone());
-            }
         }
         if judgement.is_slow {
             self.slow += 1;
@@ -166,6 +179,20 @@ impl StuckCounts {
                 .untested
                 .entry((test, definition.name.clone()))
                 .or_default() += 1;
+        }
+    }
+
+    /// Counts a stuck saga that matches the filter.
+    fn add_selected(&mut self, definition: &SagaDefinition, row: &StuckSaga) {
+        if !row.saga.problems.is_empty() {
+            self.unreadable += 1;
+        }
+
+        let is_automatic = definition
+            .repair
+            .is_some_and(|policy| policy != RepairPolicy::Human);
+        if is_automatic && row.status != SagaStatus::CompensationFailed {
+            self.repairable_kinds.insert(definition.name.clone());
         }
     }
 
@@ -200,18 +227,21 @@ impl StuckCounts {
     /// Explains what could not be determined, and why.
     fn notes(&self, definitions: &[SagaDefinition]) -> Vec<String> {
         let mut notes = Vec::new();
-        match self.slow {
-            0 => {}
-            1 => notes.push("1 more saga is past its SLA but still making progress".to_owned()),
-            slow => notes.push(format!(
-                "{slow} more sagas are past their SLA but still making progress"
-            )),
+        if self.slow > 0 {
+            notes.push(format!(
+                "{} but still making progress.",
+                counted(
+                    self.slow,
+                    "more saga is past its SLA",
+                    "more sagas are past their SLA"
+                )
+            ));
         }
 
         for (name, count) in &self.unknown_status {
             notes.push(format!(
-                "saga.{name}: can't tell whether {} ended; list the final states in `terminal`, \
-                 or return a `terminal` column from the query",
+                "Can't tell whether {} ended. List the final states in `terminal` of \
+                 [saga.{name}], or return a `terminal` column from its query.",
                 counted(*count, "saga has", "sagas have")
             ));
         }
@@ -222,7 +252,7 @@ impl StuckCounts {
                 .find(|definition| definition.name == *name);
             let why = why_untested(*test, definition);
             notes.push(format!(
-                "saga.{name}: could not run the {} test on {} because {why}",
+                "The {} test could not run on {} of [saga.{name}], because {why}.",
                 test.name(),
                 counted(*count, "saga", "sagas")
             ));
@@ -248,6 +278,7 @@ fn why_untested(test: StuckCriterion, definition: Option<&SagaDefinition>) -> &'
 pub struct StuckSaga {
     kind: String,
     saga: Saga,
+    status: SagaStatus,
     judgement: SagaJudgement,
     next_step: Option<&'static str>,
 }
@@ -281,38 +312,27 @@ pub static KIND: ReportKind<StuckSaga> = ReportKind {
             "the tests it fails: age (past its deadline, or past the SLA without progress), \
              progress (no recent progress), state (a dead end, abandoned, or without a watchdog)",
         )
-        .wide_only()
         .with_cell(|row| {
             test_names_cell(row.judgement.reasons.iter().map(|reason| reason.criterion))
         }),
         Column::new("since", "when it became stuck")
-            .medium_priority()
             .with_cell(|row| row.judgement.stuck_since().into()),
         Column::new("amount", "money at risk, as an exact decimal string")
             .align_right()
-            .medium_priority()
             .with_cell(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
         Column::new("currency", "the currency of the amount")
-            .low_priority()
             .with_cell(|row| row.saga.currency.clone().into()),
         Column::new("progress", "its progress, as returned by the query")
-            .low_priority()
             .with_cell(|row| row.saga.progress.clone().into()),
-        Column::new("started_at", "when it started")
-            .wide_only()
-            .with_cell(|row| row.saga.started_at.into()),
+        Column::new("started_at", "when it started").with_cell(|row| row.saga.started_at.into()),
         Column::new("updated_at", "when it last changed")
-            .low_priority()
             .with_cell(|row| row.saga.updated_at.into()),
         Column::new("deadline", "when it must finish")
             .future_time()
-            .wide_only()
             .with_cell(|row| row.saga.deadline.into()),
         Column::new("version", "the version that the next update must match")
-            .wide_only()
             .with_cell(|row| row.saga.version.clone().into()),
         Column::new("unknown", "the tests that could not run")
-            .wide_only()
             .with_cell(|row| test_names_cell(row.judgement.unknown_criteria.iter().copied())),
         Column::new("odd", "values in its row that could not be read")
             .with_cell(|row| unreadable_values_cell(&row.saga)),
@@ -324,7 +344,7 @@ pub static KIND: ReportKind<StuckSaga> = ReportKind {
             .with_cell(|row| row.next_step.into()),
     ],
     id: "saga_id",
-    shape: ReportShape::List,
+    shape: ReportShape::Table(TABLE),
     summary: &[
         ("looked_at", "how many sagas the queries returned"),
         ("stuck", "number of stuck sagas, including those not shown"),

@@ -1,18 +1,23 @@
 //! `whizbang saga show`: a saga with its steps and a timeline of its history.
 
+mod screen;
+mod timeline;
+
 use clap::Args;
 
 use super::list::{self, SagaRow};
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
-use super::timeline;
+use crate::base::ids::IdSpace;
 use crate::domain::saga::library::{self, SagaItemCounts};
 use crate::domain::saga::steps::{SagaCompletion, SagaStep};
 use crate::domain::saga::stuck::SagaJudgement;
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::lookup_status;
-use crate::invocation::suggest::{SuggestedCommand, command, quote};
-use crate::output::format::{Column, Field, NestedRows, ReportKind, ReportShape, Summary};
+use crate::invocation::suggest::{command, quote};
+use crate::output::format::{
+    Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary,
+};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::{findings, repairs};
@@ -50,13 +55,19 @@ impl SagaShowArgs {
             }
         }
 
-        let emit_status = context.emit(&KIND, &rows, &Summary::new())?;
+        abbreviate_problem_ids(context, &rows);
+        let emit_status = context.show_or_emit(&KIND, &rows, &Summary::new(), |layout| {
+            screen::draw(&rows, layout)
+        })?;
         for note in &notes {
             context.console.note(note);
         }
-        if let Some((purpose, command)) = next {
-            context.suggest(&command, purpose);
-        }
+
+        // The first problem is the likeliest cause. The others must not crowd out the saga's step.
+        let mut remedies = problems(&rows).filter_map(|problem| problem.remedy.clone());
+        context.console.suggest(remedies.next());
+        context.console.suggest(next);
+        context.console.suggest(remedies);
         sources::warn_unknown_ids(context, &matches.unknown_ids);
 
         if status != ExitStatus::Ok {
@@ -68,19 +79,32 @@ impl SagaShowArgs {
     }
 }
 
+fn problems(rows: &[SagaRow<SagaDetails>]) -> impl Iterator<Item = &timeline::SagaTimelineEntry> {
+    rows.iter().flat_map(|row| row.details.problems())
+}
+
+fn abbreviate_problem_ids(context: &mut Context<'_>, rows: &[SagaRow<SagaDetails>]) {
+    for problem in problems(rows) {
+        match problem.dead_letter_id {
+            Some(id) => context.console.abbreviate(IdSpace::DeadLetters, [id]),
+            None => context
+                .console
+                .abbreviate(IdSpace::Messages, problem.message_id),
+        }
+    }
+}
+
 /// Suggests a command for an unfinished saga: retry a failed compensation, or ask the participants.
-fn next_step(
-    SagaWithDefinition { definition, saga }: &SagaWithDefinition,
-) -> Option<(&'static str, SuggestedCommand)> {
+fn next_step(SagaWithDefinition { definition, saga }: &SagaWithDefinition) -> Option<NextStep> {
     let id = quote(&saga.saga_id);
     match definition.status(saga) {
-        SagaStatus::CompensationFailed if definition.compensate.is_some() => Some((
+        SagaStatus::CompensationFailed if definition.compensate.is_some() => Some(NextStep::new(
+            &command!("saga compensate {id} --again"),
             "retry the compensation",
-            command!("saga compensate {id} --again"),
         )),
-        status if status.is_terminal() != Some(true) && !definition.probes.is_empty() => {
-            Some(("check with the participants", command!("saga probe {id}")))
-        }
+        status if status.is_terminal() != Some(true) && !definition.probes.is_empty() => Some(
+            NextStep::new(&command!("saga probe {id}"), "ask which steps took effect"),
+        ),
         _ => None,
     }
 }
@@ -182,8 +206,8 @@ async fn load_message_entries(
 ) -> Result<Vec<timeline::SagaTimelineEntry>> {
     let Some(location) = &definition.messages else {
         notes.push(format!(
-            "can't find the saga's messages because [saga.{}] has no `messages` setting; \
-             set messages = \"stream\", or a path such as \"metadata.sagaId\"",
+            "Can't find the saga's messages, because [saga.{}] has no `messages` setting. Set it \
+             to \"stream\", or to a path such as \"metadata.sagaId\".",
             definition.name
         ));
         return Ok(Vec::new());
@@ -194,17 +218,18 @@ async fn load_message_entries(
         let messages =
             sagas::messages::fetch_for_saga(tx, location, saga, SagaItemScope::FirstInTrouble)
                 .await?;
-        Ok((messages, circumstances))
+        Ok((messages, circumstances, tx.capabilities().recovery_rules()))
     };
-    let (messages, circumstances) = context.store.read(read).await?;
+    let (messages, circumstances, recovery) = context.store.read(read).await?;
     for omitted in &messages.omissions {
-        notes.push(format!("{} is shown without {omitted}", saga.saga_id));
+        notes.push(format!("Saga {} is shown without {omitted}.", saga.saga_id));
     }
 
     let is_running = definition.status(saga) == SagaStatus::Running;
     Ok(timeline::message_entries(
         &messages,
         &circumstances,
+        recovery,
         is_running,
     ))
 }
@@ -225,7 +250,7 @@ async fn load_items(
     items.retain(|item| !matches!(item.state.as_str(), "completed" | "skipped"));
     if items.iter().any(|item| item.in_state > ITEMS_PER_STATE) {
         notes.push(format!(
-            "only the first {ITEMS_PER_STATE} items in each state are shown"
+            "Only the first {ITEMS_PER_STATE} items in each state are shown."
         ));
     }
 
@@ -289,12 +314,13 @@ impl SagaDetails {
         self.completion.as_ref()?.summary()
     }
 
+    /// The messages that hold the saga up.
+    fn problems(&self) -> impl Iterator<Item = &timeline::SagaTimelineEntry> {
+        self.timeline.iter().filter(|entry| entry.remedy.is_some())
+    }
+
     fn problem_rows(&self) -> Option<NestedRows> {
-        let problems: Vec<_> = self
-            .timeline
-            .iter()
-            .filter(|entry| entry.command.is_some())
-            .collect();
+        let problems: Vec<_> = self.problems().collect();
         if problems.is_empty() {
             return None;
         }

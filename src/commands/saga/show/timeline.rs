@@ -5,17 +5,20 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::commands::stream::show::entry_status;
-use crate::domain::dead_letter::DeadLetter;
+use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::diagnosis::{ServiceCircumstances, diagnose_row};
 use crate::domain::finding::{FindingChange, InvariantFinding};
 use crate::domain::replay::choice::is_unrecovered;
 use crate::domain::saga::Saga;
 use crate::domain::saga::repair::RecordedRepair;
 use crate::domain::saga::steps::SagaStep;
+use crate::domain::saga::wording::list_in_prose;
 use crate::domain::tables::short_table_name;
 use crate::domain::work_row::WorkRow;
-use crate::invocation::suggest::{SuggestedCommand, command};
-use crate::output::format::{Column, Field, short_type};
+use crate::invocation::suggest::command;
+use crate::output::format::{Column, Field, NextStep, short_type};
+use crate::reporting::columns::queue_name;
 use crate::reporting::error_cells::short_headline;
 use crate::store::DecodedRow;
 use crate::store::service::sagas::messages::{SagaEvent, SagaMessages};
@@ -27,12 +30,17 @@ pub struct SagaTimelineEntry {
     pub at: Option<Instant>,
     /// The kind of event, in a word or two.
     pub kind: &'static str,
+    /// The field `detail` of the report.
     pub detail: String,
+    /// What happened, for people.
+    pub description: String,
+    /// The headline of a message's error, or the reason that an operator gave.
+    pub remark: Option<String>,
     /// The id to give to `message show` and to commands that change the message.
     pub message_id: Option<Uuid>,
     pub dead_letter_id: Option<Uuid>,
     /// The suggested command, if the entry is a problem.
-    pub command: Option<String>,
+    pub remedy: Option<NextStep>,
 }
 
 impl SagaTimelineEntry {
@@ -43,6 +51,17 @@ impl SagaTimelineEntry {
             detail: detail.into(),
             ..Self::default()
         }
+    }
+
+    fn described(self, description: impl Into<String>) -> Self {
+        Self {
+            description: description.into(),
+            ..self
+        }
+    }
+
+    fn with_remark(self, remark: Option<String>) -> Self {
+        Self { remark, ..self }
     }
 
     fn detail(&self) -> Option<&str> {
@@ -86,7 +105,7 @@ pub(super) const PROBLEM_COLUMNS: &[Field<SagaTimelineEntry>] = &[
         .with_cell(|entry| entry.detail.clone().into()),
     Column::new("command", "the command that helps")
         .no_truncate()
-        .with_cell(|entry| entry.command.clone().into()),
+        .with_cell(|entry| entry.remedy.clone().map(|step| step.line).into()),
 ];
 
 /// Sorts oldest first. Entries without a time come last.
@@ -97,10 +116,14 @@ pub fn sorted(mut entries: Vec<SagaTimelineEntry>) -> Vec<SagaTimelineEntry> {
 
 pub fn row_entries(saga: &Saga) -> Vec<SagaTimelineEntry> {
     let state = saga.state.as_deref().unwrap_or_default();
+    let last_change = match &saga.state {
+        Some(state) => format!("The saga was last updated, and is {state}"),
+        None => "The saga was last updated".to_owned(),
+    };
     [
-        SagaTimelineEntry::new(saga.started_at, "began", ""),
-        SagaTimelineEntry::new(saga.updated_at, "changed", state),
-        SagaTimelineEntry::new(saga.deadline, "deadline", ""),
+        SagaTimelineEntry::new(saga.started_at, "began", "").described("The saga started"),
+        SagaTimelineEntry::new(saga.updated_at, "changed", state).described(last_change),
+        SagaTimelineEntry::new(saga.deadline, "deadline", "").described("The saga's deadline"),
     ]
     .into_iter()
     .filter(|entry| entry.at.is_some())
@@ -121,7 +144,7 @@ fn step_entry(step: &SagaStep) -> SagaTimelineEntry {
         Some(state) => format!("{} {completion} ({state})", step.name),
         None => format!("{} {completion}", step.name),
     };
-    SagaTimelineEntry::new(step.at, "step", detail)
+    SagaTimelineEntry::new(step.at, "step", &detail).described(format!("Step {detail}"))
 }
 
 pub fn finding_entries(
@@ -141,10 +164,13 @@ pub fn finding_entries(
         if let Some(actor) = change.actor {
             detail.push_str(&format!(" by {actor}"));
         }
-        if let Some(reason) = change.reason {
+        let description = format!("Finding {detail}");
+        if let Some(reason) = &change.reason {
             detail.push_str(&format!(": {reason}"));
         }
-        entries.push(SagaTimelineEntry::new(Some(change.at), "finding", detail));
+
+        let entry = SagaTimelineEntry::new(Some(change.at), "finding", detail);
+        entries.push(entry.described(description).with_remark(change.reason));
     }
     entries
 }
@@ -154,21 +180,25 @@ pub fn repair_entries(repairs: &[RecordedRepair]) -> Vec<SagaTimelineEntry> {
     for recorded in repairs {
         let repair = recorded.repair;
         let start = format!("{repair} for {}, by {}", recorded.invariant, recorded.actor);
-        entries.push(SagaTimelineEntry::new(
-            Some(recorded.started_at),
-            "repair",
-            start,
-        ));
+        entries.push(
+            SagaTimelineEntry::new(Some(recorded.started_at), "repair", start).described(format!(
+                "{} began a {} for {}",
+                recorded.actor,
+                repair.noun(),
+                recorded.invariant
+            )),
+        );
 
         let mut status = format!("{repair} is {}", recorded.state.name());
+        let mut description = format!("The {} {}", repair.noun(), recorded.state.predicate());
         if !recorded.remaining.is_empty() {
+            description += &format!(", which leaves {}", list_in_prose(&recorded.remaining));
             status.push_str(&format!("; remaining: {}", recorded.remaining.join(", ")));
         }
-        entries.push(SagaTimelineEntry::new(
-            Some(recorded.changed_at),
-            "repair",
-            status,
-        ));
+        entries.push(
+            SagaTimelineEntry::new(Some(recorded.changed_at), "repair", status)
+                .described(description),
+        );
     }
     entries
 }
@@ -176,11 +206,12 @@ pub fn repair_entries(repairs: &[RecordedRepair]) -> Vec<SagaTimelineEntry> {
 pub fn message_entries(
     messages: &SagaMessages,
     circumstances: &ServiceCircumstances,
+    recovery: RecoveryRules,
     is_running: bool,
 ) -> Vec<SagaTimelineEntry> {
     let entries = messages.entries.iter().map(|entry| SagaTimelineEntry {
-        command: suggest_remedy(entry, circumstances, is_running).map(|command| command.line()),
-        ..message_entry(entry, circumstances)
+        remedy: suggest_remedy(entry, circumstances, is_running),
+        ..message_entry(entry, circumstances, recovery)
     });
     entries
         .chain(messages.events.iter().map(event_entry))
@@ -193,14 +224,16 @@ fn suggest_remedy(
     entry: &streams::StreamTimelineEntry,
     circumstances: &ServiceCircumstances,
     is_running: bool,
-) -> Option<SuggestedCommand> {
+) -> Option<NextStep> {
     match entry.content.as_ref()?.as_read()? {
         EntryContent::DeadLetter(dead_letter) if !is_unrecovered(dead_letter) => None,
         EntryContent::DeadLetter(dead_letter) if is_running => {
-            Some(command!("replay {}", dead_letter.dead_letter_id))
+            let replay = command!("replay {}", dead_letter.dead_letter_id);
+            Some(NextStep::new(&replay, "run the dead letter again"))
         }
         EntryContent::DeadLetter(dead_letter) => {
-            Some(command!("dlq show {}", dead_letter.dead_letter_id))
+            let show = command!("dlq show {}", dead_letter.dead_letter_id);
+            Some(NextStep::new(&show, "look at the dead letter"))
         }
         EntryContent::Row(facts) => {
             let cause = diagnose_row(facts, circumstances);
@@ -210,10 +243,8 @@ fn suggest_remedy(
                 return None;
             }
             let table = facts.row.table.name();
-            Some(command!(
-                "stream blocked {} --table {table}",
-                entry.message_id
-            ))
+            let explain = command!("stream blocked {} --table {table}", entry.message_id);
+            Some(NextStep::new(&explain, "see why it is stuck"))
         }
     }
 }
@@ -222,32 +253,38 @@ fn event_entry(event: &SagaEvent) -> SagaTimelineEntry {
     let version = event
         .version
         .map_or_else(String::new, |version| format!(", version {version}"));
-    let detail = format!("{}{version}", short_type(&event.event_type));
+    let name = short_type(&event.event_type);
+    let detail = format!("{name}{version}");
 
     SagaTimelineEntry {
         message_id: Some(event.event_id),
         ..SagaTimelineEntry::new(Some(event.created_at), "event", detail)
+            .described(format!("{name} was stored"))
     }
 }
 
 fn message_entry(
     entry: &streams::StreamTimelineEntry,
     circumstances: &ServiceCircumstances,
+    recovery: RecoveryRules,
 ) -> SagaTimelineEntry {
     let state = entry_status(entry, circumstances).state;
     let described = match &entry.content {
         Some(DecodedRow::Read(EntryContent::Row(facts))) => work_row_entry(&facts.row, &state),
         Some(DecodedRow::Read(EntryContent::DeadLetter(dead_letter))) => {
-            dead_letter_entry(dead_letter, &state)
+            dead_letter_entry(dead_letter, &state, recovery)
         }
         Some(DecodedRow::Unreadable(unreadable)) => {
             SagaTimelineEntry::new(Some(entry.key.at), "unreadable", unreadable.to_string())
+                .described("A message could not be read")
+                .with_remark(Some(unreadable.to_string()))
         }
         None => SagaTimelineEntry::new(
             Some(entry.key.at),
             "gone",
             "processed or deleted while this command was running",
-        ),
+        )
+        .described("A message was processed or deleted while this command was running"),
     };
 
     SagaTimelineEntry {
@@ -274,10 +311,23 @@ fn work_row_entry(row: &WorkRow, state: &str) -> SagaTimelineEntry {
         counted(row.attempts, "attempt", "attempts"),
         error_suffix(row.error.as_deref())
     );
+    let description = format!(
+        "{} entered the {} queue ({}, {})",
+        short_type(name),
+        queue_name(row.table.wh_name()),
+        state.replace('-', " "),
+        counted(row.attempts, "attempt", "attempts"),
+    );
     SagaTimelineEntry::new(Some(row.created_at), row.table.name(), detail)
+        .described(description)
+        .with_remark(row.error.as_deref().map(short_headline))
 }
 
-fn dead_letter_entry(dead_letter: &DeadLetter, state: &str) -> SagaTimelineEntry {
+fn dead_letter_entry(
+    dead_letter: &DeadLetter,
+    state: &str,
+    recovery: RecoveryRules,
+) -> SagaTimelineEntry {
     let name = dead_letter
         .perspective_name
         .as_deref()
@@ -288,7 +338,13 @@ fn dead_letter_entry(dead_letter: &DeadLetter, state: &str) -> SagaTimelineEntry
         short_table_name(&dead_letter.source_table),
         error_suffix(dead_letter.error_text.as_deref())
     );
+    let status = match dead_letter.state(recovery) {
+        DeadLetterState::WillBeRetried(_) => "will be retried",
+        state => state.label(),
+    };
     SagaTimelineEntry::new(Some(dead_letter.dead_lettered_at), "dead letter", detail)
+        .described(format!("{} was dead-lettered ({status})", short_type(name)))
+        .with_remark(dead_letter.error_text.as_deref().map(short_headline))
 }
 
 fn error_suffix(error: Option<&str>) -> String {

@@ -1,0 +1,157 @@
+//! Shows a saga's status, what holds it up, and how it got there.
+
+use super::SagaDetails;
+use super::timeline::SagaTimelineEntry;
+use crate::commands::saga::list::SagaRow;
+use crate::domain::saga::SagaStatus;
+use crate::domain::saga::steps::SagaCompletion;
+use crate::domain::saga::stuck::StuckCriterion;
+use crate::domain::saga::wording::capitalized;
+use crate::output::format::{Cell, Column, Entry, Field, Layout, Mark, Screen, Text};
+use crate::reporting::columns::ERROR;
+use crate::store::service::sagas::library::LibrarySagaItem;
+
+pub(super) fn draw(rows: &[SagaRow<SagaDetails>], layout: &Layout) -> Screen {
+    let mut screen = Screen::default();
+    for row in rows {
+        let details = &row.details;
+        screen.heading(headline(row)).indented(|body| {
+            body.entries(symptoms(row))
+                .gap()
+                .fields(fields(row, layout));
+        });
+        screen.gap().lines(details.next_step);
+
+        let steps = details.completion.iter().flat_map(step_entries);
+        add_section(
+            &mut screen,
+            "Held up by",
+            details.problems().map(problem_entry),
+        );
+        add_section(&mut screen, "Steps", steps);
+        if let Some(items) = details.items.as_ref().filter(|items| !items.is_empty()) {
+            screen.heading("Items").indented(|body| {
+                body.table(ITEM_TABLE, items);
+            });
+        }
+
+        let history = details.timeline.iter();
+        add_section(
+            &mut screen,
+            "History",
+            history.map(|entry| history_entry(entry, layout)),
+        );
+    }
+    screen
+}
+
+/// Adds entries under a title, unless there are none.
+fn add_section(screen: &mut Screen, title: &str, entries: impl Iterator<Item = Entry>) {
+    let mut entries = entries.peekable();
+    if entries.peek().is_some() {
+        screen.heading(title).indented(|body| {
+            body.entries(entries);
+        });
+    }
+}
+
+fn headline(row: &SagaRow<SagaDetails>) -> String {
+    let predicate = match row.status {
+        SagaStatus::CompensationFailed => "failed to compensate, and needs a person",
+        _ if !row.details.judgement.reasons.is_empty() => "is stuck",
+        SagaStatus::Running => "is running",
+        SagaStatus::Compensating => "is being compensated",
+        SagaStatus::Succeeded => "succeeded",
+        SagaStatus::Failed => "failed",
+        SagaStatus::Ended => "has ended, with an unknown outcome",
+        SagaStatus::Unknown => "may or may not have ended",
+    };
+    format!("The {} saga {} {predicate}.", row.kind, row.saga.saga_id)
+}
+
+/// Lists why the saga is stuck, and what could not be tested or read.
+fn symptoms(row: &SagaRow<SagaDetails>) -> Vec<Entry> {
+    let judgement = &row.details.judgement;
+    let mut entries = Vec::new();
+    for reason in &judgement.reasons {
+        // The headline reports a failed compensation.
+        if reason.criterion != StuckCriterion::State || row.status != SagaStatus::CompensationFailed
+        {
+            entries.push(Entry::marked(Mark::Warning, capitalized(&reason.why)));
+        }
+    }
+    if judgement.is_slow {
+        entries.push(Entry::marked(
+            Mark::Bullet,
+            "Past its SLA, but still making progress",
+        ));
+    }
+
+    for criterion in &judgement.unknown_criteria {
+        let doubt = match criterion {
+            StuckCriterion::Age => "Can't tell whether it is overdue",
+            StuckCriterion::Progress => "Can't tell whether it is making progress",
+            StuckCriterion::State => "Can't tell which state it is in",
+        };
+        entries.push(Entry::marked(Mark::Unknown, doubt));
+    }
+    for problem in &row.saga.problems {
+        let problem = format!("The value of {problem}");
+        entries.push(Entry::marked(Mark::Unknown, Text::data(problem)));
+    }
+    entries
+}
+
+fn fields(row: &SagaRow<SagaDetails>, layout: &Layout) -> [(&'static str, Option<Text>); 4] {
+    let saga = &row.saga;
+    [
+        ("State", saga.state.clone()),
+        ("Amount", saga.money()),
+        ("Progress", saga.progress.clone()),
+        ("Deadline", saga.deadline.map(|at| layout.format_due(at))),
+    ]
+    .map(|(label, value)| (label, value.map(Text::data)))
+}
+
+fn step_entries(completion: &SagaCompletion) -> impl Iterator<Item = Entry> {
+    [
+        (&completion.done, Mark::Done, "done"),
+        (&completion.unknown, Mark::Unknown, "unknown"),
+        (&completion.unfinished, Mark::Failed, "not done"),
+    ]
+    .into_iter()
+    .flat_map(|(names, mark, status)| {
+        let entry = move |name: &String| Entry::marked(mark, Text::data(name)).cell(status);
+        names.iter().map(entry)
+    })
+}
+
+fn problem_entry(problem: &SagaTimelineEntry) -> Entry {
+    let id = problem.dead_letter_id.or(problem.message_id);
+    Entry::marked(Mark::Failed, Text::muted(id.unwrap_or_default()))
+        .cell(Text::data(&problem.description))
+        .details(problem.remark.as_ref().map(Text::data))
+}
+
+fn history_entry(entry: &SagaTimelineEntry, layout: &Layout) -> Entry {
+    let when = match entry.at {
+        Some(at) if at > layout.now => layout.format_due(at),
+        Some(at) => layout.format_past(at),
+        None => "undated".to_owned(),
+    };
+
+    // The error of a problem is shown in its own section.
+    let remark = entry.remark.as_ref().filter(|_| entry.remedy.is_none());
+    Entry::new(Text::muted(when))
+        .cell(Text::data(&entry.description))
+        .details(remark.map(|remark| Text::data(remark).one_line()))
+}
+
+const ITEM_TABLE: &[Field<LibrarySagaItem>] = &[
+    Column::titled("Item").with_cell(|item| item.identifier.clone().into()),
+    Column::titled("Status").with_cell(|item| item.state.clone().into()),
+    Column::titled("For")
+        .align_right()
+        .with_cell(|item| Cell::Age(item.since)),
+    ERROR.with_cell(|item| item.error.clone().into()),
+];

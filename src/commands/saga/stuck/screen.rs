@@ -1,0 +1,92 @@
+//! The table of stuck sagas, and the sentence below it.
+
+use super::StuckSaga;
+use crate::base::text::counted;
+use crate::commands::saga::columns::{AMOUNT, ID, id_cell};
+use crate::domain::saga::SagaStatus;
+use crate::domain::saga::money::MoneyTotals;
+use crate::domain::saga::stuck::{StuckCriterion, StuckReason};
+use crate::output::format::{Cell, Column, Field, Tone};
+
+pub(super) const TABLE: &[Field<StuckSaga>] = &[
+    ID.with_cell(|row| id_cell(&row.saga)),
+    Column::titled("Saga")
+        .medium_priority()
+        .with_cell(|row| row.kind.clone().into()),
+    AMOUNT.with_cell(|row| row.saga.money().into()),
+    Column::titled("Stuck")
+        .align_right()
+        .with_cell(|row| row.judgement.stuck_since().map(Cell::Age).into()),
+    Column::titled("Why").with_cell(why_cell),
+];
+
+impl StuckSaga {
+    fn reason(&self, criterion: StuckCriterion) -> Option<&StuckReason> {
+        let reasons = &self.judgement.reasons;
+        reasons.iter().find(|reason| reason.criterion == criterion)
+    }
+
+    /// Ranks failed compensations first, then the other states that a saga can't leave by itself.
+    pub(super) fn severity_tier(&self) -> u8 {
+        match self.reason(StuckCriterion::State) {
+            Some(_) if self.status == SagaStatus::CompensationFailed => 0,
+            Some(_) => 1,
+            None => 2,
+        }
+    }
+}
+
+/// The most telling reason. A saga in a dead end soon fails the other tests too.
+fn why_cell(row: &StuckSaga) -> Cell {
+    if row.status == SagaStatus::CompensationFailed {
+        return Cell::text("its compensation failed").toned(Tone::Urgent);
+    }
+    if let Some(reason) = row.reason(StuckCriterion::State) {
+        return Cell::text(&reason.why).toned(Tone::Warning);
+    }
+
+    let is_idle = row.reason(StuckCriterion::Progress).is_some();
+    let symptom = match (row.judgement.is_late(), is_idle) {
+        (true, true) => "overdue, no progress",
+        (true, false) => "overdue",
+        (false, _) => "no progress",
+    };
+    match &row.saga.state {
+        Some(state) => format!("{symptom} in {state}").into(),
+        None => symptom.into(),
+    }
+}
+
+/// Totals over the sagas that match the filter, including those that are not on the page.
+#[derive(Default)]
+pub(super) struct StuckTotals {
+    count: u64,
+    failed_compensations: u64,
+    money: MoneyTotals,
+}
+
+impl StuckTotals {
+    pub fn add(&mut self, row: &StuckSaga) {
+        self.count += 1;
+        if row.status == SagaStatus::CompensationFailed {
+            self.failed_compensations += 1;
+        }
+        self.money
+            .add(row.saga.amount, row.saga.currency.as_deref());
+    }
+
+    pub fn describe(&self) -> String {
+        let mut sentences = vec![counted(self.count, "saga is stuck.", "sagas are stuck.")];
+        if self.failed_compensations > 0 {
+            sentences.push(counted(
+                self.failed_compensations,
+                "failed compensation needs a person.",
+                "failed compensations need a person.",
+            ));
+        }
+        if self.money.has_amounts() {
+            sentences.push(format!("The money at risk is {}.", self.money));
+        }
+        sentences.join(" ")
+    }
+}
