@@ -13,10 +13,12 @@ use crate::commands::invariant::check::check_and_record;
 use crate::domain::change::ItemResult;
 use crate::domain::invariant::{InvariantSeverity, RepairPolicy, Violation};
 use crate::domain::saga::ledger::{self, LedgerDifference, ProviderLedger};
+use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::repair::{
     NextRepairStep, ParticipantAnswer, RecordedRepair, RepairProposal,
 };
 use crate::domain::saga::stuck::elapsed_suffix;
+use crate::domain::saga::wording::{as_sentence, list_in_prose};
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{Error, Result};
 use crate::sagas::findings;
@@ -33,9 +35,17 @@ pub struct SagaProblem {
     pub invariant: String,
     /// How to repair the problem. `None` defers to the policies of the saga's other problems.
     pub policy: Option<RepairPolicy>,
-    /// What is wrong, for the report.
-    pub description: String,
+    wording: ProblemWording,
     urgency: Urgency,
+}
+
+/// What is wrong with a saga.
+#[derive(Clone, Debug)]
+struct ProblemWording {
+    /// An element of the field `wrong`. A difference from the ledger begins with its name there.
+    description: String,
+    /// The words that follow "it" in a sentence for people.
+    predicate: String,
 }
 
 /// The order in which `--limit` keeps cases.
@@ -98,6 +108,50 @@ impl SagaCase {
         )
     }
 
+    /// Why no repair is proposed, or `None` if one is.
+    pub fn why_not_repaired(&self) -> Option<&str> {
+        match &self.proposal {
+            Some(RepairProposal::Make(_)) => None,
+            Some(RepairProposal::NotUndone) => Some("its own compensation did not finish"),
+            Some(RepairProposal::Wait(why) | RepairProposal::Human(why)) => Some(why),
+            None => Some("it was not probed"),
+        }
+    }
+
+    pub fn problem_descriptions(&self) -> Vec<String> {
+        let problems = self.problems.iter();
+        problems
+            .map(|problem| problem.wording.description.clone())
+            .collect()
+    }
+
+    /// Gives the problems in a sentence, if there are any.
+    pub fn describe_problems(&self) -> Option<String> {
+        let problems = self.problems.iter();
+        let predicates: Vec<&str> = problems
+            .map(|problem| &*problem.wording.predicate)
+            .collect();
+        (!predicates.is_empty()).then(|| format!("It {}.", list_in_prose(&predicates)))
+    }
+
+    /// Gives the participants' answers, if there are any: `Payment is done. Stock is not done.`
+    pub fn describe_answers(&self) -> Option<String> {
+        let mut steps_by_answer: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        for reply in &self.answers {
+            let steps = steps_by_answer.entry(reply.answer.label()).or_default();
+            steps.push(&reply.probe);
+        }
+
+        let sentences: Vec<String> = steps_by_answer
+            .into_iter()
+            .map(|(answer, steps)| {
+                let verb = if steps.len() == 1 { "is" } else { "are" };
+                as_sentence(&format!("{} {verb} {answer}", list_in_prose(&steps)))
+            })
+            .collect();
+        (!sentences.is_empty()).then(|| sentences.join(" "))
+    }
+
     /// An open repair that a job can resume.
     ///
     /// Either the participants can tell how it ended, or it was interrupted before its effect and
@@ -127,24 +181,28 @@ impl SagaCase {
 
     fn propose(&self, definition: &SagaDefinition) -> RepairProposal {
         if let Some(open_repair) = &self.open_repair {
-            let repair = open_repair.repair;
-            let state = open_repair.state.name();
-            let invariant = &open_repair.invariant;
+            let repair = format!(
+                "the {} for {}",
+                open_repair.repair.noun(),
+                open_repair.invariant
+            );
+            let state = open_repair.state.predicate();
             match open_repair.next_step() {
-                NextRepairStep::Probe => {
-                    return RepairProposal::Wait(format!("{repair} for {invariant} is {state}"));
-                }
+                NextRepairStep::Probe => return RepairProposal::Wait(format!("{repair} {state}")),
                 NextRepairStep::Human => {
-                    let why = open_repair.why.as_deref().unwrap_or("it failed");
-                    return RepairProposal::Human(format!(
-                        "{state}: {why}; remaining: {}",
-                        open_repair.remaining.join(", ")
-                    ));
+                    let mut why = format!("{repair} {state}");
+                    if let Some(cause) = &open_repair.why {
+                        why += &format!(" ({cause})");
+                    }
+                    if !open_repair.remaining.is_empty() {
+                        why += &format!(", which leaves {}", list_in_prose(&open_repair.remaining));
+                    }
+                    return RepairProposal::Human(why);
                 }
                 NextRepairStep::Retry if self.problems.is_empty() => {
                     return RepairProposal::Wait(format!(
-                        "{repair} for {invariant} was interrupted before it took effect, \
-     and the saga has no problems now"
+                        "{repair} was interrupted before it took effect, and the saga has no \
+                         problems now"
                     ));
                 }
                 NextRepairStep::Retry | NextRepairStep::Nothing => {}
@@ -152,7 +210,7 @@ impl SagaCase {
         }
 
         let Some(saga) = &self.saga else {
-            return RepairProposal::Human("saga not found".to_owned());
+            return RepairProposal::Human("no saga has this id".to_owned());
         };
         let is_overdue = self.overdue_since.is_some();
         definition.propose(
@@ -162,6 +220,11 @@ impl SagaCase {
             &self.answers,
         )
     }
+}
+
+/// Sums the amounts of the cases' sagas.
+pub(super) fn sum_amounts(cases: &[&SagaCase]) -> MoneyTotals {
+    MoneyTotals::of_sagas(cases.iter().map(|case| case.saga.as_ref()))
 }
 
 /// The cases of one run, and counts of the sagas that could not be fully checked.
@@ -194,7 +257,7 @@ struct SagaScan<'s> {
 }
 
 /// Violations with their descriptions.
-type DescribedViolations = Vec<(Violation, String)>;
+type DescribedViolations = Vec<(Violation, ProblemWording)>;
 
 impl<'s> SagaScan<'s> {
     /// Checks every saga against its deadline and the ledger.
@@ -246,9 +309,13 @@ impl<'s> SagaScan<'s> {
                 "amount": saga.amount.map(|amount| amount.to_string()),
                 "currency": saga.currency,
             });
-            let description = format!("past its deadline{}", elapsed_suffix(now, since));
+            let elapsed = elapsed_suffix(now, since);
+            let wording = ProblemWording {
+                description: format!("past its deadline{elapsed}"),
+                predicate: format!("has been overdue{elapsed}"),
+            };
             self.overdue
-                .push((saga_violation(&saga.saga_id, details), description));
+                .push((saga_violation(&saga.saga_id, details), wording));
         }
 
         let comparison = self
@@ -297,10 +364,16 @@ impl<'s> SagaScan<'s> {
         let name = comparison.kind.name();
         let expected = comparison.expected;
         let reported = comparison.reported;
-        let description = format!("{name}: reported {reported}, expected {expected}");
+        let wording = ProblemWording {
+            description: format!("{name}: reported {reported}, expected {expected}"),
+            predicate: match comparison.kind {
+                LedgerDifference::Orphan => format!("has {reported} in the ledger"),
+                _ => format!("has {reported} in the ledger instead of {expected}"),
+            },
+        };
         let details = json!({"difference": name, "amount": reported, "expected": expected});
         self.differences
-            .push((saga_violation(saga_id, details), description));
+            .push((saga_violation(saga_id, details), wording));
     }
 }
 
@@ -403,10 +476,12 @@ async fn record_findings(
     policy: Option<RepairPolicy>,
     described: DescribedViolations,
 ) -> Result<Vec<(Violation, SagaProblem)>> {
-    let mut descriptions = BTreeMap::new();
+    // Sagas that share an id form one violation, but each keeps its own description.
+    let mut wordings: BTreeMap<String, Vec<ProblemWording>> = BTreeMap::new();
     let mut violations = Vec::new();
-    for (violation, description) in described {
-        descriptions.insert(violation.key.clone(), description);
+    for (violation, wording) in described {
+        let of_key = wordings.entry(violation.key.clone()).or_default();
+        of_key.push(wording);
         violations.push(violation);
     }
 
@@ -428,16 +503,15 @@ async fn record_findings(
     };
     let mut problems = Vec::new();
     for violation in unresolved {
-        let problem = SagaProblem {
-            invariant: definition.built_in_invariant_name(check),
-            policy,
-            description: descriptions
-                .get(&violation.key)
-                .cloned()
-                .unwrap_or_default(),
-            urgency,
-        };
-        problems.push((violation, problem));
+        for wording in wordings.remove(&violation.key).unwrap_or_default() {
+            let problem = SagaProblem {
+                invariant: definition.built_in_invariant_name(check),
+                policy,
+                wording,
+                urgency,
+            };
+            problems.push((violation.clone(), problem));
+        }
     }
     Ok(problems)
 }
@@ -466,7 +540,10 @@ async fn check_invariants(
         let problem = SagaProblem {
             invariant: name.clone(),
             policy: Some(invariant.repair),
-            description: format!("violates {name}"),
+            wording: ProblemWording {
+                description: format!("violates {name}"),
+                predicate: format!("violates {name}"),
+            },
             urgency: match invariant.severity {
                 InvariantSeverity::Critical => Urgency::Critical,
                 InvariantSeverity::Warning => Urgency::Inconsistent,
@@ -520,6 +597,12 @@ async fn add_repairs_and_sagas(
 }
 
 impl Reconciliation {
+    /// The number of new repairs that are proposed.
+    pub(super) fn proposed_count(&self) -> u64 {
+        let proposed = self.cases.iter().filter(|case| case.has_proposed_repair());
+        proposed.count() as u64
+    }
+
     pub(super) fn any_repaired(&self) -> bool {
         self.cases
             .iter()

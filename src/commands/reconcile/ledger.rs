@@ -87,7 +87,7 @@ impl LedgerFlags {
         if let Some((text, line)) = decimal.resolved_ambiguity {
             let mark = decimal.mark.name();
             context.console.note(&format!(
-                "{file_name}: reading '{text}' with a {mark} because line {line} uses one"
+                "Reading '{text}' in {file_name} with a {mark}, because line {line} uses one."
             ));
         }
 

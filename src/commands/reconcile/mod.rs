@@ -3,18 +3,21 @@
 
 mod cases;
 mod ledger;
+mod preview;
 mod repairs;
 pub mod report;
+mod screen;
 
 use clap::Args;
 
 use self::cases::Reconciliation;
 use self::ledger::LedgerFlags;
+use self::report::ReconcileRun;
 use crate::base::text::counted;
 use crate::changes::engine::bulk::pace::parse_percent;
-use crate::changes::{self, OneStepChange, PromptPolicy, check_expected, warn_about_unused_flags};
+use crate::changes::{self, check_expected, warn_about_unused_flags};
 use crate::commands::saga::sources::{SagaFlags, SagaSource};
-use crate::domain::change::{ChangeAction, ItemResult};
+use crate::domain::change::ItemResult;
 use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
@@ -125,6 +128,10 @@ impl ReconcileArgs {
             return Ok(ExitStatus::Ok);
         };
 
+        let run = ReconcileRun {
+            definition: &definition,
+            has_default_scope: ledger.is_none() && self.has_default_limits(),
+        };
         let limits = self.limits();
         let mut result =
             cases::find(context, &definition, &service, ledger, limits.max_cases).await?;
@@ -137,29 +144,25 @@ impl ReconcileArgs {
             .probe(context, &definition, &mut prober, limits)
             .await?;
         if limits.too_many_unanswered(prober, 0) {
-            report::print(context, &definition, &result, prober, RepairIntent::Refuse)?;
+            report::print(context, run, &result, prober, RepairIntent::Refuse)?;
             context
                 .console
                 .warn(&self.participant_down_warning(&result, prober));
             return Ok(ExitStatus::Failed);
         }
 
-        let proposed = result
-            .cases
-            .iter()
-            .filter(|case| case.has_proposed_repair())
-            .count() as u64;
-        check_expected(proposed, self.change.expect)?;
+        check_expected(result.proposed_count(), self.change.expect)?;
         let Some(reason) = reason else {
-            return report::print(context, &definition, &result, prober, RepairIntent::Propose);
+            return report::print(context, run, &result, prober, RepairIntent::Propose);
         };
 
-        OneStepChange::with_reason(context, ChangeAction::Reconcile, &reason, self.change.yes)?
-            .service(&service)
-            .items(repairs::preview(&definition, &result, limits))
-            .prompt(PromptPolicy::OnTerminal)
-            .approve(context)
-            .await?;
+        // An invalid actor must fail the run, and not each of its repairs.
+        context.actor()?;
+        repairs::preview(&definition, &result, limits).confirm(
+            context,
+            &service,
+            self.change.yes,
+        )?;
         repairs::apply(
             context,
             &definition,
@@ -175,7 +178,7 @@ impl ReconcileArgs {
         if result.any_repaired() {
             refresh_findings(context, &definition, &service).await;
         }
-        report::print(context, &definition, &result, prober, RepairIntent::Apply)
+        report::print(context, run, &result, prober, RepairIntent::Apply)
     }
 
     /// Rejects unknown columns and warns about unused flags, before any work is done.
@@ -185,6 +188,11 @@ impl ReconcileArgs {
         let unused_flag = self.change.break_glass.then_some("--break-glass");
         warn_about_unused_flags(context.console, unused_flag, "on this command");
         Ok(())
+    }
+
+    fn has_default_limits(&self) -> bool {
+        self.limit == DEFAULT_LIMIT
+            && parse_percent(DEFAULT_MAX_UNKNOWN).is_ok_and(|percent| percent == self.max_unknown)
     }
 
     fn limits(&self) -> ReconcileLimits {

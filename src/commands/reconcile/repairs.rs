@@ -2,7 +2,7 @@
 
 use super::ReconcileLimits;
 use super::cases::{Reconciliation, SagaCase};
-use crate::domain::change::{ItemOutcome, ItemResult};
+use super::preview::RepairPreview;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::repair::{RepairProposal, SagaRepair};
 use crate::error::Result;
@@ -31,40 +31,26 @@ fn select_due_cases(reconciliation: &Reconciliation, limits: ReconcileLimits) ->
     due
 }
 
-/// Describes the repairs that [`apply`] would attempt, followed by those that exceed the limit.
-pub(super) fn preview(
-    definition: &SagaDefinition,
-    reconciliation: &Reconciliation,
+/// Finds the cases that [`apply`] would work on, and counts those that exceed the limit.
+pub(super) fn preview<'c>(
+    definition: &'c SagaDefinition,
+    reconciliation: &'c Reconciliation,
     limits: ReconcileLimits,
-) -> Vec<ItemOutcome> {
-    let due = select_due_cases(reconciliation, limits);
-    let mut outcomes = Vec::new();
-    for &index in &due {
-        let case = &reconciliation.cases[index];
-        if let Some(task) = build_task(definition, case) {
-            let message = format!("{} ({})", task.repair, super::report::describe_case(case));
-            outcomes.push(ItemOutcome::new(
-                &case.saga_id,
-                ItemResult::Pending,
-                message,
-            ));
-        }
-    }
+) -> RepairPreview<'c> {
+    let due = select_due_cases(reconciliation, limits)
+        .into_iter()
+        .map(|index| &reconciliation.cases[index])
+        .filter(|case| build_task(definition, case).is_some())
+        .collect();
 
-    let why = format!(
-        "left for the next run (--max-repairs is {})",
-        limits.max_repairs
-    );
-    for (index, case) in reconciliation.cases.iter().enumerate() {
-        if case.has_proposed_repair() && !due.contains(&index) {
-            outcomes.push(ItemOutcome::new(
-                &case.saga_id,
-                ItemResult::Skipped,
-                why.clone(),
-            ));
-        }
+    RepairPreview {
+        kind: &definition.name,
+        due,
+        deferred_count: reconciliation
+            .proposed_count()
+            .saturating_sub(limits.max_repairs),
+        max_repairs: limits.max_repairs,
     }
-    outcomes
 }
 
 /// Makes as many repairs as the limits allow, and stops early if the participants stop answering.

@@ -4,34 +4,48 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::RepairIntent;
 use super::cases::{Reconciliation, SagaCase};
+use super::{RepairIntent, screen};
 use crate::base::text::counted;
 use crate::domain::change::ItemResult;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::repair::RepairProposal;
+use crate::domain::saga::wording::as_sentence;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Summary};
 use crate::sagas::probe::Prober;
 use crate::session::context::Context;
+
+/// What the report needs to know about the command that produced it.
+#[derive(Clone, Copy)]
+pub(super) struct ReconcileRun<'d> {
+    pub definition: &'d SagaDefinition,
+    /// Whether a run without further flags would find the same cases.
+    pub has_default_scope: bool,
+}
 
 /// Prints the cases with their warnings and next steps, and returns the exit status.
 pub(super) fn print(
     context: &mut Context<'_>,
-    definition: &SagaDefinition,
+    run: ReconcileRun<'_>,
     reconciliation: &Reconciliation,
     prober: Prober,
     intent: RepairIntent,
 ) -> Result<ExitStatus> {
     let applied = intent == RepairIntent::Apply;
-    let status = context.emit(
-        &KIND,
-        &reconciliation.cases,
-        &build_summary(reconciliation, prober, applied),
-    )?;
+    let is_complete = reconciliation.unchecked_invariants.is_empty()
+        && reconciliation.overdue_unknown_count == 0
+        && reconciliation.uncompared_count == 0
+        && !context.store.has_partial_view();
+
+    let cases = &reconciliation.cases;
+    let summary = build_summary(reconciliation, prober, applied);
+    let status = context.show_or_emit(&KIND, cases, &summary, |_| {
+        screen::draw(&run.definition.name, cases, intent, is_complete)
+    })?;
     print_warnings(context, reconciliation);
-    print_next_steps(context, definition, reconciliation, intent);
+    print_next_steps(context, run, reconciliation, intent);
     print_omissions(context, reconciliation);
 
     let results = if applied {
@@ -114,7 +128,7 @@ fn print_warnings(context: &mut Context<'_>, reconciliation: &Reconciliation) {
 
 fn print_next_steps(
     context: &mut Context<'_>,
-    definition: &SagaDefinition,
+    run: ReconcileRun<'_>,
     reconciliation: &Reconciliation,
     intent: RepairIntent,
 ) {
@@ -123,66 +137,68 @@ fn print_next_steps(
         .iter()
         .filter(|case| case.has_proposed_repair() && case.repair_report.is_none())
         .count();
-    match intent {
-        // While an invariant cannot be checked, `--apply` would be refused, so it is not suggested.
-        RepairIntent::Propose
-            if repair_count > 0 && reconciliation.unchecked_invariants.is_empty() =>
-        {
-            // Suggest the same command, because another ledger or other limits could propose more.
-            context.console.note(&format!(
-                "Nothing was repaired. To apply all proposed repairs, rerun this command with \
-                 `--apply --max-repairs {repair_count}`"
-            ));
-        }
-        RepairIntent::Apply if repair_count > 0 => {
-            context.console.note(&format!(
-                "{} left for the next run",
-                counted(repair_count, "proposed repair is", "proposed repairs are")
-            ));
-        }
-        _ => {}
+    // While an invariant cannot be checked, `--apply` would be refused.
+    let can_apply = repair_count > 0
+        && intent != RepairIntent::Refuse
+        && reconciliation.unchecked_invariants.is_empty();
+    let flags = format!("--apply --max-repairs {repair_count}");
+    let name = quote(&run.definition.name);
+
+    if intent == RepairIntent::Apply && repair_count > 0 {
+        context.console.note(&format!(
+            "{} left for the next run.",
+            counted(repair_count, "proposed repair is", "proposed repairs are")
+        ));
+    }
+    if can_apply && run.has_default_scope && context.console.layout().is_human_readable() {
+        context.suggest(&command!("reconcile {name} {flags}"), "make the repairs");
+    } else if can_apply && intent == RepairIntent::Propose {
+        // Another ledger or other limits could propose other repairs.
+        context.console.note(&format!(
+            "Nothing was repaired. To apply all proposed repairs, rerun this command with \
+             `{flags}`."
+        ));
     }
 
     let review_count = count_proposals(reconciliation, "human");
     if review_count > 0 {
-        context.console.note(&format!(
-            "{} manual review; list open findings with {}",
-            counted(review_count, "saga needs", "sagas need"),
-            command!(
-                "finding list --saga {} --state open",
-                quote(&definition.name)
-            )
-        ));
+        if !context.console.layout().shows_screen() {
+            let sagas = counted(review_count, "saga needs", "sagas need");
+            context.console.note(&format!("{sagas} a person."));
+        }
+        let findings = command!("finding list --saga {name} --state open");
+        context
+            .console
+            .suggest_in_any_format(NextStep::new(&findings, "list the open findings"));
     }
 }
 
 /// Notes how many sagas were not fully checked, and why.
 fn print_omissions(context: &mut Context<'_>, reconciliation: &Reconciliation) {
-    let mut note = |count: u64, why: &str| {
+    for (count, rest) in [
+        (
+            reconciliation.over_limit_count,
+            "not examined. Raise --limit to include more.",
+        ),
+        (
+            reconciliation.overdue_unknown_count,
+            "not checked for delays, because the id or a timestamp is missing.",
+        ),
+        (
+            reconciliation.not_yet_reported_count,
+            "changed after the ledger was generated, which may explain a difference.",
+        ),
+        (
+            reconciliation.uncompared_count,
+            "not compared with the ledger, because of a missing amount, a missing timestamp or a \
+             duplicate id.",
+        ),
+    ] {
         if count > 0 {
-            context
-                .console
-                .note(&format!("{} {why}", counted(count, "saga", "sagas")));
+            let sagas = counted(count, "saga was", "sagas were");
+            context.console.note(&format!("{sagas} {rest}"));
         }
-    };
-
-    note(
-        reconciliation.over_limit_count,
-        "not examined; raise `--limit` to include more",
-    );
-    note(
-        reconciliation.overdue_unknown_count,
-        "not checked for delays because the id or a timestamp is missing",
-    );
-    note(
-        reconciliation.not_yet_reported_count,
-        "not in the ledger yet (changed after it was generated)",
-    );
-    note(
-        reconciliation.uncompared_count,
-        "not compared with the ledger because of a missing amount, a missing timestamp or a \
-         duplicate id",
-    );
+    }
 }
 
 /// The stable name of the proposal.
@@ -195,43 +211,29 @@ fn proposal_name(case: &SagaCase) -> &'static str {
     }
 }
 
-/// The reason why no repair is proposed, or an empty string if one is.
-fn why_not_repaired(case: &SagaCase) -> &str {
-    match &case.proposal {
-        Some(RepairProposal::Make(_)) => "",
-        Some(RepairProposal::NotUndone) => "its own compensation did not finish",
-        Some(RepairProposal::Wait(why) | RepairProposal::Human(why)) => why,
-        None => "not probed",
-    }
-}
-
-fn describe_answers(case: &SagaCase) -> Vec<String> {
+fn answer_names(case: &SagaCase) -> Vec<String> {
     case.answers
         .iter()
         .map(|reply| format!("{} {}", reply.probe, reply.answer.name()))
         .collect()
 }
 
-fn describe_problems(case: &SagaCase) -> Vec<String> {
-    case.problems
-        .iter()
-        .map(|problem| problem.description.clone())
-        .collect()
-}
-
 /// Describes the repair's outcome or, if there was none, the problems and the probes' answers.
-pub(super) fn describe_case(case: &SagaCase) -> String {
+fn describe_case(case: &SagaCase) -> String {
     if let Some(repaired) = &case.repair_report {
         return repaired.outcome.message.clone();
     }
 
-    let mut parts = vec![
-        describe_problems(case).join(", "),
-        describe_answers(case).join(", "),
-        why_not_repaired(case).to_owned(),
+    let sentences = [
+        case.describe_problems(),
+        case.describe_answers(),
+        case.why_not_repaired().map(as_sentence),
     ];
-    parts.retain(|part| !part.is_empty());
-    parts.join("; ")
+    sentences
+        .into_iter()
+        .flatten()
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 fn state(case: &SagaCase) -> Option<String> {
@@ -270,7 +272,6 @@ pub static KIND: ReportKind<SagaCase> = ReportKind {
             "state",
             "its state, as named by the service; null if the saga was not found",
         )
-        .medium_priority()
         .with_cell(|case| state(case).into()),
         Column::new(
             "repair",
@@ -286,20 +287,18 @@ pub static KIND: ReportKind<SagaCase> = ReportKind {
         .with_cell(|case| repair_result(case).into()),
         Column::new("amount", "money at risk, as an exact decimal string")
             .align_right()
-            .medium_priority()
             .with_cell(|case| amount(case).into()),
         Column::new("currency", "the currency of the amount")
-            .low_priority()
             .with_cell(|case| currency(case).into()),
         Column::new("wrong", "what is wrong with it")
             .wide_only()
-            .with_cell(|case| describe_problems(case).into()),
+            .with_cell(|case| case.problem_descriptions().into()),
         Column::new(
             "probes",
             "each participant's answer: durable, not-durable, repeated or unknown",
         )
         .wide_only()
-        .with_cell(|case| describe_answers(case).into()),
+        .with_cell(|case| answer_names(case).into()),
         Column::new(
             "repair_state",
             "status of the repair: started, made, unknown, refused, done, compensation-failed or \

@@ -1,0 +1,201 @@
+//! Shows the cases in groups that get the same treatment, with their money, the worst first.
+
+use std::collections::BTreeMap;
+
+use super::RepairIntent;
+use super::cases::{SagaCase, sum_amounts};
+use crate::base::text::counted;
+use crate::domain::change::ItemResult;
+use crate::domain::saga::Saga;
+use crate::domain::saga::repair::{RepairProposal, SagaRepair, steps_done};
+use crate::domain::saga::wording::{as_sentence, list_in_prose};
+use crate::output::format::{Entry, Mark, Screen, Text, Tone};
+
+/// What became of a case, or is proposed for it. The order is that of the screen.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum CaseStanding {
+    RepairFailed,
+    NeedsPerson,
+    /// The service's own compensation did not finish.
+    NotUndone,
+    Unconfirmed,
+    Skipped,
+    Waiting,
+    Repaired(Option<SagaRepair>),
+    Proposed(SagaRepair),
+}
+
+impl CaseStanding {
+    fn of(case: &SagaCase) -> Self {
+        let result = case
+            .repair_report
+            .as_ref()
+            .map(|report| report.outcome.result);
+        match (result, &case.proposal) {
+            (Some(ItemResult::Failed), _) => Self::RepairFailed,
+            (Some(ItemResult::Pending), _) => Self::Unconfirmed,
+            (Some(ItemResult::Skipped), _) => Self::Skipped,
+            (Some(ItemResult::Done), Some(RepairProposal::Make(repair))) => {
+                Self::Repaired(Some(*repair))
+            }
+            // This run only confirmed the repair of an earlier one.
+            (Some(ItemResult::Done), _) => Self::Repaired(None),
+            (None, Some(RepairProposal::Make(repair))) => Self::Proposed(*repair),
+            (None, Some(RepairProposal::NotUndone)) => Self::NotUndone,
+            (None, Some(RepairProposal::Human(_))) => Self::NeedsPerson,
+            (None, Some(RepairProposal::Wait(_)) | None) => Self::Waiting,
+        }
+    }
+
+    fn mark(self) -> Mark {
+        match self {
+            Self::RepairFailed => Mark::Failed,
+            Self::NeedsPerson | Self::NotUndone => Mark::Critical,
+            Self::Skipped => Mark::Warning,
+            Self::Unconfirmed | Self::Waiting => Mark::Unknown,
+            Self::Repaired(_) => Mark::Done,
+            Self::Proposed(_) => Mark::Bullet,
+        }
+    }
+
+    fn title(self, cases: &[&SagaCase]) -> String {
+        let worth = sum_amounts(cases).worth_or_unknown();
+        let sagas = counted(cases.len(), "saga", "sagas") + &worth;
+        match self {
+            Self::RepairFailed => format!("Failed to repair {sagas}"),
+            Self::NeedsPerson if cases.len() == 1 => format!("{sagas} needs a person"),
+            Self::NeedsPerson => format!("{sagas} need a person"),
+            Self::NotUndone => format!("The service failed to compensate {sagas}"),
+            Self::Unconfirmed => format!("Can't confirm the repair of {sagas} yet"),
+            Self::Skipped => format!("Skipped {sagas}"),
+            Self::Waiting => format!("{sagas} must wait"),
+            Self::Repaired(Some(SagaRepair::Compensate)) => format!("Compensated {sagas}"),
+            Self::Repaired(Some(SagaRepair::Complete)) => format!("Completed {sagas}"),
+            Self::Repaired(None) => format!("Confirmed the earlier repair of {sagas}"),
+            Self::Proposed(repair) => format!("Can {repair} {sagas}"),
+        }
+    }
+
+    /// What a repair does to this case. Only cases with the same effect form a group.
+    fn effect(self, case: &SagaCase) -> Option<String> {
+        match self {
+            Self::Proposed(repair) => Some(repair.describe_effect(&case.answers)),
+            Self::Repaired(Some(SagaRepair::Compensate)) => {
+                Some(match &steps_done(&case.answers)[..] {
+                    [] => "No step was done, so there was nothing to undo.".to_owned(),
+                    steps => format!("This undid {}.", list_in_prose(steps)),
+                })
+            }
+            _ => None,
+        }
+    }
+}
+
+/// `is_complete` says whether every saga and every invariant was checked.
+pub(super) fn draw(
+    kind: &str,
+    cases: &[SagaCase],
+    intent: RepairIntent,
+    is_complete: bool,
+) -> Screen {
+    let mut groups: BTreeMap<_, Vec<&SagaCase>> = BTreeMap::new();
+    for case in cases {
+        let standing = CaseStanding::of(case);
+        groups
+            .entry((standing, standing.effect(case)))
+            .or_default()
+            .push(case);
+    }
+
+    let mut screen = Screen::with_headline(headline(kind, cases, intent, is_complete));
+    for ((standing, effect), cases) in groups {
+        let title = Text::from(standing.title(&cases)).toned(Tone::Strong);
+        screen
+            .gap()
+            .entries([Entry::marked(standing.mark(), title).details(effect)])
+            .indented(|list| add_cases(list, standing, &cases));
+    }
+    screen
+}
+
+fn headline(kind: &str, cases: &[SagaCase], intent: RepairIntent, is_complete: bool) -> String {
+    let problems = match cases.len() {
+        0 if is_complete => return format!("No {kind} saga needs a repair."),
+        0 => {
+            return format!(
+                "No {kind} saga is known to need a repair, but the check is incomplete."
+            );
+        }
+        1 => format!("1 {kind} saga has a problem."),
+        count => format!("{count} {kind} sagas have problems."),
+    };
+
+    let select = |is_wanted: fn(CaseStanding) -> bool| -> Vec<&SagaCase> {
+        let cases = cases.iter();
+        cases
+            .filter(|case| is_wanted(CaseStanding::of(case)))
+            .collect()
+    };
+    let proposed = select(|standing| matches!(standing, CaseStanding::Proposed(_)));
+    let repaired = select(|standing| matches!(standing, CaseStanding::Repaired(_)));
+
+    match intent {
+        RepairIntent::Propose if proposed.is_empty() => {
+            format!("{problems} None can be repaired automatically.")
+        }
+        RepairIntent::Propose => format!("{problems} {} can be repaired.", proposed.len()),
+        RepairIntent::Refuse => format!("{problems} Nothing was repaired."),
+        RepairIntent::Apply if repaired.is_empty() => {
+            format!("{problems} No repair was finished.")
+        }
+        RepairIntent::Apply => {
+            let noun = if repaired.len() == 1 { "saga" } else { "sagas" };
+            let worth = sum_amounts(&repaired).worth_or_unknown();
+            let done = format!("Repaired {} {kind} {noun}{worth}.", repaired.len());
+            match cases.len() - repaired.len() {
+                0 => done,
+                others => format!("{done} {}", counted(others, "remains.", "remain.")),
+            }
+        }
+    }
+}
+
+/// Adds a line for each case, with its explanation below it.
+fn add_cases(list: &mut Screen, standing: CaseStanding, cases: &[&SagaCase]) {
+    let money = |case: &SagaCase| case.saga.as_ref().and_then(Saga::money);
+    let widths = cases.iter().filter_map(|case| Some(money(case)?.len()));
+    let width = widths.max().unwrap_or(0);
+
+    list.entries(cases.iter().map(|case| {
+        // The state was read before the repair, which may have changed it.
+        let saga = case.saga.as_ref().filter(|_| case.repair_report.is_none());
+        let state = saga.and_then(|saga| saga.state.clone());
+        let amount = money(case).map(|money| format!("{money:>width$}"));
+        let cells: Vec<String> = [Some(case.saga_id.clone()), amount, state]
+            .into_iter()
+            .flatten()
+            .collect();
+
+        // Details begin under the second cell, where a whole id would leave them no room.
+        Entry::new(Text::data(cells.join("  "))).details(explain(standing, case))
+    }));
+}
+
+fn explain(standing: CaseStanding, case: &SagaCase) -> Vec<Text> {
+    let problems = case
+        .describe_problems()
+        .map(|problems| Text::data(problems).toned(Tone::Muted));
+    let others: Vec<String> = match (standing, &case.repair_report) {
+        (CaseStanding::Repaired(_), _) => return Vec::new(),
+        (CaseStanding::Proposed(_), _) => Vec::new(),
+        (_, Some(report)) => vec![as_sentence(&report.outcome.message)],
+        (_, None) => {
+            let why = case.why_not_repaired().map(as_sentence);
+            case.describe_answers().into_iter().chain(why).collect()
+        }
+    };
+    problems
+        .into_iter()
+        .chain(others.into_iter().map(Text::data))
+        .collect()
+}
