@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::migrate::{migrate, psql};
+use crate::saga::run_configured_on_terminal;
 use crate::support::command::{Output, Running, Whizbang};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
@@ -497,4 +498,20 @@ async fn a_second_run_ends_at_once_behind_a_pooler() {
     let db = database_with_captures().await;
     let pooler = Pooler::new(&db);
     assert_second_run_ends_at_once(&db, pooler.url()).await;
+}
+
+#[tokio::test]
+async fn a_check_leads_to_its_findings_on_a_terminal() {
+    let mut screens = Screens::new();
+    let db = database_with_captures().await;
+    set_captures(&db, "s-1", 2).await;
+    let on_terminal =
+        |line: &str| run_configured_on_terminal(whizbang(&db, &[]).args(line.split(' ')));
+
+    let check = on_terminal("invariant check double-capture").expect_status(1);
+    screens.add(&check);
+    for step in check.next_steps() {
+        screens.add(&on_terminal(step).expect_status(0));
+    }
+    screens.add(&on_terminal("invariant list").expect_status(0));
 }

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::invariant_row;
 use crate::on_every_era;
+use crate::saga::run_configured_on_terminal;
 use crate::support::command::Whizbang;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
@@ -230,4 +231,30 @@ async fn invariants_in_a_broken_configuration_are_not_silently_skipped() {
         .expect_status(78);
 
     screens.add(&output);
+}
+
+#[tokio::test]
+async fn people_see_the_worst_result_first() {
+    let mut screens = Screens::new();
+    let db = TestDatabase::new(Era::C).await;
+    let config = r#"
+[[invariant]]
+name = "untidy"
+query = "SELECT 'a' AS key, 2 AS spare_parts"
+severity = "warning"
+
+[[invariant]]
+name = "broken"
+query = "SELECT 1 AS id"
+
+[[invariant]]
+name = "overcharged"
+query = "SELECT * FROM (VALUES ('b', 0.10, 'EUR'), ('c', 7, 'USD')) AS v (key, amount, currency)"
+"#;
+
+    let check = Whizbang::new(&db)
+        .config(config)
+        .args(["invariant", "check", "--no-record"])
+        .args(["untidy", "broken", "overcharged"]);
+    screens.add(&run_configured_on_terminal(check).expect_status(1));
 }

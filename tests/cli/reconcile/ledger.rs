@@ -20,6 +20,30 @@ fn compare_with_ledger(db: &TestDatabase, csv: impl AsRef<[u8]>, extra_args: &[&
 }
 
 #[tokio::test]
+async fn sagas_that_share_an_id_each_keep_their_difference() {
+    let (db, _) = database_with_checkout("COMPLETED").await;
+    let config = r#"
+[saga.checkout]
+query = """SELECT saga_id, 'DONE' AS state, amount, now() - interval '1 h' AS updated_at
+           FROM (VALUES ('1', 5), ('2', 7), ('2', 9)) AS v (saga_id, amount)"""
+terminal = ["DONE"]
+succeeded = ["DONE"]
+"#;
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("captures.csv");
+    std::fs::write(&file, "saga_id,amount\n1,5\n").unwrap();
+
+    let flags = ["--ledger", file.to_str().unwrap(), "--as-of", &time("-10m")];
+    let output = reconcile(&db, config, &flags).expect_status(0);
+
+    let wrong = rows(&output)[0]["wrong"].to_string();
+    assert!(
+        wrong.contains("expected 7") && wrong.contains("expected 9"),
+        "{wrong}"
+    );
+}
+
+#[tokio::test]
 async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
     let (db, matching) = database_with_checkout("COMPLETED").await;
     let mut ids = vec![matching];

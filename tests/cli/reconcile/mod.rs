@@ -14,6 +14,7 @@ use crate::support::screens::Screens;
 mod chaos;
 mod ledger;
 mod scenarios;
+mod screens;
 
 /// A configuration with this repair policy, which applies right after the deadline.
 fn config_with_policy(policy: &str) -> String {
@@ -268,13 +269,13 @@ async fn a_saga_without_an_id_harms_no_other() {
 
 #[tokio::test]
 async fn on_a_terminal_repairs_need_a_yes() {
-    let (db, id) = database_with_checkout("PAID").await;
+    let (db, _) = database_with_checkout("PAID").await;
     for (answer, status, refunds) in [("n", 5, 0), ("y", 0, 1)] {
         let program = Whizbang::new(&db)
             .config(&config_with_policy("compensate"))
             .args(["reconcile", "checkout", "--apply", "--reason", "r"]);
         let mut terminal = program.spawn_on_terminal();
-        terminal.expect(&id);
+        terminal.expect("12.50 EUR");
         terminal.expect("1 of 1?");
         terminal.send_line(answer);
         assert_eq!(terminal.finish().status, status);

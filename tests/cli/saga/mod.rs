@@ -14,6 +14,7 @@ mod probe;
 pub mod repair;
 mod replay;
 mod report;
+mod screens;
 mod show;
 mod stuck;
 
@@ -142,6 +143,13 @@ pub fn saga_with(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
         .args(["saga"])
         .args(args)
         .run()
+}
+
+/// Like [`Whizbang::run_on_terminal`], but keeps the configuration file until the command ends.
+pub fn run_configured_on_terminal(command: Whizbang) -> Output {
+    let command = command.env("NO_COLOR", "1");
+    let terminal = command.spawn_on_terminal_with_size(40, 80);
+    terminal.finish().without_progress()
 }
 
 pub fn rows(output: &Output) -> Vec<Value> {

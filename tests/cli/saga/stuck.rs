@@ -91,7 +91,7 @@ async fn sagas_are_stuck_by_age_progress_or_state_but_not_for_being_slow() {
     let row = table
         .stdout
         .lines()
-        .find(|line| line.contains("COMPENSATION_FAILED"));
+        .find(|line| line.contains(&checkout_id(4)));
     screens.add_part(&table, "row of the failed compensation", row.unwrap());
     screens.add_stderr(&table);
 }

@@ -1,0 +1,66 @@
+//! What people see of `reconcile`: the money, and what a repair does.
+
+use super::config_with_policy;
+use crate::saga::repair::{database_with_checkout, insert_captured_checkout};
+use crate::saga::{checkout, run_configured_on_terminal};
+use crate::support::command::Whizbang;
+use crate::support::database::TestDatabase;
+use crate::support::screens::Screens;
+
+/// Three sagas that can be compensated, in two currencies and without an amount, and one that needs
+/// a person.
+async fn database_with_cases() -> TestDatabase {
+    let (db, _) = database_with_checkout("PAID").await;
+    insert_captured_checkout(&db, 2, "COMPENSATION_FAILED").await;
+    checkout(3, "RESERVED")
+        .times("-2h", "-110m")
+        .with("amount", "7")
+        .with("currency", "USD")
+        .insert(&db)
+        .await;
+    checkout(4, "RESERVED")
+        .times("-100m", "-90m")
+        .insert(&db)
+        .await;
+    db
+}
+
+fn command(db: &TestDatabase) -> Whizbang {
+    Whizbang::new(db)
+        .config(&config_with_policy("compensate"))
+        .args(["reconcile", "checkout", "--rate", "1000"])
+}
+
+#[tokio::test]
+async fn the_proposal_and_the_result_give_totals_by_currency() {
+    let mut screens = Screens::new();
+    let db = database_with_cases().await;
+
+    let proposed = run_configured_on_terminal(command(&db)).expect_status(0);
+    assert_eq!(
+        proposed.next_steps()[0],
+        "reconcile checkout --apply --max-repairs 3"
+    );
+    screens.add(&proposed);
+
+    let apply = command(&db).args(["--apply", "--reason", "r", "--yes"]);
+    screens.add(&run_configured_on_terminal(apply).expect_status(0));
+}
+
+#[tokio::test]
+async fn the_prompt_follows_the_amounts_and_what_will_be_undone() {
+    let mut screens = Screens::new();
+    let db = database_with_cases().await;
+
+    let apply = command(&db)
+        .args(["--apply", "--max-repairs", "2", "--reason", "r"])
+        .env("NO_COLOR", "1");
+    let mut terminal = apply.spawn_on_terminal();
+    terminal.expect("[y/N]");
+    terminal.send_line("n");
+
+    let declined = terminal.finish().without_progress().expect_status(5);
+    let preview = declined.stdout.split_inclusive("can't be undone.").next();
+    screens.add_part(&declined, "preview", preview.unwrap());
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
+}
