@@ -90,8 +90,15 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
         .as_str()
         .unwrap()
         .to_owned();
-    let name = db.era().letter().to_uppercase().replace("_PLUS", "+");
-    assert!(era.starts_with(&format!("era {name}:")), "{era}");
+    let period = match db.era() {
+        Era::A => "before June 2026",
+        Era::B => "June or July 2026",
+        Era::C => "July to September 2026",
+        Era::D => "September or October 2026",
+        Era::E => "October or November 2026",
+        Era::EPlus => "late November 2026 or later",
+    };
+    assert!(era.contains(&format!("from {period},")), "{era}");
 }
 
 #[tokio::test]
@@ -387,21 +394,19 @@ async fn without_a_server_it_exits_8() {
 }
 
 #[tokio::test]
-async fn a_table_shows_each_remedy_below_its_finding() {
+async fn the_screen_begins_with_the_problems_and_their_remedies() {
+    let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
 
     let output = Whizbang::new(&db)
         .args(["doctor"])
-        .run()
-        .expect_status(0)
-        .stdout;
+        .run_on_terminal()
+        .expect_status(0);
 
-    let remedy = output
-        .lines()
-        .skip_while(|line| !line.starts_with("problem  services"))
-        .nth(1)
-        .unwrap();
-    assert!(remedy.trim_start().starts_with("> "), "{output}");
+    // The warnings that follow depend on how the test server is reached.
+    let paragraphs: Vec<&str> = output.stdout.split("\n\n").collect();
+    assert!(paragraphs[0].starts_with("Found 1 problem"), "{output:?}");
+    screens.add_part(&output, "first finding", paragraphs[1]);
 }
 
 #[tokio::test]

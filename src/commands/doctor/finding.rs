@@ -24,10 +24,26 @@ impl DoctorStatus {
 #[derive(Clone, Debug)]
 pub struct DoctorFinding {
     pub status: DoctorStatus,
-    check: &'static str,
-    service: Option<String>,
-    text: String,
-    remedies: Vec<String>,
+    pub(super) check: &'static str,
+    pub(super) service: Option<String>,
+    pub(super) text: String,
+    /// Why the check could not run, if it couldn't.
+    pub(super) error: Option<String>,
+    pub(super) remedies: Vec<DoctorRemedy>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum DoctorRemedy {
+    Advice(String),
+    /// SQL or a command line, which is shown exactly as it is so that it can be copied.
+    Code(String),
+}
+
+impl DoctorRemedy {
+    fn to_text(&self) -> String {
+        let (Self::Advice(text) | Self::Code(text)) = self;
+        text.clone()
+    }
 }
 
 impl DoctorFinding {
@@ -37,6 +53,7 @@ impl DoctorFinding {
             check,
             service: None,
             text: text.into(),
+            error: None,
             remedies: Vec::new(),
         }
     }
@@ -59,13 +76,23 @@ impl DoctorFinding {
 
     #[must_use]
     pub fn with_remedy(mut self, text: impl Into<String>) -> Self {
-        self.remedies.push(text.into());
+        self.remedies.push(DoctorRemedy::Advice(text.into()));
         self
     }
 
     #[must_use]
     pub fn with_remedies(mut self, remedies: impl IntoIterator<Item = impl Into<String>>) -> Self {
-        self.remedies.extend(remedies.into_iter().map(Into::into));
+        for remedy in remedies {
+            self = self.with_remedy(remedy);
+        }
+        self
+    }
+
+    /// Adds SQL statements or command lines that fix the problem.
+    #[must_use]
+    pub fn with_code(mut self, lines: impl IntoIterator<Item = String>) -> Self {
+        self.remedies
+            .extend(lines.into_iter().map(DoctorRemedy::Code));
         self
     }
 
@@ -90,8 +117,12 @@ pub fn recover_from_error(
 }
 
 fn error_finding(check: &'static str, error: &Error) -> DoctorFinding {
-    let text = format!("could not be checked: {}", error.message_with_causes());
-    DoctorFinding::problem(check, text).with_remedies(error.hints())
+    let message = error.message_with_causes();
+    let text = format!("could not be checked: {message}");
+    DoctorFinding {
+        error: Some(message),
+        ..DoctorFinding::problem(check, text).with_remedies(error.hints())
+    }
 }
 
 pub static KIND: ReportKind<DoctorFinding> = ReportKind {
@@ -105,8 +136,9 @@ pub static KIND: ReportKind<DoctorFinding> = ReportKind {
         Column::service().with_cell(|finding| finding.service.clone().into()),
         Column::new("finding", "description of the finding")
             .with_cell(|finding| finding.text.clone().into()),
-        Column::new("remedies", "suggested fixes, as text or statements to run")
-            .with_cell(|finding| finding.remedies.clone().into()),
+        Column::new("remedies", "suggested fixes, as text or statements to run").with_cell(
+            |finding| Vec::from_iter(finding.remedies.iter().map(DoctorRemedy::to_text)).into(),
+        ),
     ],
     id: "check",
     shape: ReportShape::List,

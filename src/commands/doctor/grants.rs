@@ -36,9 +36,12 @@ pub async fn check(
 
     let incomplete = collect_verbs(expected.iter().copied().filter(|privilege| !privilege.held));
     if !incomplete.is_empty() {
-        let text = format!("missing grants for: {}", format_verbs(&incomplete));
+        let text = format!(
+            "this role is missing grants for: {}",
+            format_verbs(&incomplete)
+        );
         let statements = privileges::format_missing_grants(expected.into_iter(), &role);
-        findings.push(DoctorFinding::warning(CHECK, text).with_remedies(statements));
+        findings.push(DoctorFinding::warning(CHECK, text).with_code(statements));
     }
 
     if purposes.contains(&RolePurpose::Acting) {

@@ -44,6 +44,6 @@ fn problem_finding(check: &'static str, problem: HealthProblem, service: &str) -
     let finding = DoctorFinding::problem(check, problem.description()).with_remedy(problem.remedy);
     match problem.command.as_str() {
         "doctor" => finding,
-        command => finding.with_remedy(SuggestedCommand::new(command).for_service(service).line()),
+        command => finding.with_code([SuggestedCommand::new(command).for_service(service).line()]),
     }
 }

@@ -4,6 +4,7 @@ mod finding;
 mod grants;
 mod health;
 mod run;
+mod screen;
 mod server;
 mod service;
 mod visibility;

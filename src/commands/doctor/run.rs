@@ -6,7 +6,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::finding::{DoctorFinding, DoctorStatus, KIND, recover_from_error};
-use super::{server, service};
+use super::{screen, server, service};
 use crate::base::text::counted;
 use crate::domain::scope::ServiceScope;
 use crate::error::{ExitStatus, Result};
@@ -54,7 +54,9 @@ impl DoctorArgs {
 
         context.console.layout_mut().has_several_services = services.len() > 1;
         findings.sort_by_key(|finding| Reverse(finding.status));
-        context.emit(&KIND, &findings, &summary(&findings))
+        context.show_or_emit(&KIND, &findings, &summary(&findings), |layout| {
+            screen::draw(&findings, layout)
+        })
     }
 }
 
@@ -91,9 +93,11 @@ fn check_services(services: &[String]) -> DoctorFinding {
             command!("migrate run --stand-alone")
         )),
         1 => DoctorFinding::ok("services", format!("one service: {list}")),
-        count => DoctorFinding::note("services", format!("{count} services: {list}")).with_remedy(
-            "choose one with `--schema`; read-only commands also accept `--all-schemas`",
-        ),
+        count => DoctorFinding::note(
+            "services",
+            format!("this database has {count} services: {list}"),
+        )
+        .with_remedy("choose one with `--schema`, or use `--all-schemas` with read-only commands"),
     }
 }
 

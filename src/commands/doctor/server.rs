@@ -85,7 +85,7 @@ async fn check_transport(store: &mut Store, server: &ServerInfo) -> Result<Vec<D
     let is_encrypted = store.is_encrypted().await?;
 
     let text = format!(
-        "connected through a pooler, which works for everything except `migrate run`; the pooler's \
+        "connected through a pooler, which works for everything except `migrate run`. The pooler's \
          connection to the server is {pooler_to_server}"
     );
     Ok(vec![
@@ -102,12 +102,12 @@ fn check_version(server: &ServerInfo) -> DoctorFinding {
         MIN_VERSION..=MAX_TESTED_VERSION => DoctorFinding::ok("server", version),
         ..MIN_VERSION => DoctorFinding::problem(
             "server",
-            format!("{version} is not supported; the minimum version is {MIN_VERSION}"),
+            format!("{version} is not supported. The minimum version is {MIN_VERSION}"),
         )
         .with_remedy("upgrade the server"),
         _ => DoctorFinding::warning(
             "server",
-            format!("{version} is untested; the latest tested version is {MAX_TESTED_VERSION}"),
+            format!("{version} is untested. The latest tested version is {MAX_TESTED_VERSION}"),
         )
         .with_remedy("check for a newer version of whizbang"),
     }
@@ -149,7 +149,7 @@ fn check_role(server: &ServerInfo) -> DoctorFinding {
 }
 
 fn check_access(server: &ServerInfo) -> DoctorFinding {
-    let remedy = "connect to the primary to make changes; read-only commands work here";
+    let remedy = "connect to the primary to make changes. Read-only commands work here";
     if server.in_recovery {
         DoctorFinding::note(
             "access",
@@ -177,10 +177,10 @@ fn check_sessions(server: &ServerInfo) -> DoctorFinding {
         "other roles' sessions are not visible, so live instances are detected only by heartbeat \
          and lock",
     )
-    .with_remedy(format!(
+    .with_code([format!(
         "GRANT pg_read_all_stats TO {};",
         quote_identifier(&server.role)
-    ))
+    )])
 }
 
 /// Compares the server's clock with the local one.
@@ -208,7 +208,7 @@ fn check_clock(server: i64, before: i64, after: i64) -> DoctorFinding {
         "clock",
         format!("the server clock is {skew} {direction} the local clock"),
     )
-    .with_remedy("synchronize the clocks; rows and reports use the server's time")
+    .with_remedy("synchronize the clocks. Rows and reports use the server's time")
 }
 
 fn local_micros() -> i64 {

@@ -165,7 +165,7 @@ async fn check_delays(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     let mut circumstances = streams::fetch_circumstances(tx).await?;
     if partial_reads::row_limit(tx, TablePart::Outbox).is_some() {
         let gap = "the outbox is too large to check quickly for messages that are overdue for \
-                   grouping; use `--thorough`";
+                   grouping. Use `--thorough`";
         return Ok(delay_findings(&circumstances, tx.capabilities(), Some(gap)));
     }
 
@@ -194,36 +194,49 @@ async fn check_runner(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     let text = runners.describe(tx.now());
     let finding = match runners.alive {
         0 => DoctorFinding::warning("runner", text)
-            .with_remedy("start the runner; until then, requesters can't make changes"),
+            .with_remedy("start the runner. Until then, requesters can't make changes"),
         _ => DoctorFinding::ok("runner", text),
     };
     Ok(vec![finding])
 }
 
 fn era_finding(capabilities: &Capabilities) -> DoctorFinding {
-    let era = capabilities.era();
+    let period = describe_era(capabilities.era());
     let dead_letters = if !capabilities.has_dead_letters() {
         "no dead-letter support"
     } else if capabilities.dead_letters_in_public {
-        "dead letters in public, shared by all services"
+        "shared dead letters in public"
     } else {
         "dead letters in the service's schema"
     };
     let inbox = if capabilities.has_split_inbox() {
-        "inbox split across two tables"
+        "the inbox split across two tables"
     } else {
-        "inbox in one table"
+        "the inbox in one table"
     };
 
-    let text = format!("era {era}: {dead_letters}, {inbox}");
+    let text = format!("the schema is from {period}, with {dead_letters} and {inbox}");
     if capabilities.has_dead_letters() {
         return DoctorFinding::ok("era", text);
     }
 
     DoctorFinding::warning("era", text).with_remedy(
-        "upgrade the service's Whizbang library to June 2026 or later; until then, failing \
+        "upgrade the service's Whizbang library to June 2026 or later. Until then, failing \
          messages are retried indefinitely",
     )
+}
+
+/// Says when the library had the schema of an era (facts §0). Its letter means nothing to users.
+fn describe_era(era: &str) -> &'static str {
+    match era {
+        "A" => "before June 2026",
+        "B" => "June or July 2026",
+        "C" => "July to September 2026",
+        "C+" => "September 2026",
+        "D" => "September or October 2026",
+        "E" => "October or November 2026",
+        _ => "late November 2026 or later",
+    }
 }
 
 /// Reports unknown schema objects. `trial` is the result of testing the service's functions, and
@@ -236,20 +249,20 @@ fn unknown_schema_finding(
         DoctorFinding::new(
             status,
             "unknown-schema",
-            format!("this version of whizbang doesn't recognize {unknown_objects}; {trial}"),
+            format!("this version of whizbang doesn't recognize {unknown_objects}. {trial}"),
         )
     };
 
     let finding = match trial {
         Ok(None) => finding(
             DoctorStatus::Warning,
-            "the service's functions still work as expected",
+            "The service's functions still work as expected",
         ),
-        Ok(Some(failure)) => finding(DoctorStatus::Problem, &format!("in a test run, {failure}"))
+        Ok(Some(failure)) => finding(DoctorStatus::Problem, &format!("In a test run, {failure}"))
             .with_remedy("changes are refused unless you use `--allow-unknown-schema`"),
         Err(error) if error.status() == ExitStatus::Forbidden => finding(
             DoctorStatus::Warning,
-            "a read-only session can't test the service's functions",
+            "A read-only session can't test the service's functions",
         ),
         Err(error) => return Err(error),
     };
@@ -291,7 +304,7 @@ fn function_findings(functions: &[ServiceFunction], has_dead_letters: bool) -> V
         findings.push(
             DoctorFinding::problem("functions", text)
                 .with_remedy("drop the overloads that the service's library doesn't define:")
-                .with_remedies(statements),
+                .with_code(statements),
         );
     }
 
@@ -308,9 +321,12 @@ fn function_findings(functions: &[ServiceFunction], has_dead_letters: bool) -> V
 fn index_findings(indexes: &IndexReport) -> Vec<DoctorFinding> {
     let mut findings = Vec::new();
     for (wanted, relation) in &indexes.missing {
-        let text = format!("{relation} has no index for: {}", wanted.affected_commands);
+        let text = format!(
+            "an index on {relation} would speed up {}",
+            wanted.affected_commands
+        );
         findings.push(
-            DoctorFinding::note("indexes", text).with_remedy(wanted.create_statement(relation)),
+            DoctorFinding::note("indexes", text).with_code([wanted.create_statement(relation)]),
         );
     }
 
@@ -322,7 +338,7 @@ fn index_findings(indexes: &IndexReport) -> Vec<DoctorFinding> {
         };
         findings.push(
             DoctorFinding::warning("indexes", format!("index {name} {text}"))
-                .with_remedy(format!("{verb} INDEX CONCURRENTLY {name};")),
+                .with_code([format!("{verb} INDEX CONCURRENTLY {name};")]),
         );
     }
 
@@ -347,8 +363,8 @@ fn instances_finding(instances: &[InstanceFacts], is_standby: bool) -> DoctorFin
     let gone_count = instances.len() - live_count;
     if is_standby && gone_count > 0 {
         let text = format!(
-            "{live_count} live, {gone_count} unknown: a standby can't see the primary's sessions \
-             and locks"
+            "some instances are unknown ({live_count} live, {gone_count} unknown), because a \
+             standby can't see the primary's sessions and locks"
         );
         return DoctorFinding::note("instances", text).with_remedy("connect to the primary");
     }
@@ -360,10 +376,10 @@ fn instances_finding(instances: &[InstanceFacts], is_standby: bool) -> DoctorFin
 
     DoctorFinding::warning(
         "instances",
-        format!("{text}; no instance is processing waiting messages"),
+        format!("no instance is processing waiting messages ({text})"),
     )
     .with_remedy(
-        "start the service; if it is already running, check its logs to see why heartbeats are \
+        "start the service. If it is already running, check its logs to see why heartbeats are \
          missing",
     )
 }
@@ -388,7 +404,7 @@ fn duplicates_finding(twins: &TwinDeadLetters) -> DoctorFinding {
     );
 
     DoctorFinding::warning("twin-dead-letters", text)
-        .with_remedy("replay from the service's schema only; no service reads the copies in public")
+        .with_remedy("replay from the service's schema only. No service reads the copies in public")
         .with_remedy(
             "ask the service's team to delete the copies in public once all services have migrated",
         )
@@ -429,7 +445,7 @@ async fn check_purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>>
             "delete them, because they contain payloads and the service may recover the dead \
              letters:",
         )
-        .with_remedy(erase.line());
+        .with_code([erase.line()]);
 
     Ok(vec![finding])
 }
@@ -453,7 +469,7 @@ fn missing_position_finding(rows: &InconsistentRows) -> DoctorFinding {
         ids.join(", ")
     );
     DoctorFinding::problem(CHECK, text).with_remedy(
-        "find out what inserted them; a row is assigned a position when the INSERT omits that \
+        "find out what inserted them. A row is assigned a position when the INSERT omits that \
          column",
     )
 }
@@ -541,9 +557,7 @@ fn missing_state_finding(inconsistent: &InconsistentRows, service: &str) -> Doct
         ),
     )
     .with_remedy("create the missing rows so that the messages can run:")
-    .with_remedy(
-        command!("retry {}", ids.join(" "))
-            .for_service(service)
-            .line(),
-    )
+    .with_code([command!("retry {}", ids.join(" "))
+        .for_service(service)
+        .line()])
 }

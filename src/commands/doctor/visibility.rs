@@ -57,7 +57,7 @@ pub async fn check_encoding(tx: &mut ReadTx<'_>, timeout: Duration) -> Result<Ve
     let finding = match visibility::find_invalid_text(tx, timeout).await? {
         None => DoctorFinding::note(
             "encoding",
-            format!("{text}; could not check the rows for invalid text"),
+            format!("{text}. The rows could not be checked for it"),
         ),
         Some(rows) if rows.is_empty() => DoctorFinding::note("encoding", text),
         Some(rows) => {

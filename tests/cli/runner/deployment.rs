@@ -28,7 +28,11 @@ async fn monitoring_shows_the_runner_once_one_has_registered() {
 
     let runner = team.start_runner().await;
     assert_eq!(runner_check().unwrap()["state"], "ok");
-    assert!(run(&["doctor"]).stdout.contains("1 runner is alive"));
+    assert!(
+        run(&["doctor", "--wide"])
+            .stdout
+            .contains("1 runner is alive")
+    );
 
     drop(runner);
     team.db
@@ -47,7 +51,7 @@ async fn monitoring_shows_the_runner_once_one_has_registered() {
     assert!(
         run(&["doctor"])
             .stdout
-            .contains("no runner is alive (last seen 5m")
+            .contains("No runner is alive (last seen 5m")
     );
 
     let metrics = run(&["metrics"]).stdout;
