@@ -9,7 +9,7 @@ use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Summary};
+use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Screen, Summary, Text};
 use crate::output::terminal::{self, AtomicFile, Console};
 use crate::settings::{ConnectTarget, DiscoveredConnection, Env, NewProfile, discover};
 use crate::store::{Store, StoreTimeouts};
@@ -47,6 +47,32 @@ pub struct SavedProfile {
     target: String,
     file: String,
     is_default: bool,
+}
+
+impl SavedProfile {
+    fn draw(&self) -> Screen {
+        let NewProfile {
+            name,
+            connection,
+            schema,
+            environment,
+            ..
+        } = &self.profile;
+
+        let mut screen = Screen::with_headline(format!("Saved profile {name} in {}.", self.file));
+        if self.is_default {
+            screen.line("Commands use it by default.");
+        }
+        screen.gap().indented(|details| {
+            details.fields([
+                ("Database", Some(Text::data(&self.target))),
+                ("Service", schema.as_ref().map(Text::data)),
+                ("Environment", environment.as_ref().map(Text::data)),
+                ("Source", Some(Text::data(&connection.location))),
+            ]);
+        });
+        screen
+    }
 }
 
 impl ConnectArgs {
@@ -90,7 +116,7 @@ impl ConnectArgs {
         // Fail before connecting if the profile can't be saved.
         profile.render_updated_config(env)?;
         let target = profile.resolve_target(env)?;
-        console.note(&format!("connecting to {target}"));
+        console.note(&format!("Connecting to {target}."));
 
         let scope = if flags.schemas.is_empty() {
             ServiceScope::Only
@@ -118,7 +144,11 @@ impl ConnectArgs {
             file,
             is_default,
         };
-        console.emit(&KIND, &[saved], None, &Summary::new())?;
+        if console.layout().shows_screen() {
+            console.show(&saved.draw())?;
+        } else {
+            console.emit(&KIND, &[saved], None, &Summary::new())?;
+        }
 
         console.suggest([NextStep::new(&overview, "see what needs attention")]);
 
@@ -136,7 +166,10 @@ impl ConnectArgs {
 
         // Mention skipped connection strings, since one of them may be the one the service uses.
         for error in &discovery.skipped {
-            console.note(&format!("skipped: {}", error.message_with_causes()));
+            console.note(&format!(
+                "Skipped a connection string: {}",
+                error.message_with_causes()
+            ));
         }
 
         if self.yes && candidates.iter().any(|candidate| candidate.is_effective) {

@@ -1,12 +1,16 @@
 //! `whizbang config check`: reports errors and likely mistakes in the settings.
 
+use std::cmp::Reverse;
+
 use clap::Args;
 use serde_json::json;
 
+use crate::base::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
-use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::output::format::{Column, Entry, Mark, ReportKind, ReportShape, Screen, Summary, Text};
 use crate::output::terminal::Console;
+use crate::reporting::prose::{capitalize, to_sentence};
 use crate::settings::{self, ConfigFinding, ConfigSeverity, Env};
 
 #[derive(Args, Clone, Debug)]
@@ -33,7 +37,12 @@ impl ConfigCheckArgs {
         let mut summary = Summary::new();
         summary.insert("warnings".to_owned(), json!(warning_count));
         summary.insert("problems".to_owned(), json!(problem_count));
-        console.emit(&KIND, &findings, None, &summary)?;
+        if console.layout().shows_screen() {
+            let headline = headline(problem_count, warning_count);
+            console.show(&draw(headline, findings))?;
+        } else {
+            console.emit(&KIND, &findings, None, &summary)?;
+        }
 
         Ok(if problem_count > 0 {
             ExitStatus::Config
@@ -41,6 +50,39 @@ impl ConfigCheckArgs {
             ExitStatus::Ok
         })
     }
+}
+
+fn headline(problem_count: usize, warning_count: usize) -> String {
+    match (problem_count, warning_count) {
+        (0, 0) => "The configuration is valid.".to_owned(),
+        (0, _) => {
+            let warnings = counted(warning_count, "warning", "warnings");
+            format!("The configuration is valid, but has {warnings}.")
+        }
+        _ => {
+            let problems = counted(problem_count, "problem that makes", "problems that make");
+            format!("The configuration has {problems} commands fail.")
+        }
+    }
+}
+
+/// Draws the findings, the most severe first.
+fn draw(headline: String, mut findings: Vec<ConfigFinding>) -> Screen {
+    findings.sort_by_key(|finding| Reverse(finding.severity));
+    let entries = findings.iter().map(|finding| {
+        let mark = match finding.severity {
+            ConfigSeverity::Error => Mark::Critical,
+            ConfigSeverity::Warning => Mark::Warning,
+            ConfigSeverity::Info => Mark::Bullet,
+        };
+        // A message may end in a path, which a full stop would make harder to copy.
+        Entry::marked(mark, Text::data(capitalize(&finding.message)))
+            .details(finding.remedies.iter().map(|remedy| to_sentence(remedy)))
+    });
+
+    let mut screen = Screen::with_headline(headline);
+    screen.gap().entries(entries);
+    screen
 }
 
 fn status_name(finding: &ConfigFinding) -> &'static str {

@@ -4,9 +4,9 @@ use clap::Args;
 
 use crate::error::{ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
-use crate::output::format::{Column, ReportKind, ReportShape, Summary, wrap};
+use crate::output::format::{Column, ReportKind, ReportShape, Screen, Summary, Text};
 use crate::output::terminal::Console;
-use crate::settings::{Env, SettingRow, resolve};
+use crate::settings::{Env, SettingRow, Settings, resolve};
 
 #[derive(Args, Clone, Debug)]
 pub struct ConfigShowArgs {
@@ -26,61 +26,42 @@ impl ConfigShowArgs {
         let settings = resolve(&globals.connection, env)?;
         console.warn_if_config_ignored(settings.config_file_error.as_deref());
 
-        let layout = console.layout_mut();
-        let wrap_width = if layout.is_human_readable() && !self.origin {
-            layout.width
-        } else {
-            None
-        };
-
-        // Never truncate values, because users copy them.
-        layout.wide = true;
-        layout.width = None;
-        if !self.origin
-            && !globals.output.wide
-            && layout.columns.is_none()
-            && layout.is_human_readable()
-        {
-            layout.columns = Some(vec!["setting".to_owned(), "value".to_owned()]);
+        let rows = settings.describe();
+        if console.layout().shows_screen() && !self.origin {
+            console.show(&draw(&settings, &rows))?;
+            return Ok(ExitStatus::Ok);
         }
 
-        let rows = settings.describe();
-        let key_width = rows
-            .iter()
-            .map(|row| row.key.len())
-            .max()
-            .unwrap_or_default();
-        let value_width = wrap_width.map(|width| width.saturating_sub(key_width + COLUMN_GAP));
-        let rows: Vec<SettingRow> = rows
-            .into_iter()
-            .flat_map(|row| wrap_row(row, value_width))
-            .collect();
+        // Never truncate values, because users copy them.
+        let layout = console.layout_mut();
+        layout.wide = true;
+        layout.width = None;
 
         console.emit(&KIND, &rows, None, &Summary::new())?;
         Ok(ExitStatus::Ok)
     }
 }
 
-/// The number of spaces between two columns.
-const COLUMN_GAP: usize = 2;
+/// Draws the settings that have a value.
+fn draw(settings: &Settings, rows: &[SettingRow]) -> Screen {
+    let fields = rows
+        .iter()
+        .map(|row| (row.key, row.value.as_deref().map(value_text)));
 
-/// Wraps a comma-separated list over several rows. Other values stay on one line so that they can
-/// be copied.
-fn wrap_row(row: SettingRow, width: Option<usize>) -> Vec<SettingRow> {
-    let list = row.value.as_ref().filter(|value| value.contains(", "));
-    let (Some(width), Some(list)) = (width, list) else {
-        return vec![row];
-    };
+    let mut screen = Screen::with_headline(format!("Commands connect to {}.", settings.target));
+    screen.gap().fields(fields).gap().line(Text::muted(
+        "--origin also lists the unset settings, and where each value comes from.",
+    ));
+    screen
+}
 
-    wrap(list, width)
-        .into_iter()
-        .enumerate()
-        .map(|(index, line)| SettingRow {
-            key: if index == 0 { row.key } else { "" },
-            value: Some(line),
-            origin: row.origin.clone(),
-        })
-        .collect()
+/// Lets a comma-separated list wrap. Other values stay on one line so that they can be copied.
+fn value_text(value: &str) -> Text {
+    if value.contains(", ") {
+        Text::data(value)
+    } else {
+        Text::command_line(value).toned(None)
+    }
 }
 
 pub static KIND: ReportKind<SettingRow> = ReportKind {
@@ -96,7 +77,6 @@ pub static KIND: ReportKind<SettingRow> = ReportKind {
             "source of the value: a flag, an environment variable, a profile, the configuration \
              file or the default",
         )
-        .wide_only()
         .with_cell(|row| row.origin.clone().into()),
     ],
     id: "setting",

@@ -3,11 +3,12 @@
 use clap::Args;
 use serde_json::json;
 
+use crate::base::text::counted;
 use crate::error::{ExitStatus, Result};
-use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::invocation::suggest::command;
+use crate::output::format::{Column, Field, ReportKind, ReportShape, Screen, Summary};
 use crate::session::context::Context;
-use crate::store::operator::migrate::{self, Migration, MigrationState};
-use crate::store::service::schema::capabilities::migration_hint;
+use crate::store::operator::migrate::{self, Migration, MigrationState, MigrationStatus};
 
 #[derive(Args, Clone, Debug)]
 pub struct MigrateStatusArgs {}
@@ -26,19 +27,47 @@ impl MigrateStatusArgs {
         let mut summary = Summary::new();
         summary.insert("pending".to_owned(), json!(status.pending().count()));
         summary.insert("up_to_date".to_owned(), json!(up_to_date));
-        let exit_status = context.emit(&KIND, &status.migrations, &summary)?;
+        let exit_status =
+            context.show_or_emit(&KIND, &status.migrations, &summary, |_| draw(&status))?;
 
-        let note = if up_to_date {
-            "The whizbang_operator schema is up to date."
-        } else if status.pending().next().is_some() {
-            &migration_hint()
-        } else {
-            "The whizbang_operator schema was created by a different version of whizbang."
-        };
-        context.console.note(note);
+        if status.pending().next().is_some() {
+            context.suggest(&command!("migrate run"), "apply them");
+            context.suggest(&command!("migrate plan"), "print the SQL for a DBA");
+        }
         Ok(exit_status)
     }
 }
+
+/// Says whether the schema is current, and lists the migrations that keep it from being so.
+fn draw(status: &MigrationStatus) -> Screen {
+    let unapplied: Vec<&Migration> = status
+        .migrations
+        .iter()
+        .filter(|migration| migration.state != MigrationState::Applied)
+        .collect();
+    let pending_count = status.pending().count();
+
+    let condition = if unapplied.is_empty() {
+        "is up to date".to_owned()
+    } else if pending_count < unapplied.len() {
+        "was created by a different version of whizbang".to_owned()
+    } else {
+        let pending = counted(pending_count, "pending migration", "pending migrations");
+        format!("has {pending}")
+    };
+
+    let mut screen = Screen::with_headline(format!("The whizbang_operator schema {condition}."));
+    screen.gap().table(UNAPPLIED_COLUMNS, unapplied);
+    screen
+}
+
+const UNAPPLIED_COLUMNS: &[Field<Migration>] = &[
+    Column::titled("Version")
+        .align_right()
+        .with_cell(|migration| migration.version.into()),
+    Column::titled("State").with_cell(|migration| migration.state.name().into()),
+    Column::titled("Description").with_cell(|migration| migration.description.clone().into()),
+];
 
 pub static KIND: ReportKind<Migration> = ReportKind {
     name: "migration",

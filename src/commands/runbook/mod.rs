@@ -4,6 +4,7 @@ mod args;
 mod file;
 mod process;
 pub mod report;
+mod screen;
 mod steps;
 
 pub use args::RunbookArgs;

@@ -8,6 +8,8 @@ use uuid::Uuid;
 use super::args::create_launcher;
 use super::process::{FinishedStep, StepLauncher};
 use super::report::{KIND, StepReport};
+use super::screen;
+use crate::base::ids::IdSpace;
 use crate::base::text::counted;
 use crate::domain::alert::{Alert, AlertProblem};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
@@ -20,8 +22,8 @@ use crate::domain::runbook::{
 };
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::shell::quote_argument;
-use crate::invocation::suggest::SuggestedCommand;
-use crate::output::format::Summary;
+use crate::invocation::suggest::{SuggestedCommand, command};
+use crate::output::format::{NextStep, Summary};
 use crate::session::context::Context;
 use crate::store::OperationSpec;
 
@@ -253,7 +255,7 @@ impl RunbookRun<'_> {
         let total = self.runbook.steps.len();
         context
             .console
-            .note(&format!("step {number}/{total}: {}", step.name));
+            .note(&format!("Step {number}/{total}: {}", step.name));
 
         let started_at = Instant::now();
         let FinishedStep {
@@ -381,25 +383,19 @@ impl RunbookRun<'_> {
             return Ok(());
         }
 
-        context.emit(&KIND, reports, &summary)?;
-
-        let mut totals = format!(
-            "runbook {}: {} steps, {} done, {} skipped, {} failed, {} not run",
-            self.runbook.name,
-            tally.matched(),
-            tally.done,
-            tally.skipped,
-            tally.failed,
-            tally.pending
-        );
-        if let Some(operation_id) = operation_id {
-            totals.push_str(&format!("; operation {operation_id}"));
-        }
-        if self.dry_run {
-            totals.push_str("; dry run: nothing was changed");
+        let outcome = screen::describe_outcome(&self.runbook.name, reports, self.dry_run);
+        context.show_or_emit(&KIND, reports, &summary, |_| {
+            screen::draw(&outcome, reports)
+        })?;
+        if !context.console.layout().shows_screen() {
+            context.console.note(&outcome);
         }
 
-        context.console.note(&totals);
+        if let Some(id) = operation_id {
+            let step = NextStep::new(&command!("audit show {id}"), "see its audit record");
+            context.console.abbreviate(IdSpace::Operations, [id]);
+            context.console.suggest_in_any_format(step);
+        }
         Ok(())
     }
 }
