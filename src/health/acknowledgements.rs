@@ -34,7 +34,7 @@ pub(super) async fn apply(
         // Only a full count would show whether the problem has grown since the acknowledgement.
         result.mark_not_fully_counted();
         result.advice = None;
-        result.message.insert_str(0, "acknowledged; ");
+        result.message.insert_str(0, "acknowledged, but ");
     } else if terms.is_in_effect(tx.now(), result.state, &result.measurements)
         && has_same_causes(tx, result, &terms).await
     {

@@ -36,7 +36,8 @@ const CHECKS_BY_URGENCY: [&str; 22] = [
     "backlog",
 ];
 
-/// The checks that usually fail because of another problem. They come last however severe they are.
+/// The checks that usually fail because of another problem. They follow the equally severe
+/// problems that may have caused them.
 const SYMPTOM_CHECKS: [&str; 2] = ["oldest", "backlog"];
 
 /// A problem that needs an operator, with the command to start with.
@@ -44,7 +45,21 @@ pub struct AttentionItem<'f> {
     pub result: &'f CheckResult,
     pub text: &'f str,
     pub command: SuggestedCommand,
+    /// A command that shows more than this problem, but fits beside it.
+    pub short_command: SuggestedCommand,
+    /// Why the problem exists, as a clause that can follow "because".
+    pub cause: Option<&'static str>,
     pub remedy: Option<&'f str>,
+}
+
+impl AttentionItem<'_> {
+    /// The text together with its cause.
+    pub fn explanation(&self) -> String {
+        match self.cause {
+            Some(cause) => format!("{} because {cause}", self.text),
+            None => self.text.to_owned(),
+        }
+    }
 }
 
 /// Lists what needs attention and is not acknowledged, most urgent first.
@@ -55,11 +70,13 @@ pub fn list_items(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
         .filter_map(|result| {
             let advice = result.advice.as_ref()?;
             let command =
-                SuggestedCommand::new(&advice.command).for_service(result.service.as_str());
+                |words: &str| SuggestedCommand::new(words).for_service(result.service.as_str());
             Some(AttentionItem {
                 result,
                 text: &advice.text,
-                command,
+                command: command(&advice.command),
+                short_command: command(advice.short_command.unwrap_or(&advice.command)),
+                cause: advice.cause,
                 remedy: advice.remedy.as_deref(),
             })
         })
@@ -71,8 +88,9 @@ pub fn list_items(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
             .iter()
             .position(|name| *name == result.name);
         (
-            SYMPTOM_CHECKS.contains(&result.name),
             result.state != CheckState::Critical,
+            result.state == CheckState::Unknown,
+            SYMPTOM_CHECKS.contains(&result.name),
             urgency,
         )
     });
@@ -171,6 +189,18 @@ pub fn describe_automatic_retries(vitals: &ServiceVitals) -> Option<String> {
     ))
 }
 
+/// Describes the invariants whose state is unknown, unless their check is acknowledged.
+pub fn describe_invariant_gaps(vitals: &ServiceVitals) -> Vec<String> {
+    let is_acknowledged = vitals
+        .check_results
+        .iter()
+        .any(|result| result.name == "invariants" && result.acknowledgement.is_some());
+    if is_acknowledged {
+        return Vec::new();
+    }
+    vitals.invariant_gaps.describe()
+}
+
 /// Returns the results of the checks that could not determine their state.
 pub fn unknown_results(results: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
     results
@@ -191,7 +221,8 @@ fn lacks_schema(result: &CheckResult) -> bool {
 pub fn to_rows(results: &[CheckResult]) -> NestedRows {
     let mut rows = Vec::new();
     for item in list_items(results) {
-        rows.push(AttentionRow::new(item.result, item.text, item.command));
+        let text = item.explanation();
+        rows.push(AttentionRow::new(item.result, &text, item.command));
     }
     for result in unknown_results(results).chain(inapplicable_results(results)) {
         if result.advice.is_none() {

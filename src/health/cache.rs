@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::checks::InvariantGaps;
+use crate::base::amount::Amount;
 use crate::domain::diagnosis::ServiceCircumstances;
 use crate::domain::invariant::Invariant;
 use crate::domain::saga::repair::RepairState;
@@ -74,6 +76,8 @@ pub struct ServiceCache {
     pub options: CheckOptions,
     /// The large tables of which only a part was read.
     pub partial_tables: Vec<TablePart>,
+    /// What the `invariants` check found to be unchecked, even if it is not reported.
+    pub invariant_gaps: InvariantGaps,
     sagas: CacheEntry<SagaCounts>,
     pub states: CacheEntry<WorkCountsByTable>,
     pub circumstances: CacheEntry<ServiceCircumstances>,
@@ -86,6 +90,7 @@ impl ServiceCache {
         Self {
             options,
             partial_tables: Vec::new(),
+            invariant_gaps: InvariantGaps::default(),
             sagas: CacheEntry::Empty,
             states: CacheEntry::Empty,
             circumstances: CacheEntry::Empty,
@@ -171,6 +176,8 @@ pub struct SagaCounts {
     pub definition_count: usize,
     /// The kind and id of each saga whose compensation failed.
     pub failed_compensations: BTreeSet<(String, String)>,
+    /// The amount and currency of each failed compensation that has both.
+    pub failed_amounts: Vec<(Amount, String)>,
     /// How many failed compensations appear as such in `saga list`. The others are known only from
     /// their repair record.
     pub listed_count: usize,
@@ -196,14 +203,24 @@ impl SagaCounts {
         let now = tx.now();
         let name = &definition.name;
 
+        // The repairs come first, so that the scan can pick up the amounts of their sagas.
+        let failed_repairs: BTreeSet<String> = repairs::fetch_for_sagas(tx, name, None)
+            .await?
+            .into_iter()
+            .filter(|repair| repair.state == RepairState::CompensationFailed)
+            .map(|repair| repair.saga_id)
+            .collect();
+
         let scan = sagas::for_each_in_savepoint(tx, definition, |saga| {
-            if definition.status(&saga) == SagaStatus::CompensationFailed {
-                let is_new = self
+            let is_listed = definition.status(&saga) == SagaStatus::CompensationFailed;
+            if (is_listed || failed_repairs.contains(&saga.saga_id))
+                && self
                     .failed_compensations
-                    .insert((name.clone(), saga.saga_id.clone()));
-                if is_new {
-                    self.listed_count += 1;
-                }
+                    .insert((name.clone(), saga.saga_id.clone()))
+            {
+                self.listed_count += usize::from(is_listed);
+                self.failed_amounts
+                    .extend(saga.amount.zip(saga.currency.clone()));
             }
             if let Some(judgement) = definition.judge(&saga, now)
                 && !judgement.reasons.is_empty()
@@ -215,12 +232,8 @@ impl SagaCounts {
             self.read_errors.push(error.message_with_causes());
         }
 
-        for repair in repairs::fetch_for_sagas(tx, name, None).await? {
-            if repair.state == RepairState::CompensationFailed {
-                self.failed_compensations
-                    .insert((name.clone(), repair.saga_id));
-            }
-        }
+        self.failed_compensations
+            .extend(failed_repairs.into_iter().map(|id| (name.clone(), id)));
         Ok(())
     }
 }

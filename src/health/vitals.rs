@@ -4,7 +4,9 @@
 //! unreadable, the rest is still reported.
 
 use super::attention::unknown_results;
+use super::checks::InvariantGaps;
 use crate::base::instant::Instant;
+use crate::domain::dead_letter_state;
 use crate::domain::diagnosis::{LaneSurvey, ServiceCircumstances, WaitCause, diagnose_row};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
@@ -29,6 +31,7 @@ pub struct ServiceVitals {
     pub streams: Option<BlockedLanes>,
     /// The dead-letter totals, or `None` if they are unreadable or the service keeps none.
     pub dead_letters: Option<DeadLetterTotals>,
+    pub invariant_gaps: InvariantGaps,
     /// The errors for the data that could not be read, including those of [`Self::try_read`].
     pub errors: Vec<Error>,
 }
@@ -89,6 +92,7 @@ impl ServiceVitals {
             service: round.service,
             now: round.now,
             check_results: round.results,
+            invariant_gaps: round.cache.invariant_gaps,
             partial_tables: round.cache.partial_tables,
             work_counts: states,
             circumstances,
@@ -109,7 +113,7 @@ impl ServiceVitals {
             if result.name == "oldest"
                 && let Some(advice) = &mut result.advice
             {
-                advice.text = format!("{}: {cause}", advice.text);
+                advice.cause = Some(cause);
             }
         }
     }
@@ -165,6 +169,41 @@ impl ServiceVitals {
 
     pub fn row_count(&self, table: WorkTable, state: WorkState) -> Option<i64> {
         Some(self.table_counts(table)?.count_in(state))
+    }
+
+    /// A table's part of the backlog, which the `backlog` check counts.
+    pub fn table_backlog(&self, table: WorkTable) -> Option<i64> {
+        [
+            WorkState::Waiting,
+            WorkState::Retrying,
+            WorkState::Scheduled,
+        ]
+        .into_iter()
+        .map(|state| self.row_count(table, state))
+        .sum()
+    }
+
+    /// The messages that have yet to run, or `None` if they could not be counted.
+    pub fn backlog(&self) -> Option<i64> {
+        let tables = WorkTable::ALL.into_iter();
+        tables.map(|table| self.table_backlog(table)).sum()
+    }
+
+    /// The dead letters as `dlq list` counts them, if all of them were read.
+    pub fn dead_letter_states(&self) -> Option<dead_letter_state::DeadLetterTotals> {
+        if self.partial_tables.contains(&TablePart::DeadLetters) {
+            return None;
+        }
+
+        let totals = self.dead_letters.as_ref()?;
+        let total: i64 = totals.by_status().iter().map(|status| status.count).sum();
+        let on_hold = totals.held_by_operators().map_or(0, |(count, _)| count);
+        Some(dead_letter_state::DeadLetterTotals {
+            needs_decision: totals.needs_decision_count().unsigned_abs(),
+            will_be_retried: totals.retried_automatically().unsigned_abs(),
+            on_hold: on_hold.unsigned_abs(),
+            closed: (total - totals.undecided_count() - on_hold).unsigned_abs(),
+        })
     }
 
     pub fn poison_count(&self, table: WorkTable) -> Option<i64> {

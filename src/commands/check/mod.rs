@@ -4,6 +4,7 @@ mod acknowledge;
 mod alert;
 mod report;
 mod run;
+mod screen;
 
 pub use report::{KIND, report_failure};
 pub use run::CheckArgs;

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use serde_json::json;
 
+use super::screen;
 use crate::base::instant::Instant;
 use crate::domain::check::{
     CheckState, MeasuredValue, Measurement, ThresholdRange, escape_plugin_output, format_perfdata,
@@ -25,11 +26,7 @@ pub(super) fn print(context: &mut Context<'_>, results: Vec<CheckResult>) -> Res
     let several_services = context.store.scope().covers_several();
 
     match context.console.layout().format {
-        Format::Table => {
-            context
-                .console
-                .print(&render_plugin_output(several_services, worst, results))?;
-        }
+        Format::Table => print_plugin_output(context.console, several_services, results)?,
         Format::Markdown => context
             .console
             .print(&render_markdown_table(several_services, results))?,
@@ -45,8 +42,8 @@ pub(super) fn print_fleet(fleet: &mut Fleet<'_>, results: Vec<CheckResult>) -> R
     let layout = fleet.console.layout();
 
     if layout.is_human_readable() {
-        let text = render_plugin_output(layout.has_several_services, worst, results);
-        fleet.console.print(&text)?;
+        let several_services = layout.has_several_services;
+        print_plugin_output(fleet.console, several_services, results)?;
     } else if layout.format == Format::Markdown {
         let table = render_markdown_table(layout.has_several_services, results);
         fleet.console.print(&table)?;
@@ -125,12 +122,13 @@ pub fn report_failure(console: &mut Console, error: &Error, unreachable: CheckSt
     exit_status(state)
 }
 
-/// Renders the status line with performance data, and one line per check if there are several.
-fn render_plugin_output(
+/// Prints the status line with performance data, and each check if there are several.
+fn print_plugin_output(
+    console: &mut Console,
     several_services: bool,
-    worst: CheckState,
     mut results: Vec<CheckResult>,
-) -> String {
+) -> Result<()> {
+    let worst = worst_state(&results);
     let measurements: Vec<Measurement> = results
         .iter()
         .flat_map(|result| labelled_measurements(result, several_services))
@@ -155,13 +153,22 @@ fn render_plugin_output(
         worst.name(),
         format_perfdata(&measurements)
     );
+
+    // A monitoring system gets plain lines, which it may filter or show one by one.
+    let layout = console.layout();
+    if results.len() > 1 && layout.width.is_some() && layout.shows_screen() {
+        let screen = screen::draw(&results, several_services, layout);
+        console.print(&format!("{output}\n"))?;
+        return console.show(&screen);
+    }
+
     if results.len() > 1 {
         for result in &results {
             output.push_str(&format_result_line(result, several_services));
             output.push('\n');
         }
     }
-    output
+    console.print(&output)
 }
 
 fn sort_worst_first(results: &mut [CheckResult]) {
@@ -286,7 +293,7 @@ fn command_suffix(result: &CheckResult) -> String {
     format!(": {}", escape_plugin_output(&format_command(result)))
 }
 
-fn format_command(result: &CheckResult) -> String {
+pub(super) fn format_command(result: &CheckResult) -> String {
     SuggestedCommand::new(&result.command)
         .for_service(result.service.as_str())
         .in_profile(result.profile.as_deref())

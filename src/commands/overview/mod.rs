@@ -1,11 +1,12 @@
-//! `whizbang overview`, the default command: shows what needs attention, what will resolve
-//! automatically, and how many messages are in each state.
+//! `whizbang overview`, the default command: shows what needs attention, what is unknown, and what
+//! will resolve automatically.
 
+mod figures;
 mod report;
 mod screen;
 
+pub(super) use figures::{describe_live_instances, render_work_table};
 pub use report::KIND;
-pub(super) use screen::{describe_live_instances, render_work_table};
 
 use clap::Args;
 
@@ -14,6 +15,8 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::health::CheckOptions;
 use crate::health::vitals::ServiceVitals;
+use crate::output::format::Screen;
+use crate::reporting::prose::to_sentence;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Copy, Debug)]
@@ -57,7 +60,7 @@ impl OverviewArgs {
         }
 
         let layout = context.console.layout();
-        if layout.is_human_readable() && !layout.wide && layout.columns.is_none() {
+        if layout.shows_screen() {
             // Don't repeat in a note what the screen already says.
             for on_screen in services.iter().filter_map(starvation_note) {
                 notes.retain(|note| *note != on_screen);
@@ -68,7 +71,7 @@ impl OverviewArgs {
         }
 
         for note in &notes {
-            context.console.note(note);
+            context.console.note(&to_sentence(note));
         }
         Ok(ServiceVitals::exit_status(&services))
     }
@@ -89,14 +92,17 @@ fn starvation_note(service: &ServiceVitals) -> Option<String> {
 
 fn print_screens(context: &mut Context<'_>, services: &[ServiceVitals]) -> Result<()> {
     let database = context.store.target().database.value.as_str();
-    let render = if context.fleet_member().is_some() {
-        screen::render_brief
+    let draw = if context.fleet_member().is_some() {
+        screen::draw_brief
     } else {
-        screen::render_full
+        screen::draw_full
     };
-    let screens: Vec<String> = services
-        .iter()
-        .map(|service| render(service, database, context.console.layout()))
-        .collect();
-    context.console.print_styled(&screens.join("\n"))
+
+    let mut screen = Screen::default();
+    for service in services {
+        screen
+            .gap()
+            .append(draw(service, database, context.console.layout()));
+    }
+    context.console.show(&screen)
 }

@@ -1,418 +1,285 @@
-//! Renders the human-readable overview. It fits 80 columns and starts with the problems, each with
-//! a command to run.
+//! What the overview shows to people: the problems by severity, each with a command, then what is
+//! unknown, then what needs no action.
 
-use anstyle::{AnsiColor, Style};
-use unicode_width::UnicodeWidthStr;
 use uuid::Uuid;
 
-use crate::base::duration::format_coarse;
-use crate::base::instant::Instant;
-use crate::base::text::{counted, escape_terminal, truncate_width};
+use super::figures::{describe_live_instances, table_label};
+use crate::base::text::counted;
 use crate::domain::check::CheckState;
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::WorkState;
+use crate::error::ExitStatus;
 use crate::health::CheckResult;
-use crate::health::attention::{
-    describe_automatic_retries, inapplicable_results, list_items, list_postponed, unknown_results,
-};
+use crate::health::attention::{self, AttentionItem};
 use crate::health::vitals::ServiceVitals;
 use crate::invocation::suggest::{SuggestedCommand, command};
-use crate::output::format::{Layout, sparkline, wrap};
+use crate::output::format::sparkline::{ascii_sparkline, sparkline};
+use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
+use crate::reporting::prose::{capitalize, to_sentence};
 use crate::store::service::partial_reads::TablePart;
 
-/// The width to use without a terminal.
-const DEFAULT_WIDTH: usize = 80;
-const INDENT: usize = 2;
-/// If a line's text is wider than this, its command goes on the next line.
-const MAX_TEXT_BEFORE_COMMAND: usize = 44;
-
-const URGENT: Style = AnsiColor::Red.on_default().bold();
-const WARNING: Style = AnsiColor::Yellow.on_default();
-const DIMMED: Style = Style::new().dimmed();
-
-/// A line under a heading.
-struct SectionLine {
-    style: Style,
-    text: String,
-    command: Option<SuggestedCommand>,
-}
-
-/// Renders the top of the screen: the title, problems, unknown checks and work on hold.
-fn render_top(service: &ServiceVitals, database: &str, layout: &Layout) -> OverviewScreen {
-    let mut screen = OverviewScreen {
-        text: String::new(),
-        width: layout.width.unwrap_or(DEFAULT_WIDTH),
-        colour: layout.colour,
-    };
-    let problems = list_items(&service.check_results);
-    let on_hold = list_postponed(service);
-
-    let verdict = if !problems.is_empty() {
-        ""
-    } else if !service.is_complete() {
-        ": no known problems"
-    } else if on_hold.is_empty() {
-        ": nothing needs attention"
-    } else {
-        ": some work is on hold"
-    };
-    screen.write_left_and_right(
-        &format!("{} on {database}{verdict}", service.service),
-        &describe_instances(service, layout),
-    );
-    if let Some(standby) = service.standby_result()
-        && standby.effective_state() == CheckState::Ok
-    {
-        screen.write_line(DIMMED, &standby.message);
-    }
-
-    let mut attention = Vec::from_iter(starved_inbox_line(service));
-    for problem in problems {
-        let style = match problem.result.state {
-            CheckState::Critical => URGENT,
-            _ => WARNING,
-        };
-        attention.push(SectionLine {
-            style,
-            text: problem.text.to_owned(),
-            command: Some(problem.command),
-        });
-        if let Some(remedy) = problem.remedy {
-            attention.push(SectionLine {
-                style: DIMMED,
-                text: remedy.to_owned(),
-                command: None,
-            });
-        }
-    }
-    screen.write_section(URGENT, "NEEDS ATTENTION", attention);
-    screen.write_section(
-        WARNING,
-        "UNKNOWN",
-        lines_for_checks_without_result(unknown_results(&service.check_results)),
-    );
-
-    let on_hold = on_hold.into_iter().map(|item| SectionLine {
-        style: Style::new(),
-        text: item.text,
-        command: Some(item.command),
+/// Draws the short form, which is used for each service of a fleet.
+pub(super) fn draw_brief(service: &ServiceVitals, database: &str, layout: &Layout) -> Screen {
+    let mut screen = draw_title(service, database, layout);
+    screen.append(draw_problems(service));
+    screen.indented(|notes| {
+        notes.lines(describe_postponed(service, layout));
     });
-    screen.write_section(WARNING, "ON HOLD", on_hold.collect());
     screen
 }
 
-/// Renders the short form, which is used for each service of a fleet.
-pub(super) fn render_brief(service: &ServiceVitals, database: &str, layout: &Layout) -> String {
-    render_top(service, database, layout)
-        .text
-        .replace("\n\n", "\n")
+pub(super) fn draw_full(service: &ServiceVitals, database: &str, layout: &Layout) -> Screen {
+    let mut remarks = describe_postponed(service, layout);
+    remarks.extend(attention::describe_automatic_retries(service).map(|text| to_sentence(&text)));
+    remarks.extend(describe_inapplicable_checks(service));
+    if !service.partial_tables.is_empty() {
+        remarks.push("Counts may be too low. Use --thorough to count everything.".to_owned());
+    }
+
+    let mut screen = draw_title(service, database, layout);
+    screen.gap().append(draw_problems(service)).gap();
+    screen.indented(|notes| {
+        notes.lines(remarks);
+    });
+
+    // The figures show the size of an incident, so a healthy service needs none.
+    if attention::list_items(&service.check_results).is_empty() {
+        return screen;
+    }
+
+    let mut with_figures = screen.clone();
+    with_figures.indented(|figures| {
+        figures
+            .lines(describe_backlog(service))
+            .lines(describe_new_dead_letters(service, layout));
+    });
+
+    // The figures must not make the problems scroll away. The prompt needs a line too.
+    if with_figures.render(layout).len() < layout.height.unwrap_or(usize::MAX) {
+        with_figures
+    } else {
+        screen
+    }
 }
 
-pub(super) fn render_full(service: &ServiceVitals, database: &str, layout: &Layout) -> String {
-    let mut screen = render_top(service, database, layout);
-    screen.write_section(
-        DIMMED,
-        "NOT AVAILABLE IN THIS DATABASE",
-        lines_for_checks_without_result(inapplicable_results(&service.check_results)),
-    );
-
-    if let Some(automatic) = describe_automatic_retries(service) {
-        screen.text.push('\n');
-        for line in wrap(&format!("No action needed: {automatic}."), screen.width) {
-            screen.write_line(DIMMED, &line);
-        }
+fn draw_title(service: &ServiceVitals, database: &str, layout: &Layout) -> Screen {
+    let mut instances = describe_live_instances(service);
+    if service.instance_counts().is_some()
+        && let Some(last) = service.last_heartbeat_at()
+    {
+        instances += &format!(", last heartbeat {}", layout.format_past(last));
     }
 
-    // The problems must not scroll away, so leave out the figures if the prompt would not fit below
-    // them.
-    let is_partial = !service.partial_tables.is_empty();
-    let lines_below = if is_partial { 2 } else { 1 };
-    let available_lines = layout
-        .height
-        .unwrap_or(usize::MAX)
-        .saturating_sub(lines_below);
-    for write_figures in [
-        OverviewScreen::write_table,
-        OverviewScreen::write_dead_letter_chart,
-    ] {
-        let end = screen.text.len();
-        write_figures(&mut screen, service, layout);
-        if screen.text.lines().count() > available_lines {
-            screen.text.truncate(end);
-            break;
-        }
+    let name = Text::data(format!("{} on {database}", service.service)).toned(Tone::Strong);
+    let mut screen = Screen::default();
+    screen.entries([Entry::new(name).cell(Text::muted(instances))]);
+
+    if let Some(standby) = service.standby_result()
+        && standby.effective_state() == CheckState::Ok
+    {
+        screen.line(Text::muted(to_sentence(&standby.message)));
+    }
+    screen
+}
+
+/// Draws the problems and the unknowns as one list, so that their commands line up.
+fn draw_problems(service: &ServiceVitals) -> Screen {
+    let problems = attention::list_items(&service.check_results);
+    let unknowns = unknown_entries(service);
+
+    let mut screen = Screen::default();
+    if problems.is_empty() {
+        let is_certain = unknowns.is_empty() && service.is_complete();
+        screen.line(if is_certain {
+            Text::from("Nothing needs attention.").toned(Tone::Good)
+        } else {
+            Text::from("No problems were found, but not everything was checked.")
+        });
     }
 
-    if is_partial {
-        screen.write_line(
-            WARNING,
-            "counts are partial and may be too low; use --thorough to count everything",
-        );
-    }
+    let entries = starved_inbox_entry(service)
+        .into_iter()
+        .chain(problems.iter().map(problem_entry))
+        .chain(unknowns);
+    screen.entries(entries);
+    screen
+}
 
-    screen.text
+fn problem_entry(problem: &AttentionItem<'_>) -> Entry {
+    let mark = match problem.result.state {
+        CheckState::Critical => Mark::Critical,
+        CheckState::Unknown => Mark::Unknown,
+        CheckState::Warning | CheckState::Ok => Mark::Warning,
+    };
+    let cause = problem.cause.map(|cause| format!("because {cause}"));
+    let remedy = problem.remedy.map(to_sentence);
+
+    Entry::marked(mark, capitalize(problem.text))
+        .details(cause.into_iter().chain(remedy).map(Text::muted))
+        .command(&problem.short_command)
 }
 
 /// Returns the message that starves the inbox, but only if the `oldest` check reports a long wait.
 pub(super) fn starving_row(service: &ServiceVitals) -> Option<Uuid> {
     let starving_row = *service.circumstances.as_ref()?.starving_rows.first()?;
-    list_items(&service.check_results)
+    attention::list_items(&service.check_results)
         .iter()
         .any(|problem| problem.result.name == "oldest")
         .then_some(starving_row)
 }
 
-fn starved_inbox_line(service: &ServiceVitals) -> Option<SectionLine> {
+fn starved_inbox_entry(service: &ServiceVitals) -> Option<Entry> {
     let promote = command!("promote {} --table inbox", starving_row(service)?);
-    let text =
-        "the inbox is stuck behind a message with no stream; dead-letter it to unblock the inbox";
-    Some(SectionLine {
-        style: URGENT,
-        text: text.to_owned(),
-        command: Some(promote.for_service(service.service.as_str())),
-    })
+    let entry = Entry::marked(
+        Mark::Critical,
+        "The inbox is stuck behind a message with no stream",
+    )
+    .details([Text::muted("Dead-letter it to unblock the inbox.")])
+    .command(&promote.for_service(service.service.as_str()));
+    Some(entry)
 }
 
-pub(in crate::commands) fn describe_live_instances(service: &ServiceVitals) -> String {
-    let Some((live, gone)) = service.instance_counts() else {
-        return "instances unknown".to_owned();
+/// Lists the checks without a result, and the invariants that nobody has checked.
+fn unknown_entries(service: &ServiceVitals) -> Vec<Entry> {
+    let invariant_gaps = attention::describe_invariant_gaps(service);
+    let is_explained_by_gaps = |result: &CheckResult| {
+        result.name == "invariants" && result.error_status.is_none() && !invariant_gaps.is_empty()
     };
+    let results = attention::unknown_results(&service.check_results)
+        .filter(|result| !is_explained_by_gaps(result));
 
-    let live = counted(live, "live instance", "live instances");
-    if gone > 0 {
-        format!("{live}, {gone} gone")
-    } else {
-        live
+    let mut entries = Vec::new();
+    for (result, names) in group_by_message(results) {
+        let outcome = match result.error_status {
+            Some(ExitStatus::Timeout) => "timed out",
+            Some(ExitStatus::Forbidden) => "lacked permission",
+            Some(_) => "failed",
+            None => "had no result",
+        };
+        let command = SuggestedCommand::new(&result.command).for_service(result.service.as_str());
+
+        let entry = match names[..] {
+            [name] => Entry::marked(Mark::Unknown, format!("The {name} check {outcome}")),
+            _ => Entry::marked(Mark::Unknown, format!("{} checks {outcome}", names.len()))
+                .details([Text::muted(names.join(", "))]),
+        };
+        let reason = Text::data(to_sentence(&result.message)).toned(Tone::Muted);
+        entries.push(entry.details([reason]).command(&command));
     }
+
+    let check = command!("invariant check").for_service(service.service.as_str());
+    for gap in &invariant_gaps {
+        entries.push(Entry::marked(Mark::Unknown, capitalize(gap)).command(&check));
+    }
+    entries
 }
 
-fn describe_instances(service: &ServiceVitals, layout: &Layout) -> String {
-    let mut text = describe_live_instances(service);
-    if service.instance_counts().is_some()
-        && let Some(last) = service.last_heartbeat_at()
-    {
-        text.push_str(&format!(", last heartbeat {}", last.ago(layout.now)));
-    }
-    text
-}
-
-/// Lists the checks that have no result. Checks with the same message share a line.
-fn lines_for_checks_without_result<'f>(
-    results: impl Iterator<Item = &'f CheckResult>,
-) -> Vec<SectionLine> {
-    let mut lines: Vec<(&CheckResult, Vec<&str>)> = Vec::new();
+/// Groups the names of checks that have the same message, with the first result of each group.
+fn group_by_message<'r>(
+    results: impl Iterator<Item = &'r CheckResult>,
+) -> Vec<(&'r CheckResult, Vec<&'static str>)> {
+    let mut groups: Vec<(&CheckResult, Vec<&str>)> = Vec::new();
     for result in results {
-        match lines
+        match groups
             .iter_mut()
-            .find(|(other, _)| other.message == result.message)
+            .find(|(first, _)| first.message == result.message)
         {
             Some((_, names)) => names.push(result.name),
-            None => lines.push((result, vec![result.name])),
+            None => groups.push((result, vec![result.name])),
         }
     }
+    groups
+}
 
-    let line = |(result, names): (&CheckResult, Vec<&str>)| SectionLine {
-        style: Style::new(),
-        text: format!("{}: {}", names.join(", "), result.message),
-        command: Some(SuggestedCommand::new(&result.command).for_service(result.service.as_str())),
+fn describe_inapplicable_checks(service: &ServiceVitals) -> Vec<String> {
+    group_by_message(attention::inapplicable_results(&service.check_results))
+        .into_iter()
+        .map(|(result, names)| {
+            let reason = to_sentence(&result.message);
+            format!(
+                "This database doesn't support {}. {reason}",
+                name_checks(&names)
+            )
+        })
+        .collect()
+}
+
+fn name_checks(names: &[&str]) -> String {
+    match names {
+        [others @ .., last] if !others.is_empty() => {
+            format!("the {} and {last} checks", others.join(", "))
+        }
+        _ => format!("the {} check", names.concat()),
+    }
+}
+
+/// Describes the dead letters on hold and the acknowledged checks.
+fn describe_postponed(service: &ServiceVitals, layout: &Layout) -> Vec<String> {
+    let mut sentences = Vec::new();
+    if let Some(totals) = &service.dead_letters
+        && let Some((count, oldest)) = totals.held_by_operators()
+    {
+        let at_least = at_least_if_partial(service, TablePart::DeadLetters);
+        let dead_letters = counted(count, "dead letter is", "dead letters are");
+        let oldest = layout.format_past(oldest);
+        sentences.push(to_sentence(&format!(
+            "{at_least}{dead_letters} on hold, the oldest from {oldest}"
+        )));
+    }
+
+    for postponed in attention::list_postponed(service) {
+        if postponed.is_acknowledged {
+            sentences.push(to_sentence(&postponed.text));
+        }
+    }
+    sentences
+}
+
+fn describe_backlog(service: &ServiceVitals) -> Option<String> {
+    let backlog = service.backlog().filter(|backlog| *backlog > 0)?;
+    let shares: Vec<String> = WorkTable::ALL
+        .into_iter()
+        .filter_map(|table| {
+            let count = service.table_backlog(table).filter(|count| *count > 0)?;
+            Some(format!("{} {count}", table_label(table)))
+        })
+        .collect();
+
+    Some(format!(
+        "The backlog is {}{} ({}).",
+        at_least_if_partial(service, TablePart::Outbox),
+        counted(backlog, "message", "messages"),
+        shares.join(", ")
+    ))
+}
+
+/// Counts the dead letters of the last day, with a bar for each hour.
+fn describe_new_dead_letters(service: &ServiceVitals, layout: &Layout) -> Option<String> {
+    let totals = service.dead_letters.as_ref()?;
+    let hours = totals.by_hour();
+    let count: i64 = hours.iter().sum();
+    if count == 0 {
+        return None;
+    }
+
+    let dead_letters = counted(count, "new dead letter", "new dead letters");
+    if service.partial_tables.contains(&TablePart::DeadLetters) {
+        // Draw no chart, because the hours that were not read would look quiet.
+        return Some(format!("At least {dead_letters} in 24h."));
+    }
+
+    let bars = if layout.is_ascii {
+        ascii_sparkline(&hours)
+    } else {
+        sparkline(&hours)
     };
-    lines.into_iter().map(line).collect()
+    let latest = layout.format_past(totals.newest_at()?);
+    Some(format!("{dead_letters} in 24h  {bars}  latest {latest}"))
 }
 
-struct OverviewScreen {
-    text: String,
-    width: usize,
-    colour: bool,
-}
-
-impl OverviewScreen {
-    fn write_line(&mut self, style: Style, text: &str) {
-        self.write_styled(style, text.trim_end(), "");
+fn at_least_if_partial(service: &ServiceVitals, part: TablePart) -> &'static str {
+    if service.partial_tables.contains(&part) {
+        "at least "
+    } else {
+        ""
     }
-
-    /// Writes a line of styled `text` followed by unstyled `rest`.
-    fn write_styled(&mut self, style: Style, text: &str, rest: &str) {
-        let text = escape_terminal(text);
-        let rest = escape_terminal(rest);
-        if self.colour && style != Style::new() {
-            self.text
-                .push_str(&format!("{style}{text}{style:#}{rest}\n"));
-        } else {
-            self.text.push_str(&format!("{text}{rest}\n"));
-        }
-    }
-
-    /// Aligns two texts left and right on one line, or stacks them if they do not fit.
-    fn write_left_and_right(&mut self, left: &str, right: &str) {
-        let padding = self
-            .width
-            .min(DEFAULT_WIDTH)
-            .checked_sub(left.width() + right.width())
-            .filter(|padding| *padding > 1);
-
-        match padding {
-            Some(padding) => self.write_line(
-                Style::new().bold(),
-                &format!("{left}{}{right}", " ".repeat(padding)),
-            ),
-            None => {
-                self.write_line(Style::new().bold(), left);
-                self.write_line(Style::new(), right);
-            }
-        }
-    }
-
-    /// Writes a section. Commands go in a column beside their texts, or below them if there is no
-    /// room.
-    fn write_section(&mut self, style: Style, title: &str, lines: Vec<SectionLine>) {
-        if lines.is_empty() {
-            return;
-        }
-
-        // Only the first section is set apart, to save lines.
-        if !self.text.contains("\n\n") {
-            self.text.push('\n');
-        }
-
-        self.write_line(style, title);
-        let indent = " ".repeat(INDENT);
-        let short_widths = lines
-            .iter()
-            .map(|line| line.text.width())
-            .filter(|width| *width <= MAX_TEXT_BEFORE_COMMAND);
-        let command_column = short_widths.max().unwrap_or_default() + 2;
-
-        for line in &lines {
-            let SectionLine { style, text, .. } = line;
-            let command = line
-                .command
-                .as_ref()
-                .map(SuggestedCommand::line)
-                .unwrap_or_default();
-            // A command that is too long for the column moves left, as far as the text allows.
-            let start = command_column.min(self.width.saturating_sub(INDENT + command.width()));
-            if let Some(gap) = start.checked_sub(text.width()).filter(|gap| *gap > 1) {
-                let rest = format!("{}{command}", " ".repeat(gap));
-                self.write_styled(*style, &format!("{indent}{text}"), rest.trim_end());
-                continue;
-            }
-
-            for part in wrap(text, self.width.saturating_sub(INDENT)) {
-                self.write_line(*style, &format!("{indent}{part}"));
-            }
-
-            if !command.is_empty() {
-                self.write_line(Style::new(), &format!("{indent}{indent}{command}"));
-            }
-        }
-    }
-
-    fn write_table(&mut self, service: &ServiceVitals, layout: &Layout) {
-        let lines = render_work_table(service, layout.now);
-        let Some((heading, rows)) = lines.split_first() else {
-            return;
-        };
-
-        self.text.push('\n');
-        self.write_line(DIMMED, heading);
-        for row in rows {
-            self.write_line(Style::new(), row);
-        }
-    }
-
-    fn write_dead_letter_chart(&mut self, service: &ServiceVitals, layout: &Layout) {
-        let Some(totals) = &service.dead_letters else {
-            return;
-        };
-
-        let hours = totals.by_hour();
-        let peak = hours.into_iter().max().unwrap_or_default();
-        let last = totals
-            .newest_at()
-            .map(|last| format!("last: {}", last.ago(layout.now)));
-        let text = match (peak, last) {
-            (_, None) => "No dead letters".to_owned(),
-            (0, Some(last)) => format!("No dead letters in the last 24h ({last})"),
-            // Draw no chart, because the hours that were not read would look quiet.
-            (_, Some(last)) if service.partial_tables.contains(&TablePart::DeadLetters) => {
-                format!(
-                    "At least {} dead letters in the last 24h ({last})",
-                    hours.iter().sum::<i64>()
-                )
-            }
-            (_, Some(last)) => {
-                let bars = sparkline(&hours);
-                format!("Dead letters per hour, last 24h  {bars}  {last}")
-            }
-        };
-
-        self.text.push('\n');
-        self.write_line(Style::new(), &truncate_width(&text, self.width));
-    }
-}
-
-const HEADINGS: [&str; 6] = [
-    "waiting", "running", "retrying", "parked", "failing", "oldest",
-];
-
-/// Renders the table of work rows as lines, starting with the heading.
-pub(in crate::commands) fn render_work_table(service: &ServiceVitals, now: Instant) -> Vec<String> {
-    if service.work_counts.is_none() {
-        return Vec::new();
-    }
-
-    let mut rows = vec![("", HEADINGS.map(str::to_owned))];
-    for table in WorkTable::ALL {
-        let name = match table {
-            WorkTable::Perspective => "projections",
-            _ => table.name(),
-        };
-        rows.push((name, table_cells(service, table, now)));
-    }
-
-    let mut widths = [0; HEADINGS.len()];
-    for (_, cells) in &rows {
-        for (width, cell) in widths.iter_mut().zip(cells) {
-            *width = cell.len().max(*width);
-        }
-    }
-
-    let mut lines = Vec::new();
-    for (name, cells) in rows {
-        let mut line = format!("{name:<12}");
-        for (cell, width) in cells.iter().zip(widths) {
-            line.push_str(&format!("  {cell:>width$}"));
-        }
-        lines.push(line);
-    }
-    lines
-}
-
-fn table_cells(
-    service: &ServiceVitals,
-    table: WorkTable,
-    now: Instant,
-) -> [String; HEADINGS.len()] {
-    let is_partial =
-        table == WorkTable::Outbox && service.partial_tables.contains(&TablePart::Outbox);
-    let suffix = if is_partial { "+" } else { "" };
-    let count = |count: Option<i64>| format!("{}{suffix}", count.unwrap_or_default());
-
-    let age = service
-        .oldest_waiting(table)
-        .and_then(|oldest| now.since(oldest));
-    let oldest = match age {
-        Some(age) => format!("{}{suffix}", format_coarse(age)),
-        None if is_partial => "?".to_owned(),
-        None => "-".to_owned(),
-    };
-
-    [
-        count(service.row_count(table, WorkState::Waiting)),
-        count(service.row_count(table, WorkState::Leased)),
-        count(service.row_count(table, WorkState::Retrying)),
-        count(service.row_count(table, WorkState::Parked)),
-        count(service.poison_count(table)),
-        oldest,
-    ]
 }

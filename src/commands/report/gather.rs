@@ -35,6 +35,7 @@ use crate::store::operator::audit::{self, OperationFilter};
 use crate::store::operator::checks;
 use crate::store::service::dead_letters::groups::{self, GroupDetails};
 use crate::store::service::health::incident::{self, AffectedCustomer};
+use crate::store::service::partial_reads::TablePart;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::streams::{self, BlockedFilter};
 use crate::store::{ReadTx, Store};
@@ -134,6 +135,9 @@ impl ReportArgs {
                 .await;
         sums.extend(money::sum_sagas(&mut reader, settings, summed).await);
 
+        let mut services = vitals.as_deref().unwrap_or_default().iter();
+        let current = services.find(|vitals| vitals.service == reader.service);
+
         Incident {
             service: reader.service.to_owned(),
             database: reader.store.target().database.value.clone(),
@@ -147,6 +151,13 @@ impl ReportArgs {
             dead_letter_series: dead_letters,
             stuck_streams: reader.read_stuck_streams().await,
             backlog: reader.read_backlog().await,
+            current_backlog: current
+                .filter(|vitals| !vitals.partial_tables.contains(&TablePart::Outbox))
+                .and_then(ServiceVitals::backlog),
+            dead_letter_states: current.and_then(ServiceVitals::dead_letter_states),
+            invariant_gaps: current
+                .map(attention::describe_invariant_gaps)
+                .unwrap_or_default(),
             errors: reader.read_errors().await,
             tenants,
             customers,
@@ -494,7 +505,7 @@ impl IncidentReader<'_> {
             .map(|need| ReportedProblem {
                 check: need.result.name,
                 state: need.result.state.json_name(),
-                text: need.text.to_owned(),
+                text: need.explanation(),
                 command: need.command.line(),
                 suggestion: need.command,
             });

@@ -6,6 +6,7 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::base::time_window::{PeriodCounts, TimeWindow};
 use crate::domain::change::ChangeAction;
+use crate::domain::dead_letter_state::DeadLetterTotals;
 use crate::domain::redact::Redactor;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::SuggestedCommand;
@@ -24,6 +25,12 @@ pub struct Incident {
     pub stuck_streams: Option<StuckStreamSeries>,
     /// The unprocessed rows of each table that could be read.
     pub backlog: Vec<(WorkTable, PeriodCounts)>,
+    /// The backlog as the overview counts it, if all of it was read.
+    pub current_backlog: Option<i64>,
+    /// All dead letters, regardless of the report's period.
+    pub dead_letter_states: Option<DeadLetterTotals>,
+    /// A phrase for each group of invariants whose state is unknown.
+    pub invariant_gaps: Vec<String>,
     pub errors: Option<TopRows<ErrorGroup>>,
     pub tenants: Option<TopRows<AffectedCustomer>>,
     pub customers: Option<TopRows<AffectedCustomer>>,

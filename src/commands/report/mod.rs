@@ -12,6 +12,7 @@ mod kind;
 mod markdown;
 mod money;
 mod page;
+mod screen;
 mod summary;
 mod time_format;
 
@@ -32,7 +33,7 @@ use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::Redactor;
 use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
-use crate::output::format::{Format, Layout, RecordedReport, Summary};
+use crate::output::format::{Format, Layout, RecordedReport, Screen, Summary};
 use crate::output::terminal::{AtomicFile, Console};
 use crate::session::context::Context;
 use crate::session::fleet::Fleet;
@@ -125,9 +126,8 @@ impl ReportArgs {
         } else {
             ReportZone::Local
         };
-        let has_summary = prints_summary(layout);
+        let has_summary = layout.shows_screen();
         let prints_markdown = layout.format == Format::Markdown;
-        let width = layout.width.unwrap_or(usize::MAX);
 
         if let Some(mut file) = self.create_output_file()? {
             let document = if self.writes_markdown() {
@@ -145,11 +145,13 @@ impl ReportArgs {
 
         if has_summary {
             let has_several_services = incidents.len() + unreachable.len() > 1;
-            let texts: Vec<String> = incidents
-                .iter()
-                .map(|incident| summary::render_text(incident, zone, width, has_several_services))
-                .collect();
-            console.print(&texts.join("\n"))?;
+            let mut screen = Screen::default();
+            for incident in incidents {
+                screen
+                    .gap()
+                    .append(screen::draw(incident, zone, has_several_services));
+            }
+            console.show(&screen)?;
         }
 
         let mut status = ExitStatus::Ok;
@@ -166,9 +168,9 @@ impl ReportArgs {
         }
 
         match &self.to {
-            Some(path) => console.note(&format!("report written to {}", path.display())),
+            Some(path) => console.note(&format!("Wrote the report to {}.", path.display())),
             None if has_summary => {
-                console.note("add --to incident.html for the full report with charts");
+                console.note("Add --to incident.html for the full report with charts.");
             }
             None => {}
         }
@@ -273,10 +275,5 @@ fn failed_messages(check: &str) -> Option<FailedMessages> {
 
 /// Whether standard output gets the report's fields rather than a summary or Markdown.
 fn prints_fields(layout: &Layout) -> bool {
-    !prints_summary(layout) && layout.format != Format::Markdown
-}
-
-/// Whether standard output gets the short human-readable summary rather than all fields.
-fn prints_summary(layout: &Layout) -> bool {
-    layout.is_human_readable() && !layout.wide && layout.columns.is_none()
+    !layout.shows_screen() && layout.format != Format::Markdown
 }

@@ -261,8 +261,8 @@ fn render_timeline(incident: &Incident, zone: ReportZone) -> Html {
     );
     let backlog = figure(
         ReportPart::Backlog,
-        "Backlog of unprocessed messages",
-        "By time stored. Includes running, scheduled and parked messages.",
+        "Unprocessed messages",
+        "By time stored. Includes the backlog, and running and parked messages.",
         backlog_layers(incident),
     );
 

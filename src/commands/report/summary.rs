@@ -1,14 +1,9 @@
 //! The headline figures of a report, which all human-readable formats share.
 
 use super::incident::{ErrorGroup, Incident, MoneySource, MoneySum, ReportPart, ReportedChange};
-use super::time_format::ReportZone;
-use crate::base::text::escape_terminal;
-use crate::output::format::{short_error, wrap};
+use crate::output::format::short_error;
 
 pub(super) const UNKNOWN: &str = "unknown";
-/// The indentation and the width of the labels in the terminal summary.
-const INDENT: usize = 2;
-const LABEL_WIDTH: usize = 21;
 
 /// A headline number, such as the count of dead letters.
 pub(super) struct Figure {
@@ -140,13 +135,6 @@ pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
         .map(|customers| format_count(customers.total, "customer", "customers"));
 
     let stuck = incident.stuck_streams.as_ref().map(|stuck| stuck.count);
-    let backlog = incident.unprocessed_count();
-    let older_count: i64 = incident
-        .backlog
-        .iter()
-        .map(|(_, series)| series.before)
-        .sum();
-    let older = format!("{} from before this period", format_number(older_count));
 
     let changes = incident.changes.as_ref();
     let change_count = changes.map(|changes| changes.len() as i64);
@@ -157,7 +145,7 @@ pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
 
     [
         figure(
-            "Dead letters",
+            "New dead letters",
             ReportPart::DeadLetters,
             incident.dead_letter_count(),
             not_recovered,
@@ -170,9 +158,45 @@ pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
             customers,
         ),
         figure("Stuck streams now", ReportPart::StuckStreams, stuck, None),
-        figure("Backlog now", ReportPart::Backlog, backlog, Some(older)),
+        backlog_figure(incident),
         figure("Recorded changes", ReportPart::Changes, change_count, items),
     ]
+}
+
+/// The backlog as the overview counts it. The chart also has running and parked messages, so the
+/// detail gives their total.
+fn backlog_figure(incident: &Incident) -> Figure {
+    let unprocessed = incident.unprocessed_count();
+    let older_count: i64 = incident
+        .backlog
+        .iter()
+        .map(|(_, series)| series.before)
+        .sum();
+
+    let mut details = Vec::new();
+    let (label, count) = match (incident.current_backlog, unprocessed) {
+        (Some(backlog), Some(unprocessed)) => {
+            if backlog != unprocessed || older_count > 0 {
+                details.push(format!("{} unprocessed in all", format_number(unprocessed)));
+            }
+            ("Backlog now", Some(backlog))
+        }
+        _ => ("Unprocessed now", unprocessed),
+    };
+    if older_count > 0 {
+        details.push(format!(
+            "{} from before this period",
+            format_number(older_count)
+        ));
+    }
+
+    Figure::new(
+        incident,
+        label,
+        ReportPart::Backlog,
+        count,
+        Some(details.join(", ")),
+    )
 }
 
 /// The [`figures`] followed by the [`facts`], as labels and values in plain text.
@@ -190,9 +214,16 @@ pub(super) fn figures_and_facts(incident: &Incident) -> Vec<(&'static str, Strin
     rows
 }
 
-/// The most frequent error and the money, each with its label.
+/// All dead letters, the most frequent error and the money, each with its label.
 pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
     let mut facts = Vec::new();
+    if let Some(states) = incident
+        .dead_letter_states
+        .filter(|states| states.total() > 0)
+    {
+        facts.push(("All dead letters", states.describe()));
+    }
+
     let most_frequent = incident
         .errors
         .as_ref()
@@ -219,7 +250,7 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
             .iter()
             .any(|sum| sum.unknown_count > 0 || sum.amount.is_none());
         let caveat = if is_partial {
-            "; some have no amount"
+            " (some have no amount)"
         } else {
             ""
         };
@@ -265,61 +296,4 @@ pub(super) fn format_amount(sum: &MoneySum) -> String {
         (None, Some(currency)) => format!("{UNKNOWN} ({currency})"),
         (None, None) => UNKNOWN.to_owned(),
     }
-}
-
-/// Renders the summary for a terminal. With several services, the verdict names its service.
-pub(super) fn render_text(
-    incident: &Incident,
-    zone: ReportZone,
-    width: usize,
-    has_several_services: bool,
-) -> String {
-    let mut lines = vec![
-        format!(
-            "{}, {}",
-            incident.name(),
-            zone.format_window(&incident.window)
-        ),
-        String::new(),
-    ];
-
-    let verdict = verdict(incident).text;
-    lines.push(if has_several_services {
-        format!("{}: {verdict}", incident.name())
-    } else {
-        verdict
-    });
-    for problem in incident.problems.iter().flatten() {
-        lines.push(format!("  {}", problem.text));
-        lines.push(format!("      {}", problem.command));
-    }
-
-    if !incident.on_hold.is_empty() {
-        lines.push("On hold:".to_owned());
-    }
-    for hold in &incident.on_hold {
-        for line in wrap(&hold.summary(), width.saturating_sub(INDENT)) {
-            lines.push(format!("  {line}"));
-        }
-    }
-    lines.push(String::new());
-
-    let mut rows = figures_and_facts(incident);
-    for gap in &incident.gaps {
-        // If the schema lacks a table for the holds, another part has already noted that.
-        if !gap.is_failure && gap.part != ReportPart::OnHold {
-            rows.push(("Note", gap.explanation.clone()));
-        }
-    }
-    for (mut label, value) in rows {
-        for line in wrap(&value, width.saturating_sub(INDENT + LABEL_WIDTH)) {
-            lines.push(format!("  {label:<LABEL_WIDTH$}{line}"));
-            label = "";
-        }
-    }
-
-    lines
-        .iter()
-        .map(|line| escape_terminal(line).into_owned() + "\n")
-        .collect()
 }

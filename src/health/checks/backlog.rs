@@ -1,6 +1,6 @@
 //! Checks the number of rows that are waiting to be claimed, retrying or scheduled.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
@@ -22,9 +22,17 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let retrying = count(WorkState::Retrying);
     let scheduled = count(WorkState::Scheduled);
 
-    let message = format!("{waiting} waiting, plus {retrying} retrying and {scheduled} scheduled");
     let backlog = waiting + retrying + scheduled;
-    let advice = format!("{backlog} messages are waiting");
+    let advice = counted(
+        backlog,
+        "message is in the backlog",
+        "messages are in the backlog",
+    );
+    let message = if waiting == backlog {
+        advice.clone()
+    } else {
+        format!("{advice} ({waiting} waiting, {retrying} retrying, {scheduled} scheduled)")
+    };
     Ok(
         CheckReading::new([MeasuredValue::from_count(backlog)], message, "overview")
             .with_advice(advice, Some("watch")),

@@ -67,7 +67,12 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
             }
         }
     };
-    Ok(reading.with_advice(advice, None))
+    let reading = reading.with_advice(advice, None);
+    Ok(if survey.is_incomplete {
+        reading
+    } else {
+        reading.with_short_command("stream blocked")
+    })
 }
 
 /// Counts the messages that wait behind stuck heads. Returns `None` if the count would be

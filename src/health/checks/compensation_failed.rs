@@ -1,8 +1,9 @@
 //! Checks for sagas whose compensation failed, so that a person has to finish it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted, saga_reading};
+use crate::base::amount::Amount;
 use crate::error::Result;
 use crate::invocation::suggest::quote;
 use crate::store::ReadTx;
@@ -21,7 +22,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let sagas = cache.sagas(tx).await?;
     let total = sagas.failed_compensations.len();
     let count = i64::try_from(total).unwrap_or(i64::MAX);
-    let summary = counted(count, "compensation failed", "compensations failed");
+    let mut summary = counted(count, "compensation failed", "compensations failed");
+    if let Some(amounts) = format_amounts(&sagas.failed_amounts, total) {
+        summary = format!("{summary} ({amounts})");
+    }
     let message = format!("{summary}{}", format_name_list(&sagas.failed_compensations));
 
     let command = match sagas.failed_compensations.first() {
@@ -39,9 +43,33 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     Ok(if count == 0 {
         reading
+    } else if sagas.listed_count == total {
+        reading
+            .with_advice(summary, None)
+            .with_short_command("saga stuck")
     } else {
         reading.with_advice(summary, None)
     })
+}
+
+/// Sums the known amounts of `saga_count` sagas by currency, as in `74.33 EUR, 12.00 USD`. Returns
+/// `None` if none is known, or if a sum overflows.
+fn format_amounts(amounts: &[(Amount, String)], saga_count: usize) -> Option<String> {
+    let mut sums = BTreeMap::new();
+    for (amount, currency) in amounts {
+        let sum = sums.entry(currency).or_insert(Amount::ZERO);
+        *sum = sum.checked_add(*amount)?;
+    }
+
+    let sums: Vec<String> = sums
+        .iter()
+        .map(|(currency, sum)| format!("{sum} {currency}"))
+        .collect();
+    match amounts.len() {
+        0 => None,
+        known if known < saga_count => Some(format!("at least {}", sums.join(", "))),
+        _ => Some(sums.join(", ")),
+    }
 }
 
 /// Formats the sagas as a suffix such as `: checkout 17, checkout 18 and 5 more`.
@@ -62,6 +90,19 @@ fn format_name_list(sagas: &BTreeSet<(String, String)>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn amounts_are_summed_by_currency_and_missing_ones_are_admitted() {
+        let amounts = [("1.50", "USD"), ("2.25", "EUR"), ("3", "USD")]
+            .map(|(amount, currency)| (amount.parse().unwrap(), currency.to_owned()));
+
+        assert_eq!(format_amounts(&amounts, 3).unwrap(), "2.25 EUR, 4.50 USD");
+        assert_eq!(
+            format_amounts(&amounts[..1], 2).unwrap(),
+            "at least 1.50 USD"
+        );
+        assert_eq!(format_amounts(&[], 2), None);
+    }
 
     #[test]
     fn the_first_sagas_are_named_and_the_rest_counted() {

@@ -1,4 +1,4 @@
-//! Checks the number of dead letters that await a decision.
+//! Checks the number of open dead letters: those that need a decision or will be retried.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::duration;
@@ -31,30 +31,32 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     let totals = cache.dead_letters(tx).await?;
     let total = totals.undecided_count();
-    let summary = counted(total, "undecided dead letter", "undecided dead letters");
-    let reading = CheckReading::new(
-        [MeasuredValue::from_count(total)],
-        format!("{summary}{period_suffix}"),
-        command,
-    );
+    let to_decide = totals.needs_decision_count();
 
-    Ok(match totals.needs_decision_count() {
-        0 => reading,
-        count => {
-            let advice = counted(
-                count,
-                "dead letter needs a decision",
-                "dead letters need a decision",
-            );
-            let share = match count {
-                1 if total == 1 => "which needs".to_owned(),
-                _ if count == total => "which all need".to_owned(),
-                _ => format!("of which {}", counted(count, "needs", "need")),
-            };
-            let alert_text = format!("{}, {share} a decision", reading.message);
-            reading
-                .with_advice(advice, Some("dlq groups --status needs-decision"))
-                .with_alert_text(alert_text)
-        }
-    })
+    let open = counted(total, "open dead letter", "open dead letters");
+    let share = match to_decide {
+        _ if total == 0 => String::new(),
+        0 => ", which will be retried".to_owned(),
+        1 if total == 1 => ", which needs a decision".to_owned(),
+        _ if to_decide == total => ", which all need a decision".to_owned(),
+        _ => format!(
+            ", of which {} a decision",
+            counted(to_decide, "needs", "need")
+        ),
+    };
+    let message = format!("{open}{period_suffix}{share}");
+    let reading = CheckReading::new([MeasuredValue::from_count(total)], message.clone(), command);
+    if to_decide == 0 {
+        return Ok(reading);
+    }
+
+    let advice = counted(
+        to_decide,
+        "dead letter needs a decision",
+        "dead letters need a decision",
+    );
+    Ok(reading
+        .with_advice(advice, Some("dlq groups --status needs-decision"))
+        .with_short_command("dlq groups")
+        .with_alert_text(message))
 }

@@ -43,7 +43,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let summary = counted(live, "instance is running", "instances are running");
     let mut message = format!("{summary}, {gone} gone");
     for note in circumstances.stopped_instance_notes() {
-        message = format!("{message}; {note}");
+        message = format!("{message} ({note})");
     }
 
     let reading = CheckReading::new(

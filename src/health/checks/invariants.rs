@@ -1,7 +1,10 @@
 //! Checks for the violations that `invariant check` has recorded. The invariants' queries can be
 //! slow, so they are not run here.
 
+use std::time::Duration;
+
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use crate::base::duration::format_largest_unit;
 use crate::base::instant::Instant;
 use crate::domain::check::MeasuredValue;
 use crate::domain::invariant::{Invariant, InvariantQuery, InvariantSeverity, InvariantVerdict};
@@ -22,12 +25,20 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
+/// The default warning threshold of `invariants-checked`.
+const MAX_AGE: Duration = Duration::from_secs(90_000);
+
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     tx.capabilities().require_findings()?;
     let last_checks = findings::fetch_last_checks(tx).await?;
 
     // Don't report UNKNOWN forever for a service that does not use invariants.
     if last_checks.is_empty() && !cache.options.requested_by_name {
+        // Someone who configured an invariant relies on it, so people are still told.
+        let configured = cache.invariants().into_iter().flatten();
+        cache.invariant_gaps.never_checked_count = configured
+            .filter(|invariant| matches!(invariant.query, InvariantQuery::Configured(_)))
+            .count();
         return Ok(CheckReading::omitted());
     }
 
@@ -61,11 +72,24 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         MeasuredValue::from_count(critical_count)
     };
     let values = [open_findings, critical_findings, coverage.age(now)];
-    let message = format!(
-        "{}, {critical_count} of them critical{}",
-        counted(open_count, "open finding", "open findings"),
-        coverage.describe(now)
-    );
+    let age = coverage
+        .oldest_check_at
+        .and_then(|oldest| now.since(oldest));
+
+    let mut clauses = vec![format!(
+        "{} ({critical_count} critical)",
+        counted(open_count, "open finding", "open findings")
+    )];
+    clauses.extend(coverage.gaps.describe());
+    clauses.extend(age.map(describe_age));
+    let message = clauses.join(", ");
+
+    // Without findings, the advice below is already about the age.
+    let is_age_advised = open_count == 0 && coverage.is_complete();
+    cache.invariant_gaps = InvariantGaps {
+        stale_age: age.filter(|age| *age > MAX_AGE && !is_age_advised),
+        ..coverage.gaps
+    };
 
     if open_count > 0 {
         let advice = counted(
@@ -81,18 +105,54 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     let reading = CheckReading::new(values, message, "invariant check");
     if coverage.is_complete() {
-        Ok(reading.with_advice("the invariants have not been checked recently", None))
+        let advice = age.map_or_else(|| "the invariants are unchecked".to_owned(), describe_age);
+        Ok(reading.with_advice(advice, None))
     } else {
         Ok(reading)
+    }
+}
+
+fn describe_age(age: Duration) -> String {
+    format!(
+        "invariants were last checked {} ago",
+        format_largest_unit(age)
+    )
+}
+
+/// The invariants that could be violated without anyone knowing.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct InvariantGaps {
+    never_checked_count: usize,
+    /// The number of invariants whose last check had no result.
+    unknown_count: usize,
+    /// The age of the oldest check, if it is too old to prove anything.
+    stale_age: Option<Duration>,
+}
+
+impl InvariantGaps {
+    /// Describes each gap in a phrase.
+    pub fn describe(self) -> Vec<String> {
+        let mut phrases = Vec::new();
+        if self.never_checked_count > 0 {
+            phrases.push(counted(
+                self.never_checked_count,
+                "invariant has never been checked",
+                "invariants have never been checked",
+            ));
+        }
+        if self.unknown_count > 0 {
+            let invariants = counted(self.unknown_count, "invariant", "invariants");
+            phrases.push(format!("{invariants} could not be checked"));
+        }
+        phrases.extend(self.stale_age.map(describe_age));
+        phrases
     }
 }
 
 /// How well the recorded checks cover the invariants that apply to a service.
 #[derive(Default)]
 struct InvariantCoverage {
-    never_checked_count: i64,
-    /// The number of invariants whose last check had no result.
-    unknown_count: i64,
+    gaps: InvariantGaps,
     /// Whether a critical invariant is among those that were never checked or are unknown.
     misses_critical: bool,
     oldest_check_at: Option<Instant>,
@@ -102,13 +162,13 @@ impl InvariantCoverage {
     fn add(&mut self, invariant: &Invariant, last_check: Option<&LastCheck>) {
         let is_critical = invariant.severity == InvariantSeverity::Critical;
         let Some(check) = last_check else {
-            self.never_checked_count += 1;
+            self.gaps.never_checked_count += 1;
             self.misses_critical |= is_critical;
             return;
         };
 
         if check.verdict == InvariantVerdict::Unknown.name() {
-            self.unknown_count += 1;
+            self.gaps.unknown_count += 1;
             self.misses_critical |= is_critical;
         }
         if self
@@ -120,7 +180,7 @@ impl InvariantCoverage {
     }
 
     fn is_complete(&self) -> bool {
-        self.never_checked_count == 0 && self.unknown_count == 0
+        self.gaps.never_checked_count == 0 && self.gaps.unknown_count == 0
     }
 
     /// The age of the oldest check in whole seconds.
@@ -129,28 +189,5 @@ impl InvariantCoverage {
             Some(age) => MeasuredValue::Known(age.as_secs_f64().floor()),
             None => MeasuredValue::Unknown,
         }
-    }
-
-    /// Describes the coverage as clauses to append to the message, each starting with a semicolon.
-    fn describe(&self, now: Instant) -> String {
-        let mut clauses = Vec::new();
-        if self.never_checked_count > 0 {
-            clauses.push(counted(
-                self.never_checked_count,
-                "invariant was never checked",
-                "invariants were never checked",
-            ));
-        }
-        if self.unknown_count > 0 {
-            clauses.push(counted(
-                self.unknown_count,
-                "could not be checked",
-                "could not be checked",
-            ));
-        }
-        if let Some(oldest) = self.oldest_check_at {
-            clauses.push(format!("checked {}", oldest.relative_to(now)));
-        }
-        clauses.iter().map(|clause| format!("; {clause}")).collect()
     }
 }

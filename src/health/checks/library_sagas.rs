@@ -84,6 +84,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     Ok(if sagas.stuck_count == 0 {
         reading
     } else {
-        reading.with_advice(message, None)
+        reading
+            .with_advice(message, None)
+            .with_short_command("saga stuck")
     })
 }

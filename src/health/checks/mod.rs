@@ -18,6 +18,8 @@ mod runner;
 pub(super) mod standby;
 mod stuck_sagas;
 
+pub use invariants::InvariantGaps;
+
 use std::future::Future;
 use std::pin::Pin;
 
@@ -170,6 +172,10 @@ pub struct CheckAdvice {
     pub text: String,
     /// The command to start with, without the program name.
     pub command: String,
+    /// A command without the filters of `command`, which fits beside `text` on the overview.
+    pub short_command: Option<&'static str>,
+    /// Why the problem exists, as a clause that can follow "because".
+    pub cause: Option<&'static str>,
     /// How to fix the problem, if running the command is not enough.
     pub remedy: Option<String>,
     /// A longer description for an alert, if `text` leaves out the number that the check reports.
@@ -214,6 +220,8 @@ impl CheckReading {
             advice: Some(CheckAdvice {
                 text: problem.summary,
                 command: problem.command,
+                short_command: None,
+                cause: None,
                 remedy,
                 alert_text: None,
             }),
@@ -228,11 +236,21 @@ impl CheckReading {
             advice: Some(CheckAdvice {
                 text: text.into(),
                 command,
+                short_command: None,
+                cause: None,
                 remedy: None,
                 alert_text: None,
             }),
             ..self
         }
+    }
+
+    /// Sets the command that the overview suggests.
+    fn with_short_command(mut self, command: &'static str) -> Self {
+        if let Some(advice) = &mut self.advice {
+            advice.short_command = Some(command);
+        }
+        self
     }
 
     /// Sets how an alert words the advice.

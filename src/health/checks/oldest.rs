@@ -23,7 +23,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let waiting = states
         .iter()
         .filter_map(|(table, counts)| Some((counts.oldest_waiting?, *table)));
-    let Some((waiting_since, table)) = waiting.min() else {
+    let Some((waiting_since, table)) = waiting.clone().min() else {
         return Ok(CheckReading::new(
             [MeasuredValue::Known(0.0)],
             "no rows are waiting".to_owned(),
@@ -53,8 +53,17 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     } else {
         table.name()
     };
-    let advice = format!("{queue} messages have waited {waited}");
+
+    // If queues are tied, `stream blocked --oldest` may pick a message of another one.
+    let is_tied = waiting.filter(|(since, _)| *since == waiting_since).count() > 1;
+    let advice = if is_tied {
+        format!("messages have waited {waited}")
+    } else {
+        format!("{queue} messages have waited {waited}")
+    };
     let diagnose_command = format!("stream blocked --oldest --table {}", table.name());
 
-    Ok(CheckReading::new([value], message, COMMAND).with_advice(advice, Some(&diagnose_command)))
+    Ok(CheckReading::new([value], message, COMMAND)
+        .with_advice(advice, Some(&diagnose_command))
+        .with_short_command("stream blocked --oldest"))
 }

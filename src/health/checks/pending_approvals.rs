@@ -34,7 +34,7 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> 
             "operation skipped approval",
             "operations skipped approval",
         );
-        message = format!("{message}; {bypassed} in the last day, most recently by {actor}");
+        message = format!("{message}, and {bypassed} in the last day, most recently by {actor}");
     }
 
     let command = match (approvals.first_waiting, approvals.last_broken) {

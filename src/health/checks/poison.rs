@@ -19,13 +19,12 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let states = cache.states(tx).await?;
     let count = states.values().map(|counts| counts.poison).sum();
 
-    let candidates = counted(count, "poison candidate", "poison candidates");
-    let message = format!("{candidates} with {min_attempts} or more attempts");
+    let advice = counted(count, "message keeps failing", "messages keep failing");
+    let message = format!("{advice} ({min_attempts} or more attempts)");
     let command = match min_attempts {
         DEFAULT_MAX_ATTEMPTS => "poison list".to_owned(),
         other => format!("poison list --min-attempts {other}"),
     };
-    let advice = counted(count, "message keeps failing", "messages keep failing");
 
     Ok(
         CheckReading::new([MeasuredValue::from_count(count)], message, command)

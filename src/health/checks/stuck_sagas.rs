@@ -31,5 +31,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let may_have_library_sagas =
         includes_library_sagas && !library::list_read_models(tx).await?.is_empty();
     let command = may_have_library_sagas.then_some("saga stuck --source configured");
-    Ok(reading.with_advice(message, command))
+    Ok(reading
+        .with_advice(message, command)
+        .with_short_command("saga stuck"))
 }

@@ -136,7 +136,7 @@ async fn a_post_says_where_it_is_from_and_has_the_number_of_its_check() {
     let problem = &post["problems"][0];
     assert_eq!(
         problem["text"],
-        "3 undecided dead letters, of which 2 need a decision"
+        "3 open dead letters, of which 2 need a decision"
     );
     for command in [&problem["command"], &problem["causes"][0]["command"]] {
         assert!(command.as_str().unwrap().contains(" --profile eu"));

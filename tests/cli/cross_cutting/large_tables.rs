@@ -226,7 +226,7 @@ async fn the_overview_shows_lower_bounds_only_where_rows_were_left_out() {
     let db = filled_database().await;
 
     let partial = run(&db, "overview");
-    partial.assert_stdout_contains("20+");
+    partial.assert_stdout_contains("The backlog is at least");
     screens.add(&partial);
 
     let whole = Whizbang::new(&db).args(["overview"]).run();
@@ -263,13 +263,13 @@ async fn doctor_does_not_vouch_for_positions_that_it_did_not_read() {
     let db = TestDatabase::new(Era::EPlus).await;
     insert_stuck_work(&db).await;
 
-    let part = run(&db, "doctor");
+    let part = run(&db, "doctor --wide");
     assert!(
         part.stderr.contains(WARNING) && !part.stdout.contains("outbox-position"),
         "{part:?}"
     );
     assert!(
-        run(&db, "doctor --thorough")
+        run(&db, "doctor --thorough --wide")
             .stdout
             .contains("outbox-position")
     );

@@ -1,5 +1,6 @@
 //! `overview` and `backlog`.
 
+mod agreement;
 mod backlog;
 mod blocked_streams;
 mod counts;

@@ -45,14 +45,15 @@ async fn the_overview_begins_with_what_needs_attention(db: TestDatabase) {
 
     screens.add_field(&json_output(&db, "overview"), "/data/0/verdict");
 
-    let output = run_overview(&db);
+    screens.add(&run_overview(&db));
+
+    let output = Whizbang::new(&db).run_on_terminal().expect_status(0);
     assert!(
         output.stdout.lines().all(|line| line.chars().count() <= 80),
         "{}",
         output.stdout
     );
     screens.add(&output);
-    screens.add(&Whizbang::new(&db).run().expect_status(0));
 }
 
 /// The name and state of each check that is not OK.
@@ -157,12 +158,17 @@ async fn an_unreadable_table_is_named_and_the_rest_is_shown(db: TestDatabase) {
         .expect_status(9);
 
     // PostgreSQL's own error text follows the name of the check.
-    let (before, after) = output
-        .stdout
-        .split_once("dead-letters: ")
+    let lines: Vec<&str> = output.stdout.lines().collect();
+    let unknown = lines
+        .iter()
+        .position(|line| line.starts_with('?'))
         .expect(&output.stdout);
-    screens.add_part(&output, "stdout up to the error", before);
-    assert!(after.contains("outbox"), "{}", output.stdout);
+    screens.add_part(
+        &output,
+        "stdout up to the error",
+        lines[..=unknown].join("\n"),
+    );
+    assert!(lines[unknown + 1].contains("wh_dead_letters"), "{output:?}");
 }
 
 #[test]

@@ -118,7 +118,7 @@ fn problem_section(item: &attention::AttentionItem<'_>) -> Section {
         };
     let heading = TriageRow {
         id: (*name).to_owned(),
-        text: item.text.to_owned(),
+        text: item.explanation(),
         details,
         ..TriageRow::default()
     };

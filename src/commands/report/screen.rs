@@ -1,0 +1,71 @@
+//! The summary of a report that a terminal shows.
+
+use super::incident::{Incident, ReportPart, ReportedHold, ReportedProblem};
+use super::summary::{figures_and_facts, verdict};
+use super::time_format::ReportZone;
+use crate::domain::check::CheckState;
+use crate::invocation::suggest::command;
+use crate::output::format::{Entry, Mark, Screen, Text, Tone};
+use crate::reporting::prose::capitalize;
+
+/// Draws one service. With several services, the verdict names its service.
+pub(super) fn draw(incident: &Incident, zone: ReportZone, has_several_services: bool) -> Screen {
+    let name = incident.name();
+    let verdict = verdict(incident).text;
+    let mut screen = Screen::with_headline(if has_several_services {
+        format!("{name}: {verdict}")
+    } else {
+        verdict
+    });
+
+    let check = command!("invariant check")
+        .for_service(incident.service.as_str())
+        .in_profile(incident.profile.as_deref().filter(|_| has_several_services));
+    let problems = incident.problems.iter().flatten().map(problem_entry);
+    let unknowns = incident
+        .invariant_gaps
+        .iter()
+        .map(|gap| Entry::marked(Mark::Unknown, capitalize(gap)).command(&check));
+    screen.gap().entries(problems.chain(unknowns));
+
+    if !incident.on_hold.is_empty() {
+        screen
+            .heading("On hold")
+            .entries(incident.on_hold.iter().map(hold_entry));
+    }
+
+    screen.heading(format!("{name}, {}", zone.format_window(&incident.window)));
+    screen.indented(|figures| {
+        let rows = figures_and_facts(incident).into_iter();
+        figures.fields(rows.map(|(label, value)| (label, Some(Text::data(value)))));
+    });
+
+    // If the schema lacks a table for the holds, another part has already noted that.
+    let notes = incident
+        .gaps
+        .iter()
+        .filter(|gap| !gap.is_failure && gap.part != ReportPart::OnHold)
+        .map(|gap| Text::data(&gap.explanation).toned(Tone::Muted));
+    screen.gap().lines(notes);
+    screen
+}
+
+fn problem_entry(problem: &ReportedProblem) -> Entry {
+    let mark = match CheckState::from_json_name(problem.state) {
+        Some(CheckState::Critical) => Mark::Critical,
+        Some(CheckState::Warning) => Mark::Warning,
+        _ => Mark::Unknown,
+    };
+    Entry::marked(mark, capitalize(&problem.text)).command(Text::command_line(&problem.command))
+}
+
+fn hold_entry(hold: &ReportedHold) -> Entry {
+    let text = match &hold.actor {
+        Some(actor) => format!("{}, by {actor}", hold.description),
+        None => hold.description.clone(),
+    };
+    let reason = (!hold.reason.is_empty()).then(|| format!("\"{}\"", hold.reason));
+
+    Entry::marked(Mark::Bullet, Text::data(text))
+        .details(reason.map(|reason| Text::data(reason).toned(Tone::Muted)))
+}
