@@ -226,7 +226,7 @@ async fn the_overview_shows_lower_bounds_only_where_rows_were_left_out() {
     let db = filled_database().await;
 
     let partial = run(&db, "overview");
-    partial.assert_stdout_contains("The backlog is at least");
+    partial.assert_stdout_contains("At least 20 messages keep failing");
     screens.add(&partial);
 
     let whole = Whizbang::new(&db).args(["overview"]).run();

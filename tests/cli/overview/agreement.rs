@@ -78,10 +78,13 @@ async fn the_worst_comes_first_and_unchecked_invariants_are_visible() {
     let mut screens = Screens::new();
     let db = troubled_service().await;
     let run = |command: &str| {
-        Whizbang::new(&db)
+        // The program owns the configuration file, so it has to outlive the command.
+        let program = Whizbang::new(&db)
             .config(CONFIG)
-            .args([command])
-            .run_on_terminal()
+            .env("NO_COLOR", "1")
+            .args([command]);
+        let terminal = program.spawn_on_terminal_with_size(40, 80);
+        terminal.finish().without_progress()
     };
 
     screens.add(&run("overview").expect_status(0));

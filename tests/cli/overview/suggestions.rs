@@ -36,8 +36,12 @@ fn run_suggestion(demo: &Demo, output: &Output, start: &str) -> Output {
     let line = text
         .lines()
         .find_map(|line| Some(&line[line.find(&format!("whizbang {start}"))?..]));
+    let line = line.unwrap_or_else(|| panic!("`{start}` is not suggested:\n{text}"));
+
+    // The purpose of a step may stand beside its command.
     let line = line
-        .unwrap_or_else(|| panic!("`{start}` is not suggested:\n{text}"))
+        .split_once("  ")
+        .map_or(line, |(command, _)| command)
         .replace("'..'", "r");
 
     demo.run(&line.split(' ').skip(1).chain(["--yes"]).collect::<Vec<_>>())
@@ -76,8 +80,8 @@ fn each_count_equals_the_rows_of_its_command() {
 
     assert_eq!(compared, 7);
     assert_eq!(
-        fetch_rows(&demo, "report")[0]["needs"][1]["text"],
-        overview["needs"][1]["text"]
+        fetch_rows(&demo, "report")[0]["needs"][0]["text"],
+        overview["needs"][0]["text"]
     );
 }
 

@@ -128,7 +128,7 @@ async fn every_read_names_the_database_that_fails_and_shows_the_others() {
         shop.run("--fleet shop")
             .expect_status(0)
             .stdout
-            .contains("--stalled --profile payments")
+            .contains("stream blocked --profile payments")
     );
     assert_eq!(
         shop.run("dlq list --fleet dark").expect_status(8).stdout,
