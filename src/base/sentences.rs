@@ -1,8 +1,52 @@
-//! Text that states one fact per sentence. Screens give each sentence a line, while JSON and the
-//! audit log store them as one string.
+//! Builds the sentences of screens. A screen gives each sentence a line, while JSON and the audit
+//! log store several as one string.
 
+use std::borrow::Borrow;
 use std::fmt;
 
+/// How the name of this program begins. It is never capitalized.
+const PROGRAM: &str = "whizbang";
+
+/// Capitalizes the first word, unless it is a name such as `wh_outbox` that must keep its spelling.
+pub fn capitalize(phrase: &str) -> String {
+    let first_word = phrase
+        .split([' ', ',', ':', ';', '.'])
+        .next()
+        .unwrap_or_default();
+    let is_ordinary = |c: char| c.is_ascii_lowercase() || c == '-' || c == '\'';
+
+    let mut text = phrase.to_owned();
+    if first_word.chars().all(is_ordinary)
+        && !first_word.starts_with(PROGRAM)
+        && let Some(initial) = text.get_mut(..1)
+    {
+        initial.make_ascii_uppercase();
+    }
+    text
+}
+
+/// Gives a clause in the style of a warning a capital and a full stop. One that ends in
+/// `: whizbang ..` gets no full stop, because that would be copied with the command.
+pub fn as_sentence(clause: &str) -> String {
+    let ends_in_command = clause.contains(&format!(": {PROGRAM}"));
+
+    let mut sentence = capitalize(clause);
+    if !ends_in_command && !sentence.ends_with(['.', ':', '?', '!', '…']) {
+        sentence.push('.');
+    }
+    sentence
+}
+
+/// Joins items as in `a, b and c`.
+pub fn list_in_prose(items: &[impl Borrow<str>]) -> String {
+    match items {
+        [] => String::new(),
+        [only] => only.borrow().to_owned(),
+        [others @ .., last] => format!("{} and {}", others.join(", "), last.borrow()),
+    }
+}
+
+/// Several sentences, each of which states one fact.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sentences(Vec<String>);
 
@@ -24,21 +68,9 @@ impl Sentences {
     /// Adds a sentence. A clause in the style of a warning gets a capital and a full stop.
     pub fn push(&mut self, sentence: impl AsRef<str>) {
         let sentence = sentence.as_ref();
-        if sentence.is_empty() {
-            return;
+        if !sentence.is_empty() {
+            self.0.push(as_sentence(sentence));
         }
-
-        // A name such as `received_at` must keep its spelling.
-        let first_word = sentence.split([' ', ',']).next().unwrap_or_default();
-        let is_word = |c: char| c.is_ascii_lowercase() || c == '\'';
-        let mut sentence = sentence.to_owned();
-        if !first_word.is_empty() && first_word.chars().all(is_word) {
-            sentence[..1].make_ascii_uppercase();
-        }
-        if !sentence.ends_with(['.', '?', '!', '…']) {
-            sentence.push('.');
-        }
-        self.0.push(sentence);
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &str> {
@@ -89,6 +121,32 @@ impl fmt::Display for Sentences {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn names_keep_their_spelling() {
+        assert_eq!(as_sentence("row-level security"), "Row-level security.");
+        assert_eq!(as_sentence("it's parked"), "It's parked.");
+        for unchanged in [
+            "wh_outbox is empty.",
+            "ab12-cd is parked.",
+            "whizbang found:",
+            "é.",
+        ] {
+            assert_eq!(as_sentence(unchanged), unchanged);
+        }
+    }
+
+    #[test]
+    fn a_command_gets_no_full_stop() {
+        assert_eq!(as_sentence("run: whizbang doctor"), "Run: whizbang doctor");
+    }
+
+    #[test]
+    fn only_the_last_item_of_a_list_follows_an_and() {
+        assert_eq!(list_in_prose(&["a"]), "a");
+        assert_eq!(list_in_prose(&["a", "b"]), "a and b");
+        assert_eq!(list_in_prose(&["a", "b", "c"]), "a, b and c");
+    }
 
     #[test]
     fn sentences_survive_being_stored_as_one_string() {

@@ -13,7 +13,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::repairs;
-use crate::store::service::dead_letters::totals::{self, DeadLetterTotals};
+use crate::store::service::dead_letters::totals::{self, DeadLetterVitals};
 use crate::store::service::partial_reads::TablePart;
 use crate::store::service::sagas;
 use crate::store::service::streams::{self, BlockedFilter, BlockedLanes};
@@ -82,7 +82,7 @@ pub struct ServiceCache {
     pub states: CacheEntry<WorkCountsByTable>,
     pub circumstances: CacheEntry<ServiceCircumstances>,
     pub streams: CacheEntry<BlockedLanes>,
-    pub dead_letters: CacheEntry<DeadLetterTotals>,
+    pub dead_letters: CacheEntry<DeadLetterVitals>,
 }
 
 impl ServiceCache {
@@ -159,7 +159,7 @@ impl ServiceCache {
 
     /// Returns the dead-letter totals. Fails with [`ExitStatus::Schema`] if the service keeps no
     /// dead letters.
-    pub async fn dead_letters(&mut self, tx: &mut ReadTx<'_>) -> Result<&DeadLetterTotals> {
+    pub async fn dead_letters(&mut self, tx: &mut ReadTx<'_>) -> Result<&DeadLetterVitals> {
         if let CacheEntry::Empty = self.dead_letters {
             let options = &self.options;
             let totals = totals::count(tx, options.new_within, options.dead_letters_by_hour).await;

@@ -6,14 +6,14 @@
 use super::attention::unknown_results;
 use super::checks::InvariantGaps;
 use crate::base::instant::Instant;
-use crate::domain::dead_letter_state;
+use crate::domain::dead_letter_state::DeadLetterTotals;
 use crate::domain::diagnosis::{LaneSurvey, ServiceCircumstances, WaitCause, diagnose_row};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::{Error, ExitStatus, Result};
 use crate::health::{CacheEntry, CheckOptions, CheckResult, CheckRound, run_all_checks};
 use crate::session::context::Context;
-use crate::store::service::dead_letters::totals::DeadLetterTotals;
+use crate::store::service::dead_letters::totals::DeadLetterVitals;
 use crate::store::service::partial_reads::TablePart;
 use crate::store::service::streams::{BlockedLaneHead, BlockedLanes};
 use crate::store::service::work_rows::overview::{WorkCounts, WorkCountsByTable};
@@ -30,7 +30,7 @@ pub struct ServiceVitals {
     pub circumstances: Option<ServiceCircumstances>,
     pub streams: Option<BlockedLanes>,
     /// The dead-letter totals, or `None` if they are unreadable or the service keeps none.
-    pub dead_letters: Option<DeadLetterTotals>,
+    pub dead_letters: Option<DeadLetterVitals>,
     pub invariant_gaps: InvariantGaps,
     /// The errors for the data that could not be read, including those of [`Self::try_read`].
     pub errors: Vec<Error>,
@@ -190,7 +190,7 @@ impl ServiceVitals {
     }
 
     /// The dead letters as `dlq list` counts them, if all of them were read.
-    pub fn dead_letter_states(&self) -> Option<dead_letter_state::DeadLetterTotals> {
+    pub fn dead_letter_states(&self) -> Option<DeadLetterTotals> {
         if self.partial_tables.contains(&TablePart::DeadLetters) {
             return None;
         }
@@ -198,7 +198,7 @@ impl ServiceVitals {
         let totals = self.dead_letters.as_ref()?;
         let total: i64 = totals.by_status().iter().map(|status| status.count).sum();
         let on_hold = totals.held_by_operators().map_or(0, |(count, _)| count);
-        Some(dead_letter_state::DeadLetterTotals {
+        Some(DeadLetterTotals {
             needs_decision: totals.needs_decision_count().unsigned_abs(),
             will_be_retried: totals.retried_automatically().unsigned_abs(),
             on_hold: on_hold.unsigned_abs(),

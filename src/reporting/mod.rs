@@ -9,6 +9,5 @@ pub mod listing;
 pub mod other_ids;
 pub mod partial_reads;
 pub mod payload;
-pub mod prose;
 pub mod verdicts;
 pub mod view_log;

@@ -3,7 +3,6 @@
 use serde_json::{Value, json};
 
 use crate::migrate::{migrate, psql};
-use crate::saga::run_configured_on_terminal;
 use crate::support::command::{Output, Running, Whizbang};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
@@ -505,8 +504,7 @@ async fn a_check_leads_to_its_findings_on_a_terminal() {
     let mut screens = Screens::new();
     let db = database_with_captures().await;
     set_captures(&db, "s-1", 2).await;
-    let on_terminal =
-        |line: &str| run_configured_on_terminal(whizbang(&db, &[]).args(line.split(' ')));
+    let on_terminal = |line: &str| whizbang(&db, &[]).args(line.split(' ')).run_on_terminal();
 
     let check = on_terminal("invariant check double-capture").expect_status(1);
     screens.add(&check);

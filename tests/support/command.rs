@@ -194,9 +194,9 @@ impl Whizbang {
     /// Runs a command that asks nothing on a terminal of 80 columns, without colour. In the result,
     /// `stdout` is the screen as a person sees it.
     pub fn run_on_terminal(self) -> Output {
-        let terminal = self
-            .env("NO_COLOR", "1")
-            .spawn_on_terminal_with_size(40, 80);
+        // The command's home directory is deleted when `command` is dropped.
+        let command = self.env("NO_COLOR", "1");
+        let terminal = command.spawn_on_terminal_with_size(40, 80);
         terminal.finish().without_progress()
     }
 

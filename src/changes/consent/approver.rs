@@ -3,11 +3,9 @@
 
 use uuid::Uuid;
 
-use crate::base::instant::Instant;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::error::{Error, ExitStatus};
 use crate::invocation::suggest::command;
-use crate::store::operator::bulk::OperationProgress;
 
 /// Names the approval in the list of requirements that ends a dry run.
 pub const APPROVAL_REQUIREMENT: &str = "approval from another database role";
@@ -37,29 +35,6 @@ pub fn awaiting_approval_outcome(id: &Uuid) -> ItemOutcome {
         code: Some("awaiting-approval".to_owned()),
         ..ItemOutcome::new(id.to_string(), ItemResult::Pending, "waiting for approval")
     }
-}
-
-/// Describes the approval status of an operation, or returns `None` if it needs no approval.
-pub fn describe_approval_status(operation: &OperationProgress, now: Instant) -> Option<String> {
-    if let Some(bypassed_at) = operation.glass_broken_at {
-        return Some(format!("the approval was skipped {}", bypassed_at.ago(now)));
-    }
-    let (Some(decision), Some(decided_at)) = (&operation.decision, operation.decided_at) else {
-        return operation.awaits.then(|| "waiting for approval".to_owned());
-    };
-
-    let approver = operation.decided_by.as_deref().unwrap_or("somebody");
-    let reason = operation.decided_why.as_deref().unwrap_or_default();
-    let validity = if operation.awaits {
-        "; this decision is no longer valid"
-    } else {
-        ""
-    };
-
-    Some(format!(
-        "{decision} {} by {approver}: {reason}{validity}",
-        decided_at.ago(now)
-    ))
 }
 
 /// The error for a change that needs approval but cannot be stored as a plan.

@@ -16,7 +16,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::request::ConfirmedPreview;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::reason::{ActionReason, ChangeArgs};
+use crate::flags::reason::ChangeArgs;
 use crate::output::format::Screen;
 use crate::session::context::Context;
 use crate::store::operator::bulk::OperationProgress;
@@ -65,23 +65,6 @@ impl OneStepChange {
             .layout()
             .select_columns(ReportStage::from_flags(flags).kind())?;
         Ok(step)
-    }
-
-    /// Starts a change that has a report of its own, and so only needs [`approve`](Self::approve).
-    pub fn with_reason(
-        context: &Context<'_>,
-        action: ChangeAction,
-        action_reason: &ActionReason,
-        yes: bool,
-    ) -> Result<Self> {
-        let flags = ChangeArgs {
-            yes,
-            ..ChangeArgs::default()
-        };
-        Ok(Self::from_spec(
-            new_operation_spec(context, action, action_reason)?,
-            &flags,
-        ))
     }
 
     /// Starts a change of a stored operation, and points the store at its service.
@@ -383,7 +366,7 @@ impl OneStepChange {
 
     /// Gets the approvals that the change needs. Fails with declined (exit code 5) if one is
     /// missing.
-    pub async fn approve(mut self, context: &mut Context<'_>) -> Result<OperationSpec> {
+    async fn approve(mut self, context: &mut Context<'_>) -> Result<OperationSpec> {
         std::mem::replace(&mut self.precondition, Ok(()))?;
         if self.waits_for_approver() {
             self.store_plan(context).await?;
@@ -403,7 +386,7 @@ impl OneStepChange {
             };
             let yes = self.is_confirmed(context);
             confirm_change(context, &question, yes, |console| {
-                console.show_before_prompt(&self.draw_preview())
+                console.show_before_prompt(&self.draw_preview());
             })?;
         }
 

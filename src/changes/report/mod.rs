@@ -113,7 +113,7 @@ fn abbreviate_ids(console: &mut Console, action: ChangeAction, outcomes: &[ItemO
     {
         match (action, target.dead_letter_id) {
             (ChangeAction::Resolve, _) => {
-                console.abbreviate(IdSpace::Findings, [target.message_id])
+                console.abbreviate(IdSpace::Findings, [target.message_id]);
             }
             (_, Some(id)) => console.abbreviate(IdSpace::DeadLetters, [id, target.message_id]),
             (_, None) => console.abbreviate(IdSpace::Messages, [target.message_id]),

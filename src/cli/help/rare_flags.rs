@@ -12,6 +12,7 @@ const OVERRIDES: &[&str] = &[
     "again",
     "allow-lossy",
     "allow-out-of-order",
+    "allow-unknown-order",
     "allow-unknown-schema",
     "assume-own",
     "break-at-most-once",

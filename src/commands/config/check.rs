@@ -5,12 +5,12 @@ use std::cmp::Reverse;
 use clap::Args;
 use serde_json::json;
 
+use crate::base::sentences::{as_sentence, capitalize};
 use crate::base::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
 use crate::output::format::{Column, Entry, Mark, ReportKind, ReportShape, Screen, Summary, Text};
 use crate::output::terminal::Console;
-use crate::reporting::prose::{capitalize, to_sentence};
 use crate::settings::{self, ConfigFinding, ConfigSeverity, Env};
 
 #[derive(Args, Clone, Debug)]
@@ -77,7 +77,7 @@ fn draw(headline: String, mut findings: Vec<ConfigFinding>) -> Screen {
         };
         // A message may end in a path, which a full stop would make harder to copy.
         Entry::marked(mark, Text::data(capitalize(&finding.message)))
-            .details(finding.remedies.iter().map(|remedy| to_sentence(remedy)))
+            .details(finding.remedies.iter().map(|remedy| as_sentence(remedy)))
     });
 
     let mut screen = Screen::with_headline(headline);

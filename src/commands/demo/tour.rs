@@ -40,8 +40,6 @@ pub(super) async fn run(console: &mut Console, server: &LocalServer) -> Result<E
             if has_quit {
                 break;
             }
-        } else if number > 1 {
-            console.print("\n")?;
         }
 
         let title = format!("[{number}/{}] {}", STEPS.len(), step.explanation);

@@ -1,9 +1,9 @@
 //! What `doctor` shows to people: whether anything is wrong, and how to fix it.
 
 use super::finding::{DoctorFinding, DoctorRemedy, DoctorStatus};
+use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text};
-use crate::reporting::prose::to_sentence;
 
 /// Draws the findings, which are sorted by severity. Those that passed are only counted.
 pub(super) fn draw(findings: &[DoctorFinding], layout: &Layout) -> Screen {
@@ -48,7 +48,7 @@ fn headline(problem_count: usize, warning_count: usize) -> String {
 fn to_entry(mark: Mark, finding: &DoctorFinding, layout: &Layout) -> Entry {
     let sentence = Text::data(match &finding.error {
         Some(_) => format!("The {} check could not run.", finding.check),
-        None => to_sentence(&finding.text),
+        None => as_sentence(&finding.text),
     });
     let entry = match &finding.service {
         Some(service) if layout.has_several_services => {
@@ -57,11 +57,11 @@ fn to_entry(mark: Mark, finding: &DoctorFinding, layout: &Layout) -> Entry {
         _ => Entry::marked(mark, sentence),
     };
 
-    let error = finding.error.as_deref().map(to_sentence).map(Text::data);
+    let error = finding.error.as_deref().map(as_sentence).map(Text::data);
     entry
         .details(error)
         .details(finding.remedies.iter().map(|remedy| match remedy {
-            DoctorRemedy::Advice(advice) => Text::data(to_sentence(advice)),
+            DoctorRemedy::Advice(advice) => Text::data(as_sentence(advice)),
             DoctorRemedy::Code(line) => Text::command_line(line),
         }))
 }

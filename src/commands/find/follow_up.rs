@@ -3,9 +3,10 @@
 use uuid::Uuid;
 
 use super::group::{GroupKind, HitGroup, MatchedField};
+use crate::base::sentences::as_sentence;
 use crate::commands::stream::blocked::explain::{remedy_lines, useful_remedies};
 use crate::commands::stream::blocked::queue::remedy_steps;
-use crate::domain::diagnosis::{LaneDiagnosis, as_sentence, describe_queue};
+use crate::domain::diagnosis::{LaneDiagnosis, describe_queue};
 use crate::domain::text_search::{ContentSearch, TextMatch};
 use crate::invocation::suggest::{SuggestedCommand, command, quote};
 use crate::output::format::NextStep;
@@ -136,7 +137,7 @@ impl HitGroup {
             [only] => FollowUp::Caveat(only.describe()),
             all if replayable_count == all.len() => return None,
             [first, ..] if replayable_count == 0 => FollowUp::Caveat(format!(
-                "A replay would skip all of them, the first because {}{}",
+                "A replay would skip all of them. For example: {} {}",
                 first.explanation,
                 first.format_remedy()
             )),

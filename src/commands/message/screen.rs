@@ -2,10 +2,11 @@
 
 use super::show::MessageDetails;
 use crate::base::ids::IdSpace;
+use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_state::DeadLetterState;
-use crate::domain::diagnosis::{as_sentence, describe_queue};
+use crate::domain::diagnosis::describe_queue;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::trace::{MessageTrace, QueueOutlook, TimelineEntry, TimelineRemark};
 use crate::domain::work_row::WorkRow;

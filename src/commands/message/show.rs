@@ -6,9 +6,9 @@ use uuid::Uuid;
 use super::report::read_full_error;
 use super::screen;
 use crate::base::instant::Instant;
+use crate::base::sentences::as_sentence;
 use crate::changes::verbs::replay::predict_replays;
 use crate::domain::correlation::Correlation;
-use crate::domain::diagnosis::as_sentence;
 use crate::domain::tables::WorkTable;
 use crate::domain::trace::{MessageTrace, TimelineEntry};
 use crate::domain::work_row::WorkRow;
@@ -170,7 +170,7 @@ async fn advise_replay(
         }
         Some(flags) => {
             let replay = command!("replay {id} {}", flags.join(" ")).for_service(service);
-            let risk = as_sentence(&outlook.explanation);
+            let risk = &outlook.explanation;
             ReplayAdvice {
                 step: Some(NextStep::new(&replay, "run it again, despite the risk")),
                 caveat: Some(format!("A replay has a risk. {risk}")),
@@ -178,7 +178,7 @@ async fn advise_replay(
         }
         None => ReplayAdvice {
             step: None,
-            caveat: Some(as_sentence(&outlook.describe())),
+            caveat: Some(outlook.describe()),
         },
     })
 }

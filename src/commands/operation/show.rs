@@ -77,8 +77,7 @@ fn print_heading(context: &mut Context<'_>, id: Uuid, operation: &OperationProgr
     let layout = console.layout();
     if layout.shows_screen() {
         let heading = screen::draw_operation(operation, layout);
-        console.show(&heading)?;
-        return console.print("\n");
+        return console.show(&heading);
     }
 
     let facts = OperationFacts::from(operation);

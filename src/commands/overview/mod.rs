@@ -10,13 +10,13 @@ pub use report::KIND;
 
 use clap::Args;
 
+use crate::base::sentences::as_sentence;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::health::CheckOptions;
 use crate::health::vitals::ServiceVitals;
 use crate::output::format::Screen;
-use crate::reporting::prose::to_sentence;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Copy, Debug)]
@@ -71,7 +71,7 @@ impl OverviewArgs {
         }
 
         for note in &notes {
-            context.console.note(&to_sentence(note));
+            context.console.note(&as_sentence(note));
         }
         Ok(ServiceVitals::exit_status(&services))
     }

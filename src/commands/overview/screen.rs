@@ -4,6 +4,7 @@
 use uuid::Uuid;
 
 use super::figures::{describe_live_instances, table_label};
+use crate::base::sentences::{as_sentence, capitalize};
 use crate::base::text::counted;
 use crate::domain::check::CheckState;
 use crate::domain::tables::WorkTable;
@@ -14,7 +15,6 @@ use crate::health::vitals::ServiceVitals;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::sparkline::{ascii_sparkline, sparkline};
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
-use crate::reporting::prose::{capitalize, to_sentence};
 use crate::store::service::partial_reads::TablePart;
 
 /// Draws the short form, which is used for each service of a fleet.
@@ -29,7 +29,7 @@ pub(super) fn draw_brief(service: &ServiceVitals, database: &str, layout: &Layou
 
 pub(super) fn draw_full(service: &ServiceVitals, database: &str, layout: &Layout) -> Screen {
     let mut remarks = describe_postponed(service, layout);
-    remarks.extend(attention::describe_automatic_retries(service).map(|text| to_sentence(&text)));
+    remarks.extend(attention::describe_automatic_retries(service).map(|text| as_sentence(&text)));
     remarks.extend(describe_inapplicable_checks(service));
     if !service.partial_tables.is_empty() {
         remarks.push("Counts may be too low. Use --thorough to count everything.".to_owned());
@@ -76,7 +76,7 @@ fn draw_title(service: &ServiceVitals, database: &str, layout: &Layout) -> Scree
     if let Some(standby) = service.standby_result()
         && standby.effective_state() == CheckState::Ok
     {
-        screen.line(Text::muted(to_sentence(&standby.message)));
+        screen.line(Text::muted(as_sentence(&standby.message)));
     }
     screen
 }
@@ -111,7 +111,7 @@ fn problem_entry(problem: &AttentionItem<'_>) -> Entry {
         CheckState::Warning | CheckState::Ok => Mark::Warning,
     };
     let cause = problem.cause.map(|cause| format!("because {cause}"));
-    let remedy = problem.remedy.map(to_sentence);
+    let remedy = problem.remedy.map(as_sentence);
 
     Entry::marked(mark, capitalize(problem.text))
         .details(cause.into_iter().chain(remedy).map(Text::muted))
@@ -162,7 +162,7 @@ fn unknown_entries(service: &ServiceVitals) -> Vec<Entry> {
             _ => Entry::marked(Mark::Unknown, format!("{} checks {outcome}", names.len()))
                 .details([Text::muted(names.join(", "))]),
         };
-        let reason = Text::data(to_sentence(&result.message)).toned(Tone::Muted);
+        let reason = Text::data(as_sentence(&result.message)).toned(Tone::Muted);
         entries.push(entry.details([reason]).command(&command));
     }
 
@@ -194,7 +194,7 @@ fn describe_inapplicable_checks(service: &ServiceVitals) -> Vec<String> {
     group_by_message(attention::inapplicable_results(&service.check_results))
         .into_iter()
         .map(|(result, names)| {
-            let reason = to_sentence(&result.message);
+            let reason = as_sentence(&result.message);
             format!(
                 "This database doesn't support {}. {reason}",
                 name_checks(&names)
@@ -221,14 +221,14 @@ fn describe_postponed(service: &ServiceVitals, layout: &Layout) -> Vec<String> {
         let at_least = at_least_if_partial(service, TablePart::DeadLetters);
         let dead_letters = counted(count, "dead letter is", "dead letters are");
         let oldest = layout.format_past(oldest);
-        sentences.push(to_sentence(&format!(
+        sentences.push(as_sentence(&format!(
             "{at_least}{dead_letters} on hold, the oldest from {oldest}"
         )));
     }
 
     for postponed in attention::list_postponed(service) {
         if postponed.is_acknowledged {
-            sentences.push(to_sentence(&postponed.text));
+            sentences.push(as_sentence(&postponed.text));
         }
     }
     sentences

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::ReconcileLimits;
 use crate::base::instant::Instant;
+use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::commands::invariant::check::check_and_record;
 use crate::domain::change::ItemResult;
 use crate::domain::invariant::{InvariantSeverity, RepairPolicy, Violation};
@@ -18,7 +19,6 @@ use crate::domain::saga::repair::{
     NextRepairStep, ParticipantAnswer, RecordedRepair, RepairProposal,
 };
 use crate::domain::saga::stuck::elapsed_suffix;
-use crate::domain::saga::wording::{as_sentence, list_in_prose};
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{Error, Result};
 use crate::sagas::findings;

@@ -29,10 +29,10 @@ impl RepairPreview<'_> {
             action: ChangeAction::Reconcile,
             service,
             ready_count,
-            matched_count: ready_count + self.deferred_count,
         };
 
-        let is_confirmed = yes || question.matched_count == 0 || !context.console.is_interactive();
+        let is_confirmed =
+            yes || ready_count + self.deferred_count == 0 || !context.console.is_interactive();
         confirm_change(context, &question, is_confirmed, |console| {
             console.show_before_prompt(&self.draw());
         })?;

@@ -6,11 +6,11 @@ use uuid::Uuid;
 
 use super::cases::{Reconciliation, SagaCase};
 use super::{RepairIntent, screen};
+use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::change::ItemResult;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::repair::RepairProposal;
-use crate::domain::saga::wording::as_sentence;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Summary};

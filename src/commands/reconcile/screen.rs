@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use super::RepairIntent;
 use super::cases::{SagaCase, sum_amounts};
+use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::base::text::counted;
 use crate::domain::change::ItemResult;
 use crate::domain::saga::Saga;
 use crate::domain::saga::repair::{RepairProposal, SagaRepair, steps_done};
-use crate::domain::saga::wording::{as_sentence, list_in_prose};
 use crate::output::format::{Entry, Mark, Screen, Text, Tone};
 
 /// What became of a case, or is proposed for it. The order is that of the screen.

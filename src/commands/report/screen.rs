@@ -3,10 +3,10 @@
 use super::incident::{Incident, ReportPart, ReportedHold, ReportedProblem};
 use super::summary::{figures_and_facts, verdict};
 use super::time_format::ReportZone;
+use crate::base::sentences::capitalize;
 use crate::domain::check::CheckState;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Mark, Screen, Text, Tone};
-use crate::reporting::prose::capitalize;
 
 /// Draws one service. With several services, the verdict names its service.
 pub(super) fn draw(incident: &Incident, zone: ReportZone, has_several_services: bool) -> Screen {

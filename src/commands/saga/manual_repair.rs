@@ -4,6 +4,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::sources::{self, SagaFlags, SagaIds, SagaSource, SagaWithDefinition};
+use crate::base::sentences::capitalize;
 use crate::base::text::counted;
 use crate::changes::{self, OneStepChange};
 use crate::commands::reconcile::refresh_findings;
@@ -13,7 +14,6 @@ use crate::domain::finding::InvariantFinding;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::call::SagaCallee;
 use crate::domain::saga::repair::{ParticipantAnswer, RecordedRepair, RepairKey, SagaRepair};
-use crate::domain::saga::wording::capitalized;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
@@ -357,7 +357,7 @@ fn describe_effect(
     messages_to_hold: usize,
     answers: &[ParticipantAnswer],
 ) -> String {
-    let verb = capitalized(task.repair.name());
+    let verb = capitalize(task.repair.name());
     let mut sentences = vec![
         format!("{verb} {}.", task.describe_saga()),
         task.repair.describe_effect(answers),

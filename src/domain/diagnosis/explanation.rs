@@ -6,9 +6,10 @@ use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{ProjectionCursorState, RowFacts, ServiceCircumstances};
 use super::lane::is_blocking;
 use super::service::{LATE_GROUPING_ADVICE, is_overdue_for_grouping};
-use super::wording::{as_sentence, describe_expiry, has_no_attempts_left, is_untried};
+use super::wording::{describe_expiry, has_no_attempts_left, is_untried};
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
+use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::backoff;
 

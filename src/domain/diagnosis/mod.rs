@@ -34,4 +34,4 @@ pub use lane::{
 };
 pub use remedy::LaneRemedy;
 pub use survey::{LaneSurvey, SurveyScope, SurveyedStreams};
-pub use wording::{as_sentence, describe_queue};
+pub use wording::describe_queue;

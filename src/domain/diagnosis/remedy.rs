@@ -7,10 +7,9 @@ use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{PromotionSupport, RowFacts, ServiceCircumstances};
 use super::health::{FINISH_REWIND_ADVICE, RESTORE_MAP_ADVICE, RESUME_INSTANCE_ADVICE};
 use super::lane::LaneDiagnosis;
-use super::wording::{
-    as_sentence, describe_expiry, format_message_count, has_no_attempts_left, is_untried,
-};
+use super::wording::{describe_expiry, format_message_count, has_no_attempts_left, is_untried};
 use crate::base::instant::Instant;
+use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::judgement::Verdict;

@@ -6,7 +6,7 @@
 
 use std::iter::Sum;
 
-use super::wording::as_sentence;
+use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 
 /// Counts the lanes that are blocked or stalled. A row without a stream is a lane of its own.

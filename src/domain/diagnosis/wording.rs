@@ -8,24 +8,9 @@ use super::condition::LaneCondition;
 use super::lane::LaneDiagnosis;
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
+use crate::base::sentences::as_sentence;
 use crate::domain::backoff;
 use crate::domain::tables::WorkTable;
-
-/// Gives a clause a capital and a full stop. An id or a column name at its start stays as it is.
-pub fn as_sentence(clause: &str) -> String {
-    let mut sentence = clause.to_owned();
-    let first_word = clause.split([' ', ',', ':', ';']).next().unwrap_or(clause);
-    if first_word.chars().all(|c| c.is_alphabetic() || c == '\'')
-        && let Some(initial) = sentence.get_mut(..1)
-    {
-        initial.make_ascii_uppercase();
-    }
-
-    if !sentence.ends_with('.') {
-        sentence.push('.');
-    }
-    sentence
-}
 
 /// Names a queue in a sentence: `the outbox`, `the inbox` or `projection OrderSummary`.
 pub fn describe_queue(table: WorkTable, projection: Option<&str>) -> String {

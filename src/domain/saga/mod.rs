@@ -14,7 +14,6 @@ pub mod report;
 pub mod row;
 pub mod steps;
 pub mod stuck;
-pub mod wording;
 
 use std::fmt;
 use std::str::FromStr;

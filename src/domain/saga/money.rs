@@ -5,8 +5,8 @@ use std::fmt;
 
 use super::Saga;
 use super::report::MoneyAtRisk;
-use super::wording::list_in_prose;
 use crate::base::amount::Amount;
+use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 
 /// Formats an amount with its currency: `12.50 EUR`.

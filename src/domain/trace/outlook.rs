@@ -4,8 +4,9 @@ use uuid::Uuid;
 
 use super::MessageTrace;
 use crate::base::instant::Instant;
+use crate::base::sentences::as_sentence;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain_wait};
-use crate::domain::diagnosis::{as_sentence, describe_queue};
+use crate::domain::diagnosis::describe_queue;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::{SuggestedCommand, command};

@@ -236,8 +236,11 @@ impl Console {
             return Ok(());
         }
 
-        self.separate();
-        self.last_printed = LastPrinted::Screen;
+        match std::mem::replace(&mut self.last_printed, LastPrinted::Screen) {
+            LastPrinted::Nothing => {}
+            LastPrinted::Screen => self.print_styled("\n")?,
+            LastPrinted::Remark => self.write_gap(),
+        }
         self.print_styled(&(lines.join("\n") + "\n"))
     }
 

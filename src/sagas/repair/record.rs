@@ -8,12 +8,12 @@ use uuid::Uuid;
 
 use super::AttemptResult;
 use super::task::{RepairInitiator, RepairTask};
+use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::changes::new_operation_spec;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::saga::repair::{
     ParticipantAnswer, RepairKey, RepairResult, RepairState, SagaRepair,
 };
-use crate::domain::saga::wording::{as_sentence, list_in_prose};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ActionReason;
 use crate::invocation::suggest::{command, quote};

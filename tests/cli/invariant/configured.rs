@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 
 use super::invariant_row;
 use crate::on_every_era;
-use crate::saga::run_configured_on_terminal;
 use crate::support::command::Whizbang;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
@@ -256,5 +255,5 @@ query = "SELECT * FROM (VALUES ('b', 0.10, 'EUR'), ('c', 7, 'USD')) AS v (key, a
         .config(config)
         .args(["invariant", "check", "--no-record"])
         .args(["untidy", "broken", "overcharged"]);
-    screens.add(&run_configured_on_terminal(check).expect_status(1));
+    screens.add(&check.run_on_terminal().expect_status(1));
 }

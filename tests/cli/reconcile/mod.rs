@@ -276,7 +276,7 @@ async fn on_a_terminal_repairs_need_a_yes() {
             .args(["reconcile", "checkout", "--apply", "--reason", "r"]);
         let mut terminal = program.spawn_on_terminal();
         terminal.expect("12.50 EUR");
-        terminal.expect("1 of 1?");
+        terminal.expect("Continue?");
         terminal.send_line(answer);
         assert_eq!(terminal.finish().status, status);
         assert_eq!(
@@ -305,7 +305,7 @@ async fn the_prompt_counts_the_repairs_that_exceed_the_limit() {
         .args(args);
     let mut terminal = program.spawn_on_terminal();
     terminal.expect("--max-repairs");
-    terminal.expect("1 of 2?");
+    terminal.expect("Continue?");
     terminal.send_line("n");
 
     terminal.finish().expect_status(5);

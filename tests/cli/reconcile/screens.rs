@@ -1,8 +1,8 @@
 //! What people see of `reconcile`: the money, and what a repair does.
 
 use super::config_with_policy;
+use crate::saga::checkout;
 use crate::saga::repair::{database_with_checkout, insert_captured_checkout};
-use crate::saga::{checkout, run_configured_on_terminal};
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
@@ -36,7 +36,7 @@ async fn the_proposal_and_the_result_give_totals_by_currency() {
     let mut screens = Screens::new();
     let db = database_with_cases().await;
 
-    let proposed = run_configured_on_terminal(command(&db)).expect_status(0);
+    let proposed = command(&db).run_on_terminal().expect_status(0);
     assert_eq!(
         proposed.next_steps()[0],
         "reconcile checkout --apply --max-repairs 3"
@@ -44,7 +44,7 @@ async fn the_proposal_and_the_result_give_totals_by_currency() {
     screens.add(&proposed);
 
     let apply = command(&db).args(["--apply", "--reason", "r", "--yes"]);
-    screens.add(&run_configured_on_terminal(apply).expect_status(0));
+    screens.add(&apply.run_on_terminal().expect_status(0));
 }
 
 #[tokio::test]

@@ -145,13 +145,6 @@ pub fn saga_with(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
         .run()
 }
 
-/// Like [`Whizbang::run_on_terminal`], but keeps the configuration file until the command ends.
-pub fn run_configured_on_terminal(command: Whizbang) -> Output {
-    let command = command.env("NO_COLOR", "1");
-    let terminal = command.spawn_on_terminal_with_size(40, 80);
-    terminal.finish().without_progress()
-}
-
 pub fn rows(output: &Output) -> Vec<Value> {
     output.json()["data"].as_array().unwrap().clone()
 }

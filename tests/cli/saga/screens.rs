@@ -1,7 +1,7 @@
 //! What people see of sagas on a terminal.
 
 use super::repair::{database_with_checkout, sql_compensation_config};
-use super::{CONFIG, checkout, database, rows, run_configured_on_terminal, saga, saga_with};
+use super::{CONFIG, checkout, database, rows, saga, saga_with};
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -10,7 +10,7 @@ use crate::support::screens::Screens;
 
 fn on_terminal(db: &TestDatabase, line: &str) -> Output {
     let command = Whizbang::new(db).config(&sql_compensation_config());
-    run_configured_on_terminal(command.args(line.split(' ')))
+    command.args(line.split(' ')).run_on_terminal()
 }
 
 #[tokio::test]

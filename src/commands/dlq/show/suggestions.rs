@@ -4,11 +4,9 @@ use super::DeadLetterDetails;
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::Verdict;
+use crate::domain::rerun::ALLOW_UNKNOWN_ORDER;
 use crate::invocation::suggest::command;
 use crate::output::format::NextStep;
-
-/// The only override that `replay` offers at its prompt.
-const OFFERED_AT_PROMPT: &str = "--allow-out-of-order";
 
 /// A replay comes first only if it may help. Otherwise, people should look at the message first.
 pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> Vec<NextStep> {
@@ -21,7 +19,7 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
 
     let is_replayable = details.replay.as_ref().is_some_and(|replay| {
         replay.is_replayable
-            || (can_prompt && replay.flags.as_deref() == Some(&[OFFERED_AT_PROMPT]))
+            || (can_prompt && replay.flags.as_deref() == Some(&[ALLOW_UNKNOWN_ORDER]))
     });
     if is_replayable {
         let replay = command!("replay {id}");

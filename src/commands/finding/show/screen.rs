@@ -1,11 +1,11 @@
 //! Shows what violates an invariant, whether that is still so, and what it takes to fix it.
 
 use super::FindingWithHistory;
+use crate::base::sentences::capitalize;
 use crate::base::text::counted;
 use crate::commands::invariant::details::{detail_rows, labelled_values};
 use crate::domain::finding::{FindingChange, InvariantFinding};
 use crate::domain::invariant::{BuiltInInvariant, RepairPolicy};
-use crate::domain::saga::wording::capitalized;
 use crate::output::format::{Entry, Layout, Screen, Text};
 
 pub(super) fn draw(rows: &[FindingWithHistory], layout: &Layout) -> Screen {
@@ -80,7 +80,7 @@ fn explain(finding: &InvariantFinding) -> Vec<String> {
 fn add_details(body: &mut Screen, finding: &InvariantFinding) {
     for row in detail_rows(&finding.details) {
         let entries = labelled_values(row).into_iter().map(|(label, value)| {
-            Entry::new(Text::muted(capitalized(&label))).cell(Text::data(value))
+            Entry::new(Text::muted(capitalize(&label))).cell(Text::data(value))
         });
         body.entries(entries).gap();
     }
@@ -115,6 +115,6 @@ fn history_entry(change: &FindingChange, layout: &Layout) -> Entry {
         None => change.change.clone(),
     };
     Entry::new(Text::muted(layout.format_past(change.at)))
-        .cell(Text::data(capitalized(&what)))
+        .cell(Text::data(capitalize(&what)))
         .details(change.reason.as_ref().map(Text::data))
 }

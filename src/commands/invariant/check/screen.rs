@@ -5,10 +5,10 @@ use std::cmp::Reverse;
 use uuid::Uuid;
 
 use super::{InvariantResult, MAX_EXAMPLES, is_resolved};
+use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::commands::invariant::details::{describe_details_without, sum_amounts};
 use crate::domain::invariant::{InvariantQuery, InvariantSeverity, InvariantVerdict};
-use crate::domain::saga::wording::as_sentence;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Layout, Mark, NextStep, Screen, Text, Tone};
 

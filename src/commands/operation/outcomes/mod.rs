@@ -142,7 +142,6 @@ pub fn print_below_results(console: &mut Console, id: Uuid, items: &[ItemFate]) 
     let groups = group_items(id, items, per_message);
 
     if console.layout().shows_screen() {
-        console.print("\n")?;
         console.show(&screen::draw_groups(items, &groups))?;
     } else {
         console.note(&summarize(items));

@@ -2,11 +2,11 @@
 
 use super::SagaDetails;
 use super::timeline::SagaTimelineEntry;
+use crate::base::sentences::capitalize;
 use crate::commands::saga::list::SagaRow;
 use crate::domain::saga::SagaStatus;
 use crate::domain::saga::steps::SagaCompletion;
 use crate::domain::saga::stuck::StuckCriterion;
-use crate::domain::saga::wording::capitalized;
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Mark, Screen, Text};
 use crate::reporting::columns::ERROR;
 use crate::store::service::sagas::library::LibrarySagaItem;
@@ -77,7 +77,7 @@ fn symptoms(row: &SagaRow<SagaDetails>) -> Vec<Entry> {
         // The headline reports a failed compensation.
         if reason.criterion != StuckCriterion::State || row.status != SagaStatus::CompensationFailed
         {
-            entries.push(Entry::marked(Mark::Warning, capitalized(&reason.why)));
+            entries.push(Entry::marked(Mark::Warning, capitalize(&reason.why)));
         }
     }
     if judgement.is_slow {

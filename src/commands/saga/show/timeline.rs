@@ -3,6 +3,7 @@
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::commands::stream::show::entry_status;
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
@@ -13,7 +14,6 @@ use crate::domain::replay::choice::is_unrecovered;
 use crate::domain::saga::Saga;
 use crate::domain::saga::repair::RecordedRepair;
 use crate::domain::saga::steps::SagaStep;
-use crate::domain::saga::wording::list_in_prose;
 use crate::domain::tables::short_table_name;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;

@@ -19,10 +19,10 @@ use crate::base::cursor::CursorKey;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
+use crate::base::sentences::as_sentence;
 use crate::base::time_input::parse_duration;
 use crate::domain::diagnosis::{
-    LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, WaitLabel, as_sentence,
-    diagnose_row,
+    LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, WaitLabel, diagnose_row,
 };
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};

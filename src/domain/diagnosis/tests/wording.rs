@@ -158,10 +158,3 @@ fn a_service_without_dead_letters_is_not_said_to_dead_letter() {
         assert!(!text.contains("no attempts left"), "{text}");
     }
 }
-
-#[test]
-fn a_sentence_keeps_the_case_of_an_id_or_a_column() {
-    assert_eq!(as_sentence("it's parked"), "It's parked.");
-    assert_eq!(as_sentence("ab12-cd is parked."), "ab12-cd is parked.");
-    assert_eq!(as_sentence("wh_inbox is empty"), "wh_inbox is empty.");
-}

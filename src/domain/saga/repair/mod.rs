@@ -11,9 +11,9 @@ use uuid::Uuid;
 
 use super::call::ProbeAnswer;
 use super::stuck::StuckCriterion;
-use super::wording::list_in_prose;
 use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::instant::Instant;
+use crate::base::sentences::list_in_prose;
 use crate::domain::change::ChangeAction;
 use crate::domain::invariant::RepairPolicy;
 

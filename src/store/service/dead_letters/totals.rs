@@ -49,18 +49,18 @@ pub struct StatusCount {
 }
 
 #[derive(Clone, Debug)]
-pub struct DeadLetterTotals {
+pub struct DeadLetterVitals {
     buckets: Vec<TotalsBucket>,
     rules: RecoveryRules,
 }
 
 /// Counts the dead letters, optionally only those that were dead-lettered `within` a recent period.
-/// Set `by_hour` to use [`DeadLetterTotals::by_hour`].
+/// Set `by_hour` to use [`DeadLetterVitals::by_hour`].
 pub async fn count(
     tx: &mut ReadTx<'_>,
     within: Option<Duration>,
     by_hour: bool,
-) -> Result<DeadLetterTotals> {
+) -> Result<DeadLetterVitals> {
     const ERROR_CONTEXT: &str = "count the dead letters";
 
     tx.capabilities().require_dead_letters()?;
@@ -73,7 +73,7 @@ pub async fn count(
         .map(|row| row.into_bucket(rules))
         .collect();
 
-    Ok(DeadLetterTotals { buckets, rules })
+    Ok(DeadLetterVitals { buckets, rules })
 }
 
 /// The query behind [`count`], for batching.
@@ -93,7 +93,7 @@ pub fn count_query(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> 
         .with_scan_cutoff(partial_reads::scan_cutoff(tx, TablePart::DeadLetters))
 }
 
-impl DeadLetterTotals {
+impl DeadLetterVitals {
     pub fn by_status(&self) -> Vec<StatusCount> {
         let mut counts: BTreeMap<RecoveryStatus, StatusCount> = BTreeMap::new();
         for bucket in &self.buckets {
