@@ -191,9 +191,7 @@ pub fn new_operation_spec(
 ///
 /// Also passes `--allow-unknown-schema` on to the store.
 pub fn resolve_reason(context: &Context<'_>, flags: &ChangeArgs) -> Result<ActionReason> {
-    if flags.allow_unknown_schema {
-        context.store.allow_unknown_schema();
-    }
+    pass_on_schema_flag(context, flags);
 
     if must_prompt_for_reason(context, flags) {
         let input = terminal::prompt_line("Reason", None)?;
@@ -205,6 +203,25 @@ pub fn resolve_reason(context: &Context<'_>, flags: &ChangeArgs) -> Result<Actio
         |text: &Option<Sourced<String>>| text.as_ref().map(|text| text.value.clone());
     let reason = setting_value(&settings.reason).or_else(|| context.prompted_reason.get().cloned());
     flags.action_reason(reason, setting_value(&settings.ticket))
+}
+
+/// Like [`resolve_reason`], but returns `None` instead of prompting if a preview is to follow.
+pub fn reason_before_preview(
+    context: &Context<'_>,
+    flags: &ChangeArgs,
+) -> Result<Option<ActionReason>> {
+    if flags.yes || !must_prompt_for_reason(context, flags) {
+        return resolve_reason(context, flags).map(Some);
+    }
+
+    pass_on_schema_flag(context, flags);
+    Ok(None)
+}
+
+fn pass_on_schema_flag(context: &Context<'_>, flags: &ChangeArgs) {
+    if flags.allow_unknown_schema {
+        context.store.allow_unknown_schema();
+    }
 }
 
 /// Whether [`resolve_reason`] would ask the operator.

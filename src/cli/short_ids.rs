@@ -119,7 +119,10 @@ impl ShortIds {
     }
 }
 
-/// Returns the matches of the first space that has any.
+/// Searches the spaces in order, and stops once it has found the id that a screen abbreviated.
+///
+/// The beginning of an id is a time, which ids in several spaces may share, so that is looked up
+/// everywhere.
 async fn search(
     context: &mut Context<'_>,
     spaces: &[IdSpace],
@@ -127,6 +130,7 @@ async fn search(
     short_id: &ShortId,
 ) -> Result<Vec<ShortIdCandidate>> {
     let deadline = Instant::now() + SEARCH_TIMEOUT;
+    let mut all_candidates = Vec::new();
     for &space in spaces {
         let search_space = async |tx: &mut ReadTx<'_>| {
             let remaining = deadline
@@ -151,13 +155,23 @@ async fn search(
             IdSpace::Sagas => search_sagas(context, word, short_id).await?,
         };
 
-        if let Some(first) = candidates.first() {
-            context.console.abbreviate(space, [first.id]);
-            return Ok(candidates);
+        // The error about several matches has to show their whole ids.
+        let is_found = candidates
+            .iter()
+            .any(|found| ShortId::of(found.id) == *short_id);
+        if let [only] = &candidates[..]
+            && is_found
+        {
+            context.console.abbreviate(space, [only.id]);
+        }
+
+        all_candidates.extend(candidates);
+        if is_found {
+            break;
         }
     }
 
-    Ok(Vec::new())
+    Ok(all_candidates)
 }
 
 /// Finds the sagas that match an abbreviation. Saga ids are free text, so a word that is itself a

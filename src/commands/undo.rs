@@ -132,7 +132,8 @@ impl UndoArgs {
         context.console.abbreviate(IdSpace::Operations, [id]);
 
         if is_older && self.change.yes {
-            let message = "your last change was already undone; nothing was changed";
+            let message =
+                "your last change was already undone or is unfinished; nothing was changed";
             return Err(Error::new(ExitStatus::Declined, message).hint(format!(
                 "run {} to undo the previous one, {description}",
                 command!("undo {id}")
@@ -141,7 +142,8 @@ impl UndoArgs {
 
         if is_older {
             context.console.warn(&format!(
-                "your last change was already undone, so this undoes operation {id}, {description}"
+                "your last change was already undone or is unfinished, so this undoes operation \
+                 {id}, {description}"
             ));
         } else {
             context

@@ -15,10 +15,6 @@ use crate::input::records::read_error;
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::Console;
 
-const SHORT_ID_HINT: &str = "a short id must match a queued message, a dead letter or an operation";
-const WHOLE_ID_HINT: &str =
-    "with `--yes`, in a file or in a pipe, use the whole id, which `--wide` and `-o ids` print";
-
 /// How many malformed lines are reported individually.
 const MAX_REPORTED_LINES: usize = 5;
 
@@ -106,15 +102,27 @@ fn no_valid_id_error(first: &MalformedEntry) -> Error {
         None => String::new(),
     };
 
-    let error = Error::usage(format!("'{word}'{location} is not a valid id"));
     if ShortId::parse(word).is_some() {
-        error.hint(WHOLE_ID_HINT).hint(SHORT_ID_HINT)
-    } else {
-        error.hint(format!(
-            "search for it with {}",
-            command!("find {}", quote(word))
-        ))
+        return unresolved_short_id_error(word, &location);
     }
+    Error::usage(format!("'{word}'{location} is not a valid id")).hint(format!(
+        "search for it with {}",
+        command!("find {}", quote(word))
+    ))
+}
+
+/// The error for a short id that has reached a command, because it was not looked up or matches
+/// nothing. `location` says where it was read, with a leading space.
+pub fn unresolved_short_id_error(word: &str, location: &str) -> Error {
+    Error::usage(format!("'{word}'{location} is not a whole id"))
+        .hint(
+            "files, pipes and changes that don't prompt, such as those with `--yes`, need whole \
+             ids, which `--wide` prints",
+        )
+        .hint(
+            "elsewhere a short id works if it matches a queued message, a dead letter or an \
+             operation, so a message may have been processed since you saw it",
+        )
 }
 
 /// Opens standard input for `-` or a file for `@FILE`, along with a name for error messages.

@@ -232,7 +232,7 @@ pub fn prompts(line: &str) -> bool {
     !matches!(path(line), "operation cancel" | "operation reject")
 }
 
-/// Where a command looks up short ids. The first space that has a match decides.
+/// Where a command looks up short ids, in the order of the search.
 pub fn id_spaces(line: &str) -> &'static [IdSpace] {
     let path = path(line);
     match path.split(' ').next().unwrap_or_default() {

@@ -390,12 +390,7 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let output = run_change(&db, 0, &["promote", &text(id)]);
     assert_eq!(generation_of(&db, id).await, GENERATION);
-    assert!(
-        first_item(&output)["message"]
-            .as_str()
-            .unwrap()
-            .contains(GENERATION)
-    );
+    assert_eq!(first_item(&output)["after"]["generation"], GENERATION);
 
     let recorded_sql = "SELECT parameters ->> 'generation' FROM whizbang_operator.operations";
     assert_eq!(db.scalar::<String>(recorded_sql).await, GENERATION);
@@ -580,11 +575,10 @@ async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
 
         let done = first_item(&run_change(&db, 0, &["promote", &id]));
         let letter = done["dead_letter_id"].as_str().unwrap();
-        let expected = format!(
-            "dead letter {letter}, {}",
-            preview["message"].as_str().unwrap()
-        );
-        assert_eq!(done["message"], json!(expected), "{table:?}");
+        let message = done["message"].as_str().unwrap();
+        let without_id = message.replace(&format!(" Its dead letter is {letter}."), "");
+        assert_ne!(without_id, message, "{table:?}");
+        assert_eq!(without_id, preview["message"], "{table:?}");
     }
 }
 

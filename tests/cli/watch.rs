@@ -132,13 +132,20 @@ async fn without_a_terminal_watch_can_only_print_samples() {
     );
 }
 
+/// The answer that leaves out the dead letters that newer messages may have overtaken.
+const ONLY_IN_ORDER: &str = "o\r";
+
 /// Presses a key that starts a change, gives the default reason, answers the question and returns
 /// to the list.
 pub fn decide(terminal: &mut Terminal, key: &str, answer: &str) {
     terminal.send(key);
     terminal.expect_screen("Reason [INC-1]:");
     terminal.send("\r");
-    terminal.expect("[y/N]");
+    terminal.expect(if answer == ONLY_IN_ORDER {
+        "[n]one?"
+    } else {
+        "[y/N]"
+    });
     terminal.send(answer);
     terminal.expect("Press Enter");
     terminal.send("\r");
@@ -191,8 +198,8 @@ async fn browsing_changes_and_records_nothing() {
 
     let mut terminal = start_watch_with_reason(&db, &["--read-only"]);
     terminal.expect_screen(": parked");
-    terminal.send("j");
-    terminal.expect_screen("outbox is stuck");
+    terminal.send("jj");
+    terminal.expect_screen("is stuck in the outbox");
     terminal.send("d");
     terminal.expect_screen("This screen is read-only");
     terminal.send("\r");
@@ -289,7 +296,8 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
             screen.contains(row) && !screen.contains("loading")
         });
         select(&mut terminal, row);
-        decide(&mut terminal, key, "y");
+        let answer = if key == "r" { ONLY_IN_ORDER } else { "y" };
+        decide(&mut terminal, key, answer);
         terminal.expect_screen(result);
 
         // A replayed entry disappears too, because another replay would skip its remaining dead
@@ -354,7 +362,7 @@ async fn a_small_terminal_shows_the_selection() {
 
     let mut terminal = start_watch(&db);
     terminal.expect_screen(": parked");
-    terminal.send("j");
+    terminal.send("jj");
     terminal.resize(8, 60);
 
     terminal.wait_for("the selected row", |screen| {

@@ -65,7 +65,7 @@ pub enum RiskAnswer {
 /// Asks about a change that has been shown. If only some items carry a risk, the operator chooses
 /// whether to include them. Fails with [`ExitStatus::Declined`] if they want no change at all.
 pub fn ask_about(
-    context: &Context<'_>,
+    context: &mut Context<'_>,
     action: ChangeAction,
     assessment: &Assessment,
 ) -> Result<RiskAnswer> {
@@ -90,10 +90,12 @@ pub fn ask_about(
     let answer = loop {
         match terminal::ask_for_word(&question, "n")?.as_str() {
             "a" | "all" => break RiskAnswer::Accepted,
-            // Released versions asked yes or no, and yes left the risky items out.
-            "o" | "only" | "y" | "yes" if safe > 0 => break RiskAnswer::Avoided,
+            "o" | "only" if safe > 0 => break RiskAnswer::Avoided,
             "n" | "no" | "none" => return Err(terminal::declined_error()),
-            _ => {}
+            // A yes could mean either, so it is not taken for an answer.
+            _ => context
+                .console
+                .warn("answer with one of the letters in brackets"),
         }
     };
 

@@ -149,18 +149,31 @@ impl ChangeRun<'_> {
         drop(progress);
         context.update_layout();
 
-        self.shown = Some(shown);
-        match tx_result {
-            TxResult::RolledBack(proposal) => Ok(proposal),
-            TxResult::NeedsApprover(refusal) => Err(refusal),
-            TxResult::Done(_) | TxResult::Planned(..) => Err(Error::bug("a preview was committed")),
-        }
+        let proposal = match tx_result {
+            TxResult::RolledBack(proposal) => proposal,
+            TxResult::NeedsApprover(refusal) => return Err(refusal),
+            TxResult::Done(_) | TxResult::Planned(..) => {
+                return Err(Error::bug("a preview was committed"));
+            }
+        };
+
+        let refused = proposal
+            .assessment
+            .iter()
+            .flat_map(|seen| &seen.refused_ids);
+        self.previewed = Some(ConfirmedPreview {
+            shown,
+            refused: refused.copied().collect(),
+            revision: None,
+        });
+        Ok(proposal)
     }
 
     /// Shows the change and prompts if necessary, and records what the operator agreed to.
     ///
-    /// Returns `None` if nothing can be changed and the operator has not given a reason. Asking for
-    /// one only to refuse would waste their time.
+    /// Returns `None` if nothing can be changed, and recording that would take a reason or a plan.
+    /// Asking for a reason only to refuse would waste the operator's time, and a plan could change
+    /// items without any prompt.
     pub(super) fn obtain_consent(
         &mut self,
         context: &mut Context<'_>,
@@ -180,7 +193,7 @@ impl ChangeRun<'_> {
             ..Consent::default()
         };
 
-        if self.needs_reason && question.ready_count == 0 {
+        if question.ready_count == 0 && (self.needs_reason || self.needs_plan()) {
             preview_screen::show_refusal(context.console, action, assessment)?;
             return Ok(None);
         }

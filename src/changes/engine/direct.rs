@@ -100,7 +100,7 @@ impl ChangeRun<'_> {
                 .await;
         }
 
-        if self.shown.is_some() {
+        if self.previewed.is_some() {
             self.select(tx).await?;
             let claims = take_all(tx).await?;
             return self

@@ -42,13 +42,13 @@ use uuid::Uuid;
 use self::any_verb::AnyVerb;
 use self::bulk::pace::BulkPace;
 use self::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
-use self::confirmation::{Consent, MemberKey};
+use self::confirmation::Consent;
 use self::direct::DirectResult;
 use self::outcome::exit_status;
 use super::consent::requirements::{check_count, has_implied_count, warn_about_unused_flags};
 use super::consent::{approver, prompt};
 use super::report::{self, ItemReport, ReportStage};
-use super::{SelectedItems, must_prompt_for_reason, new_operation_spec, requests, resolve_reason};
+use super::{SelectedItems, new_operation_spec, reason_before_preview, requests, resolve_reason};
 use crate::domain::change::{ChangeAction, ItemOutcome};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::request::ConfirmedPreview;
@@ -76,12 +76,14 @@ struct ChangeRun<'a> {
     applies_now: bool,
     /// Whether a large change may run without `--expect` or `--max-items`.
     count_is_optional: bool,
-    /// The matches of a filter that the operator saw before saying yes. No others may change.
-    shown: Option<Vec<MemberKey>>,
+    /// What the operator saw of a filter's matches before saying yes. No others may change.
+    previewed: Option<ConfirmedPreview>,
     /// On a runner, what the requester saw before saying yes.
     confirmed: Option<ConfirmedPreview>,
-    /// How many items were left out of the plan because the requester saw them refused.
+    /// How many items were left out of the plan because the preview showed them as refused.
     left_out_count: Cell<u64>,
+    /// How many of the previewed matches no longer matched when the plan was made.
+    vanished_count: Cell<u64>,
     /// How many matches of the filter were not selected, because they need no change.
     no_op_count: u64,
     /// The notes about those matches that have yet to be printed.
@@ -148,18 +150,16 @@ impl<'a> ChangeRun<'a> {
         } else {
             json!({})
         };
-        let needs_reason = applies_now && !flags.yes && must_prompt_for_reason(context, flags);
-        let reason = if needs_reason {
-            ActionReason {
-                reason: String::new(),
-                ticket: None,
-            }
+        let reason = if applies_now {
+            reason_before_preview(context, flags)?
         } else {
-            resolve_reason(context, flags)?
+            Some(resolve_reason(context, flags)?)
         };
-        if flags.allow_unknown_schema {
-            context.store.allow_unknown_schema();
-        }
+        let needs_reason = reason.is_none();
+        let reason = reason.unwrap_or(ActionReason {
+            reason: String::new(),
+            ticket: None,
+        });
 
         let request = OperationSpec {
             selection: chosen.selection.clone(),
@@ -190,7 +190,8 @@ impl<'a> ChangeRun<'a> {
             bulk,
             spec: request,
             needs_reason,
-            shown: None,
+            previewed: None,
+            vanished_count: Cell::default(),
             named_ids: named,
             applies_now,
             confirmed,
@@ -273,8 +274,7 @@ impl<'a> ChangeRun<'a> {
             return Ok(Self::conclude_unchanged(context, &proposal));
         };
 
-        let shown_count = self.shown.as_ref().map_or(0, Vec::len);
-        if self.needs_plan() || !self.fits_one_transaction(shown_count as u64) {
+        if self.needs_plan() {
             return self.apply_as_plan(context, &consent).await;
         }
 
@@ -305,8 +305,12 @@ impl<'a> ChangeRun<'a> {
         self.verb.action()
     }
 
+    /// Whether the flags or the size of the preview rule out a single transaction.
     fn needs_plan(&self) -> bool {
-        self.named_ids.is_none() && (self.bulk.reserve || self.pace != BulkPace::default())
+        let has_plan_flags = self.bulk.reserve || self.pace != BulkPace::default();
+        let previewed_count = self.previewed.as_ref().map_or(0, |seen| seen.shown.len());
+        self.named_ids.is_none()
+            && (has_plan_flags || !self.fits_one_transaction(previewed_count as u64))
     }
 
     fn fits_one_transaction(&self, count: u64) -> bool {
@@ -342,23 +346,22 @@ impl<'a> ChangeRun<'a> {
         }
 
         let count = select_members(tx, &self.selected.members, self.action()).await?;
-        match self.confirmed_matches() {
-            Some(shown) => Ok(count - keep_members(tx, shown).await?),
+        match self.confirmed_preview() {
+            Some(preview) => Ok(count - keep_members(tx, &preview.shown).await?),
             None => Ok(count),
         }
     }
 
-    /// The items that the operator or the requester saw, if there was a prompt.
-    fn confirmed_matches(&self) -> Option<&[MemberKey]> {
-        let requested = self.confirmed.as_ref().map(|confirmed| &confirmed.shown);
-        self.shown.as_ref().or(requested).map(Vec::as_slice)
+    /// What the operator or the requester saw, if there was a prompt.
+    fn confirmed_preview(&self) -> Option<&ConfirmedPreview> {
+        self.previewed.as_ref().or(self.confirmed.as_ref())
     }
 
     /// Like [`select`](Self::select), but refuses a number that the operator does not expect.
     async fn select_expected(&self, tx: &mut AuditedTx<'_>) -> Result<u64> {
         let count = self.select(tx).await?;
         // The number of matches that someone saw has already been checked.
-        if self.named_ids.is_none() && self.confirmed_matches().is_none() {
+        if self.named_ids.is_none() && self.confirmed_preview().is_none() {
             self.check_match_count(count, self.count_is_optional)?;
         }
         if count == 0 && matches!(self.selected.members, MemberSelection::WithFollowers(..)) {

@@ -405,7 +405,7 @@ impl OneStepChange {
         let preview = ChangePreview::before_prompt(self.action());
         match &self.items {
             OneStepItems::Listed(items) => preview.draw_items(items),
-            OneStepItems::Stored(tally) => preview.draw_count(tally.pending),
+            OneStepItems::Stored(tally) => preview.draw_remaining(tally.pending),
         }
     }
 

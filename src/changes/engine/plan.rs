@@ -66,6 +66,14 @@ impl ChangeRun<'_> {
         let progress = self.start_progress(context);
         let plan = async |tx: &mut AuditedTx<'_>| {
             let count = self.select_expected(tx).await?;
+            if let Some(previewed) = &self.previewed {
+                let previewed_count = previewed.shown.len() as u64;
+                let vanished_count = previewed_count.saturating_sub(count);
+                self.pace
+                    .check_drift_since_preview(vanished_count, previewed_count)?;
+                self.vanished_count.set(vanished_count);
+            }
+
             let options = JudgeOptions {
                 overrides: &consent.overrides,
                 trial,
@@ -102,7 +110,7 @@ impl ChangeRun<'_> {
 
         // Chunks are applied without the preview, so the items that it showed as refused must stay
         // out of the plan.
-        if let Some(confirmed) = &self.confirmed {
+        if let Some(confirmed) = self.confirmed_preview() {
             let dropped = drop_members(tx, &confirmed.refused).await?;
             self.left_out_count.set(dropped);
         }

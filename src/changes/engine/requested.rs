@@ -67,14 +67,27 @@ impl ChangeRun<'_> {
         conclusion: Conclusion,
     ) -> Conclusion {
         let left_out_count = self.left_out_count.get();
-        if left_out_count == 0 {
+        let vanished_count = self.vanished_count.get();
+        if left_out_count + vanished_count == 0 {
             return conclusion;
         }
 
-        context.console.note(&format!(
-            "Left out {} that the preview showed as skipped.",
-            counted(left_out_count, "item", "items")
-        ));
+        if left_out_count > 0 {
+            context.console.note(&format!(
+                "Left out {} that the preview showed as skipped.",
+                counted(left_out_count, "item", "items")
+            ));
+        }
+        if vanished_count > 0 {
+            context.console.warn(&format!(
+                "skipped {} since the preview",
+                counted(
+                    vanished_count,
+                    "item that has changed",
+                    "items that have changed"
+                )
+            ));
+        }
 
         match (conclusion.status, conclusion.operation_id) {
             (ExitStatus::Ok, Some(_)) => conclusion.with_status(ExitStatus::Partial),

@@ -73,6 +73,12 @@ fn is_default_human_layout(layout: &Layout) -> bool {
     layout.is_human_readable() && layout.columns.is_none()
 }
 
+/// Whether to repeat the totals on standard error. Only a screen on a terminal makes that
+/// redundant, because a script may keep the two streams apart.
+fn needs_totals_line(layout: &Layout) -> bool {
+    !layout.shows_screen() || layout.width.is_none()
+}
+
 /// Rejects output options that the report cannot satisfy, before anything is changed.
 pub(super) fn check_layout(
     layout: &Layout,
@@ -88,12 +94,20 @@ pub(super) fn check_layout(
 }
 
 /// Words the reason of one item as the reason of its whole group.
+///
+/// Items are grouped by their first objection. The example's other objections are left out, because
+/// they would invite overrides that the rest of the group doesn't need.
 fn describe_example(example: &GroupExample) -> String {
     let reason = Sentences::split(&example.text);
     if example.is_shared {
-        reason.to_string()
-    } else {
-        format!("For example: {reason}")
+        return reason.to_string();
+    }
+
+    let mut sentences = reason.iter();
+    let first = sentences.next().unwrap_or_default();
+    match sentences.next().filter(|next| next.starts_with("Use --")) {
+        Some(remedy) => format!("For example: {first} {remedy}"),
+        None => format!("For example: {first}"),
     }
 }
 
@@ -244,7 +258,7 @@ impl<'a> ItemReport<'a> {
             print_item_warnings(console, outcomes);
         }
 
-        if !shows_screen || write_result.is_err() {
+        if needs_totals_line(console.layout()) || write_result.is_err() {
             let codes = outcomes.iter().map(|outcome| (outcome.code.as_deref(), 1));
             let subtotals = Subtotals::from_codes(codes);
             console.note(&format_totals(
@@ -398,7 +412,7 @@ pub async fn report_recorded(
     print_groups(context, Some(operation), action, groups, tally, None)
 }
 
-/// Prints grouped results. Their totals also go to standard error, unless a screen has shown them.
+/// Prints grouped results. Their totals also go to standard error, if that is needed.
 fn print_groups(
     context: &mut Context<'_>,
     operation: Option<Uuid>,
@@ -423,7 +437,7 @@ fn print_groups(
         emit_groups(context, operation, action, groups, tally, warnings)
     };
 
-    if !shows_screen || write_result.is_err() {
+    if needs_totals_line(context.console.layout()) || write_result.is_err() {
         context.console.note(&totals);
     }
     write_result

@@ -6,8 +6,8 @@ use uuid::Uuid;
 use super::kinds::{PLAN, PlanRow};
 use super::preview_screen::{ChangePreview, print_warnings};
 use super::{
-    ItemReport, ReportStage, abbreviate_ids, is_default_human_layout, preview_counts,
-    should_list_items,
+    ItemReport, ReportStage, abbreviate_ids, is_default_human_layout, needs_totals_line,
+    preview_counts, should_list_items,
 };
 use crate::changes::engine::assessment::Assessment;
 use crate::domain::change::{ChangeAction, ItemResult};
@@ -88,6 +88,10 @@ impl PreviewReport<'_> {
         let screen = ChangePreview::dry_run(self.action).draw(self.assessment, console.layout());
         console.show(&screen)?;
         print_warnings(console, self.assessment);
+
+        if needs_totals_line(console.layout()) {
+            console.note(&self.format_totals());
+        }
         Ok(())
     }
 

@@ -104,9 +104,13 @@ impl ChangePreview {
         screen
     }
 
-    /// Draws a change of which only the size is known.
-    pub fn draw_count(self, count: u64) -> Screen {
-        self.begin(&self.wording.count(count))
+    /// Draws the rest of a stored plan, of which only the size is known.
+    pub fn draw_remaining(self, count: u64) -> Screen {
+        let mut screen = self.begin(&format!("up to {}", self.wording.count(count)));
+        screen.indented(|details| {
+            details.line("Each one is checked again, and is skipped if it can't be changed.");
+        });
+        screen
     }
 
     fn begin(self, items: &str) -> Screen {
@@ -159,7 +163,7 @@ impl ChangePreview {
         let mut screen = match ready[..] {
             [] => self.begin_without_changes(items.len() as u64),
             [only] => self.begin(&self.name(only, subjects)),
-            _ => self.draw_count(ready.len() as u64),
+            _ => self.begin(&self.wording.count(ready.len() as u64)),
         };
         screen.indented(|list| {
             match ready[..] {
@@ -197,7 +201,7 @@ impl ChangePreview {
         screen.indented(|summary| {
             summary.entries(describe_members(assessment, show_all));
             if let Some(size) = assessment.canary_size() {
-                summary.line(format!("The first {size} run as a canary."));
+                summary.line(format!("A canary of {size} runs first."));
             }
             match assessment.judged_count {
                 _ if assessment.is_fully_judged() => summary,
@@ -217,12 +221,18 @@ impl ChangePreview {
         }
 
         let mut reasons = assessment.skip_reasons();
+        let do_overlap = reasons.iter().map(|(count, _)| count).sum::<u64>() > skipped_count;
         let has_others = !show_all && truncate(&mut reasons).is_some();
         let reasons = reasons
             .iter()
             .map(|(count, reason)| Entry::counted(count, describe_example(reason)));
 
-        let title = format!("Skipping {}.", self.wording.count(skipped_count));
+        let items = self.wording.count(skipped_count);
+        let title = if do_overlap {
+            format!("Skipping {items}, some of them for several reasons.")
+        } else {
+            format!("Skipping {items}.")
+        };
         screen.entries([Entry::marked(Mark::Warning, title)]);
         screen.indented(|list| {
             list.entries(reasons);
@@ -331,6 +341,6 @@ fn describe_automatic_retry(offer: &RiskOffer, now: Instant) -> Option<String> {
     let wait = offer.last_automatic_at?.since(now).unwrap_or_default();
     let wait = format_coarse(Duration::from_secs(wait.as_secs() / 60 * 60) + SCAN_INTERVAL);
     Some(format!(
-        "Otherwise the service retries {whom} within about {wait}, with the same risk."
+        "Otherwise the service is due to retry {whom} within about {wait}, with the same risk."
     ))
 }

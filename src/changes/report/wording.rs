@@ -58,8 +58,8 @@ impl ActionWording {
             Action::Erase => Self::new("Erase the data of", "Erased the data of", "stream"),
             Action::Restore => Self::new("Restore", "Restored", DEAD_LETTER),
             Action::Edit => Self::new(
-                "Send an edited copy of",
-                "Sent an edited copy of",
+                "Queue an edited copy of",
+                "Queued an edited copy of",
                 DEAD_LETTER,
             ),
             Action::Import => Self::new("Import", "Imported", DEAD_LETTER),

@@ -5,8 +5,9 @@ use std::error::Error as _;
 use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
-use crate::base::ids::MalformedId;
+use crate::base::ids::{MalformedId, ShortId};
 use crate::error::Error;
+use crate::flags::ids::unresolved_short_id_error;
 use crate::invocation::suggest::{self, command, quote};
 
 const MAX_SUGGESTIONS: usize = 3;
@@ -107,6 +108,10 @@ fn explain_unparsable_value(error: &clap::Error) -> Option<Error> {
     let flag = bare_name(&context_value(error, ContextKind::InvalidArg)?);
     let value = context_value(error, ContextKind::InvalidValue)?;
     let cause = error.source()?;
+
+    if cause.is::<MalformedId>() && ShortId::parse(&value).is_some() {
+        return Some(unresolved_short_id_error(&value, ""));
+    }
 
     let mut explained = Error::usage(format!("{flag} cannot be '{value}': {cause}"));
     if cause.is::<MalformedId>() && !value.trim().is_empty() {

@@ -13,7 +13,7 @@ use crate::demo::server::LocalServer;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{command, program_name};
 use crate::output::format::{NextStep, Screen, Text};
-use crate::output::terminal::{Console, confirm_with_default, wait_for_enter};
+use crate::output::terminal::{Console, confirm, wait_for_enter};
 
 /// The only configuration variables that a step inherits. Others could point it at a different
 /// database.
@@ -102,8 +102,7 @@ async fn offer_triage(console: &mut Console) -> Result<()> {
     }
 
     console.prepare_prompt();
-    let by_default = true;
-    if confirm_with_default("Handle the rest of the incident in `watch`?", by_default)? {
+    if confirm("Handle the rest of the incident in `watch`?")? {
         // `watch` reports its own errors, and they are not failures of the tour.
         let _ = spawn(console, &Vec::from_iter(WATCH.split(' ')))?
             .wait()

@@ -49,6 +49,8 @@ pub struct DlqImportArgs {
 
 impl DlqImportArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
+        // Report a missing reason before reading the file, which may be large.
+        changes::reason_before_preview(context, &self.change)?;
         let author = NoteAuthor::with_reason(context)?;
         let file = file::open(&self.file, context.console)?;
         let (lines, ids) = scan(context, &self.file, file).await?;

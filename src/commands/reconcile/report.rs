@@ -141,7 +141,6 @@ fn print_next_steps(
     let can_apply = repair_count > 0
         && intent != RepairIntent::Refuse
         && reconciliation.unchecked_invariants.is_empty();
-    let flags = format!("--apply --max-repairs {repair_count}");
     let name = quote(&run.definition.name);
 
     if intent == RepairIntent::Apply && repair_count > 0 {
@@ -151,12 +150,15 @@ fn print_next_steps(
         ));
     }
     if can_apply && run.has_default_scope && context.console.layout().is_human_readable() {
-        context.suggest(&command!("reconcile {name} {flags}"), "make the repairs");
+        context.suggest(
+            &command!("reconcile {name} --apply --max-repairs {repair_count}"),
+            "make the repairs",
+        );
     } else if can_apply && intent == RepairIntent::Propose {
         // Another ledger or other limits could propose other repairs.
         context.console.note(&format!(
             "Nothing was repaired. To apply all proposed repairs, rerun this command with \
-             `{flags}`."
+             `--apply --max-repairs {repair_count}`."
         ));
     }
 

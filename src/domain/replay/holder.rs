@@ -50,14 +50,10 @@ pub fn from_notes(notes: &str) -> Option<DeadLetterHolder> {
 fn holder_from_decision(line: &str) -> Option<DeadLetterHolder> {
     let (time, actor, reason) = parse_decision(line)?;
     let promoted = !line.contains(HOLD_MARKER);
-    let action = if promoted {
-        "promoted it at"
-    } else {
-        "has held it since"
-    };
+    let action = if promoted { "promoted" } else { "put on hold" };
 
     Some(DeadLetterHolder {
-        description: format!("{actor} {action} {time}: {reason}"),
+        description: format!("it was {action} by {actor} at {time}: {reason}"),
         is_promoted: promoted,
         is_imported: false,
     })
@@ -81,8 +77,8 @@ mod tests {
         let notes = "2026-12-01T08:00:00Z bob: hold: old\n\
                      2026-12-02T08:00:00Z ann@ops: hold: wait: the fix is not out [INC-7]\n\
                      2026-12-03T08:00:00Z bob: seen";
-        let sentence =
-            "ann@ops has held it since 2026-12-02T08:00:00Z: wait: the fix is not out [INC-7]";
+        let sentence = "it was put on hold by ann@ops at 2026-12-02T08:00:00Z: wait: the fix is \
+                        not out [INC-7]";
         let holder = |sentence: &str, promoted| {
             Some(DeadLetterHolder {
                 description: sentence.to_owned(),
@@ -102,7 +98,7 @@ mod tests {
             holder("it is held by an operator: finance looks at it", false)
         );
 
-        let promotion = "bob promoted it at 2026-12-03T08:00:00Z: never run this";
+        let promotion = "it was promoted by bob at 2026-12-03T08:00:00Z: never run this";
         assert_eq!(
             from_notes("2026-12-03T08:00:00Z bob: promote: never run this"),
             holder(promotion, true)

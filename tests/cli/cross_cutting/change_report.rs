@@ -293,7 +293,7 @@ fn assert_dry_run_predicts(
 
         let dry_run = program(words).args(["--dry-run"]).run().expect_status(0);
         assert!(
-            dry_run.stdout.contains("pending"),
+            dry_run.stdout.starts_with("This would"),
             "{words:?}: the plan is shown: {dry_run:?}"
         );
         assert!(

@@ -111,18 +111,21 @@ async fn a_search_that_times_out_asks_for_the_whole_id() {
         .await
         .unwrap();
 
-    run(&db, "dlq show aaaa1111 --lock-timeout 1m").expect_status(10);
+    run(&db, "message show aaaa1111 --lock-timeout 1m").expect_status(10);
+
+    // A command about dead letters doesn't search the queues once it has a match.
+    run(&db, "dlq show aaaa1111 --columns status").expect_status(0);
 }
 
 #[tokio::test]
-async fn a_terminal_asks_for_the_reason_once_and_confirms_the_whole_id() {
+async fn a_terminal_shows_what_a_short_id_stands_for_before_it_asks() {
     let db = two_dead_letters().await;
     let mut terminal = Whizbang::new(&db)
         .args(["dlq", "hold", "aaaa1111"])
         .spawn_on_terminal();
+    terminal.expect("OrderPlaced aaaa1111");
     terminal.expect("Reason");
     terminal.send_line("waiting for the fix");
-    terminal.expect(FIRST);
     terminal.expect("[y/N]");
     terminal.send("y");
 

@@ -174,6 +174,7 @@ fn fill_placeholders(command: &str) -> String {
             None => "",
             Some("check" | "--ack" | "--unack") => "poison",
             Some("--in") => "work",
+            Some("--max-repairs") => "3",
             Some("--signature") => "f330e5307ef2f8c2",
             Some("--since" | "--within") => "30s",
             Some("--table") => "inbox",

@@ -44,7 +44,7 @@ fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
         tour.expect("q to quit");
         tour.send("\r");
     }
-    tour.expect("[Y/n]");
+    tour.expect("[y/N]");
     tour.send("y");
 
     // The triage screen uses the terminal's alternate screen.

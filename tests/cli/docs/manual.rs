@@ -400,7 +400,7 @@ fn the_picture_shows_what_the_program_prints() {
     terminal.wait_for("all lists", |screen| {
         screen.contains("PayOutSellers") && !screen.contains("loading")
     });
-    terminal.send("jjjj");
+    terminal.send("jjjjj");
     terminal.wait_for("the remedies of the first stuck stream", |screen| {
         screen.contains(">   PayOutSellers") && screen.contains("retry --break-at-most-once")
     });

@@ -41,7 +41,7 @@ async fn troubled_service() -> TestDatabase {
 #[tokio::test]
 async fn dead_letters_and_the_backlog_have_one_number_each() {
     let db = troubled_service().await;
-    let totals = "4 dead letters: 2 need a decision, 1 will be retried, 1 is closed.";
+    let totals = "4 dead letters: 2 need a decision, 1 will be retried, 1 closed.";
     let to_decide = "2 dead letters need a decision";
 
     for (line, phrases) in [

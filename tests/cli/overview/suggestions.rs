@@ -165,7 +165,7 @@ fn a_manual_repair_closes_the_findings_of_its_saga() {
 #[test]
 fn the_overview_and_a_preview_fit_a_small_terminal() {
     let demo = started_demo();
-    for (line, max_lines) in [("overview", 23), ("replay --all --dry-run", 17)] {
+    for (line, max_lines) in [("overview", 23), ("replay --all --dry-run", 23)] {
         let command = demo.command(
             &line
                 .split(' ')

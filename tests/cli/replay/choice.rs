@@ -14,6 +14,8 @@ on_every_era!(
     the_operator_chooses_all_only_the_safe_ones_or_none,
     accepting_the_risk_does_not_include_what_is_known_to_be_out_of_order,
     the_choice_holds_for_a_plan_and_for_whole_streams,
+    a_plan_notices_what_changed_during_the_prompt,
+    a_plan_never_changes_what_the_preview_skipped,
     no_reason_is_asked_for_if_nothing_can_be_changed,
 );
 
@@ -37,6 +39,9 @@ fn replay_all(db: &TestDatabase, flags: &[&str], answer: &str) -> Output {
 
     terminal.expect("Reason");
     terminal.send_line("the broker is back");
+    terminal.expect("[n]one?");
+    terminal.send_line("yes");
+    terminal.expect("letters in brackets");
     terminal.expect("[n]one?");
     terminal.send_line(answer);
     terminal.finish().without_progress()
@@ -84,8 +89,13 @@ async fn accepting_the_risk_does_not_include_what_is_known_to_be_out_of_order(db
     db.insert(DeadLetter::outbox().source(event).stream(stream))
         .await;
 
-    // A chunk doesn't know what the preview showed, so only the override keeps the event out.
     replay_all(&db, &["--chunk", "1"], "a").expect_status(3);
+
+    // The granted flag wouldn't include the event even without a preview.
+    Whizbang::new(&db)
+        .args(["replay", "--all", GRANTED, "--yes", "--reason", "r"])
+        .run()
+        .expect_status(6);
 
     assert_eq!(count_requeued(&db).await, 3);
     let is_requeued = format!("SELECT EXISTS (SELECT FROM wh_outbox WHERE message_id = '{event}')");
@@ -106,6 +116,51 @@ async fn the_choice_holds_for_a_plan_and_for_whole_streams(db: TestDatabase) {
         last_parameters(&db).await["granted_at_prompt"],
         json!([GRANTED])
     );
+}
+
+async fn a_plan_notices_what_changed_during_the_prompt(db: TestDatabase) {
+    for _ in 0..4 {
+        db.insert(DeadLetter::outbox_without_stream()).await;
+    }
+
+    for (max_drift, status, requeued) in [("5%", 6, 0), ("90%", 3, 2)] {
+        let mut terminal = Whizbang::new(&db)
+            .args(["replay", "--all", "--reason", "r", "--max-drift", max_drift])
+            .spawn_on_terminal();
+        terminal.expect("Continue?");
+        db.execute(
+            "DELETE FROM wh_dead_letters
+             WHERE dead_letter_id = (SELECT dead_letter_id FROM wh_dead_letters LIMIT 1)",
+        )
+        .await;
+        terminal.send("y");
+
+        terminal.finish().expect_status(status);
+        assert_eq!(count_requeued(&db).await, requeued);
+    }
+}
+
+async fn a_plan_never_changes_what_the_preview_skipped(db: TestDatabase) {
+    db.insert(DeadLetter::outbox_without_stream()).await;
+    let held = db.insert(DeadLetter::outbox_without_stream()).await;
+    let set_disposition = |disposition: i32| {
+        format!(
+            "UPDATE wh_dead_letters SET operator_disposition = {disposition}
+             WHERE dead_letter_id = '{held}'"
+        )
+    };
+    db.execute(&set_disposition(2)).await;
+
+    let mut terminal = Whizbang::new(&db)
+        .args(["replay", "--all", "--reason", "r", "--chunk", "1"])
+        .spawn_on_terminal();
+    terminal.expect("Replay 1 of 2");
+    terminal.expect("Continue?");
+    db.execute(&set_disposition(0)).await;
+    terminal.send("y");
+
+    terminal.finish().expect_status(3);
+    assert_eq!(count_requeued(&db).await, 1);
 }
 
 async fn no_reason_is_asked_for_if_nothing_can_be_changed(db: TestDatabase) {

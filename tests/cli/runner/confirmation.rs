@@ -21,7 +21,7 @@ async fn only_what_the_preview_showed_as_ready_is_changed() {
     terminal.send_line("y");
 
     let output = terminal.finish().expect_status(3);
-    output.assert_stdout_contains("2 replayed");
+    output.assert_stdout_contains("Replayed 2 dead letters");
 
     let replayed_sql = "SELECT array_agg(message_id::text ORDER BY message_id) FROM wh_outbox";
     assert_eq!(team.db.scalar::<Vec<String>>(replayed_sql).await, ids[1..]);

@@ -222,6 +222,24 @@ impl BulkPace {
         }
     }
 
+    /// Refuses to begin if more of the previewed items than `--max-drift` allows no longer match.
+    pub fn check_drift_since_preview(
+        &self,
+        vanished_count: u64,
+        previewed_count: u64,
+    ) -> Result<()> {
+        match self.max_drift {
+            Some(percent) if vanished_count * 100 > previewed_count * u64::from(percent) => {
+                Err(Error::conflict(format!(
+                    "{vanished_count} of the {previewed_count} previewed items no longer match, \
+                     which is more than {percent}% (--max-drift); nothing was changed"
+                ))
+                .hint("run the command again to see what matches now"))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Whether the plan has to be judged, as a baseline for drift.
     pub fn measures_drift(&self) -> bool {
         self.max_drift.is_some()

@@ -1,11 +1,13 @@
 //! The rules of `dlq give-up`, which marks dead letters as never to be retried.
 
+use std::collections::BTreeMap;
+
 use uuid::Uuid;
 
 use super::NoteAuthor;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::{handover, other_incarnations};
-use crate::changes::{Locks, OnLocked, Verb};
+use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -66,6 +68,14 @@ impl Verb for GiveUpVerb {
         }
 
         Ok(planned)
+    }
+
+    async fn fetch_subjects(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &[PlannedItem<Self::Facts>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
+        super::fetch_subjects(tx, super::planned_letters(planned)).await
     }
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {

@@ -1,5 +1,7 @@
 //! The rules of `dlq hold`, which excludes dead letters from automatic recovery.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -8,7 +10,7 @@ use super::{DispositionGuard, NoteAuthor};
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::changes::verbs::guards::other_incarnations;
-use crate::changes::{Locks, OnLocked, Verb};
+use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::no_op::NoOp;
@@ -141,6 +143,14 @@ impl Verb for HoldVerb {
         }
 
         Ok(planned)
+    }
+
+    async fn fetch_subjects(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &[PlannedItem<Self::Facts>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
+        super::fetch_subjects(tx, super::planned_letters(planned)).await
     }
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {

@@ -19,7 +19,7 @@ use uuid::Uuid;
 use self::release_cohort::CohortOptions;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
-use crate::changes::{Locks, done, moved};
+use crate::changes::{ItemSubject, Locks, done, moved};
 use crate::domain::change::{ItemOutcome, ItemTarget, Objection, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::other_id::{OtherId, not_found_message};
@@ -31,6 +31,7 @@ use crate::flags::recorded::overrides;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::operator::images;
+use crate::store::service::dead_letters::replay_facts;
 use crate::store::service::dead_letters::{self, LetterMatches, ResolvedLetter, UnreadableLetter};
 use crate::store::service::messages::other_ids;
 use crate::store::service::writes::dispositions::{
@@ -81,6 +82,35 @@ impl NoteAuthor {
             text: self.text.as_deref().unwrap_or(tx.summary()).to_owned(),
         }
     }
+}
+
+/// Fetches the types and errors by which a preview describes dead letters.
+pub async fn fetch_subjects<'a>(
+    tx: &mut ReadTx<'_>,
+    letters: impl IntoIterator<Item = (Uuid, &'a DeadLetter)>,
+) -> Result<BTreeMap<Uuid, ItemSubject>> {
+    let letters = Vec::from_iter(letters);
+    let ids = letters
+        .iter()
+        .map(|(_, letter)| letter.dead_letter_id)
+        .collect();
+    let mut errors = replay_facts::fetch_error_texts(tx, ids).await?;
+
+    let mut subjects = BTreeMap::new();
+    for (requested_id, letter) in letters {
+        let error = errors.remove(&letter.dead_letter_id);
+        subjects.insert(requested_id, ItemSubject::from_dead_letter(letter, error));
+    }
+    Ok(subjects)
+}
+
+/// The dead letters of a plan, each with the id by which it was requested.
+fn planned_letters<F: AsRef<ResolvedLetter>>(
+    planned: &[PlannedItem<F>],
+) -> impl Iterator<Item = (Uuid, &DeadLetter)> {
+    planned
+        .iter()
+        .filter_map(|item| Some((item.requested_id, &item.facts.as_ref()?.as_ref().letter)))
 }
 
 /// Finds dead letters by their id, or by the id of a message with exactly one unrecovered dead

@@ -1,5 +1,7 @@
 //! The rules of `dlq note`, which appends a line to the notes of dead letters.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -7,7 +9,7 @@ use uuid::Uuid;
 use super::NoteAuthor;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover;
-use crate::changes::{Locks, OnLocked, Verb};
+use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::error::Result;
 use crate::store::service::dead_letters::ResolvedLetter;
@@ -48,7 +50,7 @@ impl Verb for NoteVerb {
         handover::warn_about_ownership(tx, &mut planned).await?;
 
         for item in &mut planned {
-            item.effect = "The note is added to its earlier ones.".into();
+            item.effect = "Nothing else about it changes.".into();
             if let Some(resolved) = &item.facts
                 && resolved.letter.recovered_at.is_some()
             {
@@ -61,6 +63,14 @@ impl Verb for NoteVerb {
         }
 
         Ok(planned)
+    }
+
+    async fn fetch_subjects(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &[PlannedItem<Self::Facts>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
+        super::fetch_subjects(tx, super::planned_letters(planned)).await
     }
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {

@@ -1,5 +1,7 @@
 //! The rules of `dlq retry-by-service`, which makes dead letters due for the service's recovery.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -7,7 +9,7 @@ use super::{DispositionGuard, NoteAuthor};
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::changes::verbs::work_rows::retry::RetryOptions;
-use crate::changes::{Locks, OnLocked, Verb};
+use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::recovery_policy::policy_for;
@@ -109,6 +111,14 @@ impl Verb for RetryByServiceVerb {
         );
 
         Ok(planned)
+    }
+
+    async fn fetch_subjects(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &[PlannedItem<Self::Facts>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
+        super::fetch_subjects(tx, super::planned_letters(planned)).await
     }
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {

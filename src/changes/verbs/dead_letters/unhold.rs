@@ -1,12 +1,14 @@
 //! The rules of `dlq unhold`, which returns held dead letters to automatic recovery.
 
+use std::collections::BTreeMap;
+
 use uuid::Uuid;
 
 use super::{DispositionGuard, NoteAuthor};
 use crate::base::instant::Instant;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
-use crate::changes::{Locks, OnLocked, Verb};
+use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::dead_letter::{NextRecovery, RecoveryRules};
 use crate::domain::no_op::NoOp;
@@ -92,6 +94,14 @@ impl Verb for UnholdVerb {
         );
 
         Ok(planned)
+    }
+
+    async fn fetch_subjects(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &[PlannedItem<Self::Facts>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
+        super::fetch_subjects(tx, super::planned_letters(planned)).await
     }
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {

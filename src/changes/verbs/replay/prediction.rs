@@ -68,6 +68,8 @@ impl ReplayOutlook {
     pub fn describe(&self) -> String {
         let verdict = if self.is_replayable {
             "It can be replayed."
+        } else if self.flags.is_some() {
+            "A replay would skip it."
         } else {
             "It can't be replayed."
         };

@@ -13,6 +13,7 @@ use super::sagas;
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::changes::engine::bulk;
+use crate::changes::verbs::dead_letters::fetch_subjects;
 use crate::changes::verbs::dead_letters::save_before_images;
 use crate::changes::verbs::work_rows::append_woken;
 use crate::changes::{HANDED_OVER, ItemSubject, Locks, OnLocked, Verb, done, moved};
@@ -29,7 +30,7 @@ use crate::settings::Settings;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::operator::closed_sagas::SagaLookup;
 use crate::store::operator::operations;
-use crate::store::service::dead_letters::{self, replay_facts};
+use crate::store::service::dead_letters;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::writes::recovery;
 use crate::store::service::writes::replay::{self, MessageToRequeue, ObservationChange};
@@ -186,20 +187,11 @@ impl Verb for ReplayVerb {
         tx: &mut ReadTx<'_>,
         planned: &[PlannedItem<ReplayItem>],
     ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        let items: Vec<(Uuid, &ReplayItem)> = planned
-            .iter()
-            .filter_map(|item| Some((item.requested_id, item.facts.as_ref()?)))
-            .collect();
-        let ids = items.iter().map(|(_, item)| dead_letter_id(item)).collect();
-        let mut errors = replay_facts::fetch_error_texts(tx, ids).await?;
-
-        let mut subjects = BTreeMap::new();
-        for (requested_id, item) in items {
-            let letter = &item.message.choice.chosen.letter;
-            let error = errors.remove(&letter.dead_letter_id);
-            subjects.insert(requested_id, ItemSubject::from_dead_letter(letter, error));
-        }
-        Ok(subjects)
+        let letters = planned.iter().filter_map(|item| {
+            let letter = &item.facts.as_ref()?.message.choice.chosen.letter;
+            Some((item.requested_id, letter.as_ref()))
+        });
+        fetch_subjects(tx, letters).await
     }
 
     /// Uses larger chunks if the outbox has no index by stream. Every chunk then scans the outbox,

@@ -129,11 +129,16 @@ impl PromoteVerb {
     /// promoted too.
     fn describe_effect(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Sentences {
         let mut effect = self.queues.describe_unblocked(row, removed);
-        effect.push(match self.options.fate {
-            PromotedFate::Hold => "It stays on hold until you replay it or give it up.",
-            PromotedFate::GiveUp => "It is given up, and is never retried.",
-            PromotedFate::Service => "It is left for the service to retry.",
-        });
+        match self.options.fate {
+            PromotedFate::Hold => {
+                effect.push("It stays on hold until you replay it or give it up.");
+            }
+            PromotedFate::GiveUp => effect.push("It is given up, and is never retried."),
+            PromotedFate::Service => effect.push(format!(
+                "It is left to the service, with the failure reason {}.",
+                self.failure_reason(row)
+            )),
+        }
         effect
     }
 

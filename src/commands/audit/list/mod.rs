@@ -134,7 +134,7 @@ impl AuditListArgs {
         if let Some(id) = operations.first_shown {
             context.suggest(&command!("audit show {id}"), "see the details");
         }
-        if operations.showed_own_change {
+        if operations.can_undo_own_change == Some(true) {
             context.suggest(&command!("undo"), "undo your last change");
         }
 
@@ -204,8 +204,8 @@ struct OperationListing {
     wide: bool,
     /// The name of the current actor, if it can be determined.
     actor: Option<String>,
-    /// Whether a change of the current actor was shown.
-    showed_own_change: bool,
+    /// Whether `undo` can reverse the first change of the current actor that was shown, if any.
+    can_undo_own_change: Option<bool>,
     /// The id and state of the operation to suggest next steps for: the first one shown that has
     /// pending items, with preference for a running one.
     unfinished: Option<(Uuid, String)>,
@@ -219,7 +219,7 @@ impl OperationListing {
             order,
             wide: context.console.layout().wide,
             actor: context.actor().ok().map(|actor| actor.name),
-            showed_own_change: false,
+            can_undo_own_change: None,
             unfinished: None,
             first_shown: None,
         }
@@ -331,7 +331,10 @@ impl listing::PagedList for OperationListing {
 
     fn on_row_shown(&mut self, row: &AuditedOperation) {
         self.first_shown.get_or_insert(row.operation_id);
-        self.showed_own_change |= row.done > 0 && Some(row.ran_by()) == self.actor.as_deref();
+        if row.done > 0 && Some(row.ran_by()) == self.actor.as_deref() {
+            let can_be_undone = row.action.parse().is_ok_and(ChangeAction::can_be_undone);
+            self.can_undo_own_change.get_or_insert(can_be_undone);
+        }
 
         let replaces_unfinished = self
             .unfinished

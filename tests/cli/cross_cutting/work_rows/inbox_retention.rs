@@ -55,7 +55,7 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
                 let items = output.json()["data"].as_array().unwrap().clone();
                 let mentions_renewal = items
                     .iter()
-                    .any(|item| item["message"].to_string().contains("received_at"));
+                    .any(|item| item["message"].to_string().contains("arrival time"));
                 assert_eq!(
                     mentions_renewal, renewed,
                     "{verb:?} {age}: {}",

@@ -187,11 +187,10 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
             "{name}"
         );
 
-        for answer in ["n", "y"] {
+        for answer in ["n", "o"] {
             let program = Whizbang::new(&db).args(&args).args(["--reason", "r"]);
             let mut terminal = program.spawn_on_terminal();
-            terminal.expect("Replay 2 of 4 dead letters");
-            terminal.expect("Continue?");
+            terminal.expect("Replay [a]ll 4, [o]nly the 2 ");
 
             if answer == "n" {
                 terminal.send("n\r");
@@ -199,7 +198,7 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
                 continue;
             }
 
-            terminal.send("y\r");
+            terminal.send("o\r");
             terminal.finish().expect_status(3);
             let recorded: Vec<i64> = db
                 .scalar(
@@ -259,7 +258,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
             &["unpark"][..],
             "Bulk.Blocked",
             blocked,
-            "still blocked by 1 row ahead of it in its stream",
+            "still blocked by 1 message ahead of it in its stream",
         ),
         (
             &["replay", "--allow-lossy"],
@@ -336,7 +335,7 @@ async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
         .args(["dlq", "show", &given_up])
         .run()
         .expect_status(0);
-    let needed = "--allow-out-of-order --override-disposition";
+    let needed = "--allow-unknown-order --override-disposition";
     assert!(shown.stdout.contains(needed), "{}", shown.stdout);
 
     let args = ["replay", "--type", "Bulk.Flags", "--allow-lossy"];
