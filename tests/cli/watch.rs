@@ -199,7 +199,7 @@ async fn browsing_changes_and_records_nothing() {
     let mut terminal = start_watch_with_reason(&db, &["--read-only"]);
     terminal.expect_screen(": parked");
     terminal.send("jj");
-    terminal.expect_screen("is stuck in the outbox");
+    terminal.expect_screen("outbox is stuck");
     terminal.send("d");
     terminal.expect_screen("This screen is read-only");
     terminal.send("\r");

@@ -208,6 +208,9 @@ impl ChangeRun<'_> {
                 if prompt::ask_about(context, action, assessment)? == RiskAnswer::Accepted {
                     consent.granted_at_prompt.extend(&assessment.offer.flags);
                     consent.overrides.extend(&assessment.offer.flags);
+                } else if let Some(previewed) = &mut self.previewed {
+                    // A plan must neither count nor reserve the items that were declined.
+                    previewed.refused.extend(&assessment.offer.ids);
                 }
             }
 

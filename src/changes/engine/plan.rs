@@ -66,20 +66,14 @@ impl ChangeRun<'_> {
         let progress = self.start_progress(context);
         let plan = async |tx: &mut AuditedTx<'_>| {
             let count = self.select_expected(tx).await?;
-            if let Some(previewed) = &self.previewed {
-                let previewed_count = previewed.shown.len() as u64;
-                let vanished_count = previewed_count.saturating_sub(count);
-                self.pace
-                    .check_drift_since_preview(vanished_count, previewed_count)?;
-                self.vanished_count.set(vanished_count);
-            }
-
             let options = JudgeOptions {
                 overrides: &consent.overrides,
                 trial,
                 will_prompt: false,
             };
             let proposal = self.propose(tx, count, &options, &progress).await?;
+            self.compare_with_preview(count, &proposal)?;
+
             consent.record_granted_flags(tx, tx.parameters().clone());
             Ok(TxDecision::SavePlan(proposal))
         };
@@ -95,6 +89,23 @@ impl ChangeRun<'_> {
                 .start_operation(&self.spec, mode, plan)
                 .await?,
         )
+    }
+
+    /// Finds out how many items have changed while the prompt was open. They count as drift.
+    fn compare_with_preview(&self, count: u64, proposal: &ChangeProposal) -> Result<()> {
+        let Some(previewed) = &self.previewed else {
+            return Ok(());
+        };
+
+        let previewed_count = previewed.shown.len() as u64;
+        let vanished_count = previewed_count.saturating_sub(count);
+        self.vanished_count.set(vanished_count);
+
+        // The items that the preview refused are not members, so any refusal is new.
+        let assessment = proposal.assessment.as_ref();
+        let refused_count = assessment.map_or(0, Assessment::skipped_count);
+        self.pace
+            .check_drift_since_preview(vanished_count + refused_count, previewed_count)
     }
 
     /// Assesses the `count` selected members, and records the options from which the verb can be

@@ -10,7 +10,7 @@ pub mod subject;
 pub mod warnings;
 pub mod wording;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -254,8 +254,8 @@ impl<'a> ItemReport<'a> {
         } else {
             self.emit(console, &reported)
         };
-        if self.previewed.is_none() && console.layout().is_human_readable() {
-            print_item_warnings(console, outcomes);
+        if console.layout().is_human_readable() {
+            print_item_warnings(console, &self.without_previewed_warnings(outcomes));
         }
 
         if needs_totals_line(console.layout()) || write_result.is_err() {
@@ -281,6 +281,37 @@ impl<'a> ItemReport<'a> {
         print_follow_up(context.console, self.action, operation, tally);
         write_result.map_err(|error| add_change_state(error, operation, tally))?;
         Ok(to_conclusion(operation, tally))
+    }
+
+    /// Removes the warnings that a prompt has shown. What happened while it was open remains, such
+    /// as a colleague's hold.
+    fn without_previewed_warnings(&self, outcomes: &[ItemOutcome]) -> Vec<ItemOutcome> {
+        let mut outcomes = outcomes.to_vec();
+        let Some(previewed) = self.previewed else {
+            return outcomes;
+        };
+
+        let shown: BTreeSet<(&str, String)> = previewed
+            .iter()
+            .flat_map(|item| {
+                let id = item.requested_id.as_str();
+                item.warnings
+                    .iter()
+                    .map(move |text| (id, mask_variable_parts(text)))
+            })
+            .collect();
+        for ItemOutcome {
+            requested_id,
+            warnings,
+            ..
+        } in &mut outcomes
+        {
+            // A runner doesn't know what its requester was shown.
+            warnings.retain(|text| {
+                !previewed.is_empty() && !shown.contains(&(requested_id, mask_variable_parts(text)))
+            });
+        }
+        outcomes
     }
 
     fn draw(&self, outcomes: &[ItemOutcome]) -> Screen {

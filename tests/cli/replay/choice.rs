@@ -16,6 +16,8 @@ on_every_era!(
     the_choice_holds_for_a_plan_and_for_whole_streams,
     a_plan_notices_what_changed_during_the_prompt,
     a_plan_never_changes_what_the_preview_skipped,
+    a_hold_during_the_prompt_is_drift_or_draws_a_warning,
+    a_plan_leaves_out_what_was_declined,
     no_reason_is_asked_for_if_nothing_can_be_changed,
 );
 
@@ -143,24 +145,56 @@ async fn a_plan_notices_what_changed_during_the_prompt(db: TestDatabase) {
 async fn a_plan_never_changes_what_the_preview_skipped(db: TestDatabase) {
     db.insert(DeadLetter::outbox_without_stream()).await;
     let held = db.insert(DeadLetter::outbox_without_stream()).await;
-    let set_disposition = |disposition: i32| {
+    let set_hold = |code: i32| {
         format!(
-            "UPDATE wh_dead_letters SET operator_disposition = {disposition}
+            "UPDATE wh_dead_letters
+             SET recovery_status = {code}, operator_disposition = {code}
              WHERE dead_letter_id = '{held}'"
         )
     };
-    db.execute(&set_disposition(2)).await;
+    db.execute(&set_hold(2)).await;
 
     let mut terminal = Whizbang::new(&db)
         .args(["replay", "--all", "--reason", "r", "--chunk", "1"])
         .spawn_on_terminal();
-    terminal.expect("Replay 1 of 2");
+    terminal.expect("Skipping");
     terminal.expect("Continue?");
-    db.execute(&set_disposition(0)).await;
+    db.execute(&set_hold(0)).await;
     terminal.send("y");
 
     terminal.finish().expect_status(3);
     assert_eq!(count_requeued(&db).await, 1);
+}
+
+async fn a_hold_during_the_prompt_is_drift_or_draws_a_warning(db: TestDatabase) {
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
+    let set_hold = "UPDATE wh_dead_letters SET (recovery_status, operator_disposition)";
+
+    for (selection, status, expected) in [
+        (&["--all", "--max-drift", "5%"][..], 6, "--max-drift"),
+        (&[&letter.to_string()], 0, "held by an operator"),
+    ] {
+        db.execute(&format!("{set_hold} = (0, 0)")).await;
+        let mut terminal = Whizbang::new(&db)
+            .args(["replay", "--reason", "r"])
+            .args(selection)
+            .spawn_on_terminal();
+        terminal.expect("Continue?");
+        db.execute(&format!("{set_hold} = (2, 2)")).await;
+        terminal.send("y");
+
+        terminal.expect(expected);
+        terminal.finish().expect_status(status);
+    }
+}
+
+async fn a_plan_leaves_out_what_was_declined(db: TestDatabase) {
+    insert_outage(&db).await;
+
+    replay_all(&db, &["--chunk", "1"], "o").expect_status(3);
+
+    let matched = "SELECT matched::bigint FROM whizbang_operator.operations";
+    assert_eq!(db.scalar::<i64>(matched).await, 1);
 }
 
 async fn no_reason_is_asked_for_if_nothing_can_be_changed(db: TestDatabase) {

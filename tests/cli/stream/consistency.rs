@@ -422,8 +422,8 @@ fn assert_park_previews_agree(db: &TestDatabase, rows: &[Value]) {
             .into_iter()
             .flatten()
             .find_map(|warning| {
-                let (_, rest) = warning.as_str()?.split_once(": ")?;
-                rest.split_once(" row")?.0.parse::<u64>().ok()
+                let (_, rest) = warning.as_str()?.split_once(", so ")?;
+                rest.split_once(" message")?.0.parse::<u64>().ok()
             });
 
         // Finished rows and rows scheduled with their group cannot be parked.

@@ -340,7 +340,7 @@ impl Assessment {
         for item in &forecast.items {
             let outcome = match forecast.confirmable.get(&item.requested_id) {
                 Some(&happens_anyway_at) => {
-                    self.offer.add(happens_anyway_at);
+                    self.offer.add(item.requested_id, happens_anyway_at);
                     self.predict_done(item, options)
                 }
                 None => self.judge_item(item, options),

@@ -2,11 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use uuid::Uuid;
+
 use crate::base::instant::Instant;
 
 #[derive(Debug, Default)]
 pub struct RiskOffer {
     pub count: u64,
+    pub ids: Vec<Uuid>,
     /// The override flags that accepting the offer grants.
     pub flags: BTreeSet<&'static str>,
     /// How many of the items the service would change by itself, with the same risk.
@@ -16,8 +19,9 @@ pub struct RiskOffer {
 }
 
 impl RiskOffer {
-    pub(super) fn add(&mut self, happens_anyway_at: Option<Instant>) {
+    pub(super) fn add(&mut self, id: Uuid, happens_anyway_at: Option<Instant>) {
         self.count += 1;
+        self.ids.push(id);
         self.automatic_count += u64::from(happens_anyway_at.is_some());
         self.last_automatic_at = self.last_automatic_at.max(happens_anyway_at);
     }

@@ -222,16 +222,16 @@ impl BulkPace {
         }
     }
 
-    /// Refuses to begin if more of the previewed items than `--max-drift` allows no longer match.
+    /// Refuses to begin if more of the previewed items than `--max-drift` allows have changed.
     pub fn check_drift_since_preview(
         &self,
-        vanished_count: u64,
+        changed_count: u64,
         previewed_count: u64,
     ) -> Result<()> {
         match self.max_drift {
-            Some(percent) if vanished_count * 100 > previewed_count * u64::from(percent) => {
+            Some(percent) if changed_count * 100 > previewed_count * u64::from(percent) => {
                 Err(Error::conflict(format!(
-                    "{vanished_count} of the {previewed_count} previewed items no longer match, \
+                    "{changed_count} of the {previewed_count} previewed items have changed, \
                      which is more than {percent}% (--max-drift); nothing was changed"
                 ))
                 .hint("run the command again to see what matches now"))

@@ -331,8 +331,14 @@ impl listing::PagedList for OperationListing {
 
     fn on_row_shown(&mut self, row: &AuditedOperation) {
         self.first_shown.get_or_insert(row.operation_id);
-        if row.done > 0 && Some(row.ran_by()) == self.actor.as_deref() {
-            let can_be_undone = row.action.parse().is_ok_and(ChangeAction::can_be_undone);
+
+        // `undo` passes over earlier undos and runbooks when it looks for the last change.
+        let action = row.action.parse().ok();
+        if row.done > 0
+            && Some(row.ran_by()) == self.actor.as_deref()
+            && !matches!(action, Some(ChangeAction::Undo | ChangeAction::Runbook))
+        {
+            let can_be_undone = action.is_some_and(ChangeAction::can_be_undone);
             self.can_undo_own_change.get_or_insert(can_be_undone);
         }
 
