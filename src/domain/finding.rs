@@ -21,7 +21,7 @@ pub struct InvariantFinding {
     pub key: String,
     pub saga: Option<String>,
     pub saga_id: Option<String>,
-    /// The name of an [`InvariantSeverity`](super::invariant::InvariantSeverity).
+    /// The name of an [`InvariantSeverity`].
     pub severity: String,
     /// The name of a [`RepairPolicy`](super::invariant::RepairPolicy).
     pub repair: String,
