@@ -215,8 +215,11 @@ fn lane_follow_ups(lane: &LaneDiagnosis, service: &str) -> Vec<FollowUp> {
         FollowUp::run(command, service, "see what you can do about it")
     });
 
-    let remedy = remedy_steps(lane).into_iter().next();
-    let remedy = remedy.filter(|_| lane.condition.is_stuck());
+    let remedy = if lane.condition.is_stuck() {
+        remedy_steps(lane).into_iter().next()
+    } else {
+        None
+    };
     explain
         .into_iter()
         .chain(remedy.map(FollowUp::Run))

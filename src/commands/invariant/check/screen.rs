@@ -184,8 +184,15 @@ fn add_explanation(body: &mut Screen, result: &InvariantResult) {
 
 /// The keys of a built-in invariant's violations, which are ids of messages or dead letters.
 pub(super) fn message_ids(result: &InvariantResult) -> impl Iterator<Item = Uuid> {
-    let violations = result.violations().iter().filter(|_| result.is_built_in());
-    violations.filter_map(|violation| Uuid::try_parse(&violation.key).ok())
+    let violations = if result.is_built_in() {
+        result.violations()
+    } else {
+        &[]
+    };
+
+    violations
+        .iter()
+        .filter_map(|violation| Uuid::try_parse(&violation.key).ok())
 }
 
 /// Suggests a step for the worst violation, and the list of findings. If none were recorded, it

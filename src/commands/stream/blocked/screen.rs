@@ -84,7 +84,11 @@ impl<'a> StreamScreen<'a> {
         }
 
         // A drawn message needs no introduction.
-        let origin = self.describe_id().filter(|_| !self.is_message_drawn());
+        let origin = if self.is_message_drawn() {
+            None
+        } else {
+            self.describe_id()
+        };
         let asides = [origin, self.describe_delays(), self.describe_dead_letters()];
         screen
             .gap()
