@@ -48,6 +48,13 @@ pub enum ExitStatus {
 }
 
 impl ExitStatus {
+    /// The status with this exit code. An unknown code is a failure.
+    pub fn from_code(code: i32) -> Self {
+        let mut statuses = Self::ALL.into_iter().map(|(status, _)| status);
+        let known = statuses.find(|status| *status as i32 == code);
+        known.unwrap_or(Self::Failed)
+    }
+
     /// The WARNING status of `check`, which uses only the exit codes of monitoring plugins.
     pub const CHECK_WARNING: Self = Self::Failed;
     /// The CRITICAL status of `check`.

@@ -9,7 +9,6 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
 use crate::invocation::suggest::program_name;
 use crate::output::terminal::Console;
-use crate::reporting::partial_reads;
 use crate::session::context::Context;
 use crate::settings::Env;
 
@@ -165,49 +164,7 @@ impl TopLevelCommand {
     }
 
     /// Runs a command on the database.
-    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let allows_partial_reads = self.allows_partial_reads();
-        if allows_partial_reads {
-            let is_human_readable =
-                context.console.layout().is_human_readable() && !matches!(self, Self::Metrics(_));
-            partial_reads::choose_depth(context, is_human_readable)?;
-        }
-
-        match Box::pin(self.dispatch(context)).await {
-            Ok(conclusion) => {
-                partial_reads::warn(context);
-                Ok(conclusion)
-            }
-            Err(error) if allows_partial_reads => Err(partial_reads::suggest_quick(context, error)),
-            Err(error) => Err(error),
-        }
-    }
-
-    /// Whether the command may read only part of a very large table. Changes never may.
-    fn allows_partial_reads(&self) -> bool {
-        use commands::{dlq, stream};
-
-        matches!(
-            self,
-            Self::Overview(_)
-                | Self::Watch(_)
-                | Self::Check(_)
-                | Self::Metrics(_)
-                | Self::Backlog(_)
-                | Self::Doctor(_)
-                | Self::Poison(_)
-                | Self::Stream(stream::StreamCommand::Blocked(_) | stream::StreamCommand::Show(_))
-                | Self::Dlq(
-                    dlq::DlqCommand::List(_)
-                        | dlq::DlqCommand::Groups(_)
-                        | dlq::DlqCommand::Histogram(_)
-                        | dlq::DlqCommand::Due(_)
-                        | dlq::DlqCommand::Campaigns(_)
-                )
-        )
-    }
-
-    async fn dispatch(self, context: &mut Context<'_>) -> Result<Conclusion> {
+    pub(super) async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
             Self::Overview(command) => command.run(context).await.map(Conclusion::from),
             Self::Find(command) => command.run(context).await.map(Conclusion::from),
@@ -216,7 +173,10 @@ impl TopLevelCommand {
             Self::Backlog(command) => command.run(context).await.map(Conclusion::from),
             Self::Check(command) => command.run(context).await,
             Self::Metrics(command) => command.run(context).await.map(Conclusion::from),
-            Self::Watch(command) => command.run(context).await.map(Conclusion::from),
+            Self::Watch(command) => {
+                let status = command.run(context, super::run_hosted).await?;
+                Ok(status.into())
+            }
             Self::Stream(command) => command.run(context).await,
             Self::Message(command) => command.run(context).await.map(Conclusion::from),
             Self::Dlq(command) => command.run(context).await,
@@ -253,8 +213,12 @@ impl TopLevelCommand {
 
 #[cfg(test)]
 mod tests {
+    use std::path::PathBuf;
+
+    use strum::VariantArray;
+
     use super::*;
-    use crate::invocation::catalog;
+    use crate::invocation::{CommandId, Flag, Invocation};
 
     #[test]
     fn every_command_is_declared_and_only_changes_take_a_reason() {
@@ -263,11 +227,9 @@ mod tests {
                 let takes_reason = command
                     .get_arguments()
                     .any(|argument| argument.get_id() == "reason");
-                assert!(
-                    catalog::find(path).is_some(),
-                    "`{path}` is missing from catalog::TOPICS"
-                );
-                assert_eq!(catalog::is_change(path), takes_reason, "{path}");
+                let id = CommandId::from_words(path.split(' '))
+                    .unwrap_or_else(|| panic!("`{path}` has no CommandId"));
+                assert_eq!(id.spec().effect.is_change(), takes_reason, "{path}");
             }
 
             for subcommand in command.get_subcommands() {
@@ -280,5 +242,49 @@ mod tests {
         }
 
         assert_in_catalog(&Cli::full_command(), "");
+    }
+
+    #[test]
+    fn each_known_flag_takes_a_value_as_it_is_defined() {
+        fn assert_flags_match(command: &clap::Command) {
+            for argument in command.get_arguments() {
+                let name = format!("--{}", argument.get_long().unwrap_or_default());
+                if let Some(flag) = Flag::VARIANTS.iter().find(|flag| flag.name() == name) {
+                    assert_eq!(
+                        flag.takes_value(),
+                        argument.get_action().takes_values(),
+                        "{name}"
+                    );
+                }
+            }
+
+            for subcommand in command.get_subcommands() {
+                assert_flags_match(subcommand);
+            }
+        }
+
+        assert_flags_match(&Cli::full_command());
+    }
+
+    /// A command that only reads has no use for a file, unless it writes it.
+    #[test]
+    fn a_command_that_is_given_a_file_is_not_read_only() {
+        let program = Cli::full_command();
+        for &id in CommandId::VARIANTS {
+            let command = id
+                .path()
+                .split(' ')
+                .try_fold(&program, |parent, name| parent.find_subcommand(name))
+                .unwrap();
+
+            for argument in command.get_arguments() {
+                if argument.get_value_parser().type_id() == std::any::TypeId::of::<PathBuf>() {
+                    let mut invocation = Invocation::new(id);
+                    let name = format!("--{}", argument.get_long().unwrap_or_default());
+                    invocation.push_option(&name, Some("file".to_owned()));
+                    assert!(!invocation.is_read_only(), "{} {name}", id.path());
+                }
+            }
+        }
     }
 }

@@ -3,37 +3,41 @@
 pub mod args;
 mod fleet;
 pub mod help;
+mod parse;
 pub mod report_kinds;
-mod requester;
-mod runner;
 mod short_ids;
 
 use std::ffi::OsString;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::Duration;
 
+use clap::CommandFactory;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{CommandFactory, Parser};
 
+use self::parse::{ParsedCommand, parse_command_line};
 use self::short_ids::ShortIds;
 use crate::base::instant::Instant;
+use crate::changes::request;
 use crate::cli::args::{Cli, TopLevelCommand};
-use crate::commands::overview::OverviewArgs;
-use crate::commands::{check, completions, config, runbook};
+use crate::commands::{check, completions, runbook};
 use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
+use crate::domain::request::find_unrequestable;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::global::{GlobalArgs, innermost_command};
-use crate::invocation::catalog::{self, CommandEffect};
+use crate::flags::global::GlobalArgs;
+use crate::invocation::catalog::CommandEffect;
 use crate::invocation::short_ids::IdAbbreviations;
 use crate::invocation::suggest::{
     command, program_name, set_interactive, set_program_name, with_program_name,
 };
-use crate::invocation::unquoted_reason;
+use crate::invocation::{CommandId, Invocation, unquoted_reason};
 use crate::notify;
 use crate::output::format::{Format, Layout};
 use crate::output::terminal::{Console, StandardStreams, is_closed_pipe};
+use crate::runner::{self, CommandDispatch};
 use crate::session::context::Context;
-use crate::session::launch::{Launch, StartClock};
+use crate::session::hosted::HostedCommand;
+use crate::session::launch::{Launch, StartClock, StopSwitch};
 use crate::settings::{COMPLETION_VARIABLE, ConnectTarget, Env, Origin};
 
 /// Runs one command line. All state is passed in, except the connection flags of suggested commands
@@ -54,7 +58,7 @@ pub fn run(argv: Vec<OsString>, env: Env, mut streams: StandardStreams) -> ExitS
     }
 
     // A panic has its own exit code. The hook has already printed the message.
-    let run = AssertUnwindSafe(|| parse_and_run(&argv, env, streams));
+    let run = AssertUnwindSafe(|| parse_and_run(&argv, env, streams, None).status);
     catch_unwind(run).unwrap_or_else(|_| {
         if is_check(&argv) {
             ExitStatus::CHECK_UNKNOWN
@@ -64,143 +68,167 @@ pub fn run(argv: Vec<OsString>, env: Env, mut streams: StandardStreams) -> ExitS
     })
 }
 
-fn parse_and_run(argv: &[OsString], env: Env, streams: StandardStreams) -> ExitStatus {
-    let on_terminal = streams.stdin_is_terminal && streams.stderr_is_terminal;
-    let short_ids = ShortIds::from_argv(argv, on_terminal);
-    let cli = match Cli::try_parse_from(short_ids.with_placeholders(argv)) {
-        Ok(cli) => cli,
-        Err(error) => return handle_parse_error(error, argv, &env, streams),
-    };
-
-    let if_unreachable = cli.command.as_ref().and_then(state_if_unreachable);
-    let env = env.with_terminal(streams.stderr_is_terminal);
-    let clock = StartClock::from_env(&env);
-    let now = clock.as_ref().map_or(Instant::Infinity, |clock| clock.now);
-    let layout = build_layout(&cli.globals, &env, &streams, now);
-    let colour_notes = should_use_colour(
-        cli.globals.output.no_color,
-        &env,
-        streams.stderr_is_terminal,
-    );
-    let mut console = Console::new(streams, layout, cli.globals.output.quiet, colour_notes);
-
-    cli.globals.connection.for_suggestions().set_for_thread();
-    set_interactive(console.is_interactive());
-
-    let status = clock
-        .and_then(|clock| execute(cli, env, &mut console, argv, &short_ids, clock))
-        .unwrap_or_else(|error| report_error(&mut console, &error, if_unreachable, argv));
-    console.print_next_steps();
-    status
+/// Runs a command for the triage screen, exactly as if it had been typed in a shell.
+fn run_hosted(command: HostedCommand) -> Conclusion {
+    let streams = command.host.into_streams(command.width);
+    let stop_switch = Some(command.stop_switch);
+    parse_and_run(&command.argv, command.env, streams, stop_switch)
 }
 
-/// Returns the state that `check` reports if it can't reach the server, or `None` for any other
-/// command.
-fn state_if_unreachable(command: &TopLevelCommand) -> Option<CheckState> {
+fn parse_and_run(
+    argv: &[OsString],
+    env: Env,
+    streams: StandardStreams,
+    stop_switch: Option<StopSwitch>,
+) -> Conclusion {
+    let on_terminal = streams.stdin_is_terminal && streams.stderr_is_terminal;
+    let short_ids = ShortIds::from_argv(argv, on_terminal);
+    let (globals, command) = match parse_command_line(&short_ids.with_placeholders(argv)) {
+        Ok(parsed) => parsed,
+        Err(error) => return handle_parse_error(error, argv, &env, streams).into(),
+    };
+
+    let failure_mode = FailureMode::for_command(&command);
+    // A `password_command` can't prompt on a terminal that the host is drawing on.
+    let env = env.with_terminal(streams.stderr_is_terminal && streams.host.is_none());
+    let clock = StartClock::from_env(&env);
+    let now = clock.as_ref().map_or(Instant::Infinity, |clock| clock.now);
+    let layout = build_layout(&globals, &env, &streams, now);
+    let colour_notes = should_use_colour(globals.output.no_color, &env, streams.stderr_is_terminal);
+    let mut console = Console::new(streams, layout, globals.output.quiet, colour_notes);
+
+    globals.connection.for_suggestions().set_for_thread();
+    set_interactive(console.is_interactive());
+
+    let conclusion = clock
+        .and_then(|clock| {
+            let launch = Launch {
+                globals,
+                env,
+                argv: to_lossy_strings(argv),
+                clock,
+                hard_limit: hard_limit(&command.args),
+                stop_switch,
+            };
+            execute(command, launch, &mut console, &short_ids)
+        })
+        .unwrap_or_else(|error| failure_mode.report(&mut console, &error).into());
+    console.print_next_steps();
+    conclusion
+}
+
+fn hard_limit(command: &TopLevelCommand) -> Option<Duration> {
     match command {
-        TopLevelCommand::Check(check) => Some(check.unreachable()),
+        TopLevelCommand::Check(check) => check.timeout(),
         _ => None,
     }
 }
 
-/// Prints an error and returns its exit code.
-fn report_error(
-    console: &mut Console,
-    error: &Error,
-    if_unreachable: Option<CheckState>,
-    argv: &[OsString],
-) -> ExitStatus {
-    match if_unreachable {
-        Some(state) => check::report_failure(console, error, state),
-        // A closed pipe, as with `head`, is not a failure for a command that only displays data.
-        None if is_closed_pipe(error) && is_display_only(argv) => ExitStatus::Ok,
-        None => {
-            if !is_closed_pipe(error) {
-                console.error(error);
+/// How an error becomes a command's output and exit code.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum FailureMode {
+    /// `check` reports it as a monitoring plugin would.
+    Plugin {
+        if_unreachable: CheckState,
+    },
+    /// The command's exit code carries no result, so a closed pipe, as with `head`, is no failure.
+    IgnoresClosedPipe,
+    Strict,
+}
+
+impl FailureMode {
+    fn for_command(command: &ParsedCommand) -> Self {
+        if let TopLevelCommand::Check(check) = &command.args {
+            return Self::Plugin {
+                if_unreachable: check.unreachable(),
+            };
+        }
+
+        match command.invocation.effect() {
+            CommandEffect::Reads
+            | CommandEffect::Exports
+            | CommandEffect::RunsCommands
+            | CommandEffect::Local => Self::IgnoresClosedPipe,
+            CommandEffect::Answers
+            | CommandEffect::Previews
+            | CommandEffect::Changes
+            | CommandEffect::Continues => Self::Strict,
+        }
+    }
+
+    /// Prints an error and returns its exit code.
+    fn report(self, console: &mut Console, error: &Error) -> ExitStatus {
+        match self {
+            Self::Plugin { if_unreachable } => {
+                check::report_failure(console, error, if_unreachable)
             }
-            error.status()
+            Self::IgnoresClosedPipe if is_closed_pipe(error) => ExitStatus::Ok,
+            Self::IgnoresClosedPipe | Self::Strict => {
+                if !is_closed_pipe(error) {
+                    console.error(error);
+                }
+                error.status()
+            }
         }
     }
 }
 
-/// Whether a command only displays data: it changes nothing, and its exit code carries no result.
-fn is_display_only(argv: &[OsString]) -> bool {
-    matches!(
-        catalog::effect(&command_path(argv)),
-        CommandEffect::Reads | CommandEffect::Local
-    )
-}
-
-/// Whether the command is `check`, even if its arguments are invalid.
+/// Whether the command is `check`. This is for a usage error or a panic, which leave no parsed
+/// command to ask.
 fn is_check(argv: &[OsString]) -> bool {
-    command_path(argv) == "check"
-}
-
-/// The command's name, such as `dlq list`, even if its arguments are invalid.
-fn command_path(argv: &[OsString]) -> String {
     let matches = Cli::command()
         .ignore_errors(true)
         .try_get_matches_from(argv)
         .unwrap_or_default();
-    innermost_command(&matches).0
+    matches.subcommand_name() == Some(CommandId::Check.path())
 }
 
 fn execute(
-    cli: Cli,
-    env: Env,
+    command: ParsedCommand,
+    launch: Launch,
     console: &mut Console,
-    argv: &[OsString],
     short_ids: &ShortIds,
-    clock: StartClock,
-) -> Result<ExitStatus> {
-    let Cli { globals, command } = cli;
-    let command = command.unwrap_or(TopLevelCommand::Overview(OverviewArgs::default()));
+) -> Result<Conclusion> {
+    let Launch { globals, env, .. } = &launch;
 
     // `help` and `config check` don't depend on the fleet, and must work even if the configuration
     // is broken.
     let ignores_fleet = matches!(
-        command,
-        TopLevelCommand::Help(_) | TopLevelCommand::Config(config::ConfigCommand::Check(_))
+        command.invocation.command,
+        CommandId::Help | CommandId::ConfigCheck
     );
     if (ignores_fleet || globals.connection.fleet.is_none())
-        && let Some(status) = command.run_offline(console, &globals, &env)?
+        && let Some(status) = command.args.run_offline(console, globals, env)?
     {
-        return Ok(status);
+        return Ok(status.into());
     }
 
-    runbook::stop_with_parent(&env);
-    init_logging(globals.output.verbose);
+    if console.host().is_none() {
+        runbook::stop_with_parent(env);
+        init_logging(globals.output.verbose);
+    }
 
-    let hard_limit = match &command {
-        TopLevelCommand::Check(check) => check.timeout(),
-        _ => None,
-    };
-    let launch = Launch {
-        globals,
-        env,
-        argv: to_lossy_strings(argv),
-        clock,
-        hard_limit,
-    };
-    let notification = notify_options(&command).map(|options| (options, launch.clone()));
-    let if_unreachable = state_if_unreachable(&command);
+    let notification = notify_options(&command.args).map(|options| (options, launch.clone()));
+    let failure_mode = FailureMode::for_command(&command);
 
-    let result = match (launch.globals.connection.fleet.clone(), command) {
-        (Some(name), command) => fleet::run(&name, command, &command_path(argv), launch, console),
-        (None, TopLevelCommand::Runner(args)) => runner::run(&args, launch, console),
-        (None, command) => run_on_database(command, launch, console, argv, short_ids),
+    let result = if let Some(name) = launch.globals.connection.fleet.clone() {
+        fleet::run(&name, command, launch, console)
+    } else if let TopLevelCommand::Runner(args) = &command.args {
+        runner::run::<ClapDispatch>(args, launch, console)
+    } else {
+        run_on_database(command, launch, console, short_ids)
     };
 
     // Print the result before posting it, which may take a while.
-    let status = match &result {
-        Ok(conclusion) => conclusion.status,
-        Err(error) => report_error(console, error, if_unreachable, argv),
+    let conclusion = match &result {
+        Ok(conclusion) => conclusion.clone(),
+        Err(error) => failure_mode.report(console, error).into(),
     };
     if let Some((options, launch)) = &notification {
         notify::send(options, &result, launch, console);
     }
 
-    Ok(status)
+    Ok(conclusion)
 }
 
 fn to_lossy_strings(argv: &[OsString]) -> Vec<String> {
@@ -230,33 +258,26 @@ fn notify_options(command: &TopLevelCommand) -> Option<notify::NotifyOptions> {
 }
 
 fn run_on_database(
-    command: TopLevelCommand,
+    mut command: ParsedCommand,
     launch: Launch,
     console: &mut Console,
-    argv: &[OsString],
     short_ids: &ShortIds,
 ) -> Result<Conclusion> {
-    let is_doctor = matches!(command, TopLevelCommand::Doctor(_));
-    let is_overview = matches!(command, TopLevelCommand::Overview(_));
-    let is_change = match &command {
-        TopLevelCommand::Check(check) => check.is_acknowledgement(),
-        _ => catalog::is_change(&command_path(argv)),
-    };
+    let is_doctor = command.invocation.command == CommandId::Doctor;
+    let is_overview = command.invocation.command == CommandId::Overview;
 
-    let run = async |context: &mut Context<'_>| {
-        let expanded_argv = if short_ids.is_empty() {
-            None
-        } else {
-            Some(short_ids.expand(context).await?)
-        };
-        if is_change {
-            requester::choose_route(context, expanded_argv.as_deref().unwrap_or(argv)).await?;
+    let run = async move |context: &mut Context<'_>| {
+        if !short_ids.is_empty() {
+            command = ParsedCommand::from_argv(&short_ids.expand(context).await?)?;
         }
 
-        match expanded_argv {
-            Some(argv) => run_line(&argv, context).await,
-            None => command.run(context).await,
+        // A requester's change either goes to a runner, or fails before its preview.
+        let invocation = &command.invocation;
+        if invocation.is_change() || find_unrequestable(invocation).is_none() {
+            request::choose_route(context, invocation).await?;
         }
+
+        command.run(context).await
     };
 
     launch.run(console, async |context| match run(context).await {
@@ -270,17 +291,20 @@ fn run_on_database(
     })
 }
 
-/// Parses a command line and runs it on the database.
-async fn run_line(
-    argv: &[impl Into<OsString> + Clone],
-    context: &mut Context<'_>,
-) -> Result<Conclusion> {
-    let cli = Cli::try_parse_from(argv.to_vec())
-        .map_err(|error| help::explain(&Cli::full_command(), &error))?;
-    let command = cli
-        .command
-        .unwrap_or(TopLevelCommand::Overview(OverviewArgs::default()));
-    Box::pin(command.run(context)).await
+/// Gives the runner this module's parser and commands.
+struct ClapDispatch;
+
+impl CommandDispatch for ClapDispatch {
+    fn parse(argv: &[String], now: Instant) -> Result<Invocation> {
+        let command = ParsedCommand::from_argv(argv)?;
+        Ok(command.invocation.with_absolute_times(now))
+    }
+
+    async fn run(invocation: &Invocation, context: &mut Context<'_>) -> Result<Conclusion> {
+        ParsedCommand::from_argv(&invocation.to_argv())?
+            .run(context)
+            .await
+    }
 }
 
 /// Adds first-run hints if no database was specified and the default one is unavailable.
@@ -489,8 +513,10 @@ mod tests {
 
     #[test]
     fn a_command_with_a_meaningful_exit_code_does_more_than_display() {
-        let is_display_line =
-            |line: &str| is_display_only(&line.split(' ').map(OsString::from).collect::<Vec<_>>());
+        let is_display_line = |line: &str| {
+            let command = ParsedCommand::from_argv(&line.split(' ').collect::<Vec<_>>()).unwrap();
+            FailureMode::for_command(&command) == FailureMode::IgnoresClosedPipe
+        };
         for line in [
             "whizbang",
             "whizbang --wide dlq list --limit 5",

@@ -11,8 +11,8 @@ use crate::base::ids::{IdSpace, ShortId, parse_uuid};
 use crate::cli::args::Cli;
 use crate::commands::saga::sources::{self, SagaFlags};
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::global::{GlobalArgs, innermost_command};
-use crate::invocation::catalog;
+use crate::flags::global::GlobalArgs;
+use crate::invocation::{Flag, Invocation};
 use crate::output::format::Format;
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -24,8 +24,8 @@ const SEARCH_TIMEOUT: Duration = Duration::from_secs(2);
 /// The abbreviated ids of a command line.
 #[derive(Default)]
 pub(super) struct ShortIds {
-    /// The command, such as `dlq show`.
-    path: String,
+    /// Where the command looks for ids.
+    spaces: &'static [IdSpace],
     /// The parsed abbreviations, by the word that was typed.
     abbreviations: BTreeMap<String, ShortId>,
     argv: Vec<OsString>,
@@ -44,39 +44,26 @@ impl ShortIds {
         }
 
         let mut program = with_ids_as_text(Cli::full_command());
-        let Ok(matches) = program.try_get_matches_from_mut(argv) else {
+        let Ok((invocation, matches)) = Invocation::parse(&mut program, argv) else {
+            return Self::default();
+        };
+        let Ok(globals) = GlobalArgs::from_arg_matches(&matches) else {
             return Self::default();
         };
 
-        let (path, command_matches) = innermost_command(&matches);
-        let command = path
-            .split(' ')
-            .try_fold(&program, |parent, name| parent.find_subcommand(name));
-        let (Some(command), Ok(globals)) = (command, GlobalArgs::from_arg_matches(&matches)) else {
-            return Self::default();
-        };
-
+        let spec = invocation.command.spec();
         let will_prompt = on_terminal
             && globals.output.format == Format::Table
-            && !is_set(command_matches, "yes")
-            && catalog::prompts(&path);
-        let is_safe =
-            !catalog::is_change(&path) || is_set(command_matches, "dry_run") || will_prompt;
+            && !invocation.has(Flag::Yes)
+            && spec.prompts;
+        let is_safe = !invocation.is_change() || will_prompt;
         if !is_safe || globals.connection.fleet.is_some() {
             return Self::default();
         }
 
-        let words = command
-            .get_arguments()
-            .filter(|argument| takes_ids(argument))
-            .filter_map(|argument| command_matches.get_many::<String>(argument.get_id().as_str()))
-            .flatten()
-            .filter_map(|word| Some((word.clone(), ShortId::parse(word)?)))
-            .collect();
-
         Self {
-            path,
-            abbreviations: words,
+            spaces: spec.id_spaces,
+            abbreviations: find_abbreviations(&program, &matches),
             argv: argv.to_vec(),
         }
     }
@@ -101,8 +88,7 @@ impl ShortIds {
     pub async fn expand(&self, context: &mut Context<'_>) -> Result<Vec<OsString>> {
         let mut full_ids = BTreeMap::new();
         for (word, short_id) in &self.abbreviations {
-            let mut candidates =
-                search(context, catalog::id_spaces(&self.path), word, short_id).await?;
+            let mut candidates = search(context, self.spaces, word, short_id).await?;
             candidates.sort_by_key(|candidate| candidate.id);
             candidates.dedup_by_key(|candidate| candidate.id);
 
@@ -221,8 +207,21 @@ fn ambiguous_id_error(word: &str, candidates: &[ShortIdCandidate]) -> Error {
     error
 }
 
-fn is_set(matches: &ArgMatches, flag: &str) -> bool {
-    matches!(matches.try_get_one::<bool>(flag), Ok(Some(true)))
+/// Collects the abbreviations among the id arguments of the command that was given.
+fn find_abbreviations(command: &clap::Command, matches: &ArgMatches) -> BTreeMap<String, ShortId> {
+    if let Some((name, matches)) = matches.subcommand()
+        && let Some(subcommand) = command.find_subcommand(name)
+    {
+        return find_abbreviations(subcommand, matches);
+    }
+
+    command
+        .get_arguments()
+        .filter(|argument| takes_ids(argument))
+        .filter_map(|argument| matches.get_many::<String>(argument.get_id().as_str()))
+        .flatten()
+        .filter_map(|word| Some((word.clone(), ShortId::parse(word)?)))
+        .collect()
 }
 
 fn takes_ids(argument: &clap::Arg) -> bool {

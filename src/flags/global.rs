@@ -1,6 +1,6 @@
-//! The flags that every command takes, and a way to find the command among them.
+//! The flags that every command takes.
 
-use clap::{ArgMatches, Args};
+use clap::Args;
 
 use crate::output::format::Format;
 use crate::settings::ConnectionArgs;
@@ -61,14 +61,4 @@ pub struct OutputArgs {
     /// Show absolute times in tables, in local time
     #[arg(long, global = true)]
     pub local: bool,
-}
-
-/// The name of the command that was given, such as `dlq list`, and its own arguments.
-pub fn innermost_command(mut matches: &ArgMatches) -> (String, &ArgMatches) {
-    let mut names = Vec::new();
-    while let Some((name, subcommand)) = matches.subcommand() {
-        names.push(name);
-        matches = subcommand;
-    }
-    (names.join(" "), matches)
 }

@@ -2,8 +2,8 @@
 
 use clap::Args;
 
-use crate::base::text::contains_control;
 use crate::error::{Error, Result};
+use crate::input::audit_text::AuditText;
 
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Change")]
@@ -33,16 +33,24 @@ pub struct ChangeArgs {
 }
 
 /// A validated reason and ticket.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct ActionReason {
     /// One non-empty line.
     pub reason: String,
     pub ticket: Option<String>,
 }
 
+impl ActionReason {
+    /// Fails with a usage error if the reason or the ticket is too long.
+    pub fn check_length(&self) -> Result<()> {
+        AuditText::Reason.check_length(&self.reason)?;
+        AuditText::Ticket.check_length(self.ticket.as_deref().unwrap_or_default())
+    }
+}
+
 impl ChangeArgs {
-    /// Takes the reason from the flag or the environment. Fails if it is missing or contains
-    /// control characters.
+    /// Takes the reason from the flag or the environment. Fails if it is missing, too long or not
+    /// plain text.
     pub fn action_reason(
         &self,
         fallback_reason: Option<String>,
@@ -61,32 +69,39 @@ impl ChangeArgs {
             return Err(Error::usage("a change needs a reason")
                 .hint("use `--reason TEXT` or set WHIZBANG_REASON"));
         }
-        if reason.chars().all(|c| c == '.') {
-            let message = format!("'{reason}' is a placeholder, not a reason");
-            return Err(Error::usage(message).hint(
-                "explain why you are making the change, such as `--reason 'the broker is back'`",
-            ));
-        }
 
-        let ticket = self
-            .ticket
-            .as_deref()
-            .or(fallback_ticket.as_deref())
-            .map(str::trim)
-            .filter(|ticket| !ticket.is_empty());
-
-        for (name, text) in [("reason", Some(reason)), ("ticket", ticket)] {
-            if text.is_some_and(contains_control) {
-                return Err(
-                    Error::usage(format!("the {name} contains control characters"))
-                        .hint(format!("write the {name} as one line of plain text")),
-                );
-            }
-        }
+        validate_reason(reason)?;
 
         Ok(ActionReason {
             reason: reason.to_owned(),
-            ticket: ticket.map(str::to_owned),
+            ticket: self.valid_ticket(fallback_ticket.as_deref())?,
         })
     }
+
+    /// The ticket from the flag, or else the fallback. An invalid one is a usage error.
+    pub fn valid_ticket(&self, fallback_ticket: Option<&str>) -> Result<Option<String>> {
+        let ticket = self
+            .ticket
+            .as_deref()
+            .or(fallback_ticket)
+            .map(str::trim)
+            .filter(|ticket| !ticket.is_empty());
+        if let Some(ticket) = ticket {
+            AuditText::Ticket.validate(ticket)?;
+        }
+
+        Ok(ticket.map(str::to_owned))
+    }
+}
+
+/// Refuses a reason that can't be recorded, or that is only the placeholder of a suggested command.
+pub fn validate_reason(reason: &str) -> Result<()> {
+    let reason = AuditText::Reason.validate(reason)?;
+    if reason.chars().all(|c| c == '.') {
+        let message = format!("'{reason}' is a placeholder, not a reason");
+        return Err(Error::usage(message).hint(
+            "explain why you are making the change, such as `--reason 'the broker is back'`",
+        ));
+    }
+    Ok(())
 }

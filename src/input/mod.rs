@@ -4,6 +4,7 @@
 //! read it.
 
 pub mod amounts;
+pub mod audit_text;
 pub mod blocking;
 pub mod ids;
 pub mod limits;

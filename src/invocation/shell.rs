@@ -84,10 +84,6 @@ impl CommandLine {
         }
     }
 
-    pub fn has_flag(&self, flag: &str) -> bool {
-        self.position(flag).is_some()
-    }
-
     /// Inserts `text` before `flag`, or after the last word if `flag` is absent.
     pub fn insert_before(&mut self, flag: &str, text: &str) {
         let index = self.position(flag).unwrap_or(self.words.len());

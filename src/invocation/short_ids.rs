@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use super::catalog;
 use super::shell::split_words;
 use super::suggest::program_name;
+use super::{Flag, Invocation, TypedCommand};
 use crate::base::ids::{IdSpace, ShortId};
 
 /// The ids that are printed in their short form. The default abbreviates nothing.
@@ -50,6 +50,12 @@ impl IdAbbreviations {
         }
     }
 
+    /// The ids that have been added, each with a space that contains it.
+    pub fn declared(&self) -> impl Iterator<Item = (IdSpace, Uuid)> {
+        let ids = self.known.values().flatten();
+        ids.flat_map(|(id, spaces)| spaces.iter().map(|space| (*space, *id)))
+    }
+
     /// Formats an id that stands alone, as in a table.
     pub fn format(&self, id: Uuid) -> String {
         self.shorten(id, |_| true)
@@ -67,28 +73,26 @@ impl IdAbbreviations {
     /// Abbreviates the ids in a command line that begins with the program name. Any other line is
     /// returned unchanged.
     pub fn in_command(&self, line: &str) -> String {
-        let Some(arguments) = strip_program_name(line) else {
+        let Some(invocation) = outline_command(line) else {
             return line.to_owned();
         };
 
         // A change accepts a short id only if it shows what the id stands for.
-        let words = split_words(line);
-        let has_flag = |flag| words.contains(&flag);
+        let spec = invocation.command.spec();
         if self.known.is_empty()
-            || has_flag("--yes")
-            || has_flag("--fleet")
-            || !catalog::prompts(arguments)
+            || invocation.has(Flag::Yes)
+            || invocation.has(Flag::Fleet)
+            || !spec.prompts
         {
             return line.to_owned();
         }
 
-        let spaces = catalog::id_spaces(arguments);
         let shorten = |word: &str| {
             parse_hyphenated(word)
-                .and_then(|id| self.shorten(id, |space| spaces.contains(space)))
+                .and_then(|id| self.shorten(id, |space| spec.id_spaces.contains(space)))
                 .map_or_else(|| word.to_owned(), |short| short.to_string())
         };
-        let words: Vec<String> = words.into_iter().map(shorten).collect();
+        let words: Vec<String> = split_words(line).into_iter().map(shorten).collect();
         words.join(" ")
     }
 
@@ -119,7 +123,7 @@ impl IdAbbreviations {
         let command_start = text
             .match_indices(program_name())
             .map(|(start, _)| start)
-            .find(|&start| strip_program_name(&text[start..]).is_some());
+            .find(|&start| outline_command(&text[start..]).is_some());
         let (prose, command) = text.split_at(command_start.unwrap_or(text.len()));
 
         let shorten = |word: &str| {
@@ -134,10 +138,10 @@ impl IdAbbreviations {
     }
 }
 
-/// Returns the arguments of a line that runs one of our commands.
-fn strip_program_name(line: &str) -> Option<&str> {
+/// Returns the command that a line runs, if it is one of ours.
+fn outline_command(line: &str) -> Option<Invocation> {
     let arguments = line.strip_prefix(program_name())?.strip_prefix(' ')?;
-    catalog::find(arguments).map(|_| arguments)
+    TypedCommand::new(&split_words(arguments)).outline()
 }
 
 fn parse_hyphenated(word: &str) -> Option<Uuid> {

@@ -9,9 +9,10 @@ use std::path::Path;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::catalog::{self, ACKNOWLEDGE_FLAGS, CommandEffect};
-use super::shell::CommandLine;
+use super::catalog::CommandEffect;
 pub use super::shell::quote;
+use super::shell::{CommandLine, split_words};
+use super::{Flag, Invocation, TypedCommand};
 
 /// The names under which the program is installed. The second exists because the service's own tool
 /// is also called `whizbang`.
@@ -170,6 +171,11 @@ impl SuggestedCommand {
         &self.words
     }
 
+    /// The command and its flags, as described in `TypedCommand::outline`.
+    pub fn outline(&self) -> Option<Invocation> {
+        TypedCommand::new(&split_words(&self.words)).outline()
+    }
+
     /// The words, arranged so that no value is mistaken for a flag.
     pub fn arguments(&self) -> String {
         let mut line = CommandLine::default();
@@ -180,21 +186,18 @@ impl SuggestedCommand {
     /// The full shell line, with the connection flags and, if required, a placeholder for the
     /// reason.
     pub fn line(&self) -> String {
-        let effect = catalog::effect(&self.words);
-        let connection = self.connection(effect);
+        let invocation = self.outline();
+        let connection = self.connection(invocation.as_ref().map(Invocation::effect));
 
         // The reason goes last, where it is easy to edit.
         let mut line = CommandLine::default();
         line.push(&self.words);
         line.insert_before(
-            "--reason",
+            Flag::Reason.name(),
             &connection.format_flags(self.service.as_deref()),
         );
 
-        let acknowledges = ACKNOWLEDGE_FLAGS.iter().any(|flag| line.has_flag(flag));
-        let needs_reason =
-            (effect == CommandEffect::Changes || acknowledges) && !line.has_flag("--dry-run");
-        if needs_reason && !line.has_flag("--reason") && !PROMPTS_FOR_REASON.load(Ordering::Relaxed)
+        if invocation.is_some_and(needs_placeholder) && !PROMPTS_FOR_REASON.load(Ordering::Relaxed)
         {
             line.push("--reason '..'");
         }
@@ -203,8 +206,8 @@ impl SuggestedCommand {
     }
 
     /// The connection that this command addresses.
-    fn connection(&self, effect: CommandEffect) -> ConnectionFlags {
-        let mut connection = if effect == CommandEffect::Local {
+    fn connection(&self, effect: Option<CommandEffect>) -> ConnectionFlags {
+        let mut connection = if effect == Some(CommandEffect::Local) {
             ConnectionFlags::default()
         } else {
             CONNECTION.with_borrow(Clone::clone)
@@ -217,6 +220,13 @@ impl SuggestedCommand {
         }
         connection
     }
+}
+
+/// Whether to print a placeholder for the reason. A command that only proposes changes gets one
+/// too, so that adding `--apply` is enough to make them.
+fn needs_placeholder(mut invocation: Invocation) -> bool {
+    invocation.enable(Flag::Apply);
+    invocation.lacks_reason()
 }
 
 impl fmt::Display for SuggestedCommand {

@@ -126,7 +126,7 @@ pub(super) fn render_all_commands(program: &Command) -> String {
     for (title, commands) in TOPICS {
         let mut names: Vec<&str> = commands
             .iter()
-            .filter_map(|command| command.path.split(' ').next())
+            .filter_map(|command| command.id.path().split(' ').next())
             .filter(|name| !is_everyday(name))
             .collect();
         names.dedup();

@@ -1,0 +1,66 @@
+//! Parses a command line, and runs the result on the database.
+
+use std::ffi::OsString;
+
+use clap::{CommandFactory, FromArgMatches};
+
+use crate::cli::args::{Cli, TopLevelCommand};
+use crate::cli::help;
+use crate::commands::overview::OverviewArgs;
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
+use crate::flags::global::GlobalArgs;
+use crate::invocation::{CommandId, Invocation};
+use crate::reporting::partial_reads;
+use crate::session::context::Context;
+
+/// A command in both of its forms: the arguments that it runs with, and the description that other
+/// code asks about.
+pub(super) struct ParsedCommand {
+    pub args: TopLevelCommand,
+    pub invocation: Invocation,
+}
+
+/// Parses a command line that begins with the program's name.
+pub(super) fn parse_command_line(
+    argv: &[impl Into<OsString> + Clone],
+) -> std::result::Result<(GlobalArgs, ParsedCommand), clap::Error> {
+    let mut program = Cli::command();
+    let (invocation, mut matches) = Invocation::parse(&mut program, argv.iter().cloned())?;
+    let cli =
+        Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))?;
+
+    let args = cli
+        .command
+        .unwrap_or(TopLevelCommand::Overview(OverviewArgs::default()));
+    Ok((cli.globals, ParsedCommand { args, invocation }))
+}
+
+impl ParsedCommand {
+    /// Parses a command to run within this one. Its global flags are ignored.
+    pub fn from_argv(argv: &[impl Into<OsString> + Clone]) -> Result<Self> {
+        match parse_command_line(argv) {
+            Ok((_globals, command)) => Ok(command),
+            Err(error) => Err(help::explain(&Cli::full_command(), &error)),
+        }
+    }
+
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let command = self.invocation.command;
+        let allows_partial_reads = command.spec().allows_partial_reads;
+        if allows_partial_reads {
+            let is_human_readable =
+                context.console.layout().is_human_readable() && command != CommandId::Metrics;
+            partial_reads::choose_depth(context, is_human_readable)?;
+        }
+
+        match Box::pin(self.args.run(context)).await {
+            Ok(conclusion) => {
+                partial_reads::warn(context);
+                Ok(conclusion)
+            }
+            Err(error) if allows_partial_reads => Err(partial_reads::suggest_quick(context, error)),
+            Err(error) => Err(error),
+        }
+    }
+}
