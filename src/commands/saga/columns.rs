@@ -8,15 +8,15 @@ use crate::output::format::{Cell, Column, Tone};
 /// The saga's id, which is never cut. See [`SagaIdCollector`](super::short_ids::SagaIdCollector).
 pub(super) const ID: Column = Column::titled("ID").no_truncate();
 
-pub(super) const AMOUNT: Column = Column::titled("Amount").align_right();
+pub const AMOUNT: Column = Column::titled("Amount").align_right();
 
 /// The saga's id as a UUID, if printing that UUID gives the same text.
-pub(super) fn canonical_uuid(saga: &Saga) -> Option<Uuid> {
+pub fn canonical_uuid(saga: &Saga) -> Option<Uuid> {
     let id = Uuid::try_parse(&saga.saga_id).ok()?;
     (id.to_string() == saga.saga_id).then_some(id)
 }
 
-pub(super) fn id_cell(saga: &Saga) -> Cell {
+pub fn id_cell(saga: &Saga) -> Cell {
     canonical_uuid(saga).map_or_else(|| Cell::text(&saga.saga_id), Cell::Id)
 }
 

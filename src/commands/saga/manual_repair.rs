@@ -4,28 +4,26 @@ use clap::Args;
 use serde_json::json;
 
 use super::sources::{self, SagaFlags, SagaIds, SagaSource, SagaWithDefinition};
-use crate::base::sentences::capitalize;
-use crate::base::text::counted;
-use crate::changes::{self, OneStepChange};
+use crate::changes::{OneStepChange, request};
 use crate::commands::reconcile::refresh_findings;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::finding::InvariantFinding;
-use crate::domain::saga::SagaDefinition;
-use crate::domain::saga::call::SagaCallee;
-use crate::domain::saga::repair::{ParticipantAnswer, RecordedRepair, RepairKey, SagaRepair};
+use crate::domain::saga::repair::{RepairForecast, SagaRepair};
+use crate::domain::saga::{Saga, SagaDefinition};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
+use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
 use crate::sagas::findings::record_failed_compensations;
 use crate::sagas::probe::Prober;
 use crate::sagas::repair::{
-    self, PAST_DEADLINE, RepairInitiator, RepairOptions, RepairReport, RepairTask, hold,
+    self, PAST_DEADLINE, RepairHistory, RepairInitiator, RepairOptions, RepairReport, RepairTask,
 };
 use crate::session::context::Context;
-use crate::store::operator::repairs::{self, RepairRefusal};
-use crate::store::operator::{approvals, findings};
-use crate::store::{OperationResult, OperationSpec, ReadTx};
+use crate::store::operator::findings;
+use crate::store::{OperationResult, OperationSpec};
 
 const PROBES_PER_SECOND: u32 = 10;
 /// The invariant that a repair is recorded under when no other one applies.
@@ -49,85 +47,16 @@ pub struct ManualRepairArgs {
     change: ChangeArgs,
 }
 
-/// The earlier repairs and open findings of a saga, and the approval that its repair needs.
-struct RepairHistory {
-    service: String,
-    repairs: Vec<RecordedRepair>,
-    /// The invariants of the saga's open findings.
-    violated_invariants: Vec<String>,
-    needs_approval: bool,
-}
-
-impl RepairHistory {
-    async fn read(
-        tx: &mut ReadTx<'_>,
-        definition: &SagaDefinition,
-        saga_id: &str,
-        repair: SagaRepair,
-        environment: Option<&str>,
-    ) -> Result<Self> {
-        tx.capabilities().require_repairs()?;
-        let service = tx.capabilities().service.clone();
-        let ids = [saga_id.to_owned()];
-
-        let repairs = repairs::fetch_for_sagas(tx, &definition.name, Some(&ids)).await?;
-        let violated_invariants = findings::look_up(tx, std::slice::from_ref(&service), &[], &ids)
-            .await?
-            .into_iter()
-            .filter(|finding| finding.is_open() && finding.saga.as_ref() == Some(&definition.name))
-            .map(|finding| finding.invariant)
-            .collect();
-        let needs_approval = approvals::is_required(tx, repair.action(), environment).await?;
-
-        Ok(Self {
-            service,
-            repairs,
-            violated_invariants,
-            needs_approval,
-        })
-    }
-
-    /// Picks the invariant to record the repair under, so that one problem is not repaired twice
-    /// under two names.
-    ///
-    /// An open repair of the same kind comes first, then an earlier one, then the saga's open
-    /// finding if it has exactly one.
-    fn choose_invariant(
-        &self,
-        definition: &SagaDefinition,
-        repair: SagaRepair,
-        is_overdue: bool,
-    ) -> String {
-        let same_kind = || {
-            self.repairs
-                .iter()
-                .rev()
-                .filter(|earlier| earlier.repair == repair)
-        };
-        let earlier = same_kind()
-            .find(|earlier| earlier.state.is_open())
-            .or_else(|| same_kind().next());
-
-        match (earlier, self.violated_invariants.as_slice()) {
-            (Some(earlier), _) => earlier.invariant.clone(),
-            (None, [invariant]) => invariant.clone(),
-            _ if is_overdue => definition.built_in_invariant_name(PAST_DEADLINE),
-            _ => definition.built_in_invariant_name(MANUAL_INVARIANT),
-        }
-    }
-}
-
 impl ManualRepairArgs {
     /// Repairs the saga, or previews the repair.
     ///
     /// Fails with [`ExitStatus::Conflict`] if no saga has the id or `--expect` is not 1, and with
     /// [`ExitStatus::Usage`] if sagas of several kinds have the id.
     pub async fn run(self, context: &mut Context<'_>, repair: SagaRepair) -> Result<Conclusion> {
-        let reason = changes::resolve_reason(context, &self.change)?;
         let change = OneStepChange::new(context, repair.action(), &self.change)?;
         let SagaWithDefinition { definition, saga } = self.find(context).await?;
 
-        if runs_probe_commands(&definition) && context.fleet_member().is_some() {
+        if definition.has_probe_commands() && context.fleet_member().is_some() {
             context.console.note(
                 "The saga was found, but the repair was not checked because --fleet doesn't run \
                  external probe commands.",
@@ -135,26 +64,10 @@ impl ManualRepairArgs {
             return Ok(PreviewCounts::ready(1).into());
         }
 
-        let environment = context.actor()?.environment;
-        let read_history = async |tx: &mut ReadTx<'_>| {
-            RepairHistory::read(
-                tx,
-                &definition,
-                &saga.saga_id,
-                repair,
-                environment.as_deref(),
-            )
-            .await
-        };
-        let history = context.store.read(read_history).await?;
-        let needs_approval = history.needs_approval;
-
-        let is_overdue = definition
-            .judge(&saga, context.now())
-            .is_some_and(|judgement| judgement.is_late());
+        let history = RepairHistory::fetch(context, &definition, &saga.saga_id).await?;
         let invariant = match &self.invariant {
             Some(invariant) => invariant.clone(),
-            None => history.choose_invariant(&definition, repair, is_overdue),
+            None => choose_invariant(context, &definition, &saga, repair, &history).await?,
         };
         let task = RepairTask {
             definition: &definition,
@@ -165,40 +78,58 @@ impl ManualRepairArgs {
         };
 
         let mut prober = Prober::with_rate(PROBES_PER_SECOND);
-        let predicted = predict_outcome(context, &task, &history, &mut prober).await?;
-        let is_ready = predicted.result == ItemResult::Pending;
-        let can_be_planned = if needs_approval && !is_ready {
-            Err(Error::conflict(format!(
-                "nothing was planned: {}",
-                predicted.message
-            )))
-        } else {
-            Ok(())
+        let forecast = match self.forecast_on_runner(context, &saga).await? {
+            Some(forecast) => forecast,
+            None => repair::forecast(context, &task, &history, &mut prober).await?,
         };
 
-        let mut recorded = task.to_options(&task.key(history.service.clone()));
-        recorded.revision = Some(saga.revision());
-        let conclusion = change
-            .service(&history.service)
-            .items(vec![predicted])
-            .revision(saga.revision())
-            .selection(recorded.selection())
-            .parameters(json!(recorded))
-            .needs_approver(needs_approval)
-            .precondition(can_be_planned)
+        let conclusion = describe_change(change, &task, &forecast)
             .run(context, async |context, spec| {
-                if needs_approval {
-                    return apply(context, spec).await;
+                let mut spec = spec.clone();
+                if let Some(operation) = history.operation_to_continue(&task) {
+                    request::follow_operation(context, operation.id).await?;
+                    spec.operation_id = operation.id;
                 }
-                let report = repair::run(context, &task, &reason, &mut prober).await?;
+
+                let report = repair::run(context, &task, &spec, &mut prober).await?;
                 finish(context, &definition, spec.action, report).await
             })
             .await?;
 
-        if self.change.dry_run && !is_ready {
-            return Ok(conclusion.with_status(ExitStatus::Conflict));
+        if !self.change.dry_run {
+            return Ok(conclusion);
         }
-        Ok(conclusion)
+        let status = match forecast.refusal_code {
+            Some(_) => ExitStatus::Conflict,
+            None => conclusion.status,
+        };
+        Ok(Conclusion {
+            forecast: Some(Box::new(forecast)),
+            ..conclusion.with_status(status)
+        })
+    }
+
+    /// Gets a requester's preview from the runner, which has the keys for the probes.
+    async fn forecast_on_runner(
+        &self,
+        context: &mut Context<'_>,
+        saga: &Saga,
+    ) -> Result<Option<RepairForecast>> {
+        if !context.is_requester() {
+            Ok(None)
+        } else if self.change.yes && !self.change.dry_run {
+            // Nobody would see the preview, and the runner probes before the repair anyway.
+            let service = context
+                .store
+                .read(async |tx| Ok(tx.capabilities().service.clone()))
+                .await?;
+            Ok(Some(RepairForecast {
+                service,
+                ..RepairForecast::default()
+            }))
+        } else {
+            request::forecast_repair(context, &saga.saga_id).await
+        }
     }
 
     async fn find(&self, context: &mut Context<'_>) -> Result<SagaWithDefinition> {
@@ -227,17 +158,84 @@ impl ManualRepairArgs {
     }
 }
 
-fn runs_probe_commands(definition: &SagaDefinition) -> bool {
-    definition
-        .probes
-        .iter()
-        .any(|probe| matches!(probe.call.callee, SagaCallee::Command(_)))
+/// Picks the invariant to record the repair under, so that one problem is not repaired twice under
+/// two names.
+///
+/// An open repair of the same kind comes first, then an earlier one, then the saga's open finding
+/// if it has exactly one.
+async fn choose_invariant(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    saga: &Saga,
+    repair: SagaRepair,
+    history: &RepairHistory,
+) -> Result<String> {
+    let same_kind = || {
+        let latest_first = history.repairs.iter().rev();
+        latest_first.filter(|earlier| earlier.repair == repair)
+    };
+    let open = same_kind().find(|earlier| earlier.state.is_open());
+    if let Some(earlier) = open.or_else(|| same_kind().next()) {
+        return Ok(earlier.invariant.clone());
+    }
+
+    let services = [history.service.clone()];
+    let ids = [saga.saga_id.clone()];
+    let mut saga_findings = context
+        .store
+        .read(async |tx| findings::look_up(tx, &services, &[], &ids).await)
+        .await?;
+    saga_findings
+        .retain(|finding| finding.is_open() && finding.saga.as_ref() == Some(&definition.name));
+
+    let is_overdue = definition
+        .judge(saga, context.now())
+        .is_some_and(|judgement| judgement.is_late());
+    Ok(match saga_findings.as_slice() {
+        [finding] => finding.invariant.clone(),
+        _ if is_overdue => definition.built_in_invariant_name(PAST_DEADLINE),
+        _ => definition.built_in_invariant_name(MANUAL_INVARIANT),
+    })
 }
 
-/// Carries out an approved repair.
+/// Tells the change what to show, record and ask for.
+fn describe_change(
+    change: OneStepChange,
+    task: &RepairTask<'_>,
+    forecast: &RepairForecast,
+) -> OneStepChange {
+    let result = match forecast.refusal_code {
+        Some(_) => ItemResult::Skipped,
+        None => ItemResult::Pending,
+    };
+    let predicted = ItemOutcome {
+        code: forecast.refusal_code.clone(),
+        warnings: forecast.warnings.clone(),
+        ..ItemOutcome::new(&task.saga.saga_id, result, &forecast.description)
+    };
+
+    let precondition = if forecast.needs_approval && result == ItemResult::Skipped {
+        let message = format!("nothing was planned: {}", forecast.description);
+        Err(Error::conflict(message))
+    } else {
+        Ok(())
+    };
+
+    let options = task.to_options(forecast);
+    change
+        .service(&forecast.service)
+        .items(vec![predicted])
+        .revision(forecast.fingerprint())
+        .selection(options.selection())
+        .parameters(json!(options))
+        .needs_approver(forecast.needs_approval)
+        .precondition(precondition)
+}
+
+/// Continues the stored operation of a repair.
 ///
-/// Fails with [`ExitStatus::Conflict`] if the saga or the participants' answers have changed; the
-/// approval then stays valid. Fails with [`ExitStatus::Declined`] if the approval was already used.
+/// Fails with [`ExitStatus::Conflict`] if the saga or the participants' answers have changed since
+/// an approval, which then stays valid.
 pub async fn apply(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Conclusion> {
     let options: RepairOptions = recorded::parse_options(&spec.parameters)?;
     let saga_id = options.saga_id.as_str();
@@ -252,32 +250,38 @@ pub async fn apply(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Co
         .load_definitions(context, Some(SagaSource::Configured))
         .await?;
     let mut matches = sources::find(context, &definitions, &SagaIds::from(saga_id)).await?;
-    let Some(mut target) = matches.sagas.pop() else {
-        return Err(repair::no_unique_saga_error(saga_id, &[]));
+    let (definition, mut saga) = match (matches.sagas.pop(), definitions.first()) {
+        (Some(found), _) => (found.definition, found.saga),
+        // The service may delete a saga once it has ended, and the repair still needs its result.
+        (None, Some(definition)) if matches.status == ExitStatus::Ok => {
+            (definition.clone(), Saga::from_id(saga_id))
+        }
+        (None, _) => return Err(repair::no_unique_saga_error(saga_id, &[])),
     };
 
-    // The approval covers this version only, so the repair does not start if the saga has changed
-    // since.
-    target.saga.version = options.version;
-    let task = RepairTask {
-        definition: &target.definition,
-        saga: &target.saga,
-        invariant: &options.invariant,
-        repair,
-        initiator: RepairInitiator::Person {
+    let initiator = match options.job_policy() {
+        Some(policy) => RepairInitiator::Job {
+            policy,
+            overdue: definition.overdue_since(&saga, context.now()).is_some(),
+        },
+        None => RepairInitiator::Person {
             again: options.again,
         },
     };
 
-    let planned_spec = OperationSpec {
-        requested_ids: vec![saga_id.to_owned()],
-        ..spec.clone()
+    // The plan covers this version only, so the repair does not start if the saga has changed.
+    saga.version = options.version;
+    let task = RepairTask {
+        definition: &definition,
+        saga: &saga,
+        invariant: &options.invariant,
+        repair,
+        initiator,
     };
-    let revision = options.revision.as_deref();
-    let mut prober = Prober::with_rate(PROBES_PER_SECOND);
-    let report = repair::run_planned(context, &task, &planned_spec, revision, &mut prober).await?;
 
-    finish(context, &target.definition, spec.action, report).await
+    let mut prober = Prober::with_rate(PROBES_PER_SECOND);
+    let report = repair::run(context, &task, spec, &mut prober).await?;
+    finish(context, &definition, repair.action(), report).await
 }
 
 /// Updates the saga's findings, and reports the outcome.
@@ -287,6 +291,15 @@ async fn finish(
     action: ChangeAction,
     report: RepairReport,
 ) -> Result<Conclusion> {
+    let id = report.operation_id;
+    if report.is_open && report.outcome.result == ItemResult::Skipped {
+        let message = format!("nothing was changed: {}", report.outcome.message);
+        return Err(Error::conflict(message).hint(format!(
+            "the operation stays open in case that changes. To end it, run {}",
+            command!("operation cancel {id}")
+        )));
+    }
+
     let service = context
         .store
         .read(async |tx| Ok(tx.capabilities().service.clone()))
@@ -304,75 +317,16 @@ async fn finish(
         }
     }
 
-    let status = repair::exit_status(&[report.outcome.result]);
+    if report.is_open {
+        let resume = command!("operation resume {id}");
+        let step = NextStep::new(&resume, "ask the participants again");
+        context.console.suggest_in_any_format(step);
+    }
+
     let result = OperationResult {
-        operation_id: report.operation_id,
+        operation_id: id,
         outcomes: vec![report.outcome],
     };
+    let status = repair::exit_status(result.tally());
     Ok(OneStepChange::report(context, action, &result)?.with_status(status))
-}
-
-/// Predicts the outcome without changing anything.
-async fn predict_outcome(
-    context: &mut Context<'_>,
-    task: &RepairTask<'_>,
-    history: &RepairHistory,
-    prober: &mut Prober,
-) -> Result<ItemOutcome> {
-    let key: RepairKey = task.key(history.service.clone());
-    let answers = prober
-        .probe_all(context, task.definition, &key.saga_id)
-        .await?;
-    let mut refusal = task
-        .call()
-        .err()
-        .or_else(|| task.check_earlier_repairs(&history.repairs, key.id()).err())
-        .or_else(|| task.check_answers(&answers));
-
-    let mut messages_to_hold = 0;
-    if task.repair == SagaRepair::Compensate && refusal.is_none() {
-        let read =
-            async |tx: &mut ReadTx<'_>| hold::find_pending(tx, task.definition, task.saga).await;
-        match context.store.read(read).await? {
-            Ok(pending) => messages_to_hold = pending.count(),
-            Err(cannot_hold) => refusal = Some(cannot_hold),
-        }
-    }
-
-    Ok(match refusal {
-        Some(RepairRefusal { code, reason: why }) => ItemOutcome {
-            code: Some(code.to_owned()),
-            ..ItemOutcome::new(key.saga_id, ItemResult::Skipped, why)
-        },
-        None => {
-            let effect = describe_effect(task, messages_to_hold, &answers);
-            ItemOutcome::new(key.saga_id, ItemResult::Pending, effect)
-        }
-    })
-}
-
-/// Says what the repair will do. This is all that the operator sees before the prompt.
-fn describe_effect(
-    task: &RepairTask<'_>,
-    messages_to_hold: usize,
-    answers: &[ParticipantAnswer],
-) -> String {
-    let verb = capitalize(task.repair.name());
-    let mut sentences = vec![
-        format!("{verb} {}.", task.describe_saga()),
-        task.repair.describe_effect(answers),
-    ];
-    if messages_to_hold > 0 {
-        let messages = counted(
-            messages_to_hold,
-            "of its messages is",
-            "of its messages are",
-        );
-        sentences.push(format!("{messages} put on hold first."));
-    }
-    sentences.push(format!(
-        "The repair is recorded under {}, and can't be undone.",
-        task.invariant
-    ));
-    sentences.join(" ")
 }

@@ -1,6 +1,6 @@
 //! `whizbang saga ..`. The configuration defines where sagas are stored and what their states mean.
 
-mod columns;
+pub mod columns;
 pub mod compensate;
 pub mod complete;
 pub mod list;

@@ -256,7 +256,7 @@ impl From<&str> for SagaIds {
 
 impl SagaIds {
     /// Collects the distinct ids in order, replacing `-` with the ids from standard input.
-    fn read(&self, context: &mut Context<'_>) -> Result<Vec<String>> {
+    pub fn read(&self, context: &mut Context<'_>) -> Result<Vec<String>> {
         let mut ids = Vec::new();
         let mut seen = BTreeSet::new();
         let mut add = |id: &str| {
@@ -306,8 +306,16 @@ pub async fn find(
     definitions: &[SagaDefinition],
     ids: &SagaIds,
 ) -> Result<SagaMatches> {
-    let mut ids = ids.read(context)?;
+    let ids = ids.read(context)?;
+    find_ids(context, definitions, ids).await
+}
 
+/// Like [`find`], for ids that have been read.
+pub async fn find_ids(
+    context: &mut Context<'_>,
+    definitions: &[SagaDefinition],
+    mut ids: Vec<String>,
+) -> Result<SagaMatches> {
     let mut errors = Vec::new();
     let mut matches = Vec::new();
     for definition in definitions {

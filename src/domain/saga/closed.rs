@@ -6,6 +6,8 @@ use crate::domain::change::{Objection, PlannedItem};
 
 /// The flag for messages of sagas that are closed, or may be.
 pub const INCLUDE_CLOSED_SAGAS: &str = "--include-closed-sagas";
+/// The code of the objection to a message whose saga is closed.
+pub const SAGA_CLOSED: &str = "saga-closed";
 
 /// A saga that a message belongs to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,7 +42,7 @@ impl MessageSaga {
         let saga = format!("{} {}", self.saga, self.saga_id);
         let closed = |status: &str| {
             let message = format!("its saga ({saga}) {status}");
-            Objection::unless(INCLUDE_CLOSED_SAGAS, "saga-closed", message)
+            Objection::unless(INCLUDE_CLOSED_SAGAS, SAGA_CLOSED, message)
         };
         let unknown = |why: &str| {
             let message = format!("can't tell whether its saga ({saga}) is closed: {why}");

@@ -5,18 +5,23 @@
 
 use std::time::Duration;
 
-use super::row::{SagaQueryRow, parse_flag};
+use super::row::{SagaQueryRow, parse_flag, parse_time};
 use super::stuck::{SagaJudgement, StuckCriterion, StuckReason, elapsed_suffix};
 use super::{Saga, SagaDefinition, SagaMessageMatch};
 use crate::base::instant::Instant;
 
 /// The state of a saga that its watchdog gave up on.
 pub const ABANDONED: &str = "Abandoned";
+/// The state of a saga whose compensation was signalled. It can never commit.
+pub const ROLLED_BACK: &str = "RolledBack";
+/// The states in which the library has ended a saga, but its document doesn't say how.
+const INCONCLUSIVE_STATES: [&str; 2] = ["CompletionDispatched", "OutcomeSignalled"];
 /// The end of the type name of a watchdog's messages. library/sagas.sql and blocked_outbox.sql
 /// repeat it.
 pub const TICK_TYPE_SUFFIX: &str = "SagaCompletionWatchdogTickEvent";
-/// How long a saga may go without progress. A working watchdog ends such a saga sooner: its ticks
-/// are at most 30 minutes apart, and it gives up 7 minutes after the first that finds nothing new.
+/// How long a saga may go without progress. After its first tick, a working watchdog ends such a
+/// saga sooner: its ticks are at most 30 minutes apart, and it gives up 7 minutes after the first
+/// that finds nothing new.
 const NO_PROGRESS_LIMIT: Duration = Duration::from_secs(45 * 60);
 /// How long a saga may go without a tick. A tick is in neither the outbox nor the inbox while the
 /// broker delivers it, so the library waits this long too.
@@ -26,10 +31,12 @@ impl SagaDefinition {
     /// The mapping for the library's sagas of one name. The store supplies the query.
     pub fn for_library(name: String) -> Self {
         let states = |names: &[&str]| names.iter().map(|&name| name.to_owned()).collect();
+        let conclusive = ["Completed", "CompletedWithFailures", "Failed", ROLLED_BACK];
         Self {
             name,
-            terminal: states(&["Completed", "CompletedWithFailures", "Failed"]),
+            terminal: states(&[&conclusive[..], &INCONCLUSIVE_STATES].concat()),
             succeeded: states(&["Completed"]),
+            inconclusive: states(&INCONCLUSIVE_STATES),
             no_progress_limit: Some(NO_PROGRESS_LIMIT),
             messages: Some(SagaMessageMatch::Items),
             ..Self::default()
@@ -41,51 +48,152 @@ impl SagaDefinition {
     }
 }
 
+/// What the watchdog's messages and claims say about an unfinished saga.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum WatchdogState {
+    Watching,
+    /// No tick is waiting.
+    Absent,
+    /// It gave up. `needs_reset` means that the saga's own status says so too.
+    GaveUp {
+        needs_reset: bool,
+    },
+    /// A re-drive has removed its claim, but the saga's status is still `Abandoned`.
+    NotReset {
+        has_tick: bool,
+    },
+}
+
+impl WatchdogState {
+    fn of(saga: &Saga) -> Self {
+        let flag = |name| column(saga, name).and_then(|text| parse_flag(text).ok());
+        // A saga counts as watched unless its row clearly says otherwise.
+        let has_tick = flag("watched").unwrap_or(true);
+
+        match (saga.state.as_deref(), flag("has_abandonment_claim")) {
+            (Some(ABANDONED), Some(false)) => Self::NotReset { has_tick },
+            (Some(ABANDONED), _) => Self::GaveUp {
+                needs_reset: flag("needs_reset").unwrap_or(true),
+            },
+            _ if has_tick => Self::Watching,
+            _ => Self::Absent,
+        }
+    }
+}
+
+/// Reads a column of library/sagas.sql.
+fn column<'s>(saga: &'s Saga, name: &str) -> Option<&'s str> {
+    saga.other_columns.get(name)?.as_deref()
+}
+
+/// When the watchdog's next tick is due, if one is waiting.
+pub fn next_tick_at(saga: &Saga) -> Option<Instant> {
+    parse_time(column(saga, "tick_due_at")?).ok()
+}
+
+/// Whether the watchdog has not run since the last progress, and is not due to yet. The first tick
+/// of a saga with many items comes after hours.
+fn is_waiting_for_tick(saga: &Saga, now: Instant) -> bool {
+    let armed_at = column(saga, "tick_armed_at").and_then(|text| parse_time(text).ok());
+    let has_not_run = armed_at
+        .zip(saga.updated_at)
+        .is_some_and(|(armed_at, progress)| armed_at <= progress.saturating_add(TICK_GRACE_PERIOD));
+    has_not_run && next_tick_at(saga).is_some_and(|due_at| due_at > now)
+}
+
 /// Applies the additional criteria for the library's sagas.
-pub(super) fn judge(saga: &Saga, now: Instant, judgement: &mut SagaJudgement) {
+pub(super) fn judge(
+    definition: &SagaDefinition,
+    saga: &Saga,
+    now: Instant,
+    judgement: &mut SagaJudgement,
+) {
     // The library has no deadlines, so nothing is missing without one.
     judgement
         .unknown_criteria
         .retain(|criterion| *criterion != StuckCriterion::Age);
 
+    // A limit that the user has chosen doesn't depend on the watchdog.
+    if definition.no_progress_limit == Some(NO_PROGRESS_LIMIT) && is_waiting_for_tick(saga, now) {
+        judgement
+            .reasons
+            .retain(|reason| reason.criterion != StuckCriterion::Progress);
+    }
+
     let unwatched_since = saga
         .updated_at
         .map(|at| at.saturating_add(TICK_GRACE_PERIOD));
-    let (why, since) = if saga.state.as_deref() == Some(ABANDONED) {
-        ("the watchdog abandoned it", saga.updated_at)
-    } else if unwatched_since.is_some_and(|since| since < now) && !is_watched(saga) {
-        ("no watchdog is monitoring it", unwatched_since)
-    } else {
-        return;
+    let finding = match WatchdogState::of(saga) {
+        WatchdogState::NotReset { has_tick: true } => {
+            Some(("it was re-driven, but not reset", saga.updated_at))
+        }
+        WatchdogState::GaveUp { .. } | WatchdogState::NotReset { .. } => {
+            Some(("the watchdog abandoned it", saga.updated_at))
+        }
+        WatchdogState::Absent if unwatched_since.is_some_and(|since| since < now) => {
+            Some(("no watchdog is monitoring it", unwatched_since))
+        }
+        WatchdogState::Absent | WatchdogState::Watching => None,
     };
+    if let Some((why, since)) = finding {
+        judgement
+            .reasons
+            .insert(0, state_reason(why.to_owned(), since));
+    }
 
-    let reason = StuckReason {
-        criterion: StuckCriterion::State,
-        why: why.to_owned(),
-        since,
-    };
-    judgement.reasons.insert(0, reason);
+    // A saga may go on after a hook has failed, so that only explains why one is stuck.
+    if let Some(hook) = column(saga, "failed_hook")
+        && let Some(since) = judgement.stuck_since()
+    {
+        let why = format!("its hook {hook} failed");
+        judgement.reasons.insert(0, state_reason(why, Some(since)));
+    }
 }
 
-/// A saga counts as watched unless its row clearly says otherwise.
-fn is_watched(saga: &Saga) -> bool {
-    match saga.other_columns.get("watched") {
-        Some(Some(text)) => parse_flag(text).unwrap_or(true),
-        _ => true,
+fn state_reason(why: String, since: Option<Instant>) -> StuckReason {
+    StuckReason {
+        criterion: StuckCriterion::State,
+        why,
+        since,
     }
 }
 
 /// Suggests what to do about a stuck saga.
 pub fn stuck_advice(saga: &Saga) -> &'static str {
-    if saga.state.as_deref() == Some(ABANDONED) {
-        "Fix its failing messages, then call ReDriveAbandonedSagaAsync from the service's C# code; \
-         whizbang can't re-drive a saga."
-    } else if is_watched(saga) {
-        "Its watchdog should have ended it by now. Check whether its messages or the watchdog's \
-         tick are blocked."
-    } else {
-        "If it has dead letters, replay them. If not, enable the library's watchdog sweep in the \
-         service's code, which schedules a new tick."
+    let has_total = SagaItemCounts::from_row(&saga.other_columns).total > 0;
+
+    match WatchdogState::of(saga) {
+        WatchdogState::GaveUp { needs_reset: true } => {
+            "Fix its failing messages. Then, from the service's C# code, reset the saga to Running \
+             and call ReDriveAbandonedSagaAsync."
+        }
+        WatchdogState::GaveUp { needs_reset: false } => {
+            "Fix its failing messages, then call ReDriveAbandonedSagaAsync from the service's C# \
+             code."
+        }
+        WatchdogState::NotReset { has_tick: true } => {
+            "Reset it to Running from the service's C# code, or it will never record its \
+             completion."
+        }
+        WatchdogState::NotReset { has_tick: false } => {
+            "It has no abandonment claim, so ReDriveAbandonedSagaAsync would do nothing. Reset it \
+             to Running from the service's C# code."
+        }
+        _ if column(saga, "failed_hook").is_some() => {
+            "Fix what made the hook fail. Only the service's own code can run the hook again."
+        }
+        _ if !has_total => {
+            "It can't complete without a total, and the watchdog's sweep skips it. Find out why \
+             the message that sets its total hasn't run."
+        }
+        WatchdogState::Watching => {
+            "Its watchdog should have ended it by now. Check whether its messages or the \
+             watchdog's tick are blocked."
+        }
+        WatchdogState::Absent => {
+            "It needs a new tick. Replay its tick if that is a dead letter. Otherwise, the library \
+             schedules one if the service overrides LoadIncompleteSagasAsync."
+        }
     }
 }
 

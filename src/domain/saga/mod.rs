@@ -38,6 +38,8 @@ pub struct SagaDefinition {
     pub terminal: Vec<String>,
     /// The terminal states that mean success. Empty if that is unknown.
     pub succeeded: Vec<String>,
+    /// The terminal states that don't say whether the saga succeeded.
+    pub inconclusive: Vec<String>,
     /// The states in which compensation is under way.
     pub compensating: Vec<String>,
     /// The states in which compensation failed. They are not terminal, because work remains.
@@ -161,6 +163,13 @@ impl fmt::Display for SagaStatus {
 }
 
 impl SagaDefinition {
+    /// Whether a probe is an external command, which may need keys that not everyone has.
+    pub fn has_probe_commands(&self) -> bool {
+        self.probes
+            .iter()
+            .any(|probe| matches!(probe.call.callee, call::SagaCallee::Command(_)))
+    }
+
     /// Classifies a saga.
     ///
     /// The row's `terminal` column overrides the list of terminal states, but a failed compensation
@@ -182,6 +191,7 @@ impl SagaDefinition {
         match saga.terminal.or(is_listed_as_terminal) {
             Some(true) if is_in(&self.succeeded) => SagaStatus::Succeeded,
             Some(true) if self.succeeded.is_empty() || state.is_none() => SagaStatus::Ended,
+            Some(true) if is_in(&self.inconclusive) => SagaStatus::Ended,
             Some(true) => SagaStatus::Failed,
             _ if is_in(&self.compensating) => SagaStatus::Compensating,
             Some(false) => SagaStatus::Running,
@@ -200,6 +210,7 @@ pub(super) fn checkout_definition() -> SagaDefinition {
         timeout: None,
         terminal: states(&["COMPLETED", "FAILED"]),
         succeeded: states(&["COMPLETED"]),
+        inconclusive: Vec::new(),
         compensating: states(&["COMPENSATING"]),
         compensation_failed: states(&["COMPENSATION_FAILED"]),
         dead_end: states(&["ON_HOLD"]),

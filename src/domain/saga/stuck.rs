@@ -75,7 +75,7 @@ impl SagaDefinition {
         self.judge_progress(saga, now, &mut judgement);
         self.judge_state(saga, status, &mut judgement);
         if self.is_library_saga() {
-            super::library::judge(saga, now, &mut judgement);
+            super::library::judge(self, saga, now, &mut judgement);
         }
 
         Some(judgement)
@@ -150,7 +150,7 @@ impl SagaDefinition {
         };
 
         let why = if status == SagaStatus::CompensationFailed {
-            format!("its compensation failed ({state}) and must be finished manually")
+            format!("its compensation failed ({state}), and the service won't retry it")
         } else if self.dead_end.contains(state) {
             format!("it won't leave {state} automatically")
         } else {

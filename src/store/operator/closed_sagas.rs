@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::repairs;
 use crate::base::ids::parse_uuid;
 use crate::domain::saga::closed::{MessageSaga, MessageSagas};
-use crate::domain::saga::library::ABANDONED;
+use crate::domain::saga::library::{ABANDONED, ROLLED_BACK};
 use crate::domain::saga::repair::SagaRepair;
 use crate::domain::saga::{SagaDefinition, SagaMessageMatch, SagaStatus};
 use crate::error::{Error, Result};
@@ -217,6 +217,11 @@ fn library_warning(
     if state == ABANDONED {
         return Some(format!(
             "its saga ({name} {saga_id}) was abandoned, and must be re-driven to finish"
+        ));
+    }
+    if state == ROLLED_BACK {
+        return Some(format!(
+            "its saga ({name} {saga_id}) was rolled back, so this may redo work that was undone"
         ));
     }
 

@@ -9,6 +9,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(only_abandoned_unwatched_and_motionless_sagas_are_stuck);
 
@@ -71,10 +72,10 @@ async fn insert_tick(db: &TestDatabase, saga: Uuid) -> Uuid {
     .await
 }
 
-async fn abandon(db: &TestDatabase, saga: Uuid) {
+async fn claim(db: &TestDatabase, kind: &str, saga: Uuid) {
     db.execute(&format!(
         "INSERT INTO wh_unique_emission_claims (claim_key, claimed_by_event_id) \
-         VALUES ('saga-abandoned:BulkImport:{saga}', gen_random_uuid())"
+         VALUES ('saga-{kind}:BulkImport:{saga}', gen_random_uuid())"
     ))
     .await;
 }
@@ -115,7 +116,7 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
 
     let waiting = insert_tick(&db, slow).await.to_string();
     insert_tick(&db, motionless).await;
-    abandon(&db, claimed).await;
+    claim(&db, "abandoned", claimed).await;
 
     for (status, age) in [
         (json!(2), "9h"),
@@ -300,6 +301,135 @@ async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_con
         "{warned}"
     );
     assert_eq!(contents().await, before);
+}
+
+/// Inserts a saga of three items that last changed an hour ago. `fields` are added to its document.
+async fn insert_variant(db: &TestDatabase, fields: Value) -> Uuid {
+    let mut data = json!({
+        "SagaName": "BulkImport",
+        "Status": 1,
+        "TotalItems": 3,
+        "CompletionEventDispatched": false,
+    });
+    let added = fields.as_object().unwrap().clone();
+    data.as_object_mut().unwrap().extend(added);
+    insert_document(db, "wh_per_import", data, "1h").await
+}
+
+fn show(db: &TestDatabase, saga: Uuid) -> Value {
+    rows(run(db, "", &["saga", "show", &saga.to_string()]).expect_status(0)).remove(0)
+}
+
+#[tokio::test]
+async fn a_saga_has_ended_once_it_is_rolled_back_or_its_completion_is_dispatched() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    create_tables(&db).await;
+
+    for (fields, claims, state) in [
+        (json!({"Outcome": 2}), &[][..], "RolledBack"),
+        (
+            json!({"Status": 6, "Outcome": "Rollback"}),
+            &["abandoned"],
+            "RolledBack",
+        ),
+        (
+            json!({"SagaName": ""}),
+            &["abandoned", "outcome"],
+            "RolledBack",
+        ),
+        (
+            json!({"CompletionEventDispatched": true}),
+            &[],
+            "CompletionDispatched",
+        ),
+        (json!({}), &["outcome"], "OutcomeSignalled"),
+    ] {
+        let saga = insert_variant(&db, fields).await;
+        for kind in claims {
+            claim(&db, kind, saga).await;
+        }
+        let letter = db.insert(DeadLetter::outbox().stream(saga)).await;
+
+        let shown = show(&db, saga);
+        assert_eq!(shown["state"], state);
+        assert!(!shown.to_string().contains("whizbang replay"), "{shown}");
+
+        let replay = [
+            "replay",
+            &letter.to_string(),
+            "--allow-lossy",
+            "--allow-out-of-order",
+        ];
+        let preview = run(&db, "", &[&replay[..], &["--dry-run"]].concat());
+        preview.assert_stdout_contains("its saga (");
+    }
+
+    assert_eq!(rows(run(&db, "", &["saga", "stuck"])), Vec::<Value>::new());
+    let unknown_outcome = run(&db, "", &["saga", "list", "--standing", "ended"]);
+    assert_eq!(rows(unknown_outcome).len(), 2);
+}
+
+#[tokio::test]
+async fn each_kind_of_stuck_saga_gets_advice_that_can_be_followed() {
+    let mut screens = Screens::new();
+    let db = TestDatabase::new(Era::EPlus).await;
+    create_tables(&db).await;
+
+    let abandoned = insert_variant(&db, json!({"Status": 6})).await;
+    claim(&db, "abandoned", abandoned).await;
+    let re_driven = insert_variant(&db, json!({"Status": 6})).await;
+    insert_tick(&db, re_driven).await;
+    let unnamed = insert_variant(&db, json!({"SagaName": ""})).await;
+    claim(&db, "abandoned", unnamed).await;
+
+    let without_total = insert_variant(&db, json!({"Status": 0, "TotalItems": 0})).await;
+    let hooks = json!([{"HookName": "warm-cache", "Status": 3, "ErrorMessage": "no cache"}]);
+    let with_hook = insert_variant(&db, json!({"Status": 0, "Hooks": hooks})).await;
+    let items = json!([
+        {"ItemIdentifier": "a", "State": 2},
+        {"ItemIdentifier": "b", "State": 3, "ErrorMessage": "no currency"},
+        {"ItemIdentifier": "c", "State": 1},
+    ]);
+    let embedded = insert_variant(&db, json!({"Items": items})).await;
+
+    for saga in [
+        abandoned,
+        re_driven,
+        unnamed,
+        without_total,
+        with_hook,
+        embedded,
+    ] {
+        let show = Whizbang::new(&db).args(["saga", "show", &saga.to_string()]);
+        screens.add(&show.run().expect_status(0));
+    }
+
+    let listed = rows(run(&db, "", &["saga", "list"]));
+    let listed = listed.iter().find(|row| row["saga_id"] == json!(embedded));
+    assert_eq!(
+        listed.unwrap()["progress"],
+        "1 of 3 done, 1 failed, 1 running"
+    );
+}
+
+#[tokio::test]
+async fn a_large_saga_is_not_stuck_before_its_first_tick() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    create_tables(&db).await;
+    let saga = insert_variant(&db, json!({"TotalItems": 100_000})).await;
+    let tick = Row::outbox().stream(saga).message_type(TICK).at("-1h");
+    db.insert(tick.scheduled_in("107m")).await;
+
+    let stuck_count = |config| rows(run(&db, config, &["saga", "stuck"])).len();
+    assert_eq!(stuck_count(""), 0);
+    assert_eq!(stuck_count("[saga.BulkImport]\nno_progress = '15m'"), 1);
+
+    let shown = Whizbang::new(&db).args(["saga", "show", &saga.to_string()]);
+    shown.run().assert_stdout_contains("Next tick");
+
+    db.execute("UPDATE wh_outbox SET scheduled_for = now() - interval '1m'")
+        .await;
+    assert_eq!(stuck_count(""), 1, "the tick is overdue");
 }
 
 #[tokio::test]

@@ -6,6 +6,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
+use crate::changes::request;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::call::ProbeAnswer;
 use crate::error::{Error, ExitStatus, Result};
@@ -37,7 +38,16 @@ impl SagaProbeArgs {
             .await?;
         self.validate_probe_names(&definitions)?;
 
-        let matches = sources::find(context, &definitions, &self.ids).await?;
+        let ids = self.ids.read(context)?;
+        if context.is_requester()
+            && !ids.is_empty()
+            && definitions.iter().any(SagaDefinition::has_probe_commands)
+            && let Some(conclusion) = request::run_probes(context, ids.clone()).await?
+        {
+            return Ok(conclusion.status);
+        }
+
+        let matches = sources::find_ids(context, &definitions, ids).await?;
         let mut prober = Prober::with_rate(self.rate);
         let mut rows = Vec::new();
         for SagaWithDefinition { definition, saga } in &matches.sagas {

@@ -1,6 +1,6 @@
 //! `whizbang saga show`: a saga with its steps and a timeline of its history.
 
-mod screen;
+pub mod screen;
 mod timeline;
 
 use clap::Args;
@@ -107,6 +107,16 @@ fn next_step(SagaWithDefinition { definition, saga }: &SagaWithDefinition) -> Op
         ),
         _ => None,
     }
+}
+
+/// Loads what the screen of one saga shows.
+pub async fn fetch_details(
+    context: &mut Context<'_>,
+    saga: SagaWithDefinition,
+) -> Result<SagaRow<SagaDetails>> {
+    let row = load_saga(context, saga, &mut Vec::new()).await?.row;
+    abbreviate_problem_ids(context, std::slice::from_ref(&row));
+    Ok(row)
 }
 
 struct LoadedSaga {
@@ -267,7 +277,7 @@ async fn load_items(
 /// the document if the service keeps no item rows.
 fn count_items(saga: &Saga, items: &[LibrarySagaItem]) -> SagaItemCounts {
     let from_document = SagaItemCounts::from_row(&saga.other_columns);
-    if items.is_empty() {
+    if items.iter().all(LibrarySagaItem::is_hook) {
         return from_document;
     }
 
@@ -303,7 +313,7 @@ pub struct SagaDetails {
     judgement: SagaJudgement,
     /// The recommended action for a stuck library saga.
     next_step: Option<&'static str>,
-    completion: Option<SagaCompletion>,
+    pub completion: Option<SagaCompletion>,
     steps: Option<Vec<SagaStep>>,
     items: Option<Vec<LibrarySagaItem>>,
     timeline: Vec<timeline::SagaTimelineEntry>,
@@ -315,7 +325,7 @@ impl SagaDetails {
     }
 
     /// The messages that hold the saga up.
-    fn problems(&self) -> impl Iterator<Item = &timeline::SagaTimelineEntry> {
+    pub fn problems(&self) -> impl Iterator<Item = &timeline::SagaTimelineEntry> {
         self.timeline.iter().filter(|entry| entry.remedy.is_some())
     }
 
@@ -346,7 +356,8 @@ const STEP_COLUMNS: &[Field<SagaStep>] = &[
 
 const ITEM_COLUMNS: &[Field<LibrarySagaItem>] = &[
     Column::new("item", "its identifier").with_cell(|item| item.identifier.clone().into()),
-    Column::new("state", "pending, running or failed").with_cell(|item| item.state.clone().into()),
+    Column::new("state", "pending, running, failed or hook-failed")
+        .with_cell(|item| item.state.clone().into()),
     Column::new("since", "when it last changed").with_cell(|item| item.since.into()),
     Column::new("stream_id", "its stream")
         .wide_only()

@@ -4,9 +4,9 @@ use super::SagaDetails;
 use super::timeline::SagaTimelineEntry;
 use crate::base::sentences::capitalize;
 use crate::commands::saga::list::SagaRow;
-use crate::domain::saga::SagaStatus;
 use crate::domain::saga::steps::SagaCompletion;
 use crate::domain::saga::stuck::StuckCriterion;
+use crate::domain::saga::{SagaStatus, library};
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Mark, Screen, Text};
 use crate::reporting::columns::ERROR;
 use crate::store::service::sagas::library::LibrarySagaItem;
@@ -29,19 +29,27 @@ pub(super) fn draw(rows: &[SagaRow<SagaDetails>], layout: &Layout) -> Screen {
             details.problems().map(problem_entry),
         );
         add_section(&mut screen, "Steps", steps);
-        if let Some(items) = details.items.as_ref().filter(|items| !items.is_empty()) {
-            screen.heading("Items").indented(|body| {
-                body.table(ITEM_TABLE, items);
-            });
-        }
-
-        let history = details.timeline.iter();
-        add_section(
-            &mut screen,
-            "History",
-            history.map(|entry| history_entry(entry, layout)),
-        );
+        screen.append(draw_history(row, layout));
     }
+    screen
+}
+
+/// Draws a saga's items, if it has any, and how it got where it is.
+pub fn draw_history(row: &SagaRow<SagaDetails>, layout: &Layout) -> Screen {
+    let details = &row.details;
+    let mut screen = Screen::default();
+    if let Some(items) = details.items.as_ref().filter(|items| !items.is_empty()) {
+        screen.heading("Items").indented(|body| {
+            body.table(ITEM_TABLE, items);
+        });
+    }
+
+    let history = details.timeline.iter();
+    add_section(
+        &mut screen,
+        "History",
+        history.map(|entry| history_entry(entry, layout)),
+    );
     screen
 }
 
@@ -62,6 +70,9 @@ fn headline(row: &SagaRow<SagaDetails>) -> String {
         SagaStatus::Running => "is running",
         SagaStatus::Compensating => "is being compensated",
         SagaStatus::Succeeded => "succeeded",
+        SagaStatus::Failed if row.saga.state.as_deref() == Some(library::ROLLED_BACK) => {
+            "was rolled back"
+        }
         SagaStatus::Failed => "failed",
         SagaStatus::Ended => "has ended, with an unknown outcome",
         SagaStatus::Unknown => "may or may not have ended",
@@ -102,12 +113,14 @@ fn symptoms(row: &SagaRow<SagaDetails>) -> Vec<Entry> {
     entries
 }
 
-fn fields(row: &SagaRow<SagaDetails>, layout: &Layout) -> [(&'static str, Option<Text>); 4] {
+fn fields(row: &SagaRow<SagaDetails>, layout: &Layout) -> [(&'static str, Option<Text>); 5] {
     let saga = &row.saga;
+    let next_tick = library::next_tick_at(saga);
     [
         ("State", saga.state.clone()),
         ("Amount", saga.money()),
         ("Progress", saga.progress.clone()),
+        ("Next tick", next_tick.map(|at| layout.format_due(at))),
         ("Deadline", saga.deadline.map(|at| layout.format_due(at))),
     ]
     .map(|(label, value)| (label, value.map(Text::data)))

@@ -3,7 +3,7 @@
 //! A saga is stuck if it fails one of three *tests* (see [`StuckCriterion`]): it is too old, it
 //! makes no progress, or it is in a state that it can't leave.
 
-mod screen;
+pub mod screen;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -88,15 +88,7 @@ impl SagaStuckArgs {
                     return;
                 };
 
-                let row = StuckSaga {
-                    kind: definition.name.clone(),
-                    status: definition.status(&saga),
-                    next_step: definition
-                        .is_library_saga()
-                        .then(|| library::stuck_advice(&saga)),
-                    saga,
-                    judgement,
-                };
+                let row = StuckSaga::new(definition, saga, judgement);
                 counts.add_selected(definition, &row);
                 totals.add(&row);
                 collector.add(sort_key(&row, puts_worst_first), row);
@@ -130,6 +122,20 @@ impl SagaStuckArgs {
             .reasons
             .iter()
             .any(|reason| is_wanted(reason.criterion))
+    }
+}
+
+impl StuckSaga {
+    pub fn new(definition: &SagaDefinition, saga: Saga, judgement: SagaJudgement) -> Self {
+        Self {
+            kind: definition.name.clone(),
+            status: definition.status(&saga),
+            next_step: definition
+                .is_library_saga()
+                .then(|| library::stuck_advice(&saga)),
+            saga,
+            judgement,
+        }
     }
 }
 
@@ -276,11 +282,11 @@ fn why_untested(test: StuckCriterion, definition: Option<&SagaDefinition>) -> &'
 }
 
 pub struct StuckSaga {
-    kind: String,
-    saga: Saga,
-    status: SagaStatus,
-    judgement: SagaJudgement,
-    next_step: Option<&'static str>,
+    pub kind: String,
+    pub saga: Saga,
+    pub status: SagaStatus,
+    pub judgement: SagaJudgement,
+    pub next_step: Option<&'static str>,
 }
 
 fn test_names_cell(tests: impl Iterator<Item = StuckCriterion>) -> Cell {

@@ -37,7 +37,7 @@ impl StuckSaga {
 }
 
 /// The most telling reason. A saga in a dead end soon fails the other tests too.
-fn why_cell(row: &StuckSaga) -> Cell {
+pub fn why_cell(row: &StuckSaga) -> Cell {
     if row.status == SagaStatus::CompensationFailed {
         return Cell::text("its compensation failed").toned(Tone::Urgent);
     }

@@ -6,6 +6,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
@@ -184,7 +185,7 @@ pub struct RecordedRepair {
     pub started_at: Instant,
     /// When the state last changed.
     pub changed_at: Instant,
-    /// The operation that last tried the repair.
+    /// The operation that began the last try.
     pub operation_id: Uuid,
     pub actor: String,
 }
@@ -220,6 +221,25 @@ impl RecordedRepair {
         }
     }
 
+    /// The verdict on the repair, if it has one that no probe is waiting to confirm.
+    pub fn final_result(&self) -> Option<RepairResult> {
+        let is_final = matches!(
+            self.next_step(),
+            NextRepairStep::Nothing | NextRepairStep::Human
+        );
+        is_final.then(|| self.result())
+    }
+
+    /// The verdict as it was last recorded.
+    pub fn result(&self) -> RepairResult {
+        RepairResult {
+            state: self.state_after_idle_try(),
+            confirmed_probes: self.confirmed_probes.clone(),
+            remaining: self.remaining.clone(),
+            why: self.why.clone(),
+        }
+    }
+
     /// The next step, once the process that started the repair is gone.
     pub const fn next_step(&self) -> NextRepairStep {
         match self.state {
@@ -246,6 +266,35 @@ pub struct ParticipantAnswer {
 pub fn steps_done(answers: &[ParticipantAnswer]) -> Vec<&str> {
     let done = answers.iter().filter(|reply| reply.answer.is_done());
     done.map(|reply| reply.probe.as_str()).collect()
+}
+
+/// What a repair would do, which is all that its operator sees before the prompt.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+pub struct RepairForecast {
+    pub service: String,
+    /// The effect, or the reason for the refusal.
+    pub description: String,
+    /// The code of the refusal, if the repair would be refused.
+    pub refusal_code: Option<String>,
+    /// Facts that may change the operator's decision.
+    #[serde(default)]
+    pub warnings: Vec<String>,
+    /// The revision of the saga that this describes.
+    pub revision: String,
+    /// The messages that it would hold first.
+    pub holds: Vec<Uuid>,
+    /// For a repetition, the operations whose attempts it would follow.
+    pub follows: Option<Vec<Uuid>>,
+    pub needs_approval: bool,
+}
+
+impl RepairForecast {
+    /// Identifies the facts that an operator agrees to. An attempt can take effect long before the
+    /// saga's revision shows it.
+    pub fn fingerprint(&self) -> String {
+        let attempts = self.follows.iter().flatten();
+        attempts.fold(self.revision.clone(), |text, id| format!("{text} {id}"))
+    }
 }
 
 /// The proposed action for a saga.
@@ -301,7 +350,7 @@ impl SagaDefinition {
     ) -> RepairProposal {
         match status {
             SagaStatus::CompensationFailed => {
-                return needs_human("its compensation failed and must be finished manually");
+                return needs_human("its compensation failed, and only an operator can retry it");
             }
             SagaStatus::Unknown => return needs_human("can't tell whether it has ended"),
             _ if answers.is_empty() => {

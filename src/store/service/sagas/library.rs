@@ -33,7 +33,9 @@ queries! {
     // Determines from its first row what a table holds. The table replaces the placeholder
     // subquery.
     SAMPLE = ["
-        (SELECT 'table' AS name, q.data ?& '{SagaName,Status,TotalItems}' AS sagas,
+        (SELECT 'table' AS name,
+                q.data ?& '{Status,TotalItems}'
+                    AND q.data ?| '{SagaName,CompletionEventDispatched}' AS sagas,
                 q.data ?& '{SagaId,ItemIdentifier,State}' AS items
          FROM (SELECT NULL::jsonb AS data) AS q LIMIT 1)"];
 }
@@ -85,6 +87,12 @@ pub struct LibrarySagaItem {
     pub error: Option<String>,
     /// The number of the saga's items in this state.
     pub in_state: i64,
+}
+
+impl LibrarySagaItem {
+    pub fn is_hook(&self) -> bool {
+        self.state == "hook-failed"
+    }
 }
 
 /// The saga that a stream belongs to.
@@ -247,7 +255,8 @@ impl SagaTables {
         ] {
             let selects = tables.iter().map(|table| {
                 format!(
-                    " UNION ALL SELECT id, data, created_at, updated_at FROM {}",
+                    " UNION ALL SELECT id, data, created_at, updated_at, {}::text FROM {}",
+                    quote_string(table),
                     quote_identifier(table)
                 )
             });

@@ -1,29 +1,64 @@
 -- The library's sagas and their items (facts §1.15). Their tables are appended to the two empty SELECTs. Enums are
 -- numbers, or names if the application has a converter. An unknown number is shown as it is.
 WITH saga_documents AS NOT MATERIALIZED (
-    SELECT NULL::uuid AS id, NULL::jsonb AS data, now() AS created_at, now() AS updated_at WHERE 'saga tables' IS NULL
+    SELECT NULL::uuid AS id, NULL::jsonb AS data, now() AS created_at, now() AS updated_at, NULL::text AS table_name
+    WHERE 'saga tables' IS NULL
 ), item_documents AS NOT MATERIALIZED (
-    SELECT NULL::uuid AS id, NULL::jsonb AS data, now() AS created_at, now() AS updated_at WHERE 'item tables' IS NULL
-), saga AS NOT MATERIALIZED (
-    SELECT s.*, s.data ->> 'SagaName' AS name,
-           CASE lower(s.data ->> 'Status')
-               WHEN '2' THEN 'Completed' WHEN 'completed' THEN 'Completed'
-               WHEN '3' THEN 'CompletedWithFailures' WHEN 'completedwithfailures' THEN 'CompletedWithFailures'
-               WHEN '4' THEN 'Failed' WHEN 'failed' THEN 'Failed'
-               WHEN '6' THEN 'Abandoned' WHEN 'abandoned' THEN 'Abandoned'
-               -- The document doesn't always record that the watchdog gave up.
-               ELSE coalesce(
-                   (SELECT 'Abandoned' FROM emission_claims AS c
-                    WHERE c.claim_key = 'saga-abandoned:' || (s.data ->> 'SagaName') || ':' || s.id),
-                   CASE s.data ->> 'Status' WHEN '0' THEN 'Pending' WHEN '1' THEN 'Running' WHEN '5' THEN 'Reset' END,
-                   s.data ->> 'Status')
-           END AS state
+    SELECT NULL::uuid AS id, NULL::jsonb AS data, now() AS created_at, now() AS updated_at, NULL::text AS table_name
+    WHERE 'item tables' IS NULL
+), saga_facts AS NOT MATERIALIZED (
+    -- The documents don't always record what the claims do. The key of a claim has the saga's name, so without one
+    -- the claims have to be scanned.
+    SELECT s.*, lower(s.data ->> 'Status') AS status,
+           CASE WHEN s.data ->> 'SagaName' <> ''
+               THEN (SELECT true FROM emission_claims AS c
+                     WHERE c.claim_key = 'saga-abandoned:' || (s.data ->> 'SagaName') || ':' || s.id) IS NOT NULL
+               ELSE s.id::text IN (SELECT right(c.claim_key, 36) FROM emission_claims AS c
+                                   WHERE starts_with(c.claim_key, 'saga-abandoned:'))
+           END AS has_abandonment_claim,
+           CASE WHEN s.data ->> 'SagaName' <> ''
+               THEN (SELECT true FROM emission_claims AS c
+                     WHERE c.claim_key = 'saga-outcome:' || (s.data ->> 'SagaName') || ':' || s.id) IS NOT NULL
+               ELSE s.id::text IN (SELECT right(c.claim_key, 36) FROM emission_claims AS c
+                                   WHERE starts_with(c.claim_key, 'saga-outcome:'))
+           END AS has_outcome_claim
     FROM saga_documents AS s
+), saga AS NOT MATERIALIZED (
+    SELECT s.*, coalesce(nullif(s.data ->> 'SagaName', ''), s.table_name) AS name,
+           CASE
+               WHEN s.status IN ('3', 'completedwithfailures') THEN 'CompletedWithFailures'
+               WHEN s.status IN ('4', 'failed') THEN 'Failed'
+               -- A rollback and a dispatched completion may leave the status as it was.
+               WHEN lower(s.data ->> 'Outcome') IN ('2', 'rollback') THEN 'RolledBack'
+               WHEN s.status IN ('2', 'completed') THEN 'Completed'
+               WHEN s.data ->> 'CompletionEventDispatched' = 'true' THEN 'CompletionDispatched'
+               -- The only outcome of an abandoned saga is a rollback.
+               WHEN s.status IN ('6', 'abandoned') OR s.has_abandonment_claim
+                   THEN CASE WHEN s.has_outcome_claim THEN 'RolledBack' ELSE 'Abandoned' END
+               WHEN s.has_outcome_claim THEN 'OutcomeSignalled'
+               WHEN s.status = '0' THEN 'Pending'
+               WHEN s.status = '1' THEN 'Running'
+               WHEN s.status = '5' THEN 'Reset'
+               ELSE s.data ->> 'Status'
+           END AS state
+    FROM saga_facts AS s
 ), item AS NOT MATERIALIZED (
-    SELECT i.*, i.data ->> 'SagaId' AS saga_id,
+    SELECT i.*,
            CASE i.data ->> 'State'
                WHEN '0' THEN 'pending' WHEN '1' THEN 'running' WHEN '2' THEN 'completed' WHEN '3' THEN 'failed' WHEN '4' THEN 'skipped'
                ELSE lower(i.data ->> 'State')
            END AS state
-    FROM item_documents AS i
+    FROM (
+        SELECT i.id, i.data, i.updated_at, i.data ->> 'SagaId' AS saga_id, true AS has_stream
+        FROM item_documents AS i
+        UNION ALL
+        -- A saga may keep its items in its own document instead.
+        SELECT s.id, embedded.data, s.updated_at, s.id::text, false
+        FROM saga_documents AS s, jsonb_path_query(s.data, '$.Items[*]') AS embedded (data)
+        WHERE s.data ? 'Items' AND embedded.data ?& '{ItemIdentifier,State}'
+          AND NOT EXISTS (SELECT FROM item_documents AS i WHERE i.data ->> 'SagaId' = s.id::text)
+    ) AS i
+), failed_hook AS NOT MATERIALIZED (
+    SELECT s.id, s.updated_at, left(hook ->> 'HookName', 200) AS name, hook ->> 'ErrorMessage' AS error
+    FROM saga_documents AS s, jsonb_path_query(s.data, '$.Hooks[*] ? (@.Status == 3 || @.Status == "Failed")') AS hook
 )

@@ -2,7 +2,8 @@
 -- scanned at most once, and only for open sagas. Ended ones have the counts of their documents.
 , open AS MATERIALIZED (
     SELECT s.id FROM saga AS s
-    WHERE s.name = 'saga name' AND (s.state IN ('Completed', 'CompletedWithFailures', 'Failed')) IS NOT TRUE
+    WHERE s.name = 'saga name'
+      AND (s.state IN ('Completed', 'CompletedWithFailures', 'Failed', 'RolledBack', 'CompletionDispatched', 'OutcomeSignalled')) IS NOT TRUE
 ), progress AS MATERIALIZED (
     SELECT i.saga_id, max(i.updated_at) AS updated_at,
            count(*) FILTER (WHERE i.state = 'completed') AS done, count(*) FILTER (WHERE i.state = 'failed') AS failed,
@@ -11,19 +12,27 @@
     WHERE EXISTS (SELECT FROM open) AND i.saga_id IN (SELECT open.id::text FROM open)
     GROUP BY 1
 ), tick AS MATERIALIZED (
-    SELECT DISTINCT w.stream_id
-    FROM (SELECT stream_id, message_type, scheduled_for, processed_at FROM outbox_rows AS t
+    SELECT w.stream_id, min(coalesce(w.scheduled_for, w.created_at)) AS due_at, max(w.created_at) AS armed_at
+    FROM (SELECT stream_id, message_type, created_at, scheduled_for, processed_at FROM outbox_rows AS t
           UNION ALL
-          SELECT stream_id, message_type, scheduled_for, processed_at FROM inbox_rows AS t) AS w
+          SELECT stream_id, message_type, received_at, scheduled_for, processed_at FROM inbox_rows AS t) AS w
     WHERE EXISTS (SELECT FROM open) AND w.stream_id IN (SELECT open.id FROM open) AND w.processed_at IS NULL
       AND w.scheduled_for IS DISTINCT FROM 'infinity'
       AND strpos(w.message_type COLLATE "C", 'SagaCompletionWatchdogTickEvent') > 0
+    GROUP BY 1
+), hook AS MATERIALIZED (
+    SELECT h.id, min(h.name) AS name FROM failed_hook AS h WHERE h.id IN (SELECT open.id FROM open) GROUP BY 1
 )
 SELECT s.id AS saga_id, s.state, s.created_at AS started_at, greatest(s.updated_at, p.updated_at) AS updated_at,
-       s.id IN (SELECT tick.stream_id FROM tick) AS watched, s.data ->> 'TotalItems' AS total_items,
+       tick.stream_id IS NOT NULL AS watched, tick.due_at AS tick_due_at, tick.armed_at AS tick_armed_at,
+       CASE WHEN s.state = 'Abandoned' THEN s.has_abandonment_claim END AS has_abandonment_claim,
+       CASE WHEN s.state = 'Abandoned' THEN s.status IN ('6', 'abandoned') END AS needs_reset,
+       hook.name AS failed_hook, s.data ->> 'TotalItems' AS total_items,
        coalesce(p.done::text, s.data ->> 'CompletedItems') AS done_items,
        coalesce(p.failed::text, s.data ->> 'FailedItems') AS failed_items,
        p.skipped AS skipped_items, p.running AS running_items
 FROM saga AS s
 LEFT JOIN progress AS p ON p.saga_id = s.id::text
+LEFT JOIN tick ON tick.stream_id = s.id
+LEFT JOIN hook ON hook.id = s.id
 WHERE s.name = 'saga name'

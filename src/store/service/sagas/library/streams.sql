@@ -11,7 +11,7 @@ FROM (
           UNION ALL SELECT stream_id, status, scheduled_for, processed_at FROM perspective_rows AS t) AS w
     WHERE w.processed_at IS NULL AND (NOT $3 OR (w.status & 32768) = 32768 OR w.scheduled_for = 'infinity')
 ) AS w
-WHERE w.stream_id IN (SELECT i.id FROM item AS i WHERE i.saga_id = $1)
+WHERE w.stream_id IN (SELECT i.id FROM item AS i WHERE i.has_stream AND i.saga_id = $1)
 GROUP BY w.stream_id
 ORDER BY min(w.rank), w.stream_id
 LIMIT $2
