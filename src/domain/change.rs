@@ -69,12 +69,14 @@ pub enum ChangeAction {
     Prune,
     /// Creates or upgrades the `whizbang_operator` schema.
     Migrate,
+    /// A request that a runner refused to execute. It changes nothing.
+    Request,
 }
 
 impl ChangeAction {
     /// Whether the action repairs a single saga.
     pub const fn is_repair(self) -> bool {
-        matches!(self, Self::Compensate | Self::Complete)
+        matches!(self, Self::Compensate | Self::Complete | Self::Reconcile)
     }
 
     /// Whether `undo` can reverse the action. Purged rows are brought back with `restore` instead,
@@ -96,10 +98,11 @@ impl ChangeAction {
                 | Self::Look
                 | Self::Prune
                 | Self::Migrate
+                | Self::Request
         )
     }
 
-    /// Whether the action can be planned first, and run later by `operation apply`.
+    /// Whether an operator can plan the action first, and run it later with `operation apply`.
     pub const fn can_be_planned(self) -> bool {
         !matches!(
             self,
@@ -111,6 +114,7 @@ impl ChangeAction {
                 | Self::Look
                 | Self::Prune
                 | Self::Migrate
+                | Self::Request
         )
     }
 
@@ -124,6 +128,7 @@ impl ChangeAction {
                 | Self::Look
                 | Self::Prune
                 | Self::Migrate
+                | Self::Request
                 | Self::Runbook
         )
     }

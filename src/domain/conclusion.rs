@@ -3,6 +3,7 @@
 use uuid::Uuid;
 
 use super::alert::Alert;
+use super::saga::repair::RepairForecast;
 use crate::error::ExitStatus;
 
 #[derive(Clone, Debug)]
@@ -12,6 +13,8 @@ pub struct Conclusion {
     pub operation_id: Option<Uuid>,
     /// The counts of a dry run.
     pub preview_counts: Option<PreviewCounts>,
+    /// The result of a repair's dry run.
+    pub forecast: Option<Box<RepairForecast>>,
     /// The alert for `--notify` to post.
     pub alert: Option<Box<Alert>>,
 }
@@ -22,6 +25,7 @@ impl From<ExitStatus> for Conclusion {
             status,
             operation_id: None,
             preview_counts: None,
+            forecast: None,
             alert: None,
         }
     }
@@ -33,6 +37,7 @@ impl From<PreviewCounts> for Conclusion {
             status: ExitStatus::Ok,
             operation_id: None,
             preview_counts: Some(previewed),
+            forecast: None,
             alert: None,
         }
     }

@@ -13,6 +13,7 @@ pub enum NoOp {
     /// Given up by an operator or by the service.
     GivenUp,
     GivenUpByOperator,
+    GivenUpByService,
     /// The dead letter's message is back in its work table.
     Requeued,
     /// Held until an operator decides, and not merely reserved for an operation.
@@ -42,11 +43,11 @@ impl NoOp {
     }
 
     /// Whether `--status` explicitly selects dead letters in this state. They are then kept, so
-    /// that the operator is told why each one is refused.
+    /// that each one is either changed or refused with a reason.
     pub fn is_selected_by(self, statuses: &[RecoveryStatus]) -> bool {
         match self {
             Self::Recovered => statuses.contains(&RecoveryStatus::RECOVERED),
-            Self::GivenUp => statuses.contains(&RecoveryStatus::GIVEN_UP),
+            Self::GivenUp | Self::GivenUpByService => statuses.contains(&RecoveryStatus::GIVEN_UP),
             Self::Requeued => statuses.contains(&RecoveryStatus::RECOVERING),
             _ => false,
         }
@@ -58,6 +59,7 @@ impl NoOp {
             Self::Recovered => "recovered",
             Self::GivenUp => "given up",
             Self::GivenUpByOperator => "already given up",
+            Self::GivenUpByService => "already given up by the service",
             Self::Requeued => "already requeued",
             Self::HeldByOperator | Self::HeldByService => "already held",
             Self::NotHeld => "not held",

@@ -3,44 +3,66 @@
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::tables::WorkTable;
+use super::consent::ConfirmedPreview;
+use super::saga::repair::RepairForecast;
+use crate::invocation::catalog::CommandEffect;
 use crate::invocation::suggest::ConnectionFlags;
+use crate::invocation::{CommandId, Flag, Invocation};
 
-/// A command line in parts, without the flags that all commands share.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct CommandParts {
-    /// The subcommand, such as `dlq hold`.
-    pub path: String,
-    /// The options, each as `--name` or `--name=value`.
-    pub options: Vec<String>,
-    pub positionals: Vec<String>,
+/// The most words that a request may have. Longer lists of ids travel as its standard input, which
+/// takes far less memory to read.
+pub const MAX_REQUEST_WORDS: usize = 10_000;
+
+/// The delivery of a request. What became of its change is recorded in its operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString)]
+#[strum(serialize_all = "kebab-case")]
+pub enum RequestState {
+    Waiting,
+    /// A runner has claimed it.
+    Running,
+    /// It has a reply.
+    Finished,
+    /// Its requester withdrew it.
+    Cancelled,
+    Expired,
 }
 
-impl CommandParts {
-    /// Joins the parts into arguments, without the program's name. A `--` keeps positionals from
-    /// being mistaken for options.
-    pub fn to_args(&self) -> Vec<String> {
-        let mut args: Vec<String> = self.path.split(' ').map(str::to_owned).collect();
-        args.extend_from_slice(&self.options);
-        if !self.positionals.is_empty() {
-            args.push("--".to_owned());
-            args.extend_from_slice(&self.positionals);
-        }
-        args
+/// Names the command or flag for which a role needs direct access, if there is one.
+pub fn find_unrequestable(invocation: &Invocation) -> Option<&'static str> {
+    let path = invocation.command.path();
+    match invocation.command {
+        command if !command.spec().can_be_requested => Some(path),
+        CommandId::Check if invocation.effect() == CommandEffect::Answers => Some(path),
+        CommandId::Reconcile if invocation.is_change() => Some("reconcile --apply"),
+        _ => [Flag::BreakGlass, Flag::Reserve, Flag::Ledger]
+            .into_iter()
+            .find(|flag| invocation.has(*flag))
+            .map(Flag::name),
+    }
+}
+
+/// Removes the flags that the requester handles itself.
+pub fn without_local_flags(mut invocation: Invocation) -> Invocation {
+    for flag in [Flag::Yes, Flag::Follow, Flag::Report] {
+        invocation.remove(flag);
     }
 
-    pub fn has_flag(&self, flag: &str) -> bool {
-        self.options
-            .iter()
-            .any(|option| option.split('=').next() == Some(flag))
+    // A requester can preview everything but repairs, whose probes may need the runner's keys.
+    let previews_repairs = matches!(
+        invocation.command,
+        CommandId::SagaCompensate | CommandId::SagaComplete | CommandId::Reconcile
+    );
+    if !previews_repairs {
+        invocation.remove(Flag::DryRun);
     }
+    invocation
 }
 
 /// A command that a requester asks a runner to run.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
 pub struct RunnerSubmission {
-    /// The command's arguments, from [`CommandParts::to_args`].
+    /// The command's arguments, from [`Invocation::to_args`].
     pub words: Vec<String>,
     /// The command's standard input.
     pub input: String,
@@ -49,17 +71,6 @@ pub struct RunnerSubmission {
     /// The preview that the requester confirmed, or `None` if there was no prompt.
     pub confirmed: Option<ConfirmedPreview>,
     pub presentation: ReplyPresentation,
-}
-
-/// The preview that the requester confirmed. It can only narrow the change.
-#[derive(Clone, Debug, Default, Deserialize, Serialize)]
-pub struct ConfirmedPreview {
-    /// Each id with its work table, if a filter selected it there. An id can be in two tables.
-    pub shown: Vec<(Option<WorkTable>, Uuid)>,
-    /// The ids in `shown` that would not have been changed.
-    pub refused: Vec<Uuid>,
-    /// The revision of the saga to repair.
-    pub revision: Option<String>,
 }
 
 /// How to format the result for the requester.
@@ -89,6 +100,8 @@ pub struct RunnerReply {
     pub next_steps: Vec<(String, String)>,
     /// The operation that the command recorded, if it changed anything.
     pub made: Option<Uuid>,
+    /// The result of a repair's dry run.
+    pub forecast: Option<RepairForecast>,
     pub error: Option<String>,
     pub hints: Vec<String>,
 }

@@ -54,6 +54,9 @@
 //! - `job_states`: what monitoring jobs remember between runs, or no rows if that is unreadable.
 //! - `dated_operations`, `plan_applications`: operations with when and by whom they ran, and the
 //!   records that say this for plans.
+//! - `operation_waits`, `busy_repairs`: the operations that are paused, and the repairs that a
+//!   session is working on.
+//! - `registered_runners`: the runners, with `problem`.
 //! - `work`: the state of all three work tables.
 //! - `events`: stored events with their bodies. `event_rows` does not look for the bodies.
 //! - `dead_letters_as_sent`: the dead letters, with the `sent_type` and `sent_stream_id` that a

@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
-use serde_json::{Value, json};
+use serde_json::json;
 use uuid::Uuid;
 use whizbang::Env;
-use whizbang::error::{ExitStatus, Result};
 use whizbang::testing::{
-    Actor, ApprovalDecision, Attribution, AuditedTx, ChangeAction, ConnectionArgs, ItemOutcome,
-    ItemResult, OperationSpec, ServiceScope, Store, StoreTimeouts, resolve,
+    Actor, ApprovalDecision, Attribution, ChangeAction, ConnectionArgs, OperationSpec,
+    ServiceScope, Store, StoreTimeouts, resolve,
 };
 
 use crate::support::database::TestDatabase;
@@ -63,16 +62,31 @@ fn attribution() -> Attribution {
     }
 }
 
-async fn done(_: &mut AuditedTx<'_>) -> Result<Vec<ItemOutcome>> {
-    Ok(vec![ItemOutcome {
-        requested_id: "order 7".to_owned(),
-        target: None,
-        result: ItemResult::Done,
-        code: None,
-        message: "done".to_owned(),
-        warnings: Vec::new(),
-        after: Value::Null,
-    }])
+/// Runs a statement on the only open operation, as any client could. Returns its SQLSTATE if it
+/// fails.
+async fn on_open_operation(db: &TestDatabase, statement: &str) -> Result<(), String> {
+    let sql = format!("{statement} WHERE settled_at IS NULL");
+    let result = sqlx::raw_sql(sqlx::AssertSqlSafe(sql))
+        .execute(&mut db.connect().await)
+        .await;
+
+    result.map(drop).map_err(|error| {
+        let code = error.as_database_error().unwrap().code();
+        code.unwrap().into_owned()
+    })
+}
+
+const FINISH: &str = "UPDATE whizbang_operator.operations
+                      SET state = 'settled', settled_at = now(), done = 1, pending = 0";
+const USE_APPROVAL: &str =
+    "SELECT whizbang_operator.use_approval(operation_id) FROM whizbang_operator.operations";
+const NEEDS_APPROVAL: &str = "WB001";
+
+async fn approve(approver: &mut Store, spec: &OperationSpec, digest: &str) {
+    approver
+        .decide(spec, &attribution(), digest, ApprovalDecision::Approved)
+        .await
+        .unwrap();
 }
 
 /// A database that requires approval, with a store for the requester and one for the approver.
@@ -89,104 +103,39 @@ async fn requester_and_approver() -> (TestDatabase, Store, Store) {
 }
 
 #[tokio::test]
-async fn a_proposed_operation_is_done_once_when_it_is_approved() {
+async fn a_proposed_operation_can_be_done_only_when_it_is_approved() {
     let (db, mut requester, mut approver) = requester_and_approver().await;
     let request = operation_spec();
     let plan = requester.propose(&request).await.unwrap();
     assert_eq!(plan.members, 1);
     assert!(plan.awaits);
 
-    let refused = requester
-        .perform_proposed(&request, &attribution(), done)
-        .await
-        .unwrap_err();
-    assert_eq!(
-        refused.status(),
-        ExitStatus::Declined,
-        "{}",
-        refused.message_with_causes()
-    );
+    let refusal = on_open_operation(&db, FINISH).await.unwrap_err();
+    assert_eq!(refusal, NEEDS_APPROVAL);
 
-    approver
-        .decide(
-            &request,
-            &attribution(),
-            &plan.digest,
-            ApprovalDecision::Approved,
-        )
-        .await
-        .unwrap();
-
-    let tally = requester
-        .perform_proposed(&request, &attribution(), done)
-        .await
-        .unwrap();
-    assert_eq!(tally.done, 1);
-    assert_eq!(tally.pending, 0);
-    assert_eq!(
-        requester
-            .perform_proposed(&request, &attribution(), done)
-            .await
-            .unwrap_err()
-            .status(),
-        ExitStatus::Conflict
-    );
-
-    let items = "SELECT string_agg(named || ' ' || result, ',') FROM whizbang_operator.items";
-    assert_eq!(db.scalar::<String>(items).await, "order 7 done");
+    approve(&mut approver, &request, &plan.digest).await;
+    on_open_operation(&db, FINISH).await.unwrap();
 }
 
 #[tokio::test]
-async fn an_approval_for_an_external_effect_is_single_use_and_can_expire() {
+async fn an_approval_for_an_external_effect_is_single_use_and_outlasts_its_expiry_once_used() {
     let (db, mut requester, mut approver) = requester_and_approver().await;
     let request = operation_spec();
     let plan = requester.propose(&request).await.unwrap();
-    let begin = async |store: &mut Store| {
-        store
-            .use_approval(&request, &attribution(), async |_| Ok(()))
-            .await
-    };
-    assert_eq!(
-        begin(&mut requester).await.unwrap_err().status(),
-        ExitStatus::Declined
-    );
+    let begin = async || on_open_operation(&db, USE_APPROVAL).await;
+    assert_eq!(begin().await.unwrap_err(), NEEDS_APPROVAL);
 
-    approver
-        .decide(
-            &request,
-            &attribution(),
-            &plan.digest,
-            ApprovalDecision::Approved,
-        )
-        .await
-        .unwrap();
-    begin(&mut requester).await.unwrap();
-    assert_eq!(
-        begin(&mut requester).await.unwrap_err().status(),
-        ExitStatus::Declined
-    );
+    approve(&mut approver, &request, &plan.digest).await;
+    begin().await.unwrap();
+    assert_eq!(begin().await.unwrap_err(), NEEDS_APPROVAL);
 
     // Doing it again needs a new approval.
-    approver
-        .decide(
-            &request,
-            &attribution(),
-            &plan.digest,
-            ApprovalDecision::Approved,
-        )
-        .await
-        .unwrap();
-    begin(&mut requester).await.unwrap();
+    approve(&mut approver, &request, &plan.digest).await;
+    begin().await.unwrap();
+
     db.execute("UPDATE whizbang_operator.approvals SET expires_at = now() - interval '1 second'")
         .await;
-    assert_eq!(
-        requester
-            .perform_proposed(&request, &attribution(), done)
-            .await
-            .unwrap()
-            .done,
-        1
-    );
+    on_open_operation(&db, FINISH).await.unwrap();
 }
 
 #[tokio::test]
@@ -203,19 +152,8 @@ async fn an_operation_proceeds_with_broken_glass_or_if_no_approval_is_needed() {
                 .unwrap();
         }
 
-        requester
-            .use_approval(&request, &attribution(), async |_| Ok(()))
-            .await
-            .unwrap();
-        assert_eq!(
-            requester
-                .perform_proposed(&request, &attribution(), done)
-                .await
-                .unwrap()
-                .done,
-            1
-        );
-
+        on_open_operation(&db, USE_APPROVAL).await.unwrap();
+        on_open_operation(&db, FINISH).await.unwrap();
         db.execute("DELETE FROM whizbang_operator.policy").await;
     }
 }

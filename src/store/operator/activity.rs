@@ -4,6 +4,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::domain::operation::OperationState;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -27,8 +28,7 @@ queries! {
 #[derive(Clone, Debug, FromRow)]
 pub struct OperationCount {
     pub action: String,
-    /// `planned`, `running`, `settled`, `refused`, `failed` or `cancelled`.
-    pub state: String,
+    pub state: OperationState,
     pub operations: i64,
     pub done: i64,
     pub skipped: i64,
@@ -51,8 +51,7 @@ pub async fn count_operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<Operatio
 pub struct OpenOperation {
     pub operation_id: Uuid,
     pub action: String,
-    /// `planned` or `running`.
-    pub state: String,
+    pub state: OperationState,
     pub actor: String,
     pub started_at: Instant,
     /// The number of items. The following fields break it down.

@@ -10,7 +10,8 @@ use uuid::Uuid;
 
 use super::bulk::{self, Attribution, SavedPlan};
 use super::operations;
-use crate::domain::change::{ChangeAction, ItemOutcome, ItemTally};
+use crate::domain::change::ChangeAction;
+use crate::domain::operation::ApprovalDecision;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::operator::bulk::STOP;
@@ -26,9 +27,13 @@ queries! {
         FROM whizbang_operator.policy AS p
         ORDER BY p.action = 'any', p.action, p.environment"];
 
-    // Whether the policy requires approval for one item.
-    // $1 action  $2 the profile's environment
-    NEEDS_APPROVAL = ["SELECT whizbang_operator.needs_approval($1, $2, 1) AS needed"];
+    // Whether a repair needs approval, as `plan_needs_approval` in our schema decides it.
+    // $1 action  $2 the profile's environment  $3 how many messages it holds
+    REPAIR_NEEDS_APPROVAL = ["
+        SELECT whizbang_operator.needs_approval($1, $2, 1) OR EXISTS (
+            SELECT FROM unnest('{promote,park,hold}'::text[]) AS hold (action)
+            WHERE whizbang_operator.needs_approval(hold.action, $2, $3)
+        ) AS needed"];
 
     // Adds or replaces an approval rule.
     // $1 action  $2 environment  $3 how many items need no approval
@@ -55,10 +60,6 @@ queries! {
         INSERT INTO whizbang_operator.items (operation_id, ordinal, named)
         SELECT $1, item.place - 1, item.named
         FROM unnest($2::text[]) WITH ORDINALITY AS item (named, place)"];
-
-    // Consumes an operation's approval.
-    // $1 operation
-    USE_APPROVAL = ["SELECT whizbang_operator.use_approval($1)"];
 
     // Approves or rejects a plan.
     // $1 operation  $2 digest of the reviewed plan  $3 `approved` or `rejected`
@@ -87,17 +88,25 @@ struct ApprovalNeeded {
     needed: bool,
 }
 
-/// Whether this action needs approval even for a single item. Call this before an effect that
-/// cannot be rolled back, because our schema checks only once it knows the number of items.
-pub async fn is_required(
+/// Predicts whether the plan of a repair that holds `hold_count` messages would need approval.
+pub async fn is_required_for_repair(
     tx: &mut ReadTx<'_>,
     action: ChangeAction,
     environment: Option<&str>,
+    hold_count: usize,
 ) -> Result<bool> {
     tx.capabilities().require_approvals()?;
-    let query = statement(NEEDS_APPROVAL)
+    // An older schema decides about each hold separately.
+    let hold_count = if tx.capabilities().has_operation_lifecycle {
+        i64::try_from(hold_count).unwrap_or(i64::MAX)
+    } else {
+        0
+    };
+
+    let query = statement(REPAIR_NEEDS_APPROVAL)
         .bind(action.name())
-        .bind(environment.map(str::to_owned));
+        .bind(environment.map(str::to_owned))
+        .bind(hold_count);
     let row: ApprovalNeeded = tx.fetch_one("read the policy", query).await?;
     Ok(row.needed)
 }
@@ -118,22 +127,6 @@ pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) 
     tx.execute("remove the rule", delete).await.map(drop)
 }
 
-/// An approver's decision on a plan.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
-#[strum(serialize_all = "kebab-case")]
-pub enum ApprovalDecision {
-    /// The plan may run within a day.
-    Approved,
-    /// The operation ends.
-    Rejected,
-}
-
-impl ApprovalDecision {
-    pub fn name(self) -> &'static str {
-        self.into()
-    }
-}
-
 /// Lets the transaction's operation proceed without its required approval, and marks it
 /// permanently.
 pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
@@ -144,16 +137,15 @@ pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
 }
 
 impl Store {
-    /// Plans an operation that is not about messages, for
-    /// [`perform_proposed`](Self::perform_proposed). Its items are `spec.named`, and its parameters
-    /// hold everything needed to run it.
+    /// Plans an operation that is not about messages. Its items are `spec.requested_ids`, and its
+    /// parameters hold everything needed to run it.
     pub async fn propose(&mut self, spec: &OperationSpec) -> Result<SavedPlan> {
         let propose = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, spec).await?;
             let insert = statement(PROPOSE)
                 .bind(spec.operation_id)
                 .bind(spec.requested_ids.clone());
-            tx.execute("record what needs approval", insert).await?;
+            tx.execute("record the plan", insert).await?;
 
             let plan = bulk::save_plan(tx).await?;
             operations::append_audit(tx).await?;
@@ -161,55 +153,6 @@ impl Store {
         };
 
         Ok(self.transact(spec, CommitMode::Apply, propose).await?)
-    }
-
-    /// Runs a proposed operation and ends it, in one transaction. `work` returns one outcome per
-    /// name, in order.
-    ///
-    /// Fails with declined (5) without a valid approval, and with conflict (exit code 6) if the
-    /// operation has ended. A failure changes nothing.
-    pub async fn perform_proposed(
-        &mut self,
-        spec: &OperationSpec,
-        attribution: &Attribution,
-        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<ItemOutcome>>,
-    ) -> Result<ItemTally> {
-        let perform = async |tx: &mut AuditedTx<'_>| {
-            bulk::lock_operation(tx).await?;
-            let outcomes = work(tx).await?;
-            if outcomes.len() != spec.requested_ids.len() {
-                return Err(Error::bug("a proposed operation lost an item"));
-            }
-
-            let ordinals = operations::ordinals(&outcomes);
-            bulk::settle(tx, attribution, &ordinals, &outcomes).await
-        };
-
-        Ok(self.transact(spec, CommitMode::Apply, perform).await?)
-    }
-
-    /// Consumes a proposed operation's approval for an effect outside this database.
-    ///
-    /// `work` records that the effect is starting. The effect may start once this function returns.
-    /// [`perform_proposed`](Self::perform_proposed) then records the result, even if the approval
-    /// has expired by then. Fails with declined (exit code 5) without a valid, unused approval, and
-    /// with conflict (exit code 6) if the operation has ended.
-    pub async fn use_approval<T>(
-        &mut self,
-        spec: &OperationSpec,
-        attribution: &Attribution,
-        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
-    ) -> Result<T> {
-        let begin = async |tx: &mut AuditedTx<'_>| {
-            let consume = statement(USE_APPROVAL).bind(tx.operation_id());
-            tx.execute("use the approval", consume).await?;
-
-            let value = work(tx).await?;
-            bulk::append_audit(tx, &attribution.with_field("begun", json!(true))).await?;
-            Ok(value)
-        };
-
-        Ok(self.transact(spec, CommitMode::Apply, begin).await?)
     }
 
     /// Lets a planned operation proceed without approval, and records who decided that and why.

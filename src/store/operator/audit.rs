@@ -10,6 +10,7 @@ use crate::base::glob::Glob;
 use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
 use crate::domain::audit_chain::AuditLink;
+use crate::domain::operation::{OperationState, OperationWait};
 use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
 use crate::store::postgres::prefetch::OPTIONAL_QUERY_TIMEOUT;
@@ -54,7 +55,7 @@ pub struct OperationFilter {
     /// The id of an operation, message, dead letter or stream.
     pub target: Option<Uuid>,
     pub ticket: Option<Glob>,
-    pub states: Vec<String>,
+    pub states: Vec<OperationState>,
     /// If `Some(true)`, selects only the unattended runs that changed nothing. If `Some(false)`,
     /// excludes them.
     pub idle: Option<bool>,
@@ -69,8 +70,8 @@ pub struct AuditedOperation {
     pub action: String,
     /// The service's schema.
     pub service: String,
-    /// `running`, `settled`, `refused` or `failed`.
-    pub state: String,
+    pub state: OperationState,
+    pub wait: Option<OperationWait>,
     pub actor: String,
     pub os_user: String,
     pub host: String,
@@ -145,7 +146,9 @@ pub async fn list(
         .bind(non_empty(filter.actions.clone()))
         .bind(filter.target)
         .bind(filter.ticket.as_ref().map(Glob::to_like))
-        .bind(non_empty(filter.states.clone()))
+        .bind(non_empty(
+            filter.states.iter().map(ToString::to_string).collect(),
+        ))
         .bind(order == TimeOrder::Newest)
         .bind(filter.idle)
         .bind(filter.fair_to_actors);

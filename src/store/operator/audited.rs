@@ -6,8 +6,10 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::bulk::{self, SavedPlan};
+use super::lock_holders::LockWaiter;
 use super::operations;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
+use crate::domain::operation::OperationState;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
@@ -180,7 +182,8 @@ impl Store {
                 // to report.
                 let _ = self.rollback().await;
                 let error = self.with_missing_grants(spec.action, error).await;
-                Err(TxFailure::Work(error))
+                let waiter = LockWaiter::Operation(spec.operation_id);
+                Err(TxFailure::Work(self.with_lock_holders(waiter, error).await))
             }
         }
     }
@@ -280,7 +283,13 @@ impl Store {
             after: Value::Null,
         };
         let outcomes: Vec<ItemOutcome> = spec.requested_ids.iter().map(failed_outcome).collect();
-        operations::settle(&mut tx, &outcomes, "failed", Some(&error.to_string())).await?;
+        operations::settle(
+            &mut tx,
+            &outcomes,
+            &OperationState::Failed,
+            Some(&error.to_string()),
+        )
+        .await?;
         operations::append_audit(&mut tx).await?;
 
         let committed = sqlx::raw_sql("COMMIT")

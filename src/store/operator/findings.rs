@@ -12,6 +12,7 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::column;
+use super::lock_holders::LockWaiter;
 use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
 use crate::domain::finding::{FindingChange, InvariantFinding};
@@ -119,7 +120,7 @@ impl Store {
             Err(error) => {
                 // The connection itself may be what failed.
                 let _ = self.rollback().await;
-                return Err(error);
+                return Err(self.with_lock_holders(LockWaiter::AnyChange, error).await);
             }
         };
 

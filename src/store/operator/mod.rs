@@ -11,6 +11,8 @@ pub mod closed_sagas;
 pub mod erasure;
 pub mod findings;
 pub mod images;
+pub mod later_changes;
+pub mod lock_holders;
 pub mod migrate;
 mod notifications;
 pub mod operations;
@@ -18,6 +20,7 @@ pub mod outcomes;
 pub mod repairs;
 pub mod requests;
 pub mod retention;
+mod states;
 pub mod undo;
 mod view_log;
 

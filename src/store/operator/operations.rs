@@ -6,6 +6,7 @@ use uuid::Uuid;
 
 use super::column;
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
+use crate::domain::operation::OperationState;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::{AuditedTx, OperationSpec};
 use crate::store::postgres::query::NOTHING;
@@ -102,9 +103,9 @@ pub(super) async fn conclude(
 ) -> Result<()> {
     let tally = ItemTally::from_outcomes(outcomes);
     let state = if tally.done + tally.pending == 0 {
-        "refused"
+        &OperationState::Refused
     } else {
-        "settled"
+        &OperationState::Settled
     };
     settle_items(tx, ordinals, outcomes).await?;
 
@@ -120,7 +121,7 @@ pub(super) async fn conclude(
 pub(in crate::store) async fn settle(
     tx: &mut AuditedTx<'_>,
     outcomes: &[ItemOutcome],
-    state: &'static str,
+    state: &OperationState,
     error: Option<&str>,
 ) -> Result<()> {
     settle_items(tx, &ordinals(outcomes), outcomes).await?;
@@ -136,13 +137,14 @@ pub(super) fn ordinals(outcomes: &[ItemOutcome]) -> Vec<i32> {
 fn totals_statement(
     tx: &AuditedTx<'_>,
     tally: ItemTally,
-    state: &'static str,
+    state: &OperationState,
     error: Option<&str>,
 ) -> Statement {
     let count = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
     statement(SETTLE)
         .bind(tx.operation_id())
-        .bind(state)
+        // A constant is inlined, so the statement can share a round trip with the audit record.
+        .bind(<&'static str>::from(state))
         .bind(error.map(str::to_owned))
         .bind((!tx.parameters_recorded).then(|| Json(tx.parameters().clone())))
         .bind(count(tally.matched()))
@@ -261,7 +263,11 @@ pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[ItemOutcom
     let has_failure = outcomes
         .iter()
         .any(|outcome| outcome.result == ItemResult::Failed);
-    let state = if has_failure { "failed" } else { "settled" };
+    let state = if has_failure {
+        &OperationState::Failed
+    } else {
+        &OperationState::Settled
+    };
 
     settle(tx, outcomes, state, None).await?;
     append_audit(tx).await

@@ -1,5 +1,5 @@
-//! Stores requests and runners (migration 15). They are not in the audit log, which records only
-//! the resulting operations.
+//! Stores requests and runners. The audit log records only the resulting operations, and the
+//! requests that were refused.
 
 use std::time::Duration;
 
@@ -10,8 +10,8 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::base::text::counted;
-use crate::domain::request::{RunnerReply, RunnerSubmission};
-use crate::error::Result;
+use crate::domain::request::{RequestState, RunnerReply, RunnerSubmission};
+use crate::error::{Error, Result};
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{Store, TxAccess};
@@ -29,6 +29,21 @@ queries! {
     // $1 operation
     ABANDON = ["SELECT whizbang_operator.abandon_request($1)"];
 
+    // Points a request at the existing operation that it continues, unless it was withdrawn.
+    // $1 request  $2 operation
+    LINK = ["
+        UPDATE whizbang_operator.requests AS q SET operation_id = $2
+        WHERE q.request_id = $1 AND q.state = 'running'
+        RETURNING q.request_id"];
+
+    // Returns a runner's requests to the queue, for as long as a takeover would be possible.
+    // $1 runner  $2 the requests that it keeps
+    HAND_BACK = ["
+        UPDATE whizbang_operator.requests AS q
+        SET state = 'waiting', expires_at = now() + interval '10 minutes'
+        WHERE q.runner_id = $1 AND q.state = 'running' AND q.request_id <> ALL ($2::uuid[])
+        RETURNING q.request_id"];
+
     // Stores the reply, unless the request was cancelled or taken over.
     // $1 request  $2 runner  $3 reply
     FINISH = ["
@@ -44,7 +59,7 @@ queries! {
 
     // Forgets old requests and runners. The runner that calls this has just registered, so one
     // always remains. It also replaces the earlier runs from cron, which counted as alive until
-    // their next run.
+    // their next run. The runner with the strictest environment stays, because the others adopt it.
     // $1 service
     FORGET = ["
         WITH superseded AS (
@@ -58,24 +73,37 @@ queries! {
         )
         DELETE FROM whizbang_operator.runners AS r
         WHERE r.service = $1 AND r.expected_until < now() - interval '1 hour'
+          AND r.runner_id IS DISTINCT FROM (
+              SELECT kept.runner_id FROM whizbang_operator.runners AS kept
+              WHERE kept.service = $1 AND kept.environment IS NOT NULL
+              ORDER BY kept.environment = 'production' DESC, kept.seen_at DESC
+              LIMIT 1)
         RETURNING r.runner_id"];
 
     // A service's runners, and the requests that none has started although it had a few seconds.
     // $1 service
     RUNNERS = ["
-        SELECT count(*) FILTER (WHERE r.expected_until > now()) AS alive, max(r.seen_at) AS seen_at,
-               (array_agg(r.environment ORDER BY r.seen_at DESC))[1] AS environment,
+        SELECT count(*) FILTER (WHERE r.expected_until > now() AND r.problem IS NULL) AS alive,
+               min(r.problem) FILTER (WHERE r.expected_until > now()) AS problem,
+               max(r.seen_at) AS seen_at,
+               (array_agg(r.environment ORDER BY r.environment = 'production' DESC NULLS LAST,
+                                                 r.seen_at DESC))[1] AS environment,
                (SELECT count(*) FROM whizbang_operator.requests AS q
                 WHERE q.service = $1 AND q.state = 'waiting'
                   AND q.submitted_at < now() - interval '5 seconds' AND q.expires_at > now()
                ) AS waiting
-        FROM whizbang_operator.runners AS r
+        FROM registered_runners AS r
         WHERE r.service = $1"];
 
     // $1 request
     STATUS = ["
-        SELECT q.state, q.state = 'waiting' AND q.expires_at < now() AS is_overdue,
-               q.is_abandoned, q.outcome
+        SELECT q.state, q.request_id, q.operation_id, q.runner_id, q.outcome,
+               q.state = 'waiting' AND q.expires_at < now() AS is_overdue,
+               q.state = 'running' AND EXISTS (
+                   SELECT FROM whizbang_operator.runners AS r
+                   WHERE r.runner_id = q.runner_id AND r.expected_until > now()
+                     AND r.seen_at > now() - interval '10 seconds'
+               ) AS is_being_run
         FROM whizbang_operator.requests AS q
         WHERE q.request_id = $1"];
 }
@@ -83,10 +111,13 @@ queries! {
 /// The state of a service's runners and of the requests that wait for them.
 #[derive(Clone, Debug, Default, FromRow)]
 pub struct RunnerSummary {
+    /// How many runners accept requests.
     pub alive: i64,
+    /// Why a runner that is still running accepts none.
+    pub problem: Option<String>,
     /// `None` if no runner has ever registered.
     pub seen_at: Option<Instant>,
-    /// The environment of the runner that was seen last.
+    /// `production` if any runner has that environment, and otherwise the latest one.
     pub environment: Option<String>,
     pub waiting: i64,
 }
@@ -94,11 +125,15 @@ pub struct RunnerSummary {
 impl RunnerSummary {
     /// Describes the runners, as in `2 runners are alive, 1 request is waiting`.
     pub fn describe(&self, now: Instant) -> String {
-        let runners = match (self.alive, self.seen_at) {
-            (_, None) => "no runner has registered".to_owned(),
-            (0, Some(at)) => format!("no runner is alive (last seen {})", at.ago(now)),
-            (alive, _) => counted(alive, "runner is alive", "runners are alive"),
+        let mut runners = match (self.alive, self.seen_at, &self.problem) {
+            (_, None, _) => "no runner has registered".to_owned(),
+            (0, _, Some(problem)) => format!("the runner accepts no requests ({problem})"),
+            (0, Some(at), None) => format!("no runner is alive (last seen {})", at.ago(now)),
+            (alive, ..) => counted(alive, "runner is alive", "runners are alive"),
         };
+        if let (1.., Some(problem)) = (self.alive, &self.problem) {
+            runners.push_str(&format!(", another accepts no requests ({problem})"));
+        }
 
         if self.waiting == 0 {
             return runners;
@@ -110,25 +145,34 @@ impl RunnerSummary {
 
 #[derive(FromRow)]
 pub struct RequestStatus {
-    /// `waiting`, `running_ids`, `finished`, `cancelled` or `expired`.
-    pub state: String,
+    pub state: RequestState,
+    request_id: Uuid,
+    /// The operation that the request starts or continues.
+    pub operation_id: Uuid,
+    /// The runner that claimed it last.
+    pub runner_id: Option<Uuid>,
     /// Whether the request is still waiting after its expiry time.
     pub is_overdue: bool,
-    /// Whether the request ends with its current runner, instead of being taken over.
-    pub is_abandoned: bool,
+    /// Whether a runner that is alive has claimed it.
+    pub is_being_run: bool,
     pub outcome: Option<Json<RunnerReply>>,
 }
 
 impl RequestStatus {
-    /// Explains why the request has no operation.
+    /// Explains why no operation has the request's id.
     pub fn describe(&self) -> String {
         let error = self.outcome.as_ref().and_then(|reply| reply.error.clone());
-        match self.state.as_str() {
-            "waiting" if !self.is_overdue => "it is waiting for a runner".to_owned(),
-            "waiting" | "expired" => "it expired".to_owned(),
-            "running" => "a runner is starting it".to_owned(),
-            "cancelled" => "it was cancelled".to_owned(),
-            _ => error.unwrap_or_else(|| "it had nothing to change".to_owned()),
+        match self.state {
+            _ if self.operation_id != self.request_id => {
+                format!("it acts on operation {}", self.operation_id)
+            }
+            RequestState::Waiting if !self.is_overdue => "it is waiting for a runner".to_owned(),
+            RequestState::Waiting | RequestState::Expired => "it expired".to_owned(),
+            RequestState::Running => "a runner is starting it".to_owned(),
+            RequestState::Cancelled => "it was cancelled".to_owned(),
+            RequestState::Finished => {
+                error.unwrap_or_else(|| "it had nothing to change".to_owned())
+            }
         }
     }
 }
@@ -140,6 +184,8 @@ pub struct RunnerRegistration {
     pub environment: Option<String>,
     /// How long the runner counts as alive after each heartbeat.
     pub lifetime: Duration,
+    /// Why the runner accepts no requests.
+    pub problem: Option<String>,
 }
 
 /// A request that a runner has claimed.
@@ -209,6 +255,25 @@ impl Store {
         Ok(rows == [(true,)])
     }
 
+    /// Records that a request continues `operation`. Fails with conflict (exit code 6) if the
+    /// request was withdrawn.
+    pub async fn link_request(&mut self, request: Uuid, operation: Uuid) -> Result<()> {
+        let link = statement(LINK).bind(request).bind(operation);
+        let linked: Vec<(Uuid,)> = self.write_unaudited("update the request", link).await?;
+        if linked.is_empty() {
+            return Err(Error::conflict("the request was cancelled"));
+        }
+        Ok(())
+    }
+
+    /// Leaves a runner's requests to other runners, apart from `running_ids`.
+    pub async fn hand_back_requests(&mut self, runner: Uuid, running_ids: Vec<Uuid>) -> Result<()> {
+        let hand_back = statement(HAND_BACK).bind(runner).bind(running_ids);
+        self.write_unaudited::<(Uuid,)>("hand back the requests", hand_back)
+            .await
+            .map(drop)
+    }
+
     /// Renews the runner's heartbeat, and claims up to `capacity` requests besides `running_ids`.
     pub async fn poll_requests(
         &mut self,
@@ -223,7 +288,8 @@ impl Store {
             .bind(runner.environment.clone())
             .bind(i32::try_from(runner.lifetime.as_secs()).unwrap_or(i32::MAX))
             .bind(running_ids)
-            .bind(i32::try_from(capacity).unwrap_or_default());
+            .bind(i32::try_from(capacity).unwrap_or_default())
+            .bind(runner.problem.clone());
 
         self.write_unaudited("poll for requests", poll).await
     }

@@ -3,6 +3,7 @@
 //! The files in `tests/fixtures/released` are as each release left them, and never change.
 
 mod fields;
+mod open_repairs;
 mod record;
 mod recorded;
 mod surface;

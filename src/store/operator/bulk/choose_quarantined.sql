@@ -1,9 +1,9 @@
--- Stores the rows parked by a stream's quarantines as members, in the order of parking. Skips rows that we have
+-- Selects the rows parked by a stream's quarantines, in the order of parking. Skips rows that we have
 -- rescheduled or moved since. Rows that a release had to leave parked are selected again by the next release.
 -- $1 operation  $2 service  $3 stream
-INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
-SELECT $1, row_number() OVER (ORDER BY p.operation_id, p.ordinal) - 1, p.message_id,
-       CASE p.source_table WHEN 'perspective' THEN 'wh_perspective_events' ELSE 'wh_' || p.source_table END,
+SELECT $1::uuid AS operation_id, row_number() OVER (ORDER BY p.operation_id, p.ordinal)::int - 1 AS ordinal,
+       p.message_id AS id,
+       CASE p.source_table WHEN 'perspective' THEN 'wh_perspective_events' ELSE 'wh_' || p.source_table END AS source_table,
        p.message_id, p.stream_id
 FROM (
     SELECT DISTINCT ON (i.source_table, i.message_id)

@@ -1,13 +1,12 @@
 -- Like choose_dead_letters.sql, for dead letters that the service's generation sweep would take.
 -- $20 operation  $21 generation  $22 statuses that the sweep leaves alone
-INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
-SELECT $20,
+SELECT $20::uuid AS operation_id,
        row_number() OVER (
            ORDER BY d.stream_id,
                CASE d.source_table WHEN 'wh_perspective_events' THEN d.envelope ->> 'event_id' END COLLATE "C",
                d.source_id, d.dead_letter_id
-       ) - 1,
-       d.dead_letter_id, d.source_table, d.source_id, d.stream_id
+       )::int - 1 AS ordinal,
+       d.dead_letter_id AS id, d.source_table, d.source_id AS message_id, d.stream_id
 FROM passing AS d
 WHERE d.recovered_at IS NULL
   AND d.recovery_status <> ALL ($22::int[])

@@ -1,4 +1,4 @@
--- Stores work rows and their followers as members. They are in reverse order, because followers stay blocked while the
+-- Selects work rows and their followers. They are in reverse order, because followers stay blocked while the
 -- head exists. In the inbox, only events that are not stored yet wait for each other.
 -- $1 operation  $2 the heads  $3 work tables (null: all)
 WITH outbox AS MATERIALIZED (
@@ -9,9 +9,9 @@ WITH outbox AS MATERIALIZED (
     WHERE w.event_work_id = ANY ($2) AND w.processed_at IS NULL
       AND ($3::text[] IS NULL OR 'wh_perspective_events' = ANY ($3))
 )
-INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
-SELECT $1, row_number() OVER (ORDER BY t.source_table, t.stream_id, t.lane, t.at DESC, t.tie DESC) - 1,
-       t.id, t.source_table, t.id, t.stream_id
+SELECT $1::uuid AS operation_id,
+       row_number() OVER (ORDER BY t.source_table, t.stream_id, t.lane, t.at DESC, t.tie DESC)::int - 1 AS ordinal,
+       t.id, t.source_table, t.id AS message_id, t.stream_id
 FROM (
     SELECT 'wh_outbox' AS source_table, h.stream_id, '' AS lane, h.created_at AS at, h.message_id AS tie, h.message_id AS id
     FROM outbox AS h

@@ -6,6 +6,7 @@
 //! or a lost connection.
 
 mod canary;
+mod cancel;
 mod members;
 mod no_ops;
 mod progress;
@@ -20,19 +21,20 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 pub use self::canary::{choose_canary, count_backlog, fetch_canary_progress, save_judged_counts};
+pub use self::cancel::require_no_effect;
 pub use self::members::MemberSelection;
 pub use self::no_ops::count_no_ops;
 pub use self::progress::{
-    OperationProgress, ResultGroup, fetch_operation, fetch_results, fetch_totals,
+    OperationProgress, OperationStanding, ResultGroup, fetch_changed_paces, fetch_operation,
+    fetch_results, fetch_standing, fetch_totals,
 };
-pub use self::reserve::find_reserved;
+pub use self::reserve::{count_reserved, find_reserved};
 pub use self::selection::{drop_members, keep_members, preview_members, select_members};
 pub use self::summary::{
     GroupSpan, MemberKinds, count_by_kind, count_members, fetch_member_page, summarize,
 };
 pub use self::warnings::{fetch_warnings, status_warnings};
 use super::operations::{self, OperationTotals};
-use super::repairs;
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
@@ -78,12 +80,6 @@ queries! {
 
     CLAIM = [include_str!("claim.sql")];
 
-    // Ends an operation and marks its remaining members as cancelled.
-    // $1 operation
-    CANCEL = ["
-        SELECT whizbang_operator.leave_undone($1, 'cancelled',
-            'the operation was cancelled before it came to this')"];
-
     // Removes a chunk's members from the remaining work. The redundant range is for the planner,
     // which does not know how many members remain and would otherwise read them all.
     // $1 operation  $2 ordinals  $3 the first  $4 the last
@@ -126,7 +122,7 @@ pub struct Attribution {
 
 impl Attribution {
     /// Returns a copy with one more field in its audit record.
-    pub(super) fn with_field(&self, field: &str, value: Value) -> Self {
+    pub fn with_field(&self, field: &str, value: Value) -> Self {
         let mut record = self.record.clone();
         if let Some(fields) = record.as_object_mut() {
             fields.insert(field.to_owned(), value);
@@ -286,34 +282,6 @@ impl Store {
 
         Ok(self.transact(spec, CommitMode::Apply, process).await?)
     }
-
-    /// Cancels the rest of an operation and returns its totals. Fails with conflict (exit code 6)
-    /// if it has already ended, if it is a repair that may have taken effect, or if a chunk
-    /// outlasts the lock timeout.
-    pub async fn cancel_operation(
-        &mut self,
-        spec: &OperationSpec,
-        attribution: &Attribution,
-    ) -> Result<ItemTally> {
-        self.unreserve(spec, attribution).await?;
-
-        let cancel = async |tx: &mut AuditedTx<'_>| {
-            let stop = statement(STOP).bind(tx.operation_id());
-            tx.execute("wait for chunks in progress", stop).await?;
-            lock_operation(tx).await?;
-            repairs::require_no_effect(tx, spec).await?;
-
-            let cancel = statement(CANCEL).bind(tx.operation_id());
-            tx.execute("cancel the remaining items", cancel).await?;
-            append_audit(tx, attribution).await?;
-
-            let operation = tx.operation_id();
-            progress::fetch_totals(tx, operation)
-                .await?
-                .ok_or_else(|| Error::bug("the operation no longer exists"))
-        };
-        Ok(self.transact(spec, CommitMode::Apply, cancel).await?)
-    }
 }
 
 /// Locks the members in `window` that are free and share a work table. Returns them with the
@@ -436,16 +404,21 @@ pub(in crate::store) async fn settle(
 
 /// Locks the operation. Fails with conflict (exit code 6) if it has ended.
 pub(super) async fn lock_operation(tx: &mut AuditedTx<'_>) -> Result<()> {
-    let operation = tx.operation_id();
-    let lock = statement(LOCK_OPERATION).bind(operation);
-    let locked: Vec<Uuid> = tx.fetch_ids("read the operation", lock).await?;
-    if locked.is_empty() {
-        return Err(already_ended_error(operation));
+    if try_lock_operation(tx).await? {
+        Ok(())
+    } else {
+        Err(already_ended_error(tx.operation_id()))
     }
-    Ok(())
 }
 
-fn already_ended_error(operation: Uuid) -> Error {
+/// Locks the operation if it is open, and returns whether it is.
+pub(super) async fn try_lock_operation(tx: &mut AuditedTx<'_>) -> Result<bool> {
+    let lock = statement(LOCK_OPERATION).bind(tx.operation_id());
+    let locked: Vec<Uuid> = tx.fetch_ids("read the operation", lock).await?;
+    Ok(!locked.is_empty())
+}
+
+pub fn already_ended_error(operation: Uuid) -> Error {
     Error::conflict("the operation has already completed or been cancelled")
         .hint(format!("run {}", command!("operation show {operation}")))
 }

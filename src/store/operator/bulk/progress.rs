@@ -2,32 +2,104 @@
 
 use serde_json::Value;
 use sqlx::FromRow;
+use sqlx::types::Json;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::group_example::GroupExample;
+use crate::domain::operation::{ApprovalDecision, OperationState, OperationWait};
 use crate::error::Result;
 use crate::store::operator::operations::OperationTotals;
+use crate::store::operator::repairs;
 use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
 
 queries! {
-    // The totals of an operation.
+    // The state and totals of an operation.
     // $1 operation
-    TOTALS = ["
-        SELECT o.matched, o.done, o.skipped, o.failed, o.pending
+    STANDING = ["
+        SELECT o.state, w.wait, o.done, o.skipped, o.failed, o.pending
         FROM whizbang_operator.operations AS o
+        LEFT JOIN operation_waits AS w ON w.operation_id = o.operation_id
         WHERE o.operation_id = $1"];
+
+    // Records or clears what an open operation is waiting for.
+    // $1 operation  $2 what it waits for
+    SET_WAIT = ["
+        UPDATE whizbang_operator.operations AS o SET waits_for = $2, waiting_seen_at = now()
+        WHERE o.operation_id = $1 AND o.settled_at IS NULL
+        RETURNING o.operation_id"];
+
+    // The paces with which a plan was applied, where they differ from its own.
+    // $1 operation
+    CHANGED_PACES = ["
+        SELECT DISTINCT a.body::jsonb #> '{by,pace}' AS pace
+        FROM whizbang_operator.audit AS a
+        JOIN whizbang_operator.operations AS o ON o.operation_id = a.operation_id
+        WHERE a.operation_id = $1 AND a.body::jsonb #> '{by,pace}' <> o.parameters -> 'pace'"];
 
     RESULTS = [include_str!("progress/results.sql")];
     OPERATION = [include_str!("progress/operation.sql")];
 }
 
+/// How far an operation has got. This is cheap enough to poll.
+#[derive(Clone, Debug, FromRow)]
+pub struct OperationStanding {
+    pub state: OperationState,
+    pub wait: Option<OperationWait>,
+    #[sqlx(flatten)]
+    totals: OperationTotals,
+}
+
+impl OperationStanding {
+    pub fn tally(&self) -> ItemTally {
+        self.totals.tally()
+    }
+}
+
+pub async fn fetch_standing(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+) -> Result<Option<OperationStanding>> {
+    let query = statement(STANDING).bind(operation);
+    tx.fetch_optional("read the operation", query).await
+}
+
 pub async fn fetch_totals(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<ItemTally>> {
-    let query = statement(TOTALS).bind(operation);
-    let totals: Option<OperationTotals> = tx.fetch_optional("read the operation", query).await?;
-    Ok(totals.map(|totals| totals.tally()))
+    let standing = fetch_standing(tx, operation).await?;
+    Ok(standing.map(|standing| standing.tally()))
+}
+
+/// The paces with which flags overrode that of the plan.
+pub async fn fetch_changed_paces(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Value>> {
+    let query = statement(CHANGED_PACES).bind(operation);
+    let rows: Vec<(Json<Value>,)> = tx.fetch_all("read the operation's pace", query).await?;
+    Ok(rows.into_iter().map(|(pace,)| pace.0).collect())
+}
+
+impl Store {
+    /// Lets other terminals see what an operation is waiting for. They believe it for 30 seconds.
+    pub async fn publish_wait(
+        &mut self,
+        operation: Uuid,
+        wait: Option<OperationWait>,
+    ) -> Result<()> {
+        let has_lifecycle = self
+            .read_without_service(async |tx| Ok(tx.capabilities().has_operation_lifecycle))
+            .await?;
+        if !has_lifecycle {
+            return Ok(());
+        }
+
+        let set = statement(SET_WAIT)
+            .bind(operation)
+            .bind(wait.map(|wait| wait.name().to_owned()));
+        self.write_unaudited::<(Uuid,)>("record the pause", set)
+            .await
+            .map(drop)
+    }
 }
 
 /// The items of an operation that share a result and code.
@@ -64,8 +136,13 @@ pub struct OperationProgress {
     pub action: String,
     /// The service's schema.
     pub service: String,
-    /// `awaiting-approval`, `planned`, `running`, `settled`, `refused`, `failed` or `cancelled`.
-    pub state: String,
+    pub state: OperationState,
+    pub wait: Option<OperationWait>,
+    /// Whether it is an open repair whose saga a session is working on.
+    pub is_being_repaired: bool,
+    /// Whether it is an open repair that has taken effect, or may have.
+    #[sqlx(skip)]
+    pub is_in_effect: bool,
     /// The actor who planned the operation.
     pub actor: String,
     /// The planner's database role.
@@ -95,20 +172,29 @@ pub struct OperationProgress {
     pub glass_broken_at: Option<Instant>,
     /// Whether the operation needs an approval, possibly a renewed one, before it may continue.
     pub awaits: bool,
-    /// The approver's decision: `approved` or `rejected`.
-    pub decision: Option<String>,
+    pub decision: Option<ApprovalDecision>,
     pub decided_by: Option<String>,
     pub decided_why: Option<String>,
     pub decided_at: Option<Instant>,
+    /// Who cancelled the operation and why, unless an approver's rejection did.
+    pub cancelled_by: Option<String>,
+    pub cancelled_why: Option<String>,
 }
 
 impl OperationProgress {
     /// Whether work remains.
     pub fn is_open(&self) -> bool {
-        matches!(
-            self.state.as_str(),
-            "awaiting-approval" | "planned" | "running"
-        ) && self.pending > 0
+        // Earlier versions recorded the item of a repair only at its end.
+        self.state.is_open() && (self.pending > 0 || self.is_repair())
+    }
+
+    pub fn is_repair(&self) -> bool {
+        self.action().is_some_and(ChangeAction::is_repair)
+    }
+
+    /// Whether a runner started it for a requester.
+    pub fn is_requested(&self) -> bool {
+        self.selection.get("runner").is_some()
     }
 
     /// The expected number of refused items, extrapolated from those that the plan judged.
@@ -140,5 +226,14 @@ impl OperationProgress {
 pub async fn fetch_operation(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<OperationProgress>> {
     tx.capabilities().require_approvals()?;
     let query = statement(OPERATION).bind(id);
-    tx.fetch_optional("read the operation", query).await
+    let mut found: Option<OperationProgress> =
+        tx.fetch_optional("read the operation", query).await?;
+
+    if let Some(operation) = &mut found
+        && operation.is_repair()
+        && operation.is_open()
+    {
+        operation.is_in_effect = repairs::is_in_effect(tx, id).await?;
+    }
+    Ok(found)
 }

@@ -24,6 +24,11 @@ queries! {
         FROM wh_dead_letters AS d
         WHERE d.dead_letter_id = ANY ($1) AND d.operator_notes COLLATE \"default\" LIKE $2"],
         needs: ["wh_dead_letters"];
+
+    // $1 operation
+    COUNT_RESERVED = ["
+        SELECT count(*) FROM whizbang_operator.members AS m
+        WHERE m.operation_id = $1 AND m.reserved IS NOT NULL"];
 }
 
 /// The start of the note on a reserved dead letter.
@@ -43,6 +48,13 @@ pub async fn find_reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet
         .bind(ids.to_vec())
         .bind(format!("%: {NOTE_PREFIX} %"));
     tx.fetch_ids("read the reservations", query).await
+}
+
+/// Counts the dead letters that an operation has reserved and not released.
+pub async fn count_reserved(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<u64> {
+    let query = statement(COUNT_RESERVED).bind(operation);
+    let (count,): (i64,) = tx.fetch_one("count the reservations", query).await?;
+    Ok(count.unsigned_abs())
 }
 
 impl Store {

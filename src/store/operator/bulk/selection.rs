@@ -1,7 +1,6 @@
 //! Selects the members of an operation, and stores or returns them.
 
-use sqlx::postgres::PgRow;
-use sqlx::{FromRow, Row};
+use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::members::bind_filter;
@@ -11,10 +10,29 @@ use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::store::operator::column;
 use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, MATCHING, around_work_rows};
 use crate::store::service::writes::dispositions;
+
+const INSERT_MEMBERS: &str = include_str!("insert_members.sql");
+
+// The selections. Each is declared twice below: to return its members, and to store them.
+const DEAD_LETTERS: &str = include_str!("choose_dead_letters.sql");
+const SWEPT: &str = include_str!("choose_swept.sql");
+const FINISHED: &str = include_str!("choose_finished.sql");
+const PURGED: &str = include_str!("choose_purged.sql");
+const QUARANTINED: &str = include_str!("choose_quarantined.sql");
+const WITH_FOLLOWERS: &str = include_str!("choose_tails.sql");
+const DONE: &str = include_str!("choose_done.sql");
+
+/// The part of `choose_work_rows.sql` that is repeated for each work table.
+const ROWS_OF_ONE_TABLE: &str = concat!(
+    include_str!("rows_of_one_table.sql"),
+    include_str!("work_row_no_op.sql"),
+    " IS NULL"
+);
 
 queries! {
     // Stores a batch of ids as members, in the given order. They are resolved when their turn
@@ -30,52 +48,37 @@ queries! {
         needs: ["wh_dead_letters"];
     CHOOSE_IDS_OF_DEAD_LETTERS = [include_str!("choose_ids_of_dead_letters.sql")],
         needs: ["wh_dead_letters"];
-    CHOOSE_QUARANTINED = [include_str!("choose_quarantined.sql")];
-    CHOOSE_WITH_FOLLOWERS = [include_str!("choose_tails.sql")];
 
-    // Stores an operation's done items as the members of its undo. They are in reverse order, so
-    // that a stream does not run until its head is restored. An ordinal n becomes -1 - n, which
-    // shows which item was undone (see undo/items.sql).
-    // $1 operation  $2 the operation to undo
-    // $3 whether its items are named by their message rather than their dead letter
-    CHOOSE_DONE = ["
-        INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, stream_id)
-        SELECT $1, -1 - i.ordinal, CASE WHEN $3 THEN i.message_id ELSE i.dead_letter_id END,
-               i.source_table, i.stream_id
-        FROM whizbang_operator.items AS i
-        WHERE i.operation_id = $2 AND i.result = 'done'"];
-
-    CHOOSE_DEAD_LETTERS =
-        [FILTERED_DEAD_LETTERS, MATCHING, include_str!("choose_dead_letters.sql")],
+    SELECT_DEAD_LETTERS = [FILTERED_DEAD_LETTERS, MATCHING, DEAD_LETTERS],
         needs: ["wh_dead_letters"];
-    CHOOSE_SWEPT = [FILTERED_DEAD_LETTERS, include_str!("choose_swept.sql")],
+    STORE_DEAD_LETTERS = [FILTERED_DEAD_LETTERS, MATCHING, INSERT_MEMBERS, DEAD_LETTERS],
         needs: ["wh_dead_letters"];
 
-    // Like `CHOOSE_DEAD_LETTERS`, for dead letters that were given up or recovered. The filter's
-    // minimum age also applies to the recovery.
-    // $20 operation
-    CHOOSE_FINISHED = [FILTERED_DEAD_LETTERS, "
-        INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
-        SELECT $20, row_number() OVER (ORDER BY d.stream_id, d.source_id, d.dead_letter_id) - 1,
-               d.dead_letter_id, d.source_table, d.source_id, d.stream_id
-        FROM passing AS d
-        WHERE d.recovered_at < $11 OR d.recovered_at IS NULL AND d.recovery_status IN (3, 4)"],
-        needs: ["wh_dead_letters"];
+    SELECT_SWEPT = [FILTERED_DEAD_LETTERS, SWEPT], needs: ["wh_dead_letters"];
+    STORE_SWEPT = [FILTERED_DEAD_LETTERS, INSERT_MEMBERS, SWEPT], needs: ["wh_dead_letters"];
 
-    // Stores the dead letters that a purge deleted as members.
-    // $1 operation  $2 the purge
-    CHOOSE_PURGED = ["
-        INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
-        SELECT $1, row_number() OVER (ORDER BY i.ordinal) - 1,
-               i.dead_letter_id, i.source_table, i.message_id, i.stream_id
-        FROM whizbang_operator.items AS i
-        WHERE i.operation_id = $2 AND i.result = 'done' AND i.dead_letter_id IS NOT NULL"];
+    SELECT_FINISHED = [FILTERED_DEAD_LETTERS, FINISHED], needs: ["wh_dead_letters"];
+    STORE_FINISHED = [FILTERED_DEAD_LETTERS, INSERT_MEMBERS, FINISHED], needs: ["wh_dead_letters"];
 
-    // The rows of one work table that the enclosing statement stores as members.
-    WORK_ROW_KEYS = around_work_rows(include_str!("choose_work_rows.sql"), concat!("
-        SELECT p.source_table, p.message_id, p.stream_id, p.created_at
-        FROM passing AS p
-        WHERE ", include_str!("work_row_no_op.sql"), " IS NULL"), ") AS c");
+    SELECT_PURGED = [PURGED];
+    STORE_PURGED = [INSERT_MEMBERS, PURGED];
+
+    SELECT_QUARANTINED = [QUARANTINED];
+    STORE_QUARANTINED = [INSERT_MEMBERS, QUARANTINED];
+
+    SELECT_WITH_FOLLOWERS = [WITH_FOLLOWERS];
+    STORE_WITH_FOLLOWERS = [INSERT_MEMBERS, WITH_FOLLOWERS];
+
+    SELECT_DONE = [DONE];
+    STORE_DONE = [INSERT_MEMBERS, DONE];
+
+    SELECT_WORK_ROWS =
+        around_work_rows(include_str!("choose_work_rows.sql"), ROWS_OF_ONE_TABLE, ") AS c");
+    STORE_WORK_ROWS = around_work_rows(
+        concat!(include_str!("insert_members.sql"), include_str!("choose_work_rows.sql")),
+        ROWS_OF_ONE_TABLE,
+        ") AS c",
+    );
 
     // Removes the given members.
     // $1 operation  $2 ids
@@ -105,10 +108,10 @@ pub async fn select_members(
     selection: &MemberSelection,
     action: ChangeAction,
 ) -> Result<u64> {
-    let operation = tx.operation_id();
+    let mode = SelectionMode::Store(tx.operation_id());
     let select = match selection {
         MemberSelection::Ids(ids) => return store_ids(tx, ids, action).await,
-        selection => selection_statement(tx, operation, selection, action).await?,
+        selection => selection_statement(tx, selection, action, mode).await?,
     };
     tx.execute("select the items", select).await
 }
@@ -156,36 +159,39 @@ pub async fn preview_members(
         return Ok(vec![MemberClaim::from_ids(ids)]);
     }
 
-    // Every selection is an INSERT .. SELECT with the same leading columns.
-    let select = selection_statement(tx, Uuid::nil(), selection, action)
-        .await?
-        .without_insert();
+    let select = selection_statement(tx, selection, action, SelectionMode::Return).await?;
     let mut selected = Vec::new();
-    tx.for_each_row("select the items", select, |SelectedMember(member)| {
-        selected.push(member);
+    tx.for_each_row("select the items", select, |member: SelectedMember| {
+        selected.push(member.into());
     })
     .await?;
 
     Ok(MemberClaim::split_by_table(selected))
 }
 
-/// A member as a selection would insert it: operation, ordinal, id, table and, except in an undo,
-/// the message id.
-struct SelectedMember(OperationMember);
+/// A row of a selection. `insert_members.sql` lists its columns.
+#[derive(FromRow)]
+struct SelectedMember {
+    ordinal: i32,
+    id: Uuid,
+    source_table: Option<String>,
+    message_id: Option<Uuid>,
+}
 
-impl FromRow<'_, PgRow> for SelectedMember {
-    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
-        let ordinal = row
-            .try_get::<i32, _>(1)
-            .or_else(|_| row.try_get::<i64, _>(1).map(|wide| wide as i32))?;
-        let id = row.try_get(2)?;
-        let is_work_row = row.len() == 6 && row.try_get::<Option<Uuid>, _>(4)? == Some(id);
+impl From<SelectedMember> for OperationMember {
+    fn from(member: SelectedMember) -> Self {
+        // As in `claim.sql`, a member that is named by its message is a work row.
+        let work_table = if member.message_id == Some(member.id) {
+            member.source_table
+        } else {
+            None
+        };
 
-        Ok(Self(OperationMember {
-            ordinal,
-            id,
-            work_table: if is_work_row { row.try_get(3)? } else { None },
-        }))
+        Self {
+            ordinal: member.ordinal,
+            id: member.id,
+            work_table,
+        }
     }
 }
 
@@ -213,51 +219,94 @@ pub async fn keep_members(
     tx.execute("exclude the unconfirmed items", delete).await
 }
 
-/// Builds the statement that stores the members. This does not handle explicit ids.
+/// What a statement does with the members that it selects.
+#[derive(Clone, Copy)]
+enum SelectionMode {
+    Return,
+    /// Stores them for this operation.
+    Store(Uuid),
+}
+
+impl SelectionMode {
+    fn pick(self, select: Query, store: Query) -> Query {
+        match self {
+            Self::Return => select,
+            Self::Store(_) => store,
+        }
+    }
+
+    /// The value of the `operation_id` column, which nothing reads if the members are returned.
+    fn operation(self) -> Uuid {
+        match self {
+            Self::Return => Uuid::nil(),
+            Self::Store(operation) => operation,
+        }
+    }
+}
+
+/// Builds the statement that selects the members. This does not handle explicit ids.
 async fn selection_statement(
     tx: &mut ReadTx<'_>,
-    operation: Uuid,
     selection: &MemberSelection,
     action: ChangeAction,
+    mode: SelectionMode,
 ) -> Result<Statement> {
-    let is_reversed = action == ChangeAction::Promote;
+    let operation = mode.operation();
+
     Ok(match selection {
         MemberSelection::Ids(_) => return Err(Error::bug("explicit ids need no selection")),
-        MemberSelection::Quarantined(stream) => statement(CHOOSE_QUARANTINED)
-            .bind(operation)
-            .bind(tx.service())
-            .bind(stream.to_string()),
-        MemberSelection::WithFollowers(heads, table) => statement(CHOOSE_WITH_FOLLOWERS)
-            .bind(operation)
-            .bind(heads.clone())
-            .bind(table.map(|table| vec![table.wh_name()])),
+        MemberSelection::Quarantined(stream) => {
+            let query = mode.pick(SELECT_QUARANTINED, STORE_QUARANTINED);
+            statement(query)
+                .bind(operation)
+                .bind(tx.service())
+                .bind(stream.to_string())
+        }
+        MemberSelection::WithFollowers(heads, table) => {
+            let query = mode.pick(SELECT_WITH_FOLLOWERS, STORE_WITH_FOLLOWERS);
+            statement(query)
+                .bind(operation)
+                .bind(heads.clone())
+                .bind(table.map(|table| vec![table.wh_name()]))
+        }
         MemberSelection::DoneBy {
             operation: undone,
             by_message,
-        } => statement(CHOOSE_DONE)
-            .bind(operation)
-            .bind(*undone)
-            .bind(*by_message),
-        MemberSelection::DeadLetters(matching) => matching
-            .bind(tx, CHOOSE_DEAD_LETTERS)
-            .await?
-            .bind(operation),
+        } => {
+            let query = mode.pick(SELECT_DONE, STORE_DONE);
+            statement(query)
+                .bind(operation)
+                .bind(*undone)
+                .bind(*by_message)
+        }
+        MemberSelection::DeadLetters(matching) => {
+            let query = mode.pick(SELECT_DEAD_LETTERS, STORE_DEAD_LETTERS);
+            matching.bind(tx, query).await?.bind(operation)
+        }
         MemberSelection::Swept(filter, generation) => {
+            let query = mode.pick(SELECT_SWEPT, STORE_SWEPT);
             let skipped_statuses = dispositions::statuses_skipped_by_sweep(tx);
-            bind_filter(tx, CHOOSE_SWEPT, filter)
+            bind_filter(tx, query, filter)
                 .await?
                 .bind(operation)
                 .bind(generation.clone())
                 .bind(skipped_statuses)
         }
-        MemberSelection::Finished(filter) => bind_filter(tx, CHOOSE_FINISHED, filter)
-            .await?
-            .bind(operation),
-        MemberSelection::Purged(purge) => statement(CHOOSE_PURGED).bind(operation).bind(*purge),
-        MemberSelection::WorkRows(rows) => rows
-            .bind(tx, WORK_ROW_KEYS)
-            .await?
-            .bind(operation)
-            .bind(is_reversed),
+        MemberSelection::Finished(filter) => {
+            let query = mode.pick(SELECT_FINISHED, STORE_FINISHED);
+            bind_filter(tx, query, filter).await?.bind(operation)
+        }
+        MemberSelection::Purged(purge) => {
+            let query = mode.pick(SELECT_PURGED, STORE_PURGED);
+            statement(query).bind(operation).bind(*purge)
+        }
+        MemberSelection::WorkRows(rows) => {
+            let query = mode.pick(SELECT_WORK_ROWS, STORE_WORK_ROWS);
+            let is_reversed = action == ChangeAction::Promote;
+            rows.bind(tx, query)
+                .await?
+                .bind(operation)
+                .bind(is_reversed)
+        }
     })
 }

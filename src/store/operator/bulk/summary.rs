@@ -1,8 +1,9 @@
-//! Counts and summarises the members of an operation during planning.
+//! Counts and summarises the members of an operation, for its preview.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
 use sqlx::FromRow;
+use uuid::Uuid;
 
 use super::members::MatchingDeadLetters;
 use super::{MemberClaim, MemberSelection, OperationMember, same_table_prefix};
@@ -11,7 +12,6 @@ use crate::domain::error_text::headline;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
-use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::filters;
@@ -62,8 +62,8 @@ pub struct SelectionSize {
     pub streams: i64,
 }
 
-pub async fn count_members(tx: &mut AuditedTx<'_>) -> Result<SelectionSize> {
-    let query = statement(COUNT_MEMBERS).bind(tx.operation_id());
+pub async fn count_members(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<SelectionSize> {
+    let query = statement(COUNT_MEMBERS).bind(operation);
     tx.fetch_one("count the selected items", query).await
 }
 
@@ -180,28 +180,26 @@ impl MemberSummaryBuilder {
     }
 }
 
-/// Summarises the stored members in one pass. `selection` determines whether they are work rows or
-/// dead letters.
+/// Summarises the stored members in one pass. They are either work rows or dead letters.
 pub async fn summarize(
-    tx: &mut AuditedTx<'_>,
-    selection: &MemberSelection,
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    are_work_rows: bool,
 ) -> Result<MemberSummary> {
-    let query = match selection {
-        MemberSelection::WorkRows(_)
-        | MemberSelection::Quarantined(_)
-        | MemberSelection::WithFollowers(..) => {
-            let unfiltered = WorkFilter::default();
-            filters::bind_work_filter(
-                MEMBERS_WORK_ROWS,
-                &unfiltered,
-                &AdmittedCases::ANY,
-                tx.now(),
-            )
-        }
-        _ if !tx.capabilities().has_dead_letters() => return Ok(MemberSummary::default()),
-        _ => statement(MEMBERS_DEAD_LETTERS),
+    let query = if are_work_rows {
+        let unfiltered = WorkFilter::default();
+        filters::bind_work_filter(
+            MEMBERS_WORK_ROWS,
+            &unfiltered,
+            &AdmittedCases::ANY,
+            tx.now(),
+        )
+    } else if tx.capabilities().has_dead_letters() {
+        statement(MEMBERS_DEAD_LETTERS)
+    } else {
+        return Ok(MemberSummary::default());
     };
-    let query = query.bind(tx.operation_id());
+    let query = query.bind(operation);
 
     let mut builder = MemberSummaryBuilder::default();
     tx.for_each_row("read the selected items", query, |row| builder.add(row))
@@ -263,14 +261,12 @@ async fn count_kinds(tx: &mut ReadTx<'_>, query: Statement) -> Result<MemberKind
 /// Reads the members in a window of `limit` ordinals, starting with the first at or after `from`.
 /// Returns them with the ordinal to continue from.
 pub async fn fetch_member_page(
-    tx: &mut AuditedTx<'_>,
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
     from: i32,
     limit: i64,
 ) -> Result<(MemberClaim, i32)> {
-    let page = statement(PAGE)
-        .bind(tx.operation_id())
-        .bind(from)
-        .bind(limit);
+    let page = statement(PAGE).bind(operation).bind(from).bind(limit);
     let members: Vec<OperationMember> = tx.fetch_all("read the selected items", page).await?;
     let same_table = same_table_prefix(&members, |member| member.work_table.as_deref());
     let next = same_table

@@ -10,7 +10,7 @@ use crate::base::instant::Instant;
 use crate::domain::dead_letter::{NextRecovery, RecoveryRules};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
-use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::health::instances;
 use crate::store::service::writes::promotion;
@@ -76,15 +76,15 @@ pub fn status_warnings(kinds: &MemberKinds, recovery: RecoveryRules) -> PlanWarn
         .collect()
 }
 
-/// Collects the warnings for the transaction's operation, whose members must be dead letters.
-pub async fn fetch_warnings(tx: &mut AuditedTx<'_>) -> Result<PlanWarnings> {
+/// Collects the warnings for an operation, whose members must be dead letters.
+pub async fn fetch_warnings(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<PlanWarnings> {
     let mut warnings = PlanWarnings::new();
-    warnings.extend(poison_warning(tx).await?);
+    warnings.extend(poison_warning(tx, operation).await?);
     warnings.extend(old_instances_warning(tx).await?);
     Ok(warnings)
 }
 
-async fn poison_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String, i64)>> {
+async fn poison_warning(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<(String, i64)>> {
     if !tx
         .capabilities()
         .has_column("wh_message_deduplication", "observation_count")
@@ -93,7 +93,7 @@ async fn poison_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String, i64)>>
     }
 
     let query = statement(COUNT_FREQUENT_ARRIVALS)
-        .bind(tx.operation_id())
+        .bind(operation)
         .bind(POISON_ARRIVALS);
     let MemberCount { count } = tx.fetch_one("read the delivery counts", query).await?;
     if count == 0 {
@@ -107,7 +107,7 @@ async fn poison_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String, i64)>>
     Ok(Some((warning, count)))
 }
 
-async fn old_instances_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String, i64)>> {
+async fn old_instances_warning(tx: &mut ReadTx<'_>) -> Result<Option<(String, i64)>> {
     let live_instances: Vec<Uuid> = instances::fetch_live_ids(tx).await?.into_iter().collect();
     let Some(newest_generation) = promotion::find_generation(tx).await? else {
         return Ok(None);

@@ -1,20 +1,29 @@
--- Partly done operations that nobody is working on, latest first. No chunk is running, and the last audit record is
--- over a minute old. An operation that waits for a canary or for the service's backlog may pause for an hour.
+-- Partly done operations that nobody is working on, latest first. No chunk or repair is running, no pause is on record,
+-- and the last audit record is over a minute old. Earlier versions don't record a pause, so a paced operation that has
+-- never recorded one gets an hour. A repair that only lacks its confirmation is not interrupted.
 -- $1 service
-SELECT o.operation_id, o.action, o.pending, last.at AS last_at
+SELECT o.operation_id, o.action, greatest(o.pending, 1) AS pending, last.at AS last_at
 FROM whizbang_operator.operations AS o
 CROSS JOIN LATERAL (
     SELECT coalesce(max(a.recorded_at), o.started_at) AS at
     FROM whizbang_operator.audit AS a
     WHERE a.operation_id = o.operation_id
 ) AS last
-WHERE o.service = $1 AND o.settled_at IS NULL AND o.state = 'running' AND o.chunks > 0 AND o.pending > 0
+WHERE o.service = $1 AND o.settled_at IS NULL AND o.state = 'running'
+  AND CASE
+      WHEN o.action IN ('compensate', 'complete', 'reconcile') THEN NOT EXISTS (
+          SELECT FROM whizbang_operator.items AS i WHERE i.operation_id = o.operation_id AND i.code IS NOT NULL)
+      ELSE o.chunks > 0 AND o.pending > 0
+  END
   AND last.at < now() - CASE
-      WHEN coalesce(o.parameters -> 'pace' ->> 'canary', o.parameters -> 'pace' ->> 'max_waiting') IS NULL THEN interval '1 minute'
+      WHEN coalesce(o.parameters -> 'pace' ->> 'canary', o.parameters -> 'pace' ->> 'max_waiting') IS NULL
+           OR to_jsonb(o) ->> 'waiting_seen_at' IS NOT NULL THEN interval '1 minute'
       ELSE interval '1 hour'
   END
+  AND NOT EXISTS (SELECT FROM operation_waits AS w WHERE w.operation_id = o.operation_id)
+  AND NOT EXISTS (SELECT FROM busy_repairs AS b WHERE b.operation_id = o.operation_id)
   AND NOT EXISTS (
-      -- The lock that a running chunk holds; see SHARE in bulk/mod.rs.
+      -- The lock that a running chunk holds; see LOCK_SHARED in bulk/mod.rs.
       SELECT FROM pg_locks AS l
       WHERE l.locktype = 'advisory' AND l.objsubid = 2
         AND l.classid::bigint = hashtext('whizbang_operator.operation')::bigint & 4294967295

@@ -17,6 +17,7 @@ use super::audited::{CommitFailure, OperationResult};
 use super::operations;
 use crate::base::instant::Instant;
 use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::operation::OperationState;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::catalog::Capabilities;
@@ -450,9 +451,9 @@ async fn record_migration(
     let mut tx = AuditedTx::new(read, spec, CommitMode::Apply);
 
     let state = if result.tally().done == 0 {
-        "refused"
+        &OperationState::Refused
     } else {
-        "settled"
+        &OperationState::Settled
     };
     operations::start(&mut tx, spec).await?;
     operations::settle(&mut tx, &result.outcomes, state, None).await?;

@@ -1,18 +1,22 @@
--- One poll of a runner: renews its heartbeat, ends the requests that are too old or abandoned, and claims some of the others.
+-- One poll of a runner: renews its heartbeat, ends the requests that are too old, and claims some of the others.
 --
 -- A running request is orphaned if its runner has stopped, has been silent for 10 seconds, or is this one and no longer
 -- works on it. Running it again is safe, because its id is that of its operation.
+--
+-- A requester that can't call cancel_operation abandons the request and sends a cancellation, which needs no slot.
 -- $1 runner  $2 service  $3 host  $4 environment  $5 seconds for which it counts as alive
--- $6 the requests that it is working on  $7 how many more it takes
+-- $6 the requests that it is working on  $7 how many more it takes  $8 why it takes none
 WITH heartbeat AS (
-    INSERT INTO whizbang_operator.runners (runner_id, service, host, environment, seen_at, expected_until)
-    SELECT $1, $2, $3, $4, now(), now() + make_interval(secs => $5::int)
+    INSERT INTO whizbang_operator.runners (runner_id, service, host, environment, seen_at, expected_until, problem)
+    SELECT $1, $2, $3, $4, now(), now() + make_interval(secs => $5::int), $8
     -- Most polls write nothing.
-    WHERE NOT EXISTS (SELECT FROM whizbang_operator.runners AS r WHERE r.runner_id = $1 AND r.seen_at > now() - interval '2 seconds')
-    ON CONFLICT (runner_id) DO UPDATE SET seen_at = excluded.seen_at, expected_until = excluded.expected_until
+    WHERE NOT EXISTS (
+        SELECT FROM whizbang_operator.runners AS r
+        WHERE r.runner_id = $1 AND r.seen_at > now() - interval '2 seconds' AND r.problem IS NOT DISTINCT FROM $8::text)
+    ON CONFLICT (runner_id) DO UPDATE SET seen_at = excluded.seen_at, expected_until = excluded.expected_until, problem = excluded.problem
 ), free AS MATERIALIZED (
     SELECT q.request_id, q.database_role, q.command #>> '{words,0}' = 'operation' AND q.command #>> '{words,1}' = 'cancel' AS is_cancel,
-           CASE q.state WHEN 'waiting' THEN q.expires_at < now()
+           CASE q.state WHEN 'waiting' THEN q.expires_at < now() OR q.attempts >= 10
                         ELSE q.is_abandoned OR (r.seen_at > now() - interval '10 minutes') IS NOT TRUE OR q.attempts >= 10
            END AS is_over
     FROM whizbang_operator.requests AS q
@@ -35,6 +39,5 @@ WITH heartbeat AS (
 UPDATE whizbang_operator.requests AS q
 SET state = 'running', runner_id = $1, runner_role = session_user, attempts = q.attempts + 1
 WHERE q.request_id IN ((SELECT queued.request_id FROM queued WHERE queued.slot <= 4 ORDER BY 1 LIMIT $7::int)
-                       -- A cancellation needs no slot, because it frees one.
-                       UNION ALL SELECT free.request_id FROM free WHERE free.is_cancel AND NOT free.is_over)
+                       UNION ALL SELECT free.request_id FROM free WHERE free.is_cancel AND NOT free.is_over AND $8 IS NULL)
 RETURNING q.request_id, q.operation_id, q.database_role::text, q.attempts, coalesce(q.command, 'null')::text AS command

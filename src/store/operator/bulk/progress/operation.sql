@@ -2,10 +2,18 @@
 -- $1 operation
 SELECT o.action, o.service, o.state, o.actor, o.database_role, o.reason, o.selection, o.parameters, o.started_at, o.judged, o.ready,
        o.matched, o.done, o.skipped, o.failed, o.pending, o.plan_digest, o.glass_broken_at,
-       dated.ran_at, dated.ran_by,
+       dated.ran_at, dated.ran_by, w.wait,
+       EXISTS (SELECT FROM busy_repairs AS b WHERE b.operation_id = $1) AS is_being_repaired,
        o.settled_at IS NULL AND whizbang_operator.is_approved(o) IS FALSE AS awaits,
-       a.decision, a.actor AS decided_by, a.reason AS decided_why, a.decided_at
+       a.decision, a.actor AS decided_by, a.reason AS decided_why, a.decided_at,
+       cancellation.body #>> '{by,actor}' AS cancelled_by, cancellation.body #>> '{by,reason}' AS cancelled_why
 FROM whizbang_operator.operations AS o
 JOIN dated_operations AS dated ON dated.operation_id = o.operation_id
 LEFT JOIN whizbang_operator.approvals AS a ON a.operation_id = o.operation_id
+LEFT JOIN operation_waits AS w ON w.operation_id = o.operation_id
+LEFT JOIN LATERAL (
+    SELECT record.body::jsonb AS body FROM whizbang_operator.audit AS record
+    WHERE record.operation_id = o.operation_id AND o.state = 'cancelled' AND a.decision IS DISTINCT FROM 'rejected'
+    ORDER BY record.sequence DESC LIMIT 1
+) AS cancellation ON true
 WHERE o.operation_id = $1

@@ -1,5 +1,5 @@
 -- Counts an operation's would-be members by table, reason and type, for read-only roles. The conditions match
--- choose_dead_letters.sql, choose_swept.sql and CHOOSE_FINISHED.
+-- choose_dead_letters.sql, choose_swept.sql and choose_finished.sql.
 -- $23 generation of a sweep (null: no sweep)  $24 statuses that the sweep leaves alone  $25 only finished ones
 SELECT d.source_table, d.failure_reason, d.message_type,
        count(*) AS count, min(d.dead_lettered_at) AS oldest_at, max(d.dead_lettered_at) AS newest_at

@@ -1,0 +1,77 @@
+//! Finds the changes that other operations have made to rows since a preview or a plan.
+
+use std::collections::BTreeMap;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use super::column;
+use crate::domain::change::ItemTarget;
+use crate::domain::consent::{AuditPosition, Baseline};
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    // The position of the latest record.
+    POSITION = ["SELECT h.sequence FROM whizbang_operator.audit_head AS h"];
+
+    LATEST = [include_str!("later_changes/latest.sql")];
+}
+
+/// An operation that has changed a row since a [`Baseline`].
+#[derive(Debug, FromRow)]
+pub struct LaterChange {
+    /// The index of the row among those that were looked up.
+    index: i64,
+    pub operation_id: Uuid,
+    pub action: String,
+    pub actor: String,
+    /// Whether it came after the preview, and not only after the plan.
+    pub is_after_preview: bool,
+    /// Whether it held, parked or gave up the row, perhaps by undoing a release.
+    pub sets_aside: bool,
+    /// Whether it has the plan's actor and its database role. People may share either of these.
+    pub is_by_planner: bool,
+}
+
+/// Reads the end of the audit log. Returns `None` if this role has no audit log to read, in which
+/// case it can't change anything either.
+pub async fn fetch_position(tx: &mut ReadTx<'_>) -> Result<Option<AuditPosition>> {
+    if !tx.capabilities().operations_readable {
+        return Ok(None);
+    }
+
+    let (sequence,): (i64,) = tx
+        .fetch_one("read the audit log", statement(POSITION))
+        .await?;
+    Ok(Some(AuditPosition(sequence)))
+}
+
+/// Finds the latest change after `baseline` to the message of each target, by the target's index.
+/// The changes of `own_operation` don't count.
+pub async fn find(
+    tx: &mut ReadTx<'_>,
+    baseline: Baseline,
+    own_operation: Option<Uuid>,
+    targets: &[Option<&ItemTarget>],
+) -> Result<BTreeMap<usize, LaterChange>> {
+    let query = statement(LATEST)
+        .bind(baseline.previewed_at.map(|position| position.0))
+        .bind(own_operation)
+        .bind(tx.service())
+        .bind(column(targets, |&target| Some(target?.message_id)))
+        .bind(column(targets, |&target| {
+            Some(target?.source_table.clone())
+        }))
+        .bind(column(targets, |&target| target?.dead_letter_id))
+        .bind(baseline.plan);
+    let changes: Vec<LaterChange> = tx
+        .fetch_all("look for changes by other operations", query)
+        .await?;
+
+    Ok(changes
+        .into_iter()
+        .filter_map(|change| Some((usize::try_from(change.index).ok()?, change)))
+        .collect())
+}

@@ -1,0 +1,35 @@
+-- For each row, the latest change that another operation committed after a preview or, failing that, the latest
+-- that set it aside or released it after a plan was stored. An item was committed with the record of its chunk, so
+-- an operation that is still running counts only with its later chunks.
+-- Services can share their dead letters, but not their work rows.
+-- $1 position of the preview  $2 the operation to ignore  $3 service  $4 message ids  $5 their tables
+-- $6 their dead letters  $7 the stored plan
+WITH plan AS (
+    SELECT o.actor, o.database_role,
+           (SELECT min(a.sequence) FROM whizbang_operator.audit AS a WHERE a.operation_id = o.operation_id) AS position
+    FROM whizbang_operator.operations AS o
+    WHERE o.operation_id = $7::uuid
+), later AS MATERIALIZED (
+    SELECT a.sequence, a.operation_id, o.action, o.service, (a.body::jsonb ->> 'chunk')::int AS chunk,
+           coalesce(a.body::jsonb #>> '{by,actor}', o.actor) AS actor,
+           o.action IN ('hold', 'give-up', 'park') OR coalesce(undone.action IN ('unhold', 'unpark'), false) AS sets_aside,
+           EXISTS (SELECT FROM plan WHERE plan.actor = o.actor AND plan.database_role = o.database_role) AS is_by_planner
+    FROM whizbang_operator.audit AS a
+    JOIN whizbang_operator.operations AS o ON o.operation_id = a.operation_id
+    LEFT JOIN whizbang_operator.operations AS undone
+        ON undone.operation_id = CASE WHEN o.action = 'undo' THEN (o.parameters ->> 'operation')::uuid END
+    WHERE a.sequence > least($1::bigint, (SELECT position FROM plan)) AND a.operation_id IS DISTINCT FROM $2::uuid
+      AND (a.sequence > $1 OR coalesce(undone.action, o.action) IN ('hold', 'unhold', 'give-up', 'park', 'unpark'))
+)
+SELECT DISTINCT ON (given.ordinal) given.ordinal - 1 AS index, later.operation_id, later.action, later.actor,
+       coalesce(later.sequence > $1, false) AS is_after_preview, later.sets_aside, later.is_by_planner
+FROM unnest($4::uuid[], $5::text[], $6::uuid[]) WITH ORDINALITY AS given (message_id, source_table, dead_letter_id, ordinal)
+CROSS JOIN LATERAL (
+    SELECT i.operation_id, i.chunk, i.source_table, i.dead_letter_id
+    FROM whizbang_operator.items AS i
+    WHERE i.message_id = given.message_id AND i.result = 'done'
+    OFFSET 0
+) AS item
+JOIN later ON later.operation_id = item.operation_id AND later.chunk IS NOT DISTINCT FROM item.chunk
+WHERE item.dead_letter_id = given.dead_letter_id OR item.source_table = given.source_table AND later.service = $3::text
+ORDER BY given.ordinal, later.sequence DESC

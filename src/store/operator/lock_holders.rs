@@ -1,0 +1,174 @@
+//! Finds the sessions that keep a lock in our schema, such as a forgotten transaction in psql.
+//!
+//! Even a read-only role can take these locks, and PostgreSQL's timeout error doesn't say who did.
+
+use std::fmt;
+use std::time::Duration;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::base::duration::format_coarse;
+use crate::error::{Error, Result};
+use crate::invocation::suggest::command;
+use crate::store::postgres::failure::is_lock_timeout;
+use crate::store::postgres::session::Store;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    HOLDERS = [include_str!("lock_holders/holders.sql")];
+}
+
+/// How long a session must keep a lock to be reported. Every change holds some of them briefly.
+const MIN_HOLD_TIME: Duration = Duration::from_millis(500);
+
+/// How many sessions an error names.
+const MAX_NAMED_HOLDERS: usize = 3;
+
+/// The work that needs the locks, which determines the ones that matter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LockWaiter {
+    AnyChange,
+    Operation(Uuid),
+    /// A migration alters tables, so it waits for their readers too.
+    Migration,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, sqlx::Type)]
+#[sqlx(type_name = "text", rename_all = "lowercase")]
+enum HeldLock {
+    /// The head of the audit chain.
+    Chain,
+    Table,
+    Operation,
+    Findings,
+    Migrations,
+    Rows,
+    Read,
+}
+
+/// A session that holds a lock in our schema.
+#[derive(Clone, Debug, FromRow)]
+pub struct LockHolder {
+    pub pid: i32,
+    kind: HeldLock,
+    table_name: Option<String>,
+    transaction_id: Option<String>,
+    role: Option<String>,
+    application: Option<String>,
+    /// The age of its transaction, if it has one and this role may see it.
+    open_millis: Option<i64>,
+}
+
+impl LockHolder {
+    pub fn blocks_every_change(&self) -> bool {
+        self.kind == HeldLock::Chain
+    }
+
+    fn open_for(&self) -> Option<Duration> {
+        let millis = u64::try_from(self.open_millis?).ok()?;
+        Some(Duration::from_millis(millis))
+    }
+
+    fn has_same_lock(&self, other: &Self) -> bool {
+        self.pid == other.pid
+            && self.kind == other.kind
+            && self.transaction_id == other.transaction_id
+    }
+}
+
+impl fmt::Display for LockHolder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut details = Vec::new();
+        if let Some(role) = &self.role {
+            details.push(format!("role {role}"));
+        }
+        if let Some(application) = &self.application {
+            details.push(format!("application {application}"));
+        }
+        if let Some(age) = self.open_for() {
+            details.push(format!("in a transaction for {}", format_coarse(age)));
+        }
+
+        write!(f, "session {}", self.pid)?;
+        if !details.is_empty() {
+            write!(f, " ({})", details.join(", "))?;
+        }
+
+        let table = self.table_name.as_deref().unwrap_or_default();
+        match self.kind {
+            HeldLock::Chain => write!(f, " has locked the audit log"),
+            HeldLock::Table => write!(f, " has locked whizbang_operator.{table}"),
+            HeldLock::Operation => write!(f, " has locked an operation"),
+            HeldLock::Findings => write!(f, " has locked the findings of an invariant"),
+            HeldLock::Migrations => write!(f, " has locked the migrations"),
+            HeldLock::Rows => write!(f, " has locked rows of whizbang_operator.{table}"),
+            HeldLock::Read => write!(f, " has a read lock on whizbang_operator.{table}"),
+        }
+    }
+}
+
+impl Store {
+    /// Lists the sessions that keep a lock that `waiter` may need, those that block the most first.
+    pub async fn find_lock_holders(&mut self, waiter: LockWaiter) -> Result<Vec<LockHolder>> {
+        let earlier = self.list_lock_holders(waiter).await?;
+        if earlier.is_empty() {
+            return Ok(earlier);
+        }
+
+        // The server doesn't say how long a lock has been held, so look twice.
+        tokio::time::sleep(MIN_HOLD_TIME).await;
+        let mut holders = self.list_lock_holders(waiter).await?;
+        holders.retain(|holder| earlier.iter().any(|other| holder.has_same_lock(other)));
+        Ok(holders)
+    }
+
+    async fn list_lock_holders(&mut self, waiter: LockWaiter) -> Result<Vec<LockHolder>> {
+        let operation_id = match waiter {
+            LockWaiter::Operation(id) => Some(id),
+            LockWaiter::AnyChange | LockWaiter::Migration => None,
+        };
+        let holders = statement(HOLDERS)
+            .bind(operation_id)
+            .bind(waiter == LockWaiter::Migration);
+
+        self.read_without_service(async |tx| {
+            tx.fetch_all("look for sessions that hold locks", holders)
+                .await
+        })
+        .await
+    }
+
+    /// Adds hints to a lock timeout that name the sessions with locks in our schema. Call this
+    /// after the failed transaction has ended.
+    pub async fn with_lock_holders(&mut self, waiter: LockWaiter, mut error: Error) -> Error {
+        if !is_lock_timeout(&error) {
+            return error;
+        }
+
+        // The timeout is the error to report, even if the search fails too.
+        let holders = self.find_lock_holders(waiter).await.unwrap_or_default();
+        if holders.is_empty() {
+            return error;
+        }
+
+        let mut calls = Vec::new();
+        for holder in holders.iter().take(MAX_NAMED_HOLDERS) {
+            error = error.hint(holder.to_string());
+            calls.push(format!("pg_terminate_backend({})", holder.pid));
+        }
+        if holders.len() > MAX_NAMED_HOLDERS {
+            error = error.hint(format!(
+                "{} sessions hold locks; {} lists those that block changes",
+                holders.len(),
+                command!("doctor")
+            ));
+        }
+
+        error.hint(format!(
+            "ask the user to end the transaction, or run `SELECT {}` as that role or a member of \
+             pg_signal_backend",
+            calls.join(", ")
+        ))
+    }
+}

@@ -1,0 +1,366 @@
+//! Records an attempt at a repair, and runs the repair if it is an SQL statement.
+//!
+//! A try is committed as started before it has any effect. An SQL effect commits together with its
+//! `made` state. The effect of an external command can only be learned from the participants
+//! afterwards.
+//!
+//! A saga's lock can be lost with its connection, so each write also checks that the repair is
+//! still at the same try.
+
+use serde_json::json;
+use uuid::Uuid;
+
+use super::{RepairRefusal, is_in_effect};
+use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
+use crate::domain::operation::OperationState;
+use crate::domain::saga::call::{SagaCall, SagaCallee};
+use crate::domain::saga::repair::{NextRepairStep, RecordedRepair, RepairKey, RepairResult};
+use crate::domain::saga::{Saga, SagaDefinition};
+use crate::error::{Error, ExitStatus, Result};
+use crate::store::operator::bulk::{self, Attribution};
+use crate::store::operator::operations;
+use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
+use crate::store::postgres::session::{Store, TxAccess};
+use crate::store::postgres::statement::statement;
+use crate::store::service::{configured, sagas};
+
+queries! {
+    START = [include_str!("start.sql")];
+
+    // Marks a repair's operation as running. Does nothing if it lacks its approval. An operation
+    // of an earlier version may have no plan, and then can't get one.
+    // $1 operation
+    BEGIN_OPERATION = ["
+        UPDATE whizbang_operator.operations AS o SET state = 'running'
+        WHERE o.operation_id = $1 AND coalesce(
+            whizbang_operator.is_approved(o),
+            o.plan_digest IS NOT NULL
+                OR NOT whizbang_operator.needs_approval(o.action, o.environment, 1))"];
+
+    // Consumes an operation's approval, or fails if it is no longer valid. Earlier versions did
+    // that at the start of a try.
+    // $1 operation
+    USE_APPROVAL = ["
+        SELECT whizbang_operator.use_approval(a.operation_id)
+        FROM whizbang_operator.approvals AS a
+        WHERE a.operation_id = $1 AND a.used_at IS NULL"];
+
+    // Marks an SQL repair as made, in the transaction that makes it. A command is marked as about
+    // to start, after which its progress is unknown.
+    // $1 key  $2 try  $3 whether a command makes it
+    MARK_IN_EFFECT = ["
+        UPDATE whizbang_operator.repairs AS r SET
+            state = CASE WHEN $3 THEN 'started' ELSE 'made' END, outside = $3,
+            changed_at = clock_timestamp()
+        WHERE r.repair_key = $1 AND r.tries = $2 AND r.state = 'started'"];
+
+    // Ends a try that had no effect.
+    // $1 key  $2 try  $3 reason  $4 whether the try is this session's, which knows that for certain
+    ABANDON = ["
+        UPDATE whizbang_operator.repairs AS r SET
+            state = 'refused', why = $3, changed_at = clock_timestamp()
+        WHERE r.repair_key = $1 AND r.tries = $2 AND r.state = 'started' AND ($4 OR NOT r.outside)"];
+
+    // Takes back a try that had no effect, because the effect of the one before may still exist.
+    // $1 key  $2 try  $3 to $6 the earlier state, reason, operation and start
+    RESTORE = ["
+        UPDATE whizbang_operator.repairs AS r SET
+            state = $3, why = $4, operation_id = $5, started_at = $6, tries = r.tries - 1,
+            changed_at = clock_timestamp()
+        WHERE r.repair_key = $1 AND r.tries = $2 AND r.state = 'started'"];
+
+    // Records what the participants say about a try.
+    // $1 key  $2 try  $3 state  $4 undone  $5 remains  $6 why
+    RECORD_RESULT = ["
+        UPDATE whizbang_operator.repairs AS r SET
+            state = $3, undone = $4, remains = $5, why = $6, changed_at = clock_timestamp()
+        WHERE r.repair_key = $1 AND r.tries = $2 AND r.state <> 'done'"];
+
+    // Records the result of a repair's only item, and ends its operation unless that keeps running.
+    // $1 operation  $2 state  $3 to $6 done, skipped, failed and pending
+    RECORD_TOTALS = ["
+        UPDATE whizbang_operator.operations AS o SET
+            state = $2, settled_at = CASE WHEN $2::text <> 'running' THEN clock_timestamp() END,
+            matched = 1, done = $3, skipped = $4, failed = $5, pending = $6
+        WHERE o.operation_id = $1"];
+}
+
+/// The inputs for one try of a repair.
+#[derive(Clone, Copy, Debug)]
+pub struct RepairAttempt<'b> {
+    pub key: &'b RepairKey,
+    /// The saga as it was when the repair was decided.
+    pub saga: &'b Saga,
+    pub definition: &'b SagaDefinition,
+    /// The record of the previous try.
+    pub previous: Option<&'b RecordedRepair>,
+}
+
+impl RepairAttempt<'_> {
+    pub fn try_number(&self) -> i32 {
+        self.previous.map_or(1, |previous| previous.tries + 1)
+    }
+}
+
+/// How an attempt changes the record of its repair.
+#[derive(Clone, Copy, Debug)]
+pub enum RepairUpdate<'u> {
+    /// The participants were asked about this try.
+    Judged {
+        key: Uuid,
+        try_number: i32,
+        result: &'u RepairResult,
+    },
+    /// This session's try had no effect.
+    Idle {
+        attempt: RepairAttempt<'u>,
+        why: &'u str,
+    },
+    /// An earlier session was interrupted before its try had an effect.
+    Interrupted {
+        repair: &'u RecordedRepair,
+        why: &'u str,
+    },
+}
+
+/// What an attempt leaves behind.
+#[derive(Clone, Copy, Debug)]
+pub struct RepairEnding<'e> {
+    pub update: Option<RepairUpdate<'e>>,
+    /// The outcome of the operation's item, or `None` to leave the operation as it is.
+    pub outcome: Option<&'e ItemOutcome>,
+    /// Whether the operation stays open while its outcome is pending.
+    pub awaits_confirmation: bool,
+}
+
+impl Store {
+    /// Commits a try as started, unless the saga has changed since the decision or another session
+    /// was first. Fails with declined (exit code 5) if the operation lacks its approval.
+    pub async fn start_repair(
+        &mut self,
+        spec: &OperationSpec,
+        attribution: &Attribution,
+        attempt: RepairAttempt<'_>,
+    ) -> Result<Option<RepairRefusal>> {
+        let start = async |tx: &mut AuditedTx<'_>| {
+            if let Some(refusal) = start(tx, attempt).await? {
+                tx.make_dry_run();
+                return Ok(Some(refusal));
+            }
+
+            bulk::append_audit(tx, &attribution.with_field("begun", json!(true))).await?;
+            Ok(None)
+        };
+        Ok(self.transact(spec, CommitMode::Apply, start).await?)
+    }
+
+    /// Runs an SQL repair and records it in the same transaction. For a command, only records that
+    /// it is about to start. Either way, this consumes the operation's approval.
+    ///
+    /// The saga is rechecked in the effect's snapshot, so concurrent changes are never overwritten:
+    /// they cause a conflict (exit code 6). A failure changes nothing.
+    pub async fn make_repair(
+        &mut self,
+        spec: &OperationSpec,
+        attempt: RepairAttempt<'_>,
+        call: &SagaCall,
+    ) -> Result<Result<(), RepairRefusal>> {
+        let key = attempt.key.id();
+        let make = async |tx: &mut AuditedTx<'_>| {
+            if let Some(refusal) = refuse_if_outdated(tx, attempt).await? {
+                return Ok(Err(refusal));
+            }
+
+            let mark = statement(MARK_IN_EFFECT)
+                .bind(key)
+                .bind(attempt.try_number())
+                .bind(matches!(call.callee, SagaCallee::Command(_)));
+            if tx.execute("record the repair", mark).await? == 0 {
+                return Ok(Err(RepairRefusal::locked()));
+            }
+
+            let consume = statement(USE_APPROVAL).bind(tx.operation_id());
+            tx.execute("use the approval", consume).await?;
+
+            if let SagaCallee::Sql(sql) = &call.callee {
+                let version = attempt.saga.version.as_deref().unwrap_or_default();
+                let parameters = [attempt.key.saga_id.as_str(), &key.to_string(), version];
+                configured::run_repair(tx, sql, &parameters, call.timeout).await?;
+            }
+            Ok(Ok(()))
+        };
+
+        Ok(self
+            .transact_with(TxAccess::Fenced, spec, CommitMode::Apply, make)
+            .await?)
+    }
+
+    /// Updates a repair and its operation together. An operation that has already ended, as by a
+    /// cancellation, stays as it is.
+    ///
+    /// The participants' answers go into the audit record itself, which is never pruned.
+    pub async fn end_repair_attempt(
+        &mut self,
+        spec: &OperationSpec,
+        attribution: &Attribution,
+        ending: RepairEnding<'_>,
+    ) -> Result<()> {
+        let end = async |tx: &mut AuditedTx<'_>| {
+            let is_open = bulk::try_lock_operation(tx).await?;
+            if let Some(update) = ending.update {
+                update_repair(tx, update).await?;
+            }
+
+            match ending.outcome {
+                Some(outcome) if is_open => {
+                    record_outcome(tx, outcome, ending.awaits_confirmation).await?;
+                    let probes = outcome.after["probes"].clone();
+                    bulk::append_audit(tx, &attribution.with_field("probes", probes)).await
+                }
+                _ => Ok(()),
+            }
+        };
+        Ok(self.transact(spec, CommitMode::Apply, end).await?)
+    }
+}
+
+async fn start(
+    tx: &mut AuditedTx<'_>,
+    attempt: RepairAttempt<'_>,
+) -> Result<Option<RepairRefusal>> {
+    if let Some(refusal) = refuse_if_outdated(tx, attempt).await? {
+        return Ok(Some(refusal));
+    }
+
+    let begin = statement(BEGIN_OPERATION).bind(tx.operation_id());
+    if tx.execute("start the repair", begin).await? == 0 {
+        let message = "the repair's approval is missing or has expired";
+        return Err(Error::new(ExitStatus::Declined, message));
+    }
+
+    let RepairAttempt { key, previous, .. } = attempt;
+    let start = statement(START)
+        .bind(key.id())
+        .bind(key.service.clone())
+        .bind(key.saga.clone())
+        .bind(key.saga_id.clone())
+        .bind(key.invariant.clone())
+        .bind(key.repair.name())
+        .bind(attempt.saga.version.clone())
+        .bind(tx.operation_id())
+        .bind(previous.map(|previous| previous.state.name()))
+        .bind(previous.map(|previous| previous.tries))
+        .bind(previous.map(|previous| previous.may_have_effect));
+    let started: Vec<Uuid> = tx.fetch_ids("record the repair", start).await?;
+
+    Ok(started.is_empty().then(RepairRefusal::locked))
+}
+
+/// Locks the operation, and refuses if it was cancelled or the saga has changed. A later
+/// cancellation waits for this transaction, and then finds its effect.
+async fn refuse_if_outdated(
+    tx: &mut AuditedTx<'_>,
+    attempt: RepairAttempt<'_>,
+) -> Result<Option<RepairRefusal>> {
+    if !bulk::try_lock_operation(tx).await? {
+        return Ok(Some(RepairRefusal::cancelled()));
+    }
+    refuse_if_changed(tx, attempt).await
+}
+
+/// Refuses if the saga's version, state or update time has changed since the repair was decided.
+async fn refuse_if_changed(
+    tx: &mut AuditedTx<'_>,
+    attempt: RepairAttempt<'_>,
+) -> Result<Option<RepairRefusal>> {
+    let ids = [attempt.saga.saga_id.clone()];
+    let current_sagas = sagas::find_in_savepoint(tx, attempt.definition, &ids).await??;
+
+    let why = match current_sagas.as_slice() {
+        [] => "the saga no longer exists".to_owned(),
+        [_, _, ..] => {
+            let why = format!(
+                "the saga.{} query returned more than one row for it",
+                attempt.definition.name
+            );
+            return Ok(Some(RepairRefusal::new("ambiguous", why)));
+        }
+        [current] if current.revision() == attempt.saga.revision() => return Ok(None),
+        [current] => match (&attempt.saga.version, &current.version) {
+            (Some(before), Some(current)) if before != current => {
+                format!("the saga has changed: it is at version {current}, not {before}")
+            }
+            _ => "the saga has changed since it was checked".to_owned(),
+        },
+    };
+
+    Ok(Some(RepairRefusal::new("moved", why)))
+}
+
+async fn update_repair(tx: &mut AuditedTx<'_>, update: RepairUpdate<'_>) -> Result<()> {
+    let abandon = |key: Uuid, try_number: i32, why: &str, is_own: bool| {
+        statement(ABANDON)
+            .bind(key)
+            .bind(try_number)
+            .bind(why.to_owned())
+            .bind(is_own)
+    };
+
+    let write = match update {
+        RepairUpdate::Judged {
+            key,
+            try_number,
+            result,
+        } => statement(RECORD_RESULT)
+            .bind(key)
+            .bind(try_number)
+            .bind(result.state.name())
+            .bind(result.confirmed_probes.clone())
+            .bind(result.remaining.clone())
+            .bind(result.why.clone()),
+        RepairUpdate::Idle { attempt, why } => match attempt.previous {
+            Some(previous) if previous.next_step() != NextRepairStep::Retry => statement(RESTORE)
+                .bind(previous.key)
+                .bind(attempt.try_number())
+                .bind(previous.state_after_idle_try().name())
+                .bind(previous.why.clone())
+                .bind(previous.operation_id)
+                .bind(previous.started_at),
+            _ => abandon(attempt.key.id(), attempt.try_number(), why, true),
+        },
+        RepairUpdate::Interrupted { repair, why } => abandon(repair.key, repair.tries, why, false),
+    };
+
+    tx.execute("record the state of the repair", write)
+        .await
+        .map(drop)
+}
+
+async fn record_outcome(
+    tx: &mut AuditedTx<'_>,
+    outcome: &ItemOutcome,
+    awaits_confirmation: bool,
+) -> Result<()> {
+    let operation = tx.operation_id();
+    if outcome.result == ItemResult::Skipped && is_in_effect(tx, operation).await? {
+        return Err(Error::conflict("another session has taken over the repair"));
+    }
+
+    let state = match outcome.result {
+        ItemResult::Pending if awaits_confirmation => OperationState::Running,
+        ItemResult::Failed => OperationState::Failed,
+        ItemResult::Pending | ItemResult::Done | ItemResult::Skipped => OperationState::Settled,
+    };
+    let outcomes = std::slice::from_ref(outcome);
+    operations::settle_items(tx, &[0], outcomes).await?;
+
+    let tally = ItemTally::from_outcomes(outcomes);
+    let totals = statement(RECORD_TOTALS)
+        .bind(operation)
+        .bind(<&'static str>::from(state))
+        .bind(tally.done.cast_signed())
+        .bind(tally.skipped.cast_signed())
+        .bind(tally.failed.cast_signed())
+        .bind(tally.pending.cast_signed());
+    tx.execute("record the totals", totals).await.map(drop)
+}

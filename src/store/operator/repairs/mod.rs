@@ -1,0 +1,207 @@
+//! Reads the records of saga repairs.
+//!
+//! A repair's row says what is known about its effect, and keeps the effect from being made twice.
+//! Its progress and result belong to the operation that began its last try.
+
+mod attempt;
+
+use serde_json::Value;
+use sqlx::FromRow;
+use uuid::Uuid;
+
+pub use self::attempt::{RepairAttempt, RepairEnding, RepairUpdate};
+use crate::base::instant::Instant;
+use crate::domain::saga::repair::{self, RecordedRepair, RepairState};
+use crate::error::{Error, Result};
+use crate::store::postgres::read::{ReadTx, columns};
+use crate::store::postgres::statement::statement;
+
+queries! {
+    LIST_FOR_SAGAS = [include_str!("of_sagas.sql")];
+    LIST_HOLDS = [include_str!("held.sql")];
+    LIST_OPEN_OPERATIONS = [include_str!("open_operations.sql")];
+
+    // The repair that an operation has made, or may have. Our schema asks the same with
+    // `has_repair_in_effect`, which operators have no grant for.
+    // $1 operation
+    IN_EFFECT = ["
+        SELECT r.repair_key AS id FROM whizbang_operator.repairs AS r
+        WHERE r.operation_id = $1 AND r.state <> 'refused' AND (r.state <> 'started' OR r.outside)"];
+}
+
+struct RepairRow {
+    repair_key: Uuid,
+    saga_id: String,
+    invariant: String,
+    action: String,
+    state: String,
+    outside: bool,
+    undone: Vec<String>,
+    remains: Vec<String>,
+    why: Option<String>,
+    tries: i32,
+    started_at: Instant,
+    changed_at: Instant,
+    operation_id: Uuid,
+    actor: String,
+}
+
+columns!(RepairRow {
+    repair_key,
+    saga_id,
+    invariant,
+    action,
+    state,
+    outside,
+    undone,
+    remains,
+    why,
+    tries,
+    started_at,
+    changed_at,
+    operation_id,
+    actor,
+});
+
+impl RepairRow {
+    fn parse(self) -> Result<RecordedRepair> {
+        let unknown_error = |name: &str| Error::schema(format!("unknown repair '{name}'"));
+        Ok(RecordedRepair {
+            repair: repair::SagaRepair::from_name(&self.action)
+                .ok_or_else(|| unknown_error(&self.action))?,
+            state: RepairState::ALL
+                .into_iter()
+                .find(|state| state.name() == self.state)
+                .ok_or_else(|| unknown_error(&self.state))?,
+            key: self.repair_key,
+            saga_id: self.saga_id,
+            invariant: self.invariant,
+            may_have_effect: self.outside,
+            confirmed_probes: self.undone,
+            remaining: self.remains,
+            why: self.why,
+            tries: self.tries,
+            started_at: self.started_at,
+            changed_at: self.changed_at,
+            operation_id: self.operation_id,
+            actor: self.actor,
+        })
+    }
+}
+
+/// Fetches the repairs of one kind of saga, oldest first. If `ids` is given, these are the repairs
+/// of those sagas, and otherwise all open repairs.
+///
+/// The list is empty if our schema has no repairs table. Fails with schema (exit code 7) on a
+/// repair from a newer version of whizbang.
+pub async fn fetch_for_sagas(
+    tx: &mut ReadTx<'_>,
+    saga: &str,
+    ids: Option<&[String]>,
+) -> Result<Vec<RecordedRepair>> {
+    if !tx.capabilities().has_repairs {
+        return Ok(Vec::new());
+    }
+
+    let service = tx.capabilities().service.clone();
+    let query = statement(LIST_FOR_SAGAS)
+        .bind(service)
+        .bind(saga.to_owned())
+        .bind(ids.map(<[String]>::to_vec));
+    let rows: Vec<RepairRow> = tx.fetch_all("look up the repairs", query).await?;
+    rows.into_iter().map(RepairRow::parse).collect()
+}
+
+/// An operation that holds messages for a repair.
+#[derive(Clone, Debug, FromRow)]
+pub struct RepairHold {
+    pub operation_id: Uuid,
+    /// The repair's operation, of which this one is a step.
+    pub parent_id: Uuid,
+    /// `promote`, `park` or `hold`.
+    pub action: String,
+    /// The ids that the operation was given.
+    pub ids: Vec<Uuid>,
+}
+
+/// Lists the holds that a repair's operation has made or taken over, newest first.
+pub async fn list_holds(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<RepairHold>> {
+    let query = statement(LIST_HOLDS).bind(operation);
+    tx.fetch_all("look up the repair's holds", query).await
+}
+
+/// An operation that repairs a saga, and has not ended.
+#[derive(Clone, Debug, FromRow)]
+pub struct OpenRepairOperation {
+    pub operation_id: Uuid,
+    pub action: String,
+    /// Whether it belongs to the role that is asking.
+    pub is_own: bool,
+    #[sqlx(json)]
+    pub parameters: Value,
+    /// Whether it has begun a try of its repair.
+    pub has_begun: bool,
+    /// Whether an approver is involved, or was bypassed.
+    pub has_approver: bool,
+    /// Whether that approval is missing or has expired.
+    pub awaits: bool,
+}
+
+/// Lists a saga's open operations. `requester` is the role that the session acts for, if any.
+pub async fn list_open_operations(
+    tx: &mut ReadTx<'_>,
+    saga: &str,
+    saga_id: &str,
+    requester: Option<&str>,
+) -> Result<Vec<OpenRepairOperation>> {
+    let query = statement(LIST_OPEN_OPERATIONS)
+        .bind(tx.service())
+        .bind(saga.to_owned())
+        .bind(saga_id.to_owned())
+        .bind(requester.map(str::to_owned));
+    tx.fetch_all("look up the saga's operations", query).await
+}
+
+/// Whether the operation has made its repair, or may have.
+pub async fn is_in_effect(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<bool> {
+    let query = statement(IN_EFFECT).bind(operation);
+    let repairs: Vec<Uuid> = tx.fetch_ids("read the repair", query).await?;
+    Ok(!repairs.is_empty())
+}
+
+/// Why a repair was not started. Nothing was changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RepairRefusal {
+    /// A stable, kebab-case name for the reason.
+    pub code: &'static str,
+    /// The reason, as a sentence fragment.
+    pub reason: String,
+}
+
+impl RepairRefusal {
+    const LOCKED: &str = "locked";
+    const CANCELLED: &str = "cancelled";
+
+    pub fn new(code: &'static str, why: impl Into<String>) -> Self {
+        Self {
+            code,
+            reason: why.into(),
+        }
+    }
+
+    pub fn locked() -> Self {
+        Self::new(Self::LOCKED, "another session is repairing it")
+    }
+
+    pub fn cancelled() -> Self {
+        Self::new(Self::CANCELLED, "its operation was cancelled or rejected")
+    }
+
+    pub fn is_cancelled(&self) -> bool {
+        self.code == Self::CANCELLED
+    }
+
+    pub fn is_locked(&self) -> bool {
+        self.code == Self::LOCKED
+    }
+}
