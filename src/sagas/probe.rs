@@ -89,7 +89,7 @@ async fn run_probe(
     saga_id: &str,
 ) -> Result<ProbeReply> {
     let started_at = Instant::now();
-    let (answer, details) = match &probe.call.callee {
+    let (mut answer, mut details) = match &probe.call.callee {
         SagaCallee::Sql(sql) => {
             let timeout = probe.call.timeout;
             let result = context
@@ -107,6 +107,17 @@ async fn run_probe(
             Err(error) => (ProbeAnswer::Unknown(error.to_string()), None),
         },
     };
+
+    // An error may quote the probe's keys. It is recorded, and read by people who don't have them.
+    let redactor = context.settings.redactor();
+    if let ProbeAnswer::Unknown(why) = &mut answer {
+        *why = redactor.redact_text(why);
+    }
+    if let Some(details) = &mut details
+        && context.requester_role().is_some()
+    {
+        redactor.redact(details);
+    }
 
     Ok(ProbeReply {
         answer,

@@ -392,7 +392,6 @@ pub(super) async fn find(
     definition: &SagaDefinition,
     service: &str,
     ledger: Option<ProviderLedger>,
-    limit: usize,
 ) -> Result<Reconciliation> {
     let has_ledger = ledger.is_some();
     let mut scan = SagaScan::run(context, definition, ledger).await?;
@@ -440,9 +439,7 @@ pub(super) async fn find(
     }
     add_repairs_and_sagas(context, definition, &mut cases).await?;
 
-    reconciliation.over_limit_count = cases.len().saturating_sub(limit) as u64;
     reconciliation.cases = into_sorted_cases(definition, cases);
-    reconciliation.cases.truncate(limit);
     Ok(reconciliation)
 }
 
@@ -597,6 +594,19 @@ async fn add_repairs_and_sagas(
 }
 
 impl Reconciliation {
+    /// Keeps the most urgent `limit` cases, of the sagas with these ids or else of all sagas.
+    /// Returns the ids that have no case.
+    pub(super) fn narrow<'i>(&mut self, ids: &'i [String], limit: usize) -> Vec<&'i String> {
+        self.cases
+            .retain(|case| ids.is_empty() || ids.contains(&case.saga_id));
+        let has_case = |id: &String| self.cases.iter().any(|case| case.saga_id == *id);
+        let without_case = ids.iter().filter(|id| !has_case(id)).collect();
+
+        self.over_limit_count = self.cases.len().saturating_sub(limit) as u64;
+        self.cases.truncate(limit);
+        without_case
+    }
+
     /// The number of new repairs that are proposed.
     pub(super) fn proposed_count(&self) -> u64 {
         let proposed = self.cases.iter().filter(|case| case.has_proposed_repair());

@@ -14,10 +14,11 @@ use self::cases::Reconciliation;
 use self::ledger::LedgerFlags;
 use self::report::ReconcileRun;
 use crate::base::text::counted;
+use crate::base::text::escape_terminal;
 use crate::changes::engine::bulk::pace::parse_percent;
-use crate::changes::{self, check_expected, warn_about_unused_flags};
+use crate::changes::{self, check_expected, request, warn_about_unused_flags};
 use crate::commands::saga::sources::{SagaFlags, SagaSource};
-use crate::domain::change::ItemResult;
+use crate::domain::change::ItemTally;
 use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
@@ -49,6 +50,9 @@ pub struct ReconcileArgs {
     /// Apply the repairs instead of only proposing them
     #[arg(long)]
     apply: bool,
+    /// Only this saga; may be repeated
+    #[arg(long = "id", value_name = "ID", allow_hyphen_values = true)]
+    ids: Vec<String>,
     /// Maximum number of repairs
     #[arg(long, value_name = "N", default_value_t = 10)]
     max_repairs: u64,
@@ -111,11 +115,15 @@ impl ReconcileArgs {
             .await?
             .swap_remove(0);
         let apply = self.apply && !self.change.dry_run;
-        let reason = if apply {
-            Some(changes::resolve_reason(context, &self.change)?)
-        } else {
-            None
-        };
+        if apply {
+            // Fail early without a reason. On a terminal, it is asked for after the preview.
+            changes::reason_before_preview(context, &self.change)?;
+        } else if context.is_requester()
+            && definition.has_probe_commands()
+            && let Some(conclusion) = request::run_probes(context, vec![self.name.clone()]).await?
+        {
+            return Ok(conclusion.status);
+        }
         self.validate_flags(context)?;
         let ledger = self.ledger.read(context)?;
 
@@ -130,11 +138,16 @@ impl ReconcileArgs {
 
         let run = ReconcileRun {
             definition: &definition,
-            has_default_scope: ledger.is_none() && self.has_default_limits(),
+            has_default_scope: ledger.is_none() && self.ids.is_empty() && self.has_default_limits(),
         };
         let limits = self.limits();
-        let mut result =
-            cases::find(context, &definition, &service, ledger, limits.max_cases).await?;
+        let mut result = cases::find(context, &definition, &service, ledger).await?;
+        for id in result.narrow(&self.ids, limits.max_cases) {
+            let id = escape_terminal(id);
+            context.console.warn(&format!(
+                "saga {id} is not overdue and violates no invariant, or doesn't exist"
+            ));
+        }
         if apply && let Some((invariant, error)) = result.unchecked_invariants.pop() {
             return Err(unchecked_invariant_error(&invariant, error));
         }
@@ -152,17 +165,14 @@ impl ReconcileArgs {
         }
 
         check_expected(result.proposed_count(), self.change.expect)?;
-        let Some(reason) = reason else {
+        if !apply {
             return report::print(context, run, &result, prober, RepairIntent::Propose);
-        };
+        }
 
         // An invalid actor must fail the run, and not each of its repairs.
         context.actor()?;
-        repairs::preview(&definition, &result, limits).confirm(
-            context,
-            &service,
-            self.change.yes,
-        )?;
+        let preview = repairs::preview(context, &definition, &result, limits).await?;
+        let reason = preview.confirm(context, &service, &self.change)?;
         repairs::apply(
             context,
             &definition,
@@ -178,7 +188,14 @@ impl ReconcileArgs {
         if result.any_repaired() {
             refresh_findings(context, &definition, &service).await;
         }
-        report::print(context, run, &result, prober, RepairIntent::Apply)
+        let status = report::print(context, run, &result, prober, RepairIntent::Apply)?;
+        if let Some(status) = context.store.progress().postponed_stop() {
+            return Err(
+                Error::new(status, "stopped after the repair that was in progress")
+                    .hint("the next run makes any others"),
+            );
+        }
+        Ok(status)
     }
 
     /// Rejects unknown columns and warns about unused flags, before any work is done.
@@ -248,8 +265,8 @@ pub(super) async fn refresh_findings(
     definition: &SagaDefinition,
     service: &str,
 ) {
-    // Only the findings are needed, so there is no ledger and no case is kept.
-    if let Err(error) = cases::find(context, definition, service, None, 0).await {
+    // Only the findings are needed, so there is no ledger.
+    if let Err(error) = cases::find(context, definition, service, None).await {
         let cause = error.message_with_causes();
         context.console.warn(&format!(
             "findings for repaired sagas stay open until the next check: {cause}"
@@ -259,8 +276,8 @@ pub(super) async fn refresh_findings(
 
 /// Computes the exit status for these repair results. Skipping every repair counts as a partial
 /// success rather than as a conflict.
-fn exit_status(results: &[ItemResult]) -> ExitStatus {
-    match repair::exit_status(results) {
+fn exit_status(tally: ItemTally) -> ExitStatus {
+    match repair::exit_status(tally) {
         ExitStatus::Conflict => ExitStatus::Partial,
         status => status,
     }

@@ -3,13 +3,19 @@
 use std::collections::BTreeMap;
 
 use super::cases::{SagaCase, sum_amounts};
+use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
-use crate::changes::consent::prompt::{ConfirmationQuestion, confirm_change};
+use crate::changes::consent::prompt::{self, ConfirmationQuestion};
+use crate::changes::{reason_before_preview, resolve_reason};
 use crate::domain::change::ChangeAction;
 use crate::domain::saga::repair::RepairProposal;
 use crate::error::Result;
-use crate::output::format::{Entry, Screen};
+use crate::flags::reason::{ActionReason, ChangeArgs};
+use crate::output::format::{Entry, Screen, Text, Tone};
 use crate::session::context::Context;
+
+/// How many sagas to name for each kind of work. It is also the default of `--max-repairs`.
+const MAX_LISTED_SAGAS: usize = 10;
 
 /// The work of one run.
 pub(super) struct RepairPreview<'c> {
@@ -19,11 +25,19 @@ pub(super) struct RepairPreview<'c> {
     /// The number of proposed repairs beyond `max_repairs`.
     pub deferred_count: u64,
     pub max_repairs: u64,
+    pub warnings: Vec<String>,
 }
 
 impl RepairPreview<'_> {
     /// Prompts on a terminal. Unattended runs don't need `--yes`, because existing jobs lack it.
-    pub fn confirm(&self, context: &mut Context<'_>, service: &str, yes: bool) -> Result<()> {
+    ///
+    /// Returns the reason for the repairs, which is asked for after the preview.
+    pub fn confirm(
+        &self,
+        context: &mut Context<'_>,
+        service: &str,
+        flags: &ChangeArgs,
+    ) -> Result<ActionReason> {
         let ready_count = self.due.len() as u64;
         let question = ConfirmationQuestion {
             action: ChangeAction::Reconcile,
@@ -31,12 +45,18 @@ impl RepairPreview<'_> {
             ready_count,
         };
 
-        let is_confirmed =
-            yes || ready_count + self.deferred_count == 0 || !context.console.is_interactive();
-        confirm_change(context, &question, is_confirmed, |console| {
-            console.show_before_prompt(&self.draw());
-        })?;
-        Ok(())
+        let is_confirmed = flags.yes
+            || ready_count + self.deferred_count == 0
+            || !context.console.is_interactive();
+        if !prompt::must_ask(context, &question, is_confirmed)? {
+            return resolve_reason(context, flags);
+        }
+
+        context.console.show_before_prompt(&self.draw());
+        context.console.prepare_prompt();
+        let needs_reason = reason_before_preview(context, flags)?.is_none();
+        prompt::ask_to_continue(context, needs_reason)?;
+        resolve_reason(context, flags)
     }
 
     fn draw(&self) -> Screen {
@@ -45,9 +65,16 @@ impl RepairPreview<'_> {
             groups.entry(describe_work(case)).or_default().push(case);
         }
         let entries = groups.into_iter().map(|((verb, effect), cases)| {
+            let mut details = vec![effect];
+            let listed = cases.iter().take(MAX_LISTED_SAGAS);
+            details.extend(listed.map(|case| case.saga_id.clone()));
+            if cases.len() > MAX_LISTED_SAGAS {
+                details.push(format!("and {} more", cases.len() - MAX_LISTED_SAGAS));
+            }
+
             Entry::new(format!("{verb} {}", cases.len()))
                 .cell(sum_amounts(&cases).to_string())
-                .details([effect])
+                .details(details)
         });
 
         let count = self.due.len();
@@ -66,6 +93,9 @@ impl RepairPreview<'_> {
                 counted(self.deferred_count, "more is", "more are"),
                 self.max_repairs
             ));
+        }
+        for warning in &self.warnings {
+            screen.line(Text::from(as_sentence(warning)).toned(Tone::Warning));
         }
         screen.line("Repairs can't be undone.");
         screen

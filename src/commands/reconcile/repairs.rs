@@ -8,7 +8,7 @@ use crate::domain::saga::repair::{RepairProposal, SagaRepair};
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
 use crate::sagas::probe::Prober;
-use crate::sagas::repair::{self, RepairInitiator, RepairTask};
+use crate::sagas::repair::{self, RepairHistory, RepairInitiator, RepairTask};
 use crate::session::context::Context;
 use crate::store::postgres::named_lock::NamedLock;
 
@@ -32,28 +32,41 @@ fn select_due_cases(reconciliation: &Reconciliation, limits: ReconcileLimits) ->
 }
 
 /// Finds the cases that [`apply`] would work on, and counts those that exceed the limit.
-pub(super) fn preview<'c>(
+pub(super) async fn preview<'c>(
+    context: &mut Context<'_>,
     definition: &'c SagaDefinition,
     reconciliation: &'c Reconciliation,
     limits: ReconcileLimits,
-) -> RepairPreview<'c> {
-    let due = select_due_cases(reconciliation, limits)
-        .into_iter()
-        .map(|index| &reconciliation.cases[index])
-        .filter(|case| build_task(definition, case).is_some())
-        .collect();
-
-    RepairPreview {
+) -> Result<RepairPreview<'c>> {
+    let mut preview = RepairPreview {
         kind: &definition.name,
-        due,
+        due: Vec::new(),
         deferred_count: reconciliation
             .proposed_count()
             .saturating_sub(limits.max_repairs),
         max_repairs: limits.max_repairs,
+        warnings: Vec::new(),
+    };
+
+    for index in select_due_cases(reconciliation, limits) {
+        let case = &reconciliation.cases[index];
+        let Some(task) = build_task(definition, case) else {
+            continue;
+        };
+
+        preview.due.push(case);
+        if case.has_proposed_repair() {
+            let history = RepairHistory::fetch(context, definition, &case.saga_id).await?;
+            preview
+                .warnings
+                .extend(history.warn_about_other_plans(&task));
+        }
     }
+    Ok(preview)
 }
 
-/// Makes as many repairs as the limits allow, and stops early if the participants stop answering.
+/// Makes as many repairs as the limits allow, and stops early if the participants stop answering
+/// or a signal has arrived.
 ///
 /// Fails with `ExitStatus::Unavailable` if the connection or the lock is lost. The next run resumes
 /// any repair that was interrupted.
@@ -68,7 +81,8 @@ pub(super) async fn apply(
 ) -> Result<()> {
     for index in select_due_cases(reconciliation, limits) {
         let case = &mut reconciliation.cases[index];
-        if limits.too_many_unanswered(*prober, 0) {
+        let is_stopping = context.store.progress().is_stop_postponed();
+        if is_stopping || limits.too_many_unanswered(*prober, 0) {
             return Ok(());
         }
 
@@ -77,7 +91,8 @@ pub(super) async fn apply(
             continue;
         };
 
-        let repaired = repair::run(context, &task, reason, prober).await?;
+        let spec = repair::plan_for_job(context, &task, &case.answers, reason).await?;
+        let repaired = repair::run(context, &task, &spec, prober).await?;
         case.repair_report = Some(repaired);
     }
     Ok(())

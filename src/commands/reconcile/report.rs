@@ -8,7 +8,7 @@ use super::cases::{Reconciliation, SagaCase};
 use super::{RepairIntent, screen};
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
-use crate::domain::change::ItemResult;
+use crate::domain::change::{ItemOutcome, ItemTally};
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::repair::RepairProposal;
 use crate::error::{ExitStatus, Result};
@@ -48,12 +48,12 @@ pub(super) fn print(
     print_next_steps(context, run, reconciliation, intent);
     print_omissions(context, reconciliation);
 
-    let results = if applied {
-        repair_results(reconciliation)
+    let tally = if applied {
+        count_results(reconciliation)
     } else {
-        Vec::new()
+        ItemTally::default()
     };
-    Ok(match super::exit_status(&results) {
+    Ok(match super::exit_status(tally) {
         ExitStatus::Ok if !reconciliation.unchecked_invariants.is_empty() => ExitStatus::Partial,
         ExitStatus::Ok => status,
         status => status,
@@ -90,18 +90,17 @@ fn count_proposals(reconciliation: &Reconciliation, name: &str) -> usize {
         .count()
 }
 
-/// Collects the result of each repair. A repair that was proposed but not attempted counts as
-/// skipped.
-fn repair_results(reconciliation: &Reconciliation) -> Vec<ItemResult> {
-    reconciliation
-        .cases
-        .iter()
-        .filter_map(|case| match &case.repair_report {
-            Some(repaired) => Some(repaired.outcome.result),
-            None if case.has_proposed_repair() => Some(ItemResult::Skipped),
-            None => None,
-        })
-        .collect()
+/// Counts the results of the repairs. One that was proposed but not attempted counts as skipped.
+fn count_results(reconciliation: &Reconciliation) -> ItemTally {
+    let cases = || reconciliation.cases.iter();
+    let reports = cases().filter_map(|case| case.repair_report.as_ref());
+    let outcomes: Vec<ItemOutcome> = reports.map(|report| report.outcome.clone()).collect();
+    let unattempted =
+        cases().filter(|case| case.repair_report.is_none() && case.has_proposed_repair());
+
+    let mut tally = ItemTally::from_outcomes(&outcomes);
+    tally.skipped += unattempted.count() as u64;
+    tally
 }
 
 fn print_warnings(context: &mut Context<'_>, reconciliation: &Reconciliation) {

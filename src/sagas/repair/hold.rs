@@ -7,6 +7,7 @@
 
 use uuid::Uuid;
 
+use super::task::RepairTask;
 use crate::changes::verbs::dead_letters::hold::{HoldOptions, HoldVerb};
 use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
 use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
@@ -18,6 +19,7 @@ use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::{Verb, apply_as_part};
 use crate::domain::change::ChangeAction;
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::saga::repair::SagaRepair;
 use crate::domain::saga::{Saga, SagaDefinition};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::work_row::WorkRow;
@@ -34,20 +36,32 @@ use crate::store::{DecodedRow, OperationSpec, ReadTx};
 /// The pending messages of a saga.
 #[derive(Clone, Debug, Default)]
 pub struct PendingSagaMessages {
+    /// The ids of all of them, which stay the same if a row becomes a dead letter.
+    pub(super) message_ids: Vec<Uuid>,
     row_ids: Vec<Uuid>,
     dead_letter_ids: Vec<Uuid>,
+    /// Rows that are parked already. They are left as they are, because someone chose that.
+    pub(super) parked_ids: Vec<Uuid>,
     /// The generation for the new dead letters. `None` if the service has no dead-letter table.
     generation: Option<String>,
 }
 
-impl PendingSagaMessages {
-    pub fn count(&self) -> usize {
-        self.row_ids.len() + self.dead_letter_ids.len()
+/// Finds the messages that a repair must hold first, or returns a refusal if they cannot be held.
+/// Only a compensation has any.
+pub(super) async fn find_pending(
+    context: &mut Context<'_>,
+    task: &RepairTask<'_>,
+) -> Result<Result<PendingSagaMessages, RepairRefusal>> {
+    if task.repair != SagaRepair::Compensate {
+        return Ok(Ok(PendingSagaMessages::default()));
     }
+    context
+        .store
+        .read(async |tx| read_pending(tx, task.definition, task.saga).await)
+        .await
 }
 
-/// Finds a saga's pending messages, or returns a refusal if they cannot be held.
-pub async fn find_pending(
+async fn read_pending(
     tx: &mut ReadTx<'_>,
     definition: &SagaDefinition,
     saga: &Saga,
@@ -76,16 +90,22 @@ pub async fn find_pending(
     for entry in search.entries {
         match entry.content {
             Some(DecodedRow::Read(EntryContent::Row(facts))) if advances_saga(&facts.row) => {
+                if facts.row.is_parked() {
+                    pending.parked_ids.push(entry.message_id);
+                    continue;
+                }
                 if facts.row.is_leased(now) {
                     let reason = format!("message {} is being processed", entry.message_id);
                     return refused("leased", reason);
                 }
                 pending.row_ids.push(entry.message_id);
+                pending.message_ids.push(entry.message_id);
             }
             Some(DecodedRow::Read(EntryContent::DeadLetter(letter)))
                 if may_be_requeued(&letter, recovery) =>
             {
                 pending.dead_letter_ids.push(letter.dead_letter_id);
+                pending.message_ids.push(entry.message_id);
             }
             Some(DecodedRow::Unreadable(unreadable)) => {
                 return refused("messages-unknown", unreadable.to_string());
@@ -102,12 +122,9 @@ pub async fn find_pending(
     Ok(Ok(pending))
 }
 
-/// Whether the row will advance the saga automatically, now or later.
+/// Whether the row would advance the saga if it ran.
 fn advances_saga(row: &WorkRow) -> bool {
-    row.table != WorkTable::Perspective
-        && row.processed_at.is_none()
-        && !row.is_parked()
-        && !row.is_state_missing
+    row.table != WorkTable::Perspective && row.processed_at.is_none() && !row.is_state_missing
 }
 
 /// Whether the service may requeue a dead letter automatically.
@@ -125,6 +142,8 @@ pub struct HeldSagaMessages {
 #[derive(Clone, Debug)]
 struct HoldOperation {
     operation: Uuid,
+    /// The repair's operation, of which this one is a step.
+    parent: Uuid,
     action: ChangeAction,
     ids: Vec<Uuid>,
 }
@@ -144,12 +163,27 @@ pub async fn load_held(context: &mut Context<'_>, operation: Uuid) -> Result<Hel
         {
             held.holds.push(HoldOperation {
                 operation: hold.operation_id,
+                parent: hold.parent_id,
                 action,
                 ids: hold.ids,
             });
         }
     }
     Ok(held)
+}
+
+/// Names the messages that a repair still holds after its operation was stopped. Returns whether
+/// there are any.
+pub async fn warn_about_holds(context: &mut Context<'_>, operation: Uuid) -> Result<bool> {
+    let holds = load_held(context, operation).await?.operations();
+    for hold in &holds {
+        context.console.warn(&format!(
+            "the repair has put messages of the saga on hold; if it is still running, it releases \
+             them, and otherwise {} does",
+            command!("undo {hold}")
+        ));
+    }
+    Ok(!holds.is_empty())
 }
 
 impl HeldSagaMessages {
@@ -184,6 +218,7 @@ impl HeldSagaMessages {
         let result = apply_as_part(context, verb, ids.to_vec(), parent).await?;
         let hold = HoldOperation {
             operation: result.operation_id,
+            parent: parent.operation_id,
             action: verb.action(),
             ids: ids.to_vec(),
         };
@@ -192,9 +227,10 @@ impl HeldSagaMessages {
     }
 
     /// Releases all messages. If that fails, it warns and suggests the command to release them.
-    pub async fn release(self, context: &mut Context<'_>, parent: &OperationSpec) {
+    pub async fn release(self, context: &mut Context<'_>, spec: &OperationSpec) {
         for HoldOperation {
             operation,
+            parent,
             action,
             ids,
         } in self.holds
@@ -207,7 +243,11 @@ impl HeldSagaMessages {
                         checks_earlier_letters: false,
                         ..settings
                     });
-                    apply_as_part(context, &release, ids, parent)
+                    let parent = OperationSpec {
+                        operation_id: parent,
+                        ..spec.clone()
+                    };
+                    apply_as_part(context, &release, ids, &parent)
                         .await
                         .map(drop)
                 }
@@ -243,6 +283,11 @@ pub async fn hold_pending(
     match result.await {
         Ok(()) => Ok(None),
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
+        Err(error) if error.status() == ExitStatus::Declined => {
+            let reason =
+                "it has messages that its plan didn't show, and holding them needs approval";
+            Ok(Some(RepairRefusal::new("not-held", reason)))
+        }
         Err(error) => {
             let reason = format!(
                 "its messages could not be held: {}",

@@ -6,47 +6,61 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::AttemptResult;
+use super::RepairReport;
+use super::attempt::AttemptResult;
 use super::task::{RepairInitiator, RepairTask};
 use crate::base::sentences::{as_sentence, list_in_prose};
-use crate::changes::new_operation_spec;
-use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
+use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
+use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::repair::{
-    ParticipantAnswer, RepairKey, RepairResult, RepairState, SagaRepair,
+    ParticipantAnswer, RepairForecast, RepairKey, RepairResult, RepairState, SagaRepair,
 };
-use crate::error::{Error, ExitStatus, Result};
-use crate::flags::reason::ActionReason;
+use crate::error::{Error, ExitStatus};
 use crate::invocation::suggest::{command, quote};
-use crate::session::context::Context;
-use crate::store::OperationSpec;
 
 /// The parameters of a repair's operation, which are enough to carry it out later.
-#[derive(Deserialize, Serialize)]
+#[derive(Clone, Deserialize, Serialize)]
 pub struct RepairOptions {
     pub saga: String,
     pub saga_id: String,
     pub invariant: String,
     pub repair: String,
-    repair_key: Option<Uuid>,
+    pub(super) repair_key: Option<Uuid>,
     by: Option<String>,
     policy: Option<String>,
     pub version: Option<String>,
-    /// The revision of the saga that an approval covers. Only plans have one, and plans from
-    /// version 0.1.0 lack it.
+    /// The revision of the saga that the repair may start from. Earlier versions didn't always
+    /// record one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revision: Option<String>,
     #[serde(default)]
     pub again: bool,
+    /// The attempts that the planner of a repetition knew about, by their operations. Earlier
+    /// versions didn't record them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) follows: Option<Vec<Uuid>>,
+    /// What the planner was shown, and an approver is.
+    #[serde(default)]
+    preview: String,
+    /// The messages that an approval allows it to hold.
+    #[serde(default)]
+    holds: Vec<Uuid>,
 }
 
 impl RepairOptions {
     pub fn selection(&self) -> Value {
         json!({"saga": self.saga, "saga_id": self.saga_id})
     }
+
+    /// The policy of the job that planned the repair, or `None` if a person did.
+    pub fn job_policy(&self) -> Option<RepairPolicy> {
+        self.policy.as_deref()?.parse().ok()
+    }
 }
 
 impl RepairTask<'_> {
-    pub fn to_options(&self, key: &RepairKey) -> RepairOptions {
+    pub fn to_options(self, forecast: &RepairForecast) -> RepairOptions {
+        let key = self.key(forecast.service.clone());
         let (by, policy) = match self.initiator {
             RepairInitiator::Job { policy, .. } => ("job", Some(policy.name().to_owned())),
             RepairInitiator::Person { .. } => ("person", None),
@@ -61,41 +75,46 @@ impl RepairTask<'_> {
             by: Some(by.to_owned()),
             policy,
             version: self.saga.version.clone(),
-            revision: None,
+            revision: Some(forecast.revision.clone()),
             again: self.is_repeat(),
+            follows: forecast.follows.clone(),
+            preview: match forecast.refusal_code {
+                Some(_) => String::new(),
+                None => forecast.description.clone(),
+            },
+            holds: forecast.holds.clone(),
         }
     }
 }
 
-/// Builds the specification of an attempt's operation.
-pub(super) fn build_operation_spec(
-    context: &Context<'_>,
-    task: &RepairTask<'_>,
-    key: &RepairKey,
-    action_reason: &ActionReason,
-) -> Result<OperationSpec> {
-    // Policies use the action to distinguish a job's repairs from an operator's. `audit list` finds
-    // them under both names.
-    let action = if matches!(task.initiator, RepairInitiator::Job { .. }) {
-        ChangeAction::Reconcile
-    } else {
-        task.repair.action()
-    };
-    let options = task.to_options(key);
+impl AttemptResult {
+    /// Builds the report of an operation that ends with this result.
+    pub fn to_report(
+        &self,
+        task: &RepairTask<'_>,
+        key: &RepairKey,
+        operation: Uuid,
+    ) -> RepairReport {
+        RepairReport {
+            operation_id: operation,
+            state: self.state(),
+            outcome: build_outcome(task, key, self),
+            is_open: false,
+        }
+    }
 
-    Ok(OperationSpec {
-        selection: options.selection(),
-        parameters: json!(options),
-        requested_ids: vec![key.saga_id.clone()],
-        ..new_operation_spec(context, action, action_reason)?
-    })
+    fn warnings(&self) -> Vec<String> {
+        let parked = self.parked_ids.iter().map(|id| {
+            format!(
+                "the saga's message {id} was parked, so it was not put on hold. If it is \
+                 unparked, it can redo what was compensated"
+            )
+        });
+        self.held.warnings().into_iter().chain(parked).collect()
+    }
 }
 
-pub(super) fn build_outcome(
-    task: &RepairTask<'_>,
-    key: &RepairKey,
-    attempted: &AttemptResult,
-) -> ItemOutcome {
+fn build_outcome(task: &RepairTask<'_>, key: &RepairKey, attempted: &AttemptResult) -> ItemOutcome {
     let answers = |replies: &[ParticipantAnswer]| -> Value {
         let answers: BTreeMap<&str, String> = replies
             .iter()
@@ -119,11 +138,14 @@ pub(super) fn build_outcome(
         (None, Some(RepairState::Done)) => None,
         (None, state) => state.map(|state| state.name().to_owned()),
     };
-    let message = match (&attempted.refusal, &attempted.judgement) {
+    let mut message = match (&attempted.refusal, &attempted.judgement) {
         (Some(refusal), _) => refusal.reason.clone(),
         (None, Some(judged)) => describe_result(task, judged),
         (None, None) => String::new(),
     };
+    if let Some((actor, operation)) = &attempted.made_by {
+        message += &format!(" The repair itself was made by {actor} in operation {operation}.");
+    }
 
     ItemOutcome {
         requested_id: key.saga_id.clone(),
@@ -131,7 +153,7 @@ pub(super) fn build_outcome(
         result,
         code,
         message,
-        warnings: attempted.held.warnings(),
+        warnings: attempted.warnings(),
         after: json!({
             "saga": key.saga,
             "saga_id": key.saga_id,
@@ -184,15 +206,12 @@ fn describe_result(task: &RepairTask<'_>, judged: &RepairResult) -> String {
 
 /// Returns the exit status for some repairs: 1 if one failed, 3 if one is unconfirmed or only some
 /// were made, and 6 if all were skipped.
-pub fn exit_status(results: &[ItemResult]) -> ExitStatus {
-    let has_result = |wanted| results.contains(&wanted);
-    if has_result(ItemResult::Failed) {
+pub fn exit_status(tally: ItemTally) -> ExitStatus {
+    if tally.failed > 0 {
         ExitStatus::Failed
-    } else if has_result(ItemResult::Pending)
-        || (has_result(ItemResult::Skipped) && has_result(ItemResult::Done))
-    {
+    } else if tally.pending > 0 || (tally.skipped > 0 && tally.done > 0) {
         ExitStatus::Partial
-    } else if has_result(ItemResult::Skipped) {
+    } else if tally.skipped > 0 {
         ExitStatus::Conflict
     } else {
         ExitStatus::Ok

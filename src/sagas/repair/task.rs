@@ -1,14 +1,18 @@
 //! Describes a repair, and checks earlier repairs and the participants' answers for reasons to
 //! refuse it.
 
+use std::time::Duration;
+
 use uuid::Uuid;
 
+use crate::base::sentences::list_in_prose;
+use crate::domain::change::ChangeAction;
 use crate::domain::invariant::RepairPolicy;
-use crate::domain::saga::call::{ProbeAnswer, SagaCall};
+use crate::domain::saga::call::{ProbeAnswer, SagaCall, SagaCallee};
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::repair::{
     NOTHING_LEFT, NextRepairStep, ParticipantAnswer, RecordedRepair, RepairKey, RepairProposal,
-    RepairState, SagaRepair, first_unproved_answer,
+    RepairState, SagaRepair,
 };
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::store::operator::repairs::RepairRefusal;
@@ -16,6 +20,7 @@ use crate::store::operator::repairs::RepairRefusal;
 const AGAIN_FLAG: &str = "--again";
 
 /// A repair of one saga.
+#[derive(Clone, Copy)]
 pub struct RepairTask<'t> {
     pub definition: &'t SagaDefinition,
     /// The saga as it was read before the repair.
@@ -52,6 +57,15 @@ impl RepairTask<'_> {
         }
     }
 
+    /// The action of its operation. Policies use it to distinguish a job's repairs from an
+    /// operator's, and `audit list` finds them under both names.
+    pub fn action(&self) -> ChangeAction {
+        match self.initiator {
+            RepairInitiator::Job { .. } => ChangeAction::Reconcile,
+            RepairInitiator::Person { .. } => self.repair.action(),
+        }
+    }
+
     /// Names the saga with its amount: `the checkout saga worth 12.50 EUR`.
     pub fn describe_saga(&self) -> String {
         let worth = MoneyTotals::of_sagas([Some(self.saga)]).worth_or_unknown();
@@ -73,6 +87,15 @@ impl RepairTask<'_> {
                 format!("the configuration has no [saga.{name}.{repair}]"),
             )
         })
+    }
+
+    /// How long after its start the repair's command may be running, even if whizbang is gone. A
+    /// statement ends with its connection.
+    pub(super) fn command_timeout(&self) -> Duration {
+        match self.call() {
+            Ok(call) if matches!(call.callee, SagaCallee::Command(_)) => call.timeout,
+            _ => Duration::ZERO,
+        }
     }
 
     pub(super) fn is_repeat(&self) -> bool {
@@ -147,14 +170,14 @@ impl RepairTask<'_> {
                     format!("it has already ended ({saga_status})"),
                 ))
             }
-            SagaRepair::Complete => first_unproved_answer(answers).map(|answer| {
-                let doubt = match answer {
-                    ProbeAnswer::Durable { .. } => "may have been done more than once".to_owned(),
-                    answer => format!("is {}", answer.label()),
-                };
-                let reason = format!("every step must be done exactly once, but one {doubt}");
-                RepairRefusal::new("not-proved", reason)
-            }),
+            SagaRepair::Complete => {
+                let doubts = Vec::from_iter(answers.iter().filter_map(describe_doubt));
+                (!doubts.is_empty()).then(|| {
+                    let doubts = list_in_prose(&doubts);
+                    let reason = format!("every step must be done exactly once, but {doubts}");
+                    RepairRefusal::new("not-proved", reason)
+                })
+            }
         }
     }
 
@@ -206,19 +229,29 @@ impl RepairTask<'_> {
             NextRepairStep::Nothing => refused(
                 "repaired",
                 format!(
-                    "{} already ran this repair; an operator can repeat it for a different \
-                     --invariant with {AGAIN_FLAG}",
-                    own_record.actor
+                    "{} already ran this repair for {}, and it is confirmed. A second one needs \
+                     another --invariant and {AGAIN_FLAG}",
+                    own_record.actor, own_record.invariant
                 ),
             ),
             NextRepairStep::Human if matches!(self.initiator, RepairInitiator::Job { .. }) => {
                 let reason = own_record.why.as_deref().unwrap_or("it failed");
                 refused(
                     own_record.state.name(),
-                    format!("{reason}; it must be finished manually"),
+                    format!("{reason}, and only an operator can retry it"),
                 )
             }
             _ => Ok(Some(own_record)),
         }
+    }
+}
+
+/// Says why an answer doesn't prove that its step was done exactly once, unless it does.
+fn describe_doubt(reply: &ParticipantAnswer) -> Option<String> {
+    let step = &reply.probe;
+    match &reply.answer {
+        ProbeAnswer::Durable { unique: true } => None,
+        ProbeAnswer::Durable { .. } => Some(format!("{step} may have been done more than once")),
+        answer => Some(format!("{step} is {}", answer.label())),
     }
 }

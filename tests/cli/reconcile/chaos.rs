@@ -1,12 +1,10 @@
 //! After any failure, each saga ends or has a failed compensation with a finding, and no repair is
 //! made twice.
 
-use std::time::Duration;
-
 use nix::sys::signal::Signal;
 
 use super::*;
-use crate::saga::repair::{kill_while_holding_messages, wait_for_script};
+use crate::saga::repair::{LOCKED_SQL, kill_while_holding_messages, wait_for_script};
 use crate::support::screens::Screens;
 
 /// Asserts that every saga has ended, or has an open finding for its failed compensation.
@@ -79,9 +77,11 @@ async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
     wait_for_script(dir.path()).await;
     running.signal(Signal::SIGKILL);
     running.wait();
-    tokio::time::sleep(Duration::from_millis(1_100)).await;
+    db.wait_until(&format!("SELECT NOT ({LOCKED_SQL})")).await;
+    db.execute("UPDATE whizbang_operator.repairs SET started_at = now() - interval '1 minute'")
+        .await;
 
-    // The settle time is over and the capture is still there, so it needs a manual repair.
+    // The timeout and the settle time are over, and the capture is still there.
     reconcile(&db, &config, APPLY).expect_status(1);
     assert_all_settled(&db).await;
     reconcile(&db, &config, APPLY).expect_status(0);

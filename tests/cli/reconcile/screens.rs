@@ -64,3 +64,19 @@ async fn the_prompt_follows_the_amounts_and_what_will_be_undone() {
     screens.add_part(&declined, "preview", preview.unwrap());
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 }
+
+#[tokio::test]
+async fn only_the_named_sagas_are_repaired() {
+    let db = database_with_cases().await;
+    let proposed = command(&db).args(["-o", "json"]).run().json();
+    let cases = proposed["data"].as_array().unwrap();
+    let id = cases.last().unwrap()["saga_id"].as_str().unwrap();
+
+    let apply = command(&db).args(["--apply", "--reason", "r", "-o", "json"]);
+    let output = apply.args(["--id", id, "--id", "no-such-saga"]).run();
+    output.assert_stderr_contains("no-such-saga");
+    assert_eq!(output.json()["data"].as_array().unwrap().len(), 1);
+
+    let repaired_sql = "SELECT string_agg(saga_id, ',') FROM whizbang_operator.repairs";
+    assert_eq!(db.scalar::<String>(repaired_sql).await, id);
+}

@@ -105,6 +105,52 @@ async fn completing_a_saga_needs_approval() {
 }
 
 #[tokio::test]
+async fn a_compensation_warns_if_the_saga_could_be_completed_or_is_about_to_be() {
+    let (db, id) = database_with_checkout("WAITING").await;
+    let warnings = || {
+        let preview = ["saga", "compensate", &id, "--dry-run"];
+        let report = run(&db, &db.operator_url(), &preview).json();
+        report["data"][0]["warnings"].to_string()
+    };
+    assert!(warnings().contains("saga complete"), "{}", warnings());
+
+    let compensate = Whizbang::new(&db).config(&sql_compensation_config()).args([
+        "saga",
+        "compensate",
+        &id,
+        "--reason",
+        "r",
+    ]);
+    let mut terminal = compensate.spawn_on_terminal();
+    terminal.expect("every step succeeded");
+    terminal.expect("[y/N]");
+    terminal.send_line("n");
+    terminal.finish().expect_status(5);
+
+    let operation = plan_completion(&db, &id).await;
+    assert!(warnings().contains(&operation), "{}", warnings());
+
+    db.execute("DELETE FROM captures").await;
+    assert!(!warnings().contains("saga complete"), "{}", warnings());
+}
+
+#[tokio::test]
+async fn reconcile_warns_before_it_makes_a_planned_completion_obsolete() {
+    let (db, id) = database_with_checkout("WAITING").await;
+    let operation = plan_completion(&db, &id).await;
+
+    let policy = "repair = 'probe-and-complete'\nsettle =";
+    let reconcile = Whizbang::new(&db)
+        .config(&sql_compensation_config().replace("settle =", policy))
+        .args(["reconcile", "checkout", "--apply", "--reason", "r"]);
+    let mut terminal = reconcile.spawn_on_terminal();
+    terminal.expect(&operation[operation.len() - 8..]);
+    terminal.expect("[y/N]");
+    terminal.send_line("n");
+    terminal.finish().expect_status(5);
+}
+
+#[tokio::test]
 async fn an_approval_covers_only_the_saga_version_that_was_planned() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("WAITING").await;

@@ -2,6 +2,7 @@
 
 mod failures;
 mod held_messages;
+mod lifecycle;
 mod once;
 
 use std::path::Path;
@@ -51,6 +52,36 @@ pub fn script(dir: &Path, more: &str) -> String {
         "command = {}",
         json!(["sh", "-c", script, "undo", "{saga_id}", "{repair_key}"])
     )
+}
+
+/// A configuration whose compensation is a script that waits for [`open_gate`], or for the end of
+/// the test, and then creates the file `finished`.
+pub fn gated_config(dir: &Path) -> String {
+    let dir_name = dir.display();
+    let wait = format!(
+        "while [ -d '{dir_name}' ] && [ ! -e '{dir_name}/gate' ]; do sleep 0.05; done
+         touch '{dir_name}/finished'"
+    );
+    config("settle = \"1h\"", &script(dir, &wait)).replace("\"20s\"", "\"5m\"")
+}
+
+pub fn open_gate(dir: &Path) {
+    std::fs::write(dir.join("gate"), "").unwrap();
+}
+
+/// Does what the service would once the script's refund has arrived.
+pub async fn confirm_refund(db: &TestDatabase) {
+    db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'COMPENSATED'")
+        .await;
+}
+
+/// Each repair operation as its action, state and number of done items, oldest first.
+pub async fn repair_operations(db: &TestDatabase) -> Vec<String> {
+    db.scalar(
+        "SELECT array_agg(concat_ws(' ', action, state, done) ORDER BY started_at)
+         FROM whizbang_operator.operations WHERE parameters ? 'repair_key'",
+    )
+    .await
 }
 
 /// The keys that the script was run with.

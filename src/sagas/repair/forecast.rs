@@ -1,0 +1,194 @@
+//! Works out what a repair would do, without changing anything.
+
+use serde_json::json;
+use uuid::Uuid;
+
+use super::history::RepairHistory;
+use super::hold;
+use super::task::RepairTask;
+use crate::base::sentences::capitalize;
+use crate::base::text::counted;
+use crate::changes::new_operation_spec;
+use crate::domain::saga::SagaStatus;
+use crate::domain::saga::repair::{
+    NextRepairStep, ParticipantAnswer, RecordedRepair, RepairForecast, SagaRepair,
+    first_unproved_answer,
+};
+use crate::error::Result;
+use crate::flags::reason::ActionReason;
+use crate::sagas::probe::Prober;
+use crate::session::context::Context;
+use crate::store::OperationSpec;
+use crate::store::operator::approvals;
+use crate::store::operator::repairs::RepairRefusal;
+
+/// Probes the participants, and predicts the outcome of an operator's repair.
+pub async fn forecast(
+    context: &mut Context<'_>,
+    task: &RepairTask<'_>,
+    history: &RepairHistory,
+    prober: &mut Prober,
+) -> Result<RepairForecast> {
+    let answers = match history.repair_to_verify(task) {
+        Some(_) => Vec::new(),
+        None => {
+            prober
+                .probe_all(context, task.definition, &task.saga.saga_id)
+                .await?
+        }
+    };
+    let mut forecast = forecast_from_answers(context, task, history, &answers).await?;
+
+    if history.operation_to_continue(task).is_none() {
+        let environment = context.settings.environment_name();
+        let hold_count = forecast.holds.len();
+        forecast.needs_approval = context
+            .store
+            .read(async |tx| {
+                let environment = environment.as_deref();
+                approvals::is_required_for_repair(tx, task.action(), environment, hold_count).await
+            })
+            .await?;
+    }
+    Ok(forecast)
+}
+
+/// Builds the operation for a job's repair, whose participants have just given `answers`. It is
+/// the open one that the job continues, if there is one.
+pub async fn plan_for_job(
+    context: &mut Context<'_>,
+    task: &RepairTask<'_>,
+    answers: &[ParticipantAnswer],
+    reason: &ActionReason,
+) -> Result<OperationSpec> {
+    let history = RepairHistory::fetch(context, task.definition, &task.saga.saga_id).await?;
+    let mut spec = new_operation_spec(context, task.action(), reason)?;
+    spec.requested_ids = vec![task.saga.saga_id.clone()];
+
+    if let Some(operation) = history.operation_to_continue(task) {
+        spec.operation_id = operation.id;
+        spec.action = operation.action;
+        return Ok(spec);
+    }
+
+    let forecast = forecast_from_answers(context, task, &history, answers).await?;
+    let options = task.to_options(&forecast);
+    spec.selection = options.selection();
+    spec.parameters = json!(options);
+    Ok(spec)
+}
+
+async fn forecast_from_answers(
+    context: &mut Context<'_>,
+    task: &RepairTask<'_>,
+    history: &RepairHistory,
+    answers: &[ParticipantAnswer],
+) -> Result<RepairForecast> {
+    let mut forecast = RepairForecast {
+        service: history.service.clone(),
+        revision: task.saga.revision(),
+        ..RepairForecast::default()
+    };
+    if let Some(earlier) = history.repair_to_verify(task) {
+        forecast.description = describe_verification(task, earlier);
+        return Ok(forecast);
+    }
+    if task.is_repeat() {
+        let attempts = history.attempts();
+        forecast.follows = Some(attempts.map(|attempt| attempt.operation_id).collect());
+    }
+
+    match find_holds_or_refusal(context, task, history, answers).await? {
+        Ok(holds) => {
+            forecast.description = describe_effect(task, history, holds.len(), answers);
+            forecast.holds = holds;
+            forecast.warnings = find_warnings(task, history, answers);
+        }
+        Err(refusal) => {
+            forecast.description = refusal.reason;
+            forecast.refusal_code = Some(refusal.code.to_owned());
+        }
+    }
+    Ok(forecast)
+}
+
+/// Finds the messages that the repair would hold, unless it would be refused.
+async fn find_holds_or_refusal(
+    context: &mut Context<'_>,
+    task: &RepairTask<'_>,
+    history: &RepairHistory,
+    answers: &[ParticipantAnswer],
+) -> Result<Result<Vec<Uuid>, RepairRefusal>> {
+    let refusal = task
+        .call()
+        .err()
+        .or_else(|| history.check_effect(task).err())
+        .or_else(|| task.check_answers(answers));
+    if let Some(refusal) = refusal {
+        return Ok(Err(refusal));
+    }
+
+    let pending = hold::find_pending(context, task).await?;
+    Ok(pending.map(|pending| pending.message_ids))
+}
+
+fn find_warnings(
+    task: &RepairTask<'_>,
+    history: &RepairHistory,
+    answers: &[ParticipantAnswer],
+) -> Vec<String> {
+    let could_complete = task.repair == SagaRepair::Compensate
+        && task.definition.status(task.saga) == SagaStatus::Running
+        && task.definition.complete.is_some()
+        && first_unproved_answer(answers).is_none();
+
+    let mut warnings = Vec::new();
+    if could_complete {
+        warnings.push("every step succeeded, so consider `saga complete` instead".to_owned());
+    }
+    warnings.extend(history.warn_about_other_plans(task));
+    warnings
+}
+
+fn describe_verification(task: &RepairTask<'_>, earlier: &RecordedRepair) -> String {
+    format!(
+        "Ask the participants whether the earlier {} of {} took effect. It is not run again.",
+        earlier.repair.noun(),
+        task.describe_saga()
+    )
+}
+
+fn describe_effect(
+    task: &RepairTask<'_>,
+    history: &RepairHistory,
+    messages_to_hold: usize,
+    answers: &[ParticipantAnswer],
+) -> String {
+    let verb = capitalize(task.repair.name());
+    let mut sentences = vec![
+        format!("{verb} {}.", task.describe_saga()),
+        task.repair.describe_effect(answers),
+    ];
+    if let Some(earlier) = history.earlier_try(task)
+        && earlier.next_step() != NextRepairStep::Retry
+    {
+        sentences.push(format!(
+            "This repeats an attempt by {} that {}, so part of it may happen twice.",
+            earlier.actor,
+            earlier.result().state.predicate()
+        ));
+    }
+    if messages_to_hold > 0 {
+        let messages = counted(
+            messages_to_hold,
+            "of its messages is",
+            "of its messages are",
+        );
+        sentences.push(format!("{messages} put on hold first."));
+    }
+    sentences.push(format!(
+        "The repair can't be undone. It is recorded for the invariant {}.",
+        task.invariant
+    ));
+    sentences.join(" ")
+}

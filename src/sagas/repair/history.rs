@@ -1,0 +1,178 @@
+//! What is on record about the repairs of one saga.
+
+use uuid::Uuid;
+
+use super::record::RepairOptions;
+use super::task::{RepairInitiator, RepairTask};
+use crate::base::instant::Instant;
+use crate::domain::change::ChangeAction;
+use crate::domain::saga::SagaDefinition;
+use crate::domain::saga::repair::{NextRepairStep, RecordedRepair, RepairState, is_late};
+use crate::error::Result;
+use crate::flags::recorded;
+use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::repairs::{self, RepairRefusal};
+
+pub struct RepairHistory {
+    pub service: String,
+    pub repairs: Vec<RecordedRepair>,
+    pub(super) open_operations: Vec<RepairOperation>,
+    read_at: Instant,
+}
+
+/// An open operation that repairs the saga.
+#[derive(Clone)]
+pub struct RepairOperation {
+    pub id: Uuid,
+    pub action: ChangeAction,
+    pub(super) options: RepairOptions,
+    /// Whether it belongs to the role that is asking.
+    is_own: bool,
+    /// Whether it has begun a try of its repair.
+    pub(super) has_begun: bool,
+    /// Whether an approver is involved, or was bypassed.
+    pub(super) has_approver: bool,
+    /// Whether that approval is missing or has expired.
+    pub(super) awaits: bool,
+}
+
+impl RepairHistory {
+    pub async fn fetch(
+        context: &mut Context<'_>,
+        definition: &SagaDefinition,
+        saga_id: &str,
+    ) -> Result<Self> {
+        let requester = context.requester_role().map(str::to_owned);
+        let read = async |tx: &mut ReadTx<'_>| {
+            tx.capabilities().require_repairs()?;
+            let ids = [saga_id.to_owned()];
+
+            let rows =
+                repairs::list_open_operations(tx, &definition.name, saga_id, requester.as_deref())
+                    .await?;
+
+            let mut open_operations = Vec::new();
+            for row in rows {
+                open_operations.push(RepairOperation {
+                    id: row.operation_id,
+                    action: row.action.parse().unwrap_or(ChangeAction::Reconcile),
+                    options: recorded::parse_options(&row.parameters)?,
+                    has_begun: row.has_begun,
+                    has_approver: row.has_approver,
+                    is_own: row.is_own,
+                    awaits: row.awaits,
+                });
+            }
+
+            Ok(Self {
+                service: tx.capabilities().service.clone(),
+                repairs: repairs::fetch_for_sagas(tx, &definition.name, Some(&ids)).await?,
+                open_operations,
+                read_at: tx.now(),
+            })
+        };
+        context.store.read(read).await
+    }
+
+    pub(super) fn operation(&self, id: Uuid) -> Option<&RepairOperation> {
+        let mut operations = self.open_operations.iter();
+        operations.find(|operation| operation.id == id)
+    }
+
+    /// The repair whose last try this operation began.
+    pub(super) fn repair_of(&self, operation: Uuid) -> Option<&RecordedRepair> {
+        let mut repairs = self.repairs.iter();
+        repairs.find(|repair| repair.operation_id == operation)
+    }
+
+    /// The saga's repairs that have had an effect, or may have.
+    pub(super) fn attempts(&self) -> impl Iterator<Item = &RecordedRepair> {
+        let repairs = self.repairs.iter();
+        repairs.filter(|repair| repair.next_step() != NextRepairStep::Retry)
+    }
+
+    /// The record of the task's repair, if it was tried before.
+    pub(super) fn earlier_try(&self, task: &RepairTask<'_>) -> Option<&RecordedRepair> {
+        let key = task.key(self.service.clone()).id();
+        self.repairs.iter().find(|repair| repair.key == key)
+    }
+
+    /// Checks the saga's repairs for a reason not to run the task's effect.
+    pub(super) fn check_effect(&self, task: &RepairTask<'_>) -> Result<(), RepairRefusal> {
+        let key = task.key(self.service.clone()).id();
+        let Some(earlier) = task.check_earlier_repairs(&self.repairs, key)? else {
+            return Ok(());
+        };
+
+        // A command outlives a whizbang that was killed, and no probe can see it until it is done.
+        let timeout = task.command_timeout();
+        let is_interrupted = earlier.may_have_effect
+            && matches!(earlier.state, RepairState::Started | RepairState::Unknown);
+        if task.is_repeat() && is_interrupted && !is_late(earlier.started_at, timeout, self.read_at)
+        {
+            let why = format!(
+                "the command that {} started {} may still be running, because its timeout is {}",
+                earlier.actor,
+                earlier.started_at.ago(self.read_at),
+                humantime::format_duration(timeout)
+            );
+            return Err(RepairRefusal::new("still-running", why));
+        }
+        Ok(())
+    }
+
+    /// The earlier try of this repair, if the task would only ask the participants about it.
+    pub(super) fn repair_to_verify(&self, task: &RepairTask<'_>) -> Option<&RecordedRepair> {
+        let key = task.key(self.service.clone()).id();
+        let earlier = task.check_earlier_repairs(&self.repairs, key).ok()??;
+        let needs_no_effect = earlier.next_step() != NextRepairStep::Retry && !task.is_repeat();
+        needs_no_effect.then_some(earlier)
+    }
+
+    /// Builds a warning for each repair of the saga that someone has planned and not yet begun.
+    /// Such a plan is valid only for the saga as it is now.
+    pub fn warn_about_other_plans(&self, task: &RepairTask<'_>) -> Vec<String> {
+        let continued = self.operation_to_continue(task).map(|own| own.id);
+        let plans = self.open_operations.iter();
+        let plans = plans.filter(|plan| !plan.has_begun && Some(plan.id) != continued);
+
+        let warning = |plan: &RepairOperation| {
+            format!(
+                "operation {} is already planned to {} saga {}; cancel it if you continue",
+                plan.id, plan.options.repair, task.saga.saga_id
+            )
+        };
+        plans.map(warning).collect()
+    }
+
+    /// The open operation that the task continues instead of starting one of its own.
+    ///
+    /// Anybody may ask the participants about an effect. Only the operation's own role may go on
+    /// to make it, because it would be recorded under that role.
+    pub fn operation_to_continue(&self, task: &RepairTask<'_>) -> Option<&RepairOperation> {
+        if let Some(earlier) = self.repair_to_verify(task) {
+            return self.operation(earlier.operation_id);
+        }
+
+        let key = task.key(self.service.clone()).id();
+        self.open_operations.iter().find(|operation| {
+            let options = &operation.options;
+            let is_same_decision = options.repair_key == Some(key)
+                && operation.action == task.action()
+                && options.again == task.is_repeat()
+                && options.revision == Some(task.saga.revision());
+
+            let can_go_on = match self.repair_of(operation.id) {
+                Some(repair) if repair.state != RepairState::Refused => {
+                    repair.was_interrupted_before_any_effect() && !operation.awaits
+                }
+                // A job runs every night, and must not ask for the same approval each time.
+                _ => {
+                    matches!(task.initiator, RepairInitiator::Job { .. }) && operation.has_approver
+                }
+            };
+            operation.is_own && is_same_decision && can_go_on
+        })
+    }
+}
