@@ -3,10 +3,11 @@
 //! A [`Verb`] supplies the facts about the rows, the objections and the write. Everything else is
 //! shared. A change that is not about rows of the service is a [`OneStepChange`].
 
+mod batch;
 pub mod consent;
 pub mod engine;
 pub mod report;
-pub mod requests;
+pub mod request;
 pub mod selection;
 pub mod verbs;
 
@@ -15,6 +16,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+pub use self::batch::ItemBatch;
 pub use self::consent::requirements::{check_expected, warn_about_unused_flags};
 pub use self::engine::locks::{Locks, OnLocked};
 pub use self::engine::one_step::{OneStepChange, PromptPolicy};
@@ -26,10 +28,8 @@ pub use self::report::closing::print_follow_up;
 pub use self::report::subject::ItemSubject;
 use crate::base::instant::Instant;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
-use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::flags::reason::{ActionReason, ChangeArgs};
-use crate::output::terminal;
 use crate::session::context::{ChangeRoute, Context};
 use crate::settings::Sourced;
 use crate::store::operator::bulk::MemberSelection;
@@ -45,13 +45,10 @@ pub trait Verb {
     /// The data about a row that `plan` reads and `apply` needs.
     type Facts;
 
-    fn action(&self) -> ChangeAction;
+    /// What `lock` reads for `plan` because it is too slow to read under the locks.
+    type Prefetched;
 
-    /// Starts a new batch of items, so the verb must drop cached lookups.
-    ///
-    /// `table` is the work table of the batch, if known. It matters because an id can be in two
-    /// tables.
-    fn begin_batch(&self, _table: Option<WorkTable>) {}
+    fn action(&self) -> ChangeAction;
 
     /// The override flags that the operator gave.
     fn overrides(&self) -> Vec<&'static str>;
@@ -71,7 +68,7 @@ pub trait Verb {
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        batch: ItemBatch<'_, Self::Prefetched>,
     ) -> Result<Vec<PlannedItem<Self::Facts>>>;
 
     /// Adds the notes that depend on which other items change too. Called once, after all
@@ -112,7 +109,7 @@ pub trait Verb {
         vec![item.requested_id]
     }
 
-    /// Finds the rows that `ids` name and locks them, so that [`plan`](Self::plan) can run under
+    /// Finds the rows of the batch and locks them, so that [`plan`](Self::plan) can run under
     /// the locks.
     ///
     /// It normally waits for the rows of a single id, and skips locked rows if there are several
@@ -121,7 +118,7 @@ pub trait Verb {
     async fn lock(
         &self,
         tx: &mut AuditedTx<'_>,
-        ids: &[Uuid],
+        batch: &mut ItemBatch<'_, Self::Prefetched>,
         on_locked: OnLocked,
     ) -> Result<Locks>;
 
@@ -173,7 +170,7 @@ pub fn new_operation_spec(
 ) -> Result<OperationSpec> {
     Ok(OperationSpec {
         operation_id: match &context.route {
-            ChangeRoute::OnRunner(requested) => requested.id,
+            ChangeRoute::Delegated(change) => change.id,
             ChangeRoute::Direct | ChangeRoute::ToRunner(_) => Uuid::now_v7(),
         },
         action,
@@ -194,8 +191,7 @@ pub fn resolve_reason(context: &Context<'_>, flags: &ChangeArgs) -> Result<Actio
     pass_on_schema_flag(context, flags);
 
     if must_prompt_for_reason(context, flags) {
-        let input = terminal::prompt_line("Reason", None)?;
-        context.prompted_reason.get_or_init(|| input);
+        consent::prompt::ask_for_reason(context)?;
     }
 
     let settings = &context.settings;
@@ -214,6 +210,8 @@ pub fn reason_before_preview(
         return resolve_reason(context, flags).map(Some);
     }
 
+    let ticket = context.settings.ticket.as_ref();
+    flags.valid_ticket(ticket.map(|ticket| ticket.value.as_str()))?;
     pass_on_schema_flag(context, flags);
     Ok(None)
 }

@@ -33,9 +33,9 @@ pub struct ParkArgs {
 
 impl ParkArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        self.guards.restrict_to(self.selection.table());
         let until = FutureTime::new("--until", self.until, work_rows::RETRY_NOW_HINT)?;
-        let verb = ParkVerb::new(until, self.retention, self.reset, self.guards);
+        let guards = self.guards.with_table(self.selection.table());
+        let verb = ParkVerb::new(until, self.retention, self.reset, guards);
         self.selection.run(context, &verb, &self.change).await
     }
 }

@@ -17,6 +17,7 @@ use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFilterArgs;
 use crate::flags::named_value::NamedValueParser;
 use crate::flags::reason::ChangeArgs;
+use crate::input::audit_text::AuditText;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 
@@ -67,7 +68,6 @@ pub struct PromoteArgs {
 
 impl PromoteArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        self.guards.restrict_to(self.selection.table());
         let options = self.to_options()?;
 
         if self.failure_reason.is_some() && self.selection.ids.is_empty() {
@@ -78,7 +78,8 @@ impl PromoteArgs {
         }
 
         let author = NoteAuthor::with_reason(context)?;
-        let verb = PromoteVerb::new(author, options, self.guards);
+        let guards = self.guards.with_table(self.selection.table());
+        let verb = PromoteVerb::new(author, options, guards);
 
         if self.report && !context.console.layout().is_human_readable() {
             return Err(
@@ -119,6 +120,7 @@ impl PromoteArgs {
 
     fn to_options(&self) -> Result<PromoteOptions> {
         let generation = self.generation.as_deref().map(str::trim);
+        AuditText::Generation.check_length(generation.unwrap_or_default())?;
         if generation.is_some_and(|text| text.is_empty() || contains_control(text)) {
             let hint = format!(
                 "use the value that the service records; {} lists the generations in use",

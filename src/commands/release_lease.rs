@@ -26,8 +26,8 @@ pub struct ReleaseLeaseArgs {
 
 impl ReleaseLeaseArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        self.guards.restrict_to(self.selection.table());
-        let verb = ReleaseLeaseVerb::new(self.retention, self.guards);
+        let guards = self.guards.with_table(self.selection.table());
+        let verb = ReleaseLeaseVerb::new(self.retention, guards);
         self.selection.run(context, &verb, &self.change).await
     }
 }

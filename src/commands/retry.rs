@@ -37,9 +37,9 @@ pub struct RetryArgs {
 
 impl RetryArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        self.guards.restrict_to(self.selection.table());
         let at = FutureTime::new("--at", self.at, work_rows::RETRY_NOW_HINT)?;
-        let verb = RetryVerb::new(at, self.cap, self.retention, self.guards, self.rerun);
+        let guards = self.guards.with_table(self.selection.table());
+        let verb = RetryVerb::new(at, self.cap, self.retention, guards, self.rerun);
         self.selection.run(context, &verb, &self.change).await
     }
 }

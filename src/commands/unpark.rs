@@ -32,8 +32,8 @@ pub struct UnparkArgs {
 
 impl UnparkArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        self.guards.restrict_to(self.selection.table());
-        let verb = UnparkVerb::new(self.cap, self.retention, self.guards, self.rerun);
+        let guards = self.guards.with_table(self.selection.table());
+        let verb = UnparkVerb::new(self.cap, self.retention, guards, self.rerun);
         self.selection.run(context, &verb, &self.change).await
     }
 }

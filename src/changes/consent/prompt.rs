@@ -1,12 +1,14 @@
-//! Asks the operator to confirm a change.
+//! Asks the operator to confirm a change: one question after another at a prompt, or all of them in
+//! one form on the triage screen.
 
 use crate::changes::engine::assessment::Assessment;
 use crate::changes::report::wording::ActionWording;
 use crate::domain::approval::{self, ApprovalStatus};
 use crate::domain::change::ChangeAction;
 use crate::error::{Error, ExitStatus, Result};
-use crate::output::terminal::{self, Console};
-use crate::session::context::{ChangeRoute, Context};
+use crate::flags::reason::validate_reason;
+use crate::output::terminal::{self, CommandHost, ConsentForm, ConsentOption};
+use crate::session::context::Context;
 use crate::settings::Sourced;
 
 /// What decides whether a change is confirmed with a prompt.
@@ -16,25 +18,6 @@ pub struct ConfirmationQuestion<'a> {
     pub ready_count: u64,
 }
 
-/// Obtains the operator's confirmation, and returns whether a prompt was shown.
-///
-/// `describe_change` is called only before a prompt. Fails with [`ExitStatus::Declined`] if the
-/// operator declines, or if the run is unattended and lacks `--yes`.
-pub fn confirm_change(
-    context: &mut Context<'_>,
-    question: &ConfirmationQuestion<'_>,
-    yes: bool,
-    describe_change: impl FnOnce(&mut Console),
-) -> Result<bool> {
-    if !must_ask(context, question, yes)? {
-        return Ok(false);
-    }
-
-    describe_change(context.console);
-    context.console.prepare_prompt();
-    ask_to_continue(context).map(|()| true)
-}
-
 /// Whether to prompt. Fails with [`ExitStatus::Declined`] if the run is unattended and lacks
 /// `--yes`.
 pub fn must_ask(
@@ -42,8 +25,8 @@ pub fn must_ask(
     question: &ConfirmationQuestion<'_>,
     yes: bool,
 ) -> Result<bool> {
-    if matches!(context.route, ChangeRoute::OnRunner(_)) {
-        // The requester has already confirmed, and has seen the warnings about their connection.
+    if context.prior_consent().is_some() {
+        // The operator has already confirmed, and has seen the warnings about their connection.
         return Ok(false);
     }
 
@@ -62,51 +45,103 @@ pub enum RiskAnswer {
     Avoided,
 }
 
-/// Asks about a change that has been shown. If only some items carry a risk, the operator chooses
-/// whether to include them. Fails with [`ExitStatus::Declined`] if they want no change at all.
+/// Asks about a change that has been shown, beginning with its reason if `needs_reason`. If only
+/// some items carry a risk, the operator chooses whether to include them. Fails with
+/// [`ExitStatus::Declined`] if they want no change at all.
 pub fn ask_about(
     context: &mut Context<'_>,
     action: ChangeAction,
     assessment: &Assessment,
+    needs_reason: bool,
 ) -> Result<RiskAnswer> {
     if assessment.offer.count == 0 {
-        return ask_to_continue(context).map(|()| RiskAnswer::Avoided);
+        return ask_to_continue(context, needs_reason).map(|()| RiskAnswer::Avoided);
+    }
+    if let Some(host) = context.console.host() {
+        let (answers, options): (Vec<_>, _) = risk_options(assessment).into_iter().unzip();
+        let form = ConsentForm {
+            options,
+            ..consent_form(context, needs_reason)
+        };
+        let chosen = submit_form(context, host, form)?;
+        return chosen
+            .and_then(|index| answers.get(index).copied())
+            .ok_or_else(terminal::declined_error);
     }
     if assessment.member_count == 1 {
-        return ask_to_continue(context).map(|()| RiskAnswer::Accepted);
+        return ask_to_continue(context, needs_reason).map(|()| RiskAnswer::Accepted);
     }
 
-    let verb = ActionWording::of(action).imperative;
-    let all = assessment.ready_if_confirmed();
-    let safe = assessment.ready_at_most();
-    let only = match safe {
-        0 => String::new(),
-        _ if !assessment.is_fully_judged() => " [o]nly those that stay in order,".to_owned(),
-        1 => " [o]nly the 1 that stays in order,".to_owned(),
-        _ => format!(" [o]nly the {safe} that stay in order,"),
+    if needs_reason {
+        ask_for_reason(context)?;
+    }
+    let answer = ask_which_items(context, action, assessment)?;
+    if context.settings.is_production() {
+        confirm_at_prompt(context)?;
+    }
+    Ok(answer)
+}
+
+/// The alternatives of a form, beginning with the one that takes no risk, if there is one.
+fn risk_options(assessment: &Assessment) -> Vec<(RiskAnswer, ConsentOption)> {
+    let avoid = describe_safe_items(assessment).map(|safe_items| ConsentOption {
+        label: format!("only {safe_items}"),
+        overrides: Vec::new(),
+    });
+    let accept = ConsentOption {
+        label: match assessment.ready_if_confirmed() {
+            1 => "accept the risk".to_owned(),
+            count => format!("all {count}"),
+        },
+        overrides: assessment.offer.flags.iter().copied().collect(),
     };
 
+    let avoid = avoid.map(|option| (RiskAnswer::Avoided, option));
+    avoid
+        .into_iter()
+        .chain([(RiskAnswer::Accepted, accept)])
+        .collect()
+}
+
+/// Names the items that carry no risk. Returns `None` if there are none.
+fn describe_safe_items(assessment: &Assessment) -> Option<String> {
+    Some(match assessment.ready_at_most() {
+        0 => return None,
+        _ if !assessment.is_fully_judged() => "those that stay in order".to_owned(),
+        1 => "the 1 that stays in order".to_owned(),
+        count => format!("the {count} that stay in order"),
+    })
+}
+
+fn ask_which_items(
+    context: &mut Context<'_>,
+    action: ChangeAction,
+    assessment: &Assessment,
+) -> Result<RiskAnswer> {
+    let verb = ActionWording::of(action).imperative;
+    let all = assessment.ready_if_confirmed();
+    let safe_items = describe_safe_items(assessment);
+    let only = safe_items
+        .as_ref()
+        .map(|safe_items| format!(" [o]nly {safe_items},"))
+        .unwrap_or_default();
+
     let question = format!("{verb} [a]ll {all},{only} or [n]one?");
-    let answer = loop {
+    loop {
         match terminal::ask_for_word(&question, "n")?.as_str() {
-            "a" | "all" => break RiskAnswer::Accepted,
-            "o" | "only" if safe > 0 => break RiskAnswer::Avoided,
+            "a" | "all" => return Ok(RiskAnswer::Accepted),
+            "o" | "only" if safe_items.is_some() => return Ok(RiskAnswer::Avoided),
             "n" | "no" | "none" => return Err(terminal::declined_error()),
             // A yes could mean either, so it is not taken for an answer.
             _ => context
                 .console
                 .warn("answer with one of the letters in brackets"),
         }
-    };
-
-    if context.settings.is_production() {
-        ask_to_continue(context)?;
     }
-    Ok(answer)
 }
 
 /// Warns if the target is in production, or replaces a default profile that is.
-fn warn_about_target(context: &mut Context<'_>, service: &str) {
+pub fn warn_about_target(context: &mut Context<'_>, service: &str) {
     let target = &context.settings.target;
     if context.settings.is_production() {
         context
@@ -124,8 +159,71 @@ fn warn_about_target(context: &mut Context<'_>, service: &str) {
     }
 }
 
+/// Asks for the reason of a change, and keeps it in the context. A command asks only once.
+pub fn ask_for_reason(context: &Context<'_>) -> Result<()> {
+    if context.prompted_reason.get().is_some() {
+        return Ok(());
+    }
+    if let Some(host) = context.console.host() {
+        let form = ConsentForm {
+            asks_reason: true,
+            ..ConsentForm::default()
+        };
+        return submit_form(context, host, form).map(drop);
+    }
+
+    let mut reason = terminal::prompt_line("Reason", None)?;
+    while reason.trim().is_empty() {
+        reason = terminal::prompt_line("Reason (required; Ctrl-C cancels)", None)?;
+    }
+    keep_reason(context, reason)
+}
+
+fn keep_reason(context: &Context<'_>, reason: String) -> Result<()> {
+    validate_reason(&reason)?;
+    context.prompted_reason.get_or_init(|| reason);
+    Ok(())
+}
+
+/// Asks for the reason if `needs_reason`, and then whether to make the change.
+pub fn ask_to_continue(context: &Context<'_>, needs_reason: bool) -> Result<()> {
+    if let Some(host) = context.console.host() {
+        return submit_form(context, host, consent_form(context, needs_reason)).map(drop);
+    }
+
+    if needs_reason {
+        ask_for_reason(context)?;
+    }
+    confirm_at_prompt(context)
+}
+
+fn consent_form(context: &Context<'_>, needs_reason: bool) -> ConsentForm {
+    let settings = &context.settings;
+    ConsentForm {
+        asks_reason: needs_reason && context.prompted_reason.get().is_none(),
+        options: Vec::new(),
+        database_to_type: settings
+            .is_production()
+            .then(|| settings.target.database.value.clone()),
+    }
+}
+
+/// Waits for the operator to submit a form. Keeps its reason, and returns the chosen option.
+fn submit_form(
+    context: &Context<'_>,
+    host: &CommandHost,
+    form: ConsentForm,
+) -> Result<Option<usize>> {
+    let asks_reason = form.asks_reason;
+    let answers = host.ask(form)?;
+    if asks_reason {
+        keep_reason(context, answers.reason)?;
+    }
+    Ok(answers.option)
+}
+
 /// Asks yes or no. In production, the operator has to type the name of the database instead.
-fn ask_to_continue(context: &Context<'_>) -> Result<()> {
+fn confirm_at_prompt(context: &Context<'_>) -> Result<()> {
     let agreed = if context.settings.is_production() {
         let database = &context.settings.target.database.value;
         terminal::type_to_confirm(

@@ -6,11 +6,12 @@ use futures_util::future::LocalBoxFuture;
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::items;
 use super::precedence::LapsedObjections;
+use super::{interference, items};
 use crate::base::instant::Instant;
-use crate::changes::{ItemSubject, OnLocked, Verb};
+use crate::changes::{ItemBatch, ItemSubject, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::consent::Baseline;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::operator::bulk::MemberClaim;
@@ -26,6 +27,7 @@ pub struct BatchTerms<'a> {
     pub expected_count: Option<u64>,
     /// The items that the operator saw as refused before agreeing to the others.
     pub left_out: &'a [ItemOutcome],
+    pub baseline: Baseline,
 }
 
 /// The plan of a batch, for display only. It lacks the facts that are needed to apply it.
@@ -55,7 +57,6 @@ pub struct ForecastState {
 /// The dyn-compatible interface of a [`Verb`]. It is implemented for every verb.
 pub trait AnyVerb {
     fn action(&self) -> ChangeAction;
-    fn begin_batch(&self, table: Option<WorkTable>);
     fn overrides(&self) -> Vec<&'static str>;
     fn parameters(&self) -> Value;
     fn default_chunk_size(&self, capabilities: &Capabilities) -> u32;
@@ -66,6 +67,7 @@ pub trait AnyVerb {
         &'a self,
         tx: &'a mut ReadTx<'_>,
         ids: &'a [Uuid],
+        table: Option<WorkTable>,
         terms: BatchTerms<'a>,
         state: &'a ForecastState,
     ) -> LocalBoxFuture<'a, Result<BatchForecast>>;
@@ -83,10 +85,6 @@ pub trait AnyVerb {
 impl<V: Verb> AnyVerb for V {
     fn action(&self) -> ChangeAction {
         Verb::action(self)
-    }
-
-    fn begin_batch(&self, table: Option<WorkTable>) {
-        Verb::begin_batch(self, table);
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -109,17 +107,19 @@ impl<V: Verb> AnyVerb for V {
         &'a self,
         tx: &'a mut ReadTx<'_>,
         ids: &'a [Uuid],
+        table: Option<WorkTable>,
         terms: BatchTerms<'a>,
         state: &'a ForecastState,
     ) -> LocalBoxFuture<'a, Result<BatchForecast>> {
         Box::pin(async move {
-            let mut planned = self.plan(tx, ids).await?;
+            let mut planned = self.plan(tx, ItemBatch::new(ids, table)).await?;
             let subjects = if state.with_subjects {
                 self.fetch_subjects(tx, &planned).await?
             } else {
                 BTreeMap::new()
             };
 
+            interference::object(tx, &mut planned, terms.baseline, terms.baseline.plan).await?;
             LapsedObjections::take_from(&mut planned, terms.overrides, &state.ready_ids);
             items::object_to_unexpected_count(&mut planned, terms.expected_count);
             let is_ready: Vec<bool> = planned

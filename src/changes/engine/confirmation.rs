@@ -1,78 +1,142 @@
-//! Shows a change to the operator, and remembers exactly what they agreed to.
+//! Shows a change to the operator, and asks for their consent. Nothing is stored until they agree.
 
-use std::collections::BTreeSet;
+use std::ops::ControlFlow;
 
-use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::ChangeRun;
-use super::plan::ChangeProposal;
+use super::agreement::Consent;
+use super::{ChangeRun, interference};
 use crate::changes::consent::prompt::{self, ConfirmationQuestion, RiskAnswer};
 use crate::changes::engine::assessment::{Assessment, JudgeOptions};
 use crate::changes::engine::trial::TrialRun;
 use crate::changes::report::preview_screen;
-use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::change::ItemResult;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::request::ConfirmedPreview;
+use crate::domain::consent::ConfirmedPreview;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::recorded;
 use crate::session::context::Context;
-use crate::store::operator::bulk::take_all;
+use crate::store::operator::bulk::{MemberClaim, preview_members, take_all};
 use crate::store::{AuditedTx, CommitMode, OperationSpec, ReadTx, TxDecision, TxResult};
 
-/// An id with its work table, if known, because an id can be in two tables.
-pub(super) type MemberKey = (Option<WorkTable>, Uuid);
-
-/// The exact change that the operator agreed to.
-#[derive(Default)]
-pub(super) struct Consent {
-    /// The override flags that were given, or granted at the prompt.
-    pub overrides: Vec<&'static str>,
-    /// Those of `overrides` that were granted at the prompt.
-    pub granted_at_prompt: Vec<&'static str>,
-    /// The items that were shown as refused. A change in one transaction skips them even if their
-    /// objections have since gone away.
-    pub left_out: Vec<ItemOutcome>,
-    /// The predicted outcomes of the other items, which the result need not repeat.
-    pub previewed: Vec<ItemOutcome>,
-    pub was_prompted: bool,
+/// What a role may do to work out a preview.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum PreviewAccess {
+    /// It may write in a transaction that is rolled back.
+    Write,
+    ReadOnly,
 }
 
-impl Consent {
-    /// Records `parameters` together with the overrides that were granted at the prompt, if any.
-    pub fn record_granted_flags(&self, tx: &mut AuditedTx<'_>, parameters: Value) {
-        if !self.granted_at_prompt.is_empty() {
-            let granted = json!({
-                "overrides": self.overrides,
-                "granted_at_prompt": self.granted_at_prompt,
-            });
-            tx.resolve_parameters(recorded::merge([parameters, granted]));
+/// The change that the operator is asked to confirm.
+pub(super) struct ChangeProposal {
+    service: String,
+    pub assessment: Assessment,
+    /// Each id with its work table, if known, because an id can be in two tables.
+    shown: Vec<(Option<WorkTable>, Uuid)>,
+}
+
+impl ChangeProposal {
+    fn new(tx: &ReadTx<'_>, assessment: Assessment, claims: &[MemberClaim]) -> Self {
+        let shown = claims
+            .iter()
+            .flat_map(|claim| claim.ids.iter().map(|id| (claim.table, *id)));
+        Self {
+            service: tx.capabilities().service.clone(),
+            assessment,
+            shown: shown.collect(),
         }
     }
 }
 
 impl ChangeRun<'_> {
-    /// Works out what to ask the operator. Nothing is stored until they have agreed.
-    pub(super) async fn prepare_question(
+    /// Shows the change and prompts if necessary, and returns what the operator agreed to.
+    ///
+    /// Breaks if nothing can be changed, and recording that would take a reason or a plan. Asking
+    /// for a reason only to refuse would waste the operator's time.
+    pub(super) async fn obtain_consent(
         &mut self,
         context: &mut Context<'_>,
-    ) -> Result<ChangeProposal> {
+        access: PreviewAccess,
+    ) -> Result<ControlFlow<Conclusion, Consent>> {
         if self.flags.yes {
-            self.propose_without_assessment(context).await
-        } else if let Some(ids) = self.named_ids {
-            self.assess_ids(context, ids, &TrialRun::default()).await
-        } else {
-            self.assess_selection(context).await
+            self.warn_about_target(context).await?;
+            return Ok(ControlFlow::Continue(Consent::without_preview(self.verb)));
         }
+
+        let action = self.action();
+        let previewed_at = interference::mark_preview(context).await?;
+        let ChangeProposal {
+            service,
+            assessment,
+            shown,
+        } = match (self.named_ids, access) {
+            (Some(ids), _) => self.assess_ids(context, ids, &TrialRun::default()).await?,
+            (None, PreviewAccess::Write) => self.assess_as_plan(context).await?,
+            (None, PreviewAccess::ReadOnly) => self.assess_matches(context).await?,
+        };
+
+        let question = ConfirmationQuestion {
+            action,
+            service: &service,
+            ready_count: assessment.ready_if_confirmed(),
+        };
+        let must_ask = prompt::must_ask(context, &question, self.flags.yes)?;
+        if question.ready_count == 0 && (self.needs_reason || self.needs_plan(shown.len() as u64)) {
+            preview_screen::show_refusal(context.console, action, &assessment)?;
+            let status = match assessment.member_count {
+                0 => context.list_exit_status(0),
+                _ => ExitStatus::Conflict,
+            };
+            return Ok(ControlFlow::Break(status.into()));
+        }
+
+        let answer = if must_ask {
+            self.ask(context, &assessment)?
+        } else {
+            RiskAnswer::Avoided
+        };
+
+        let mut overrides = self.verb.overrides();
+        let mut preview = ConfirmedPreview {
+            shown,
+            refused: assessment.refused_ids,
+            previewed_at,
+            ..ConfirmedPreview::default()
+        };
+        let offer = assessment.offer;
+        match answer {
+            RiskAnswer::Accepted => {
+                overrides.extend(&offer.flags);
+                preview.granted_at_prompt = offer.flags.into_iter().map(str::to_owned).collect();
+            }
+            // A plan must neither count nor reserve the items that were declined.
+            RiskAnswer::Avoided => preview.refused.extend(offer.ids),
+        }
+
+        let items = assessment.items.into_iter();
+        let (predicted, left_out) = items.partition(|item| item.result == ItemResult::Done);
+        Ok(ControlFlow::Continue(Consent {
+            overrides,
+            preview: Some(preview),
+            left_out,
+            predicted: must_ask.then_some(predicted),
+        }))
     }
 
-    /// Builds a proposal without an assessment, for `--yes`. The name of the service is fetched
-    /// only in production, where a warning shows it.
-    pub(super) async fn propose_without_assessment(
-        &self,
-        context: &mut Context<'_>,
-    ) -> Result<ChangeProposal> {
+    /// Shows the preview, and asks for the reason and the confirmation.
+    fn ask(&mut self, context: &mut Context<'_>, assessment: &Assessment) -> Result<RiskAnswer> {
+        preview_screen::show_before_prompt(context.console, self.action(), assessment);
+        self.note_ignored_matches(context);
+        context.console.prepare_prompt();
+
+        let answer = prompt::ask_about(context, self.action(), assessment, self.needs_reason)?;
+        self.ensure_reason(context)?;
+        Ok(answer)
+    }
+
+    /// Warns about the target of a change that has no preview. The name of the service is fetched
+    /// only in production, where the warning shows it.
+    async fn warn_about_target(&self, context: &mut Context<'_>) -> Result<()> {
         let service = if self.is_production {
             context
                 .store
@@ -82,10 +146,8 @@ impl ChangeRun<'_> {
             String::new()
         };
 
-        Ok(ChangeProposal {
-            service,
-            assessment: None,
-        })
+        prompt::warn_about_target(context, &service);
+        Ok(())
     }
 
     /// Assesses the given ids in a read-only transaction.
@@ -95,9 +157,8 @@ impl ChangeRun<'_> {
         ids: &[Uuid],
         trial: &TrialRun,
     ) -> Result<ChangeProposal> {
-        let overrides = self.verb.overrides();
         let options = JudgeOptions {
-            overrides: &overrides,
+            overrides: &self.verb.overrides(),
             trial,
             will_prompt: self.applies_now,
         };
@@ -106,10 +167,8 @@ impl ChangeRun<'_> {
             let expected = self.flags.expect;
             let assessment =
                 Assessment::for_ids(tx, self.verb, ids, malformed, &options, expected).await?;
-            Ok(ChangeProposal {
-                service: tx.capabilities().service.clone(),
-                assessment: Some(assessment),
-            })
+            let claims = [MemberClaim::from_ids(ids)];
+            Ok(ChangeProposal::new(tx, assessment, &claims))
         };
 
         let proposal = context.store.read(assess).await?;
@@ -117,22 +176,50 @@ impl ChangeRun<'_> {
         Ok(proposal)
     }
 
-    /// Assesses the matches of a filter in a transaction that is rolled back, and remembers them.
-    async fn assess_selection(&mut self, context: &mut Context<'_>) -> Result<ChangeProposal> {
-        let overrides = self.verb.overrides();
+    /// Assesses the matches of a filter in a read-only transaction.
+    pub(super) async fn assess_matches(&self, context: &mut Context<'_>) -> Result<ChangeProposal> {
         let options = JudgeOptions {
-            overrides: &overrides,
+            overrides: &self.verb.overrides(),
+            trial: &TrialRun::default(),
+            will_prompt: self.applies_now,
+        };
+        let progress = self.start_progress(context);
+        let assess = async |tx: &mut ReadTx<'_>| {
+            let members = &self.selected.members;
+            let claims = preview_members(tx, members, self.action()).await?;
+            let count = claims.iter().map(|claim| claim.ids.len() as u64).sum();
+            self.check_match_count(count, self.count_is_optional)?;
+            self.require_canary_choice(count)?;
+
+            let assessment =
+                Assessment::for_matches(tx, self.verb, members, &claims, &options, &progress)
+                    .await?;
+            Ok(ChangeProposal::new(tx, assessment, &claims))
+        };
+
+        let proposal = context.store.read(assess).await?;
+        context.update_layout();
+        Ok(proposal)
+    }
+
+    /// Assesses the matches of a filter as a plan that is rolled back, which describes a large
+    /// change in more detail.
+    async fn assess_as_plan(&self, context: &mut Context<'_>) -> Result<ChangeProposal> {
+        let consent = Consent::without_preview(self.verb);
+        let options = JudgeOptions {
+            overrides: &consent.overrides,
             trial: &TrialRun::default(),
             will_prompt: true,
         };
         let progress = self.start_progress(context);
-        let mut shown = Vec::new();
         let assess = async |tx: &mut AuditedTx<'_>| {
-            let count = self.select_expected(tx).await?;
-            let proposal = self.propose(tx, count, &options, &progress).await?;
-            for claim in take_all(tx).await? {
-                shown.extend(claim.ids.iter().map(|id| (claim.table, *id)));
-            }
+            let count = self.select(tx, &consent).await?;
+            let draft = self
+                .draft_plan(tx, count, &consent, &options, &progress)
+                .await?;
+            let claims = take_all(tx).await?;
+            let assessment = draft.assessment.unwrap_or_default();
+            let proposal = ChangeProposal::new(tx, assessment, &claims);
             Ok(TxDecision::RollBack(proposal))
         };
 
@@ -149,115 +236,10 @@ impl ChangeRun<'_> {
         drop(progress);
         context.update_layout();
 
-        let proposal = match tx_result {
-            TxResult::RolledBack(proposal) => proposal,
-            TxResult::NeedsApprover(refusal) => return Err(refusal),
-            TxResult::Done(_) | TxResult::Planned(..) => {
-                return Err(Error::bug("a preview was committed"));
-            }
-        };
-
-        let refused = proposal
-            .assessment
-            .iter()
-            .flat_map(|seen| &seen.refused_ids);
-        self.previewed = Some(ConfirmedPreview {
-            shown,
-            refused: refused.copied().collect(),
-            revision: None,
-        });
-        Ok(proposal)
-    }
-
-    /// Shows the change and prompts if necessary, and records what the operator agreed to.
-    ///
-    /// Returns `None` if nothing can be changed, and recording that would take a reason or a plan.
-    /// Asking for a reason only to refuse would waste the operator's time, and a plan could change
-    /// items without any prompt.
-    pub(super) fn obtain_consent(
-        &mut self,
-        context: &mut Context<'_>,
-        proposal: &ChangeProposal,
-    ) -> Result<Option<Consent>> {
-        let action = self.action();
-        let assessment = proposal.assessment.as_ref();
-        let question = ConfirmationQuestion {
-            action,
-            service: &proposal.service,
-            ready_count: assessment
-                .map_or(u64::from(self.flags.yes), Assessment::ready_if_confirmed),
-        };
-        let mut consent = Consent {
-            overrides: self.verb.overrides(),
-            was_prompted: prompt::must_ask(context, &question, self.flags.yes)?,
-            ..Consent::default()
-        };
-
-        if question.ready_count == 0 && (self.needs_reason || self.needs_plan()) {
-            preview_screen::show_refusal(context.console, action, assessment)?;
-            return Ok(None);
+        match tx_result {
+            TxResult::RolledBack(proposal) => Ok(proposal),
+            TxResult::NeedsApprover(refusal) => Err(refusal),
+            TxResult::Done(_) | TxResult::Planned(..) => Err(Error::bug("a preview was committed")),
         }
-
-        if let Some(assessment) = assessment {
-            if consent.was_prompted {
-                preview_screen::show_before_prompt(context.console, action, assessment);
-                self.note_ignored_matches(context);
-                context.console.prepare_prompt();
-
-                self.ensure_reason(context)?;
-                if prompt::ask_about(context, action, assessment)? == RiskAnswer::Accepted {
-                    consent.granted_at_prompt.extend(&assessment.offer.flags);
-                    consent.overrides.extend(&assessment.offer.flags);
-                } else if let Some(previewed) = &mut self.previewed {
-                    // A plan must neither count nor reserve the items that were declined.
-                    previewed.refused.extend(&assessment.offer.ids);
-                }
-            }
-
-            let items = assessment.items.iter().cloned();
-            (consent.previewed, consent.left_out) =
-                items.partition(|item| item.result == ItemResult::Done);
-        }
-        if let Some(confirmed) = &self.confirmed {
-            consent.left_out = self.left_out_by_requester(confirmed);
-            consent.was_prompted = true;
-        }
-
-        self.ensure_reason(context)?;
-        Ok(Some(consent))
-    }
-
-    /// The exit status of a change that ended because no item was ready.
-    pub(super) fn conclude_unchanged(
-        context: &Context<'_>,
-        proposal: &ChangeProposal,
-    ) -> Conclusion {
-        match &proposal.assessment {
-            Some(assessment) if assessment.member_count > 0 => ExitStatus::Conflict.into(),
-            _ => context.list_exit_status(0).into(),
-        }
-    }
-
-    /// The items that the requester saw as refused, and the named ids that they did not see at all.
-    fn left_out_by_requester(&self, confirmed: &ConfirmedPreview) -> Vec<ItemOutcome> {
-        let shown: BTreeSet<&Uuid> = confirmed.shown.iter().map(|(_, id)| id).collect();
-        let unseen = self
-            .named_ids
-            .unwrap_or_default()
-            .iter()
-            .filter(|id| !shown.contains(id));
-
-        confirmed
-            .refused
-            .iter()
-            .chain(unseen)
-            .map(|id| {
-                ItemOutcome::new(
-                    id.to_string(),
-                    ItemResult::Skipped,
-                    "it would not be changed",
-                )
-            })
-            .collect()
     }
 }

@@ -1,9 +1,9 @@
 //! Applies a change in one transaction.
 
 use super::ChangeRun;
-use super::confirmation::Consent;
-use super::plan::ChangeProposal;
-use crate::changes::engine::any_verb::BatchTerms;
+use super::agreement::Consent;
+use super::plan::PlanDraft;
+use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::assessment::JudgeOptions;
 use crate::changes::engine::locks::OnLocked;
 use crate::changes::engine::outcome::malformed;
@@ -87,7 +87,7 @@ impl ChangeRun<'_> {
         consent: &Consent,
         approval_mode: ApprovalMode,
         progress: &ProgressIndicator,
-    ) -> Result<TxDecision<ChangeProposal>> {
+    ) -> Result<TxDecision<PlanDraft>> {
         if let Some(ids) = self.named_ids {
             return self
                 .change_claims(
@@ -100,23 +100,24 @@ impl ChangeRun<'_> {
                 .await;
         }
 
-        if self.previewed.is_some() {
-            self.select(tx).await?;
+        let count = self.select(tx, consent).await?;
+        if consent.preview.is_some() {
             let claims = take_all(tx).await?;
             return self
                 .change_claims(tx, claims, OnLocked::Refuse, consent, approval_mode)
                 .await;
         }
 
-        let count = self.select_expected(tx).await?;
         if !self.fits_one_transaction(count) {
             let options = JudgeOptions {
                 overrides: &consent.overrides,
                 trial: &TrialRun::default(),
                 will_prompt: false,
             };
-            let proposal = self.propose(tx, count, &options, progress).await?;
-            return Ok(TxDecision::SavePlan(proposal));
+            let draft = self
+                .draft_plan(tx, count, consent, &options, progress)
+                .await?;
+            return Ok(TxDecision::SavePlan(draft));
         }
 
         let claims = take_all(tx).await?;
@@ -147,12 +148,14 @@ impl ChangeRun<'_> {
             overrides: &consent.overrides,
             expected_count: expected,
             left_out: &consent.left_out,
+            ..BatchTerms::default()
         };
+        let verb = consent.restrict(self.verb);
         let mut ordinals: Vec<i32> = Vec::new();
         let mut outcomes: Vec<ItemOutcome> = Vec::new();
 
         for claim in claims {
-            outcomes.extend(self.verb.change(tx, &claim, terms, on_locked).await?);
+            outcomes.extend(verb.change(tx, &claim, terms, on_locked).await?);
             ordinals.extend(claim.ordinals);
         }
 

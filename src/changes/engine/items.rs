@@ -6,10 +6,10 @@ use uuid::Uuid;
 
 use super::any_verb::BatchTerms;
 use super::locks::{self, OnLocked};
-use super::outcome::{refused, refused_by_server};
+use super::outcome::{NOT_AGREED, refused, refused_by_server};
 use super::precedence::LapsedObjections;
-use super::side_effects;
-use crate::changes::Verb;
+use super::{interference, side_effects};
+use crate::changes::{ItemBatch, Verb};
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTarget, Objection, PlannedItem};
 use crate::error::{Error, Result};
 use crate::store::AuditedTx;
@@ -28,11 +28,14 @@ pub async fn change<V: Verb>(
         tx.require_usable_schema().await?;
     }
 
-    verb.begin_batch(claim.table);
-    let locks = verb.lock(tx, &claim.ids, on_locked).await?;
-    let mut planned = verb.plan(tx, &claim.ids).await?;
+    let mut batch = ItemBatch::new(&claim.ids, claim.table);
+    let locks = verb.lock(tx, &mut batch, on_locked).await?;
+    let mut planned = verb.plan(tx, batch).await?;
     tx.resolve_parameters(verb.parameters());
     object_to_moved_rows(&mut planned, locks.targets);
+
+    let operation = Some(tx.operation_id());
+    interference::object(tx, &mut planned, terms.baseline, operation).await?;
 
     // Earlier chunks have been applied, so only the items of this one can lift an objection.
     let lapsed = LapsedObjections::take_from(&mut planned, overrides, &BTreeSet::new());
@@ -233,7 +236,7 @@ fn object_to_left_out<F>(
                 "it was not included in the change you confirmed (preview: {})",
                 shown.message
             );
-            item.objections.push(Objection::new("not-agreed", message));
+            item.objections.push(Objection::new(NOT_AGREED, message));
         }
     }
 }

@@ -12,16 +12,19 @@
 //!    the options that are recorded.
 //! 2. What is true under the locks that [`Verb::lock`](super::Verb::lock) took ([`items`])? The
 //!    first answer is stale by then, because a prompt can stay open for any time. Only this plan is
-//!    applied, so this step is never skipped.
+//!    applied, so this step is never skipped. It also refuses the items that other operations have
+//!    changed since step 1 ([`interference`]).
 //!
 //! A transaction that is rolled back and tried again repeats step 2. A dry run does step 2 as a
 //! trial, and then step 1.
 
+mod agreement;
 pub mod any_verb;
 pub mod assessment;
 pub mod bulk;
 mod confirmation;
 mod direct;
+pub mod interference;
 pub mod items;
 pub mod locks;
 pub mod one_step;
@@ -34,28 +37,29 @@ pub mod selected;
 pub mod side_effects;
 mod trial;
 
-use std::cell::Cell;
+use std::ops::ControlFlow;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use self::agreement::{Consent, OmittedItems};
 use self::any_verb::AnyVerb;
 use self::bulk::pace::BulkPace;
 use self::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
-use self::confirmation::Consent;
+use self::confirmation::PreviewAccess;
 use self::direct::DirectResult;
 use self::outcome::exit_status;
 use super::consent::requirements::{check_count, has_implied_count, warn_about_unused_flags};
 use super::consent::{approver, prompt};
 use super::report::{self, ItemReport, ReportStage};
-use super::{SelectedItems, new_operation_spec, reason_before_preview, requests, resolve_reason};
+use super::{SelectedItems, new_operation_spec, reason_before_preview, resolve_reason};
 use crate::domain::change::{ChangeAction, ItemOutcome};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::request::ConfirmedPreview;
+use crate::domain::consent::ConfirmedPreview;
 use crate::error::{Error, Result};
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::terminal::ProgressIndicator;
-use crate::session::context::Context;
+use crate::session::context::{ChangeRoute, Context};
 use crate::store::operator::bulk::{MemberSelection, count_no_ops, keep_members, select_members};
 use crate::store::{AuditedTx, OperationResult, OperationSpec};
 
@@ -76,18 +80,34 @@ struct ChangeRun<'a> {
     applies_now: bool,
     /// Whether a large change may run without `--expect` or `--max-items`.
     count_is_optional: bool,
-    /// What the operator saw of a filter's matches before saying yes. No others may change.
-    previewed: Option<ConfirmedPreview>,
-    /// On a runner, what the requester saw before saying yes.
-    confirmed: Option<ConfirmedPreview>,
-    /// How many items were left out of the plan because the preview showed them as refused.
-    left_out_count: Cell<u64>,
-    /// How many of the previewed matches no longer matched when the plan was made.
-    vanished_count: Cell<u64>,
     /// How many matches of the filter were not selected, because they need no change.
     no_op_count: u64,
     /// The notes about those matches that have yet to be printed.
     no_op_notes: Vec<String>,
+}
+
+/// What this process does with a change.
+enum RunMode {
+    /// It shows the change, and with `--plan-only` stores it.
+    Preview(PreviewAccess),
+    /// It asks the operator, and hands the change to a runner.
+    Submit,
+    /// It asks the operator, and applies the change.
+    AskAndApply,
+    /// It applies a change that was confirmed elsewhere, with or without a preview.
+    ApplyConfirmed(Option<ConfirmedPreview>),
+}
+
+impl RunMode {
+    fn choose(route: &ChangeRoute, flags: &ChangeArgs, bulk: &BulkArgs) -> Self {
+        match route {
+            ChangeRoute::ToRunner(_) if flags.dry_run => Self::Preview(PreviewAccess::ReadOnly),
+            ChangeRoute::ToRunner(_) => Self::Submit,
+            _ if flags.dry_run || bulk.plan_only => Self::Preview(PreviewAccess::Write),
+            ChangeRoute::Delegated(change) => Self::ApplyConfirmed(change.consent.preview.clone()),
+            ChangeRoute::Direct => Self::AskAndApply,
+        }
+    }
 }
 
 /// Runs a change from selection to exit code.
@@ -101,7 +121,8 @@ pub async fn run(
     flags: &ChangeArgs,
     bulk: &BulkArgs,
 ) -> Result<Conclusion> {
-    let mut change = ChangeRun::new(context, verb, chosen, flags, bulk)?;
+    let mode = RunMode::choose(&context.route, flags, bulk);
+    let mut change = ChangeRun::new(context, &mode, verb, chosen, flags, bulk)?;
     change.check_flags(context)?;
     if change.named_ids.is_some_and(<[Uuid]>::is_empty) && chosen.malformed.is_empty() {
         return change.report_no_ids(context);
@@ -110,23 +131,29 @@ pub async fn run(
     // Usage errors are normally reported before a missing approval. But counting and assessing the
     // matches of a filter is slow, so a run that cannot be approved fails first.
     let cannot_be_confirmed = !flags.yes && !context.console.is_interactive();
-    if change.applies_now && change.named_ids.is_none() && cannot_be_confirmed {
+    let fails_early = match mode {
+        RunMode::Preview(_) | RunMode::ApplyConfirmed(_) => false,
+        RunMode::Submit => change.applies_now,
+        RunMode::AskAndApply => change.named_ids.is_none(),
+    };
+    if cannot_be_confirmed && fails_early {
         return Err(prompt::confirmation_required_error(change.action()));
     }
 
     change.count_no_ops(context).await?;
 
-    let result = requests::with_transcript(context, async |context| {
-        if context.is_requester() && !flags.dry_run {
-            change.submit_to_runner(context).await
-        } else if change.applies_now {
-            let conclusion = change.apply(context).await?;
-            Ok(change.report_left_out(context, conclusion))
-        } else {
-            change.preview(context).await
+    context.console.mark_change_start();
+    let result = match mode {
+        RunMode::Preview(access) => change.preview(context, access).await,
+        RunMode::Submit => change.submit_to_runner(context).await,
+        RunMode::AskAndApply => change.ask_and_apply(context).await,
+        RunMode::ApplyConfirmed(preview) => {
+            let named_ids = change.named_ids.unwrap_or_default();
+            let consent = Consent::given_elsewhere(verb, preview, named_ids);
+            change.apply(context, &consent).await
         }
-    })
-    .await;
+    };
+    context.console.mark_change_end();
 
     change.note_ignored_matches(context);
     result
@@ -135,6 +162,7 @@ pub async fn run(
 impl<'a> ChangeRun<'a> {
     fn new(
         context: &Context<'_>,
+        mode: &RunMode,
         verb: &'a dyn AnyVerb,
         chosen: &'a SelectedItems,
         flags: &'a ChangeArgs,
@@ -174,9 +202,8 @@ impl<'a> ChangeRun<'a> {
             Err(_) if named.is_some() => BulkPace::default(),
             Err(error) => return Err(error),
         };
-        let confirmed = context.confirmed_preview().cloned();
         let count_is_optional = context.console.is_interactive()
-            || confirmed.is_some()
+            || matches!(mode, RunMode::ApplyConfirmed(Some(_)))
             || !applies_now
             || has_implied_count(verb.action());
 
@@ -190,12 +217,8 @@ impl<'a> ChangeRun<'a> {
             bulk,
             spec: request,
             needs_reason,
-            previewed: None,
-            vanished_count: Cell::default(),
             named_ids: named,
             applies_now,
-            confirmed,
-            left_out_count: Cell::default(),
             no_op_count: 0,
             no_op_notes: Vec::new(),
         })
@@ -267,25 +290,36 @@ impl<'a> ChangeRun<'a> {
         check_count(count, expected, self.bulk.max_items, count_is_optional)
     }
 
-    /// Applies the change in one transaction if possible, and otherwise as a stored plan.
-    async fn apply(&mut self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let proposal = self.prepare_question(context).await?;
-        let Some(consent) = self.obtain_consent(context, &proposal)? else {
-            return Ok(Self::conclude_unchanged(context, &proposal));
-        };
+    async fn ask_and_apply(&mut self, context: &mut Context<'_>) -> Result<Conclusion> {
+        match self.obtain_consent(context, PreviewAccess::Write).await? {
+            ControlFlow::Continue(consent) => self.apply(context, &consent).await,
+            ControlFlow::Break(conclusion) => Ok(conclusion),
+        }
+    }
 
-        if self.needs_plan() {
-            return self.apply_as_plan(context, &consent).await;
+    /// Applies the change in one transaction if possible, and otherwise as a stored plan.
+    async fn apply(&mut self, context: &mut Context<'_>, consent: &Consent) -> Result<Conclusion> {
+        self.ensure_reason(context)?;
+        context.console.announce_change(self.spec.operation_id);
+        if self.needs_plan(consent.shown_count()) {
+            return self.apply_as_plan(context, consent).await;
         }
 
-        match self.apply_directly(context, &consent).await? {
-            DirectResult::Applied(result) => self.report(context, &result, &consent),
-            DirectResult::TooLarge(plan) => self.apply_plan(context, &plan, &consent).await,
+        match self.apply_directly(context, consent).await? {
+            DirectResult::Applied(result) => {
+                let omitted = OmittedItems {
+                    refused_count: 0,
+                    vanished_count: self.count_vanished(consent, result.tally().matched()),
+                };
+                let conclusion = self.report(context, &result, consent)?;
+                Ok(omitted.report(context.console, conclusion))
+            }
+            DirectResult::TooLarge(plan) => self.apply_plan(context, &plan, consent).await,
             DirectResult::NeedsApprover if !self.action().can_be_planned() => {
                 Err(approver::cannot_be_planned_error(self.action().name()))
             }
             DirectResult::NeedsApprover | DirectResult::RowsLocked => {
-                self.apply_as_plan(context, &consent).await
+                self.apply_as_plan(context, consent).await
             }
         }
     }
@@ -306,11 +340,9 @@ impl<'a> ChangeRun<'a> {
     }
 
     /// Whether the flags or the size of the preview rule out a single transaction.
-    fn needs_plan(&self) -> bool {
+    fn needs_plan(&self, shown_count: u64) -> bool {
         let has_plan_flags = self.bulk.reserve || self.pace != BulkPace::default();
-        let previewed_count = self.previewed.as_ref().map_or(0, |seen| seen.shown.len());
-        self.named_ids.is_none()
-            && (has_plan_flags || !self.fits_one_transaction(previewed_count as u64))
+        self.named_ids.is_none() && (has_plan_flags || !self.fits_one_transaction(shown_count))
     }
 
     fn fits_one_transaction(&self, count: u64) -> bool {
@@ -333,8 +365,9 @@ impl<'a> ChangeRun<'a> {
             .start_progress(&format!("{}: checking items", self.action().name()), None)
     }
 
-    /// Selects the members of the transaction's operation, and returns their number.
-    async fn select(&self, tx: &mut AuditedTx<'_>) -> Result<u64> {
+    /// Selects the members of the transaction's operation, and returns their number. Refuses a
+    /// number that the operator does not expect.
+    async fn select(&self, tx: &mut AuditedTx<'_>, consent: &Consent) -> Result<u64> {
         if let Some(argument) = self.selected.malformed.first() {
             return Err(Error::usage(format!("'{argument}' is not a valid id"))
                 .hint("all ids must be valid to plan them as one operation"));
@@ -345,29 +378,29 @@ impl<'a> ChangeRun<'a> {
             tx.require_usable_schema().await?;
         }
 
-        let count = select_members(tx, &self.selected.members, self.action()).await?;
-        match self.confirmed_preview() {
-            Some(preview) => Ok(count - keep_members(tx, &preview.shown).await?),
-            None => Ok(count),
+        let mut count = select_members(tx, &self.selected.members, self.action()).await?;
+        match &consent.preview {
+            // The number of matches that someone saw has already been checked.
+            Some(preview) => count -= keep_members(tx, &preview.shown).await?,
+            None if self.named_ids.is_none() => {
+                self.check_match_count(count, self.count_is_optional)?;
+            }
+            None => {}
         }
-    }
 
-    /// What the operator or the requester saw, if there was a prompt.
-    fn confirmed_preview(&self) -> Option<&ConfirmedPreview> {
-        self.previewed.as_ref().or(self.confirmed.as_ref())
-    }
-
-    /// Like [`select`](Self::select), but refuses a number that the operator does not expect.
-    async fn select_expected(&self, tx: &mut AuditedTx<'_>) -> Result<u64> {
-        let count = self.select(tx).await?;
-        // The number of matches that someone saw has already been checked.
-        if self.named_ids.is_none() && self.confirmed_preview().is_none() {
-            self.check_match_count(count, self.count_is_optional)?;
-        }
         if count == 0 && matches!(self.selected.members, MemberSelection::WithFollowers(..)) {
             return Err(Error::conflict("no waiting rows match these ids"));
         }
         Ok(count)
+    }
+
+    /// How many of the previewed matches are missing from the `selected_count` members. An id is a
+    /// member whatever has happened to its row.
+    fn count_vanished(&self, consent: &Consent, selected_count: u64) -> u64 {
+        match self.selected.members {
+            MemberSelection::Ids(_) => 0,
+            _ => consent.shown_count().saturating_sub(selected_count),
+        }
     }
 
     fn report(
@@ -379,7 +412,7 @@ impl<'a> ChangeRun<'a> {
         context.update_layout();
         let report = ItemReport {
             overrides: &consent.overrides,
-            previewed: consent.was_prompted.then_some(&consent.previewed),
+            previewed: consent.predicted.as_ref(),
             ..ItemReport::new(self.action(), ReportStage::Result, result)
         };
         let conclusion = report.print_or_summarize(context, self.named_ids.is_some())?;

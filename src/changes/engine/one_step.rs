@@ -6,17 +6,20 @@ use uuid::Uuid;
 
 use super::bulk;
 use crate::changes::consent::approver;
-use crate::changes::consent::prompt::{ConfirmationQuestion, confirm_change};
+use crate::changes::consent::prompt::{self, ConfirmationQuestion};
 use crate::changes::consent::requirements::{DRY_RUN_NOTE, RunRequirements, confirmation_flags};
 use crate::changes::report::preview_screen::ChangePreview;
 use crate::changes::report::{self, ItemReport, ReportStage};
-use crate::changes::requests::{self, RequestAdditions};
-use crate::changes::{check_expected, new_operation_spec, resolve_reason, warn_about_unused_flags};
+use crate::changes::request::{self, RequestAdditions};
+use crate::changes::{
+    check_expected, new_operation_spec, reason_before_preview, resolve_reason,
+    warn_about_unused_flags,
+};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
-use crate::domain::request::ConfirmedPreview;
+use crate::domain::consent::{AuditPosition, ConfirmedPreview};
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::reason::ChangeArgs;
+use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::format::Screen;
 use crate::session::context::Context;
 use crate::store::operator::bulk::OperationProgress;
@@ -44,6 +47,10 @@ enum OneStepItems {
 pub struct OneStepChange {
     flags: ChangeArgs,
     spec: OperationSpec,
+    /// Whether `spec` still lacks its reason, which is asked for after the preview.
+    needs_reason: bool,
+    /// What to show before the prompt, in place of the items.
+    screen: Option<Screen>,
     service: String,
     items: OneStepItems,
     prompt: PromptPolicy,
@@ -51,14 +58,14 @@ pub struct OneStepChange {
     needs_approver: Option<bool>,
     precondition: Result<()>,
     revision: Option<String>,
+    previewed_at: Option<AuditPosition>,
 }
 
 impl OneStepChange {
     /// Starts a change of the `whizbang_operator` schema. Fails without a reason, or if the report
     /// lacks a requested column.
     pub fn new(context: &Context<'_>, action: ChangeAction, flags: &ChangeArgs) -> Result<Self> {
-        let request = new_operation_spec(context, action, &resolve_reason(context, flags)?)?;
-        let step = Self::from_spec(request, flags);
+        let step = Self::start(context, action, flags)?;
         // Validate the requested columns before anything is changed.
         context
             .console
@@ -74,7 +81,6 @@ impl OneStepChange {
         operation: &OperationProgress,
         flags: &ChangeArgs,
     ) -> Result<Self> {
-        let action_reason = resolve_reason(context, flags)?;
         let action = operation.action().ok_or_else(|| {
             Error::schema(format!(
                 "this version of whizbang doesn't support the action '{}'",
@@ -84,29 +90,32 @@ impl OneStepChange {
         })?;
 
         context.store.narrow_to_service(&operation.service)?;
-        let request = OperationSpec {
-            operation_id: id,
-            parameters: operation.parameters.clone(),
-            ..new_operation_spec(context, action, &action_reason)?
-        };
+        let mut step = Self::start(context, action, flags)?.service(&operation.service);
+        step.spec.operation_id = id;
+        step.spec.parameters = operation.parameters.clone();
 
-        Ok(Self {
-            items: OneStepItems::Stored(operation.tally()),
-            ..Self::from_spec(request, flags).service(&operation.service)
-        })
+        // An earlier version recorded the item of a repair only at its end.
+        let mut tally = operation.tally();
+        tally.pending = tally.pending.max(1);
+        step.items = OneStepItems::Stored(tally);
+        Ok(step)
     }
 
-    fn from_spec(request: OperationSpec, flags: &ChangeArgs) -> Self {
-        Self {
+    fn start(context: &Context<'_>, action: ChangeAction, flags: &ChangeArgs) -> Result<Self> {
+        let reason = reason_before_preview(context, flags)?;
+        Ok(Self {
             flags: flags.clone(),
-            spec: request,
+            needs_reason: reason.is_none(),
+            spec: new_operation_spec(context, action, &reason.unwrap_or_default())?,
+            screen: None,
             service: "whizbang_operator".to_owned(),
             items: OneStepItems::Listed(Vec::new()),
             prompt: PromptPolicy::Always,
             needs_approver: None,
             precondition: Ok(()),
             revision: None,
-        }
+            previewed_at: None,
+        })
     }
 
     pub fn action(&self) -> ChangeAction {
@@ -139,6 +148,14 @@ impl OneStepChange {
         self
     }
 
+    /// Shows this before the prompt, in place of the list or number of items.
+    pub fn screen(self, screen: Screen) -> Self {
+        Self {
+            screen: Some(screen),
+            ..self
+        }
+    }
+
     pub fn prompt(self, prompt: PromptPolicy) -> Self {
         Self { prompt, ..self }
     }
@@ -167,6 +184,14 @@ impl OneStepChange {
         }
     }
 
+    /// Sets when the preview was made, so that a runner skips the items that have changed since.
+    pub fn previewed_at(self, previewed_at: Option<AuditPosition>) -> Self {
+        Self {
+            previewed_at,
+            ..self
+        }
+    }
+
     /// Previews the change, or calls `apply` once it is approved. `apply` also prints the result.
     pub async fn run(
         self,
@@ -178,39 +203,46 @@ impl OneStepChange {
             return self.preview(context).await;
         }
 
-        requests::with_transcript(context, async |context| {
-            if context.is_requester() {
-                return self.submit_to_runner(context).await;
-            }
+        // Asking for a reason only to refuse would waste the operator's time. Submitting a request
+        // would be unsafe, because the runner might accept items that were refused here.
+        let has_nothing_to_confirm = !self.is_confirmed(context) && self.tally().pending == 0;
+        if has_nothing_to_confirm && (self.needs_reason || context.is_requester()) {
+            return self.report_nothing_ready(context);
+        }
+        if context.is_requester() {
+            return self.submit_to_runner(context).await;
+        }
 
-            self.check_revision(context)?;
-            let request = self.approve(context).await?;
-            apply(context, &request).await
-        })
-        .await
+        self.check_revision(context)?;
+        context.console.mark_change_start();
+        let result = match self.approve(context).await {
+            Ok(spec) => apply(context, &spec).await,
+            Err(error) => Err(error),
+        };
+        context.console.mark_change_end();
+        result
+    }
+
+    /// Ends a change of which no item is ready, without asking anything.
+    fn report_nothing_ready(self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let unchanged = OperationResult {
+            operation_id: Uuid::nil(),
+            outcomes: self.listed_outcomes().to_vec(),
+        };
+        ItemReport::new(self.action(), ReportStage::Preview, &unchanged).print(context)?;
+        self.precondition?;
+        Ok(ExitStatus::Conflict.into())
     }
 
     async fn submit_to_runner(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let will_prompt = !self.is_confirmed(context);
-        if will_prompt && self.tally().pending == 0 {
-            // No item is ready, so there is nothing to confirm. Submitting the request would be
-            // unsafe, because the runner might accept items that were refused here.
-            let unchanged = OperationResult {
-                operation_id: Uuid::nil(),
-                outcomes: self.listed_outcomes().to_vec(),
-            };
-            ItemReport::new(self.action(), ReportStage::Preview, &unchanged).print(context)?;
-            self.precondition?;
-            return Ok(ExitStatus::Conflict.into());
-        }
-
         let mut additions = RequestAdditions::default();
         if matches!(self.items, OneStepItems::Stored(_)) {
             additions.continues = Some(self.spec.operation_id);
         }
-        if will_prompt && self.revision.is_some() {
+        if !self.is_confirmed(context) {
             additions.confirmed = Some(ConfirmedPreview {
                 revision: self.revision.clone(),
+                previewed_at: self.previewed_at,
                 ..ConfirmedPreview::default()
             });
         }
@@ -218,7 +250,7 @@ impl OneStepChange {
         // The runner decides whether the change needs approval.
         self.needs_approver = None;
         let request = self.approve(context).await?;
-        requests::submit(context, &request, additions).await
+        request::submit(context, &request, additions).await
     }
 
     /// Like [`run`](Self::run), but `write` changes all items in one transaction. A dry run rolls
@@ -293,7 +325,8 @@ impl OneStepChange {
     }
 
     fn check_revision(&self, context: &Context<'_>) -> Result<()> {
-        if let Some(confirmed) = context.confirmed_preview()
+        if let Some(consent) = context.prior_consent()
+            && let Some(confirmed) = &consent.preview
             && confirmed.revision.is_some()
             && confirmed.revision != self.revision
         {
@@ -369,26 +402,29 @@ impl OneStepChange {
     async fn approve(mut self, context: &mut Context<'_>) -> Result<OperationSpec> {
         std::mem::replace(&mut self.precondition, Ok(()))?;
         if self.waits_for_approver() {
+            self.show(context);
+            self.ensure_reason(context)?;
+            context.console.announce_change(self.spec.operation_id);
             self.store_plan(context).await?;
-            context.console.show_before_prompt(&self.draw_preview());
             return Err(approver::awaiting_approval_error(
                 self.spec.operation_id,
                 self.action().name(),
             ));
         }
 
-        if self.prompt != PromptPolicy::Never {
-            let tally = self.tally();
-            let question = ConfirmationQuestion {
-                action: self.action(),
-                service: &self.service,
-                ready_count: tally.pending,
-            };
-            let yes = self.is_confirmed(context);
-            confirm_change(context, &question, yes, |console| {
-                console.show_before_prompt(&self.draw_preview());
-            })?;
+        let question = ConfirmationQuestion {
+            action: self.action(),
+            service: &self.service,
+            ready_count: self.tally().pending,
+        };
+        let is_confirmed = self.is_confirmed(context);
+        if self.prompt != PromptPolicy::Never && prompt::must_ask(context, &question, is_confirmed)?
+        {
+            self.show(context);
+            prompt::ask_to_continue(context, self.needs_reason)?;
         }
+        self.ensure_reason(context)?;
+        context.console.announce_change(self.spec.operation_id);
 
         if self.needs_approver == Some(true) {
             self.store_plan(context).await?;
@@ -399,6 +435,29 @@ impl OneStepChange {
         }
 
         Ok(self.spec)
+    }
+
+    fn show(&mut self, context: &mut Context<'_>) {
+        let screen = self.screen.take().unwrap_or_else(|| self.draw_preview());
+        context.console.show_before_prompt(&screen);
+        report::print_item_warnings(
+            context.console,
+            self.listed_outcomes(),
+            ReportStage::Preview,
+        );
+        if context.console.is_interactive() {
+            context.console.prepare_prompt();
+        }
+    }
+
+    fn ensure_reason(&mut self, context: &Context<'_>) -> Result<()> {
+        if self.needs_reason {
+            let ActionReason { reason, ticket } = resolve_reason(context, &self.flags)?;
+            self.spec.reason = reason;
+            self.spec.ticket = ticket;
+            self.needs_reason = false;
+        }
+        Ok(())
     }
 
     fn draw_preview(&self) -> Screen {

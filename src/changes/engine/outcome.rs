@@ -8,6 +8,8 @@ use crate::error::{Error, ExitStatus};
 use crate::store::OperationResult;
 
 pub(super) const SERVER_REFUSED: &str = "server-refused";
+/// The code of an item that the confirmed preview showed as refused.
+pub(super) const NOT_AGREED: &str = "not-agreed";
 
 /// The outcome of an item that was changed. `after` describes the new state of its row.
 pub fn done<F>(item: &PlannedItem<F>, message: impl Into<String>, after: Value) -> ItemOutcome {

@@ -1,15 +1,17 @@
 //! Stores a change as a plan, and applies it in chunks.
 
 use serde_json::json;
+use uuid::Uuid;
 
 use super::ChangeRun;
-use super::confirmation::Consent;
+use super::agreement::{Consent, OmittedItems};
 use crate::changes::consent::approver;
-use crate::changes::engine::assessment::{self, Assessment, JudgeOptions};
+use crate::changes::engine::assessment::{self, Assessment, JudgeOptions, PlanMembers};
 use crate::changes::engine::bulk::{self, PlanOptions};
+use crate::changes::engine::outcome::NOT_AGREED;
 use crate::changes::engine::trial::TrialRun;
 use crate::changes::report::{self, ItemReport, ReportStage};
-use crate::domain::change::ItemTally;
+use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
 use crate::flags::recorded;
@@ -21,23 +23,23 @@ use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult, UnfinishedWork};
 pub(super) const RESERVED_LATER_NOTE: &str =
     "The dead letters will be held once the plan is approved and applied.";
 
-/// The change that the operator is asked to confirm.
+/// What planning found out about the selected members.
 #[derive(Default)]
-pub(super) struct ChangeProposal {
-    pub service: String,
-    /// `None` if the assessment is not needed, as with `--yes`.
+pub(super) struct PlanDraft {
+    /// `None` if the assessment is not needed, as with `--yes`, or there are no members.
     pub assessment: Option<Assessment>,
+    pub omitted: OmittedItems,
 }
 
 pub(super) struct StoredPlan {
     pub plan: SavedPlan,
-    pub proposal: ChangeProposal,
+    pub draft: PlanDraft,
 }
 
 impl StoredPlan {
-    pub fn from_tx_result(tx_result: TxResult<ChangeProposal>) -> Result<Self> {
+    fn from_tx_result(tx_result: TxResult<PlanDraft>) -> Result<Self> {
         match tx_result {
-            TxResult::Planned(plan, proposal) => Ok(Self { plan, proposal }),
+            TxResult::Planned(plan, draft) => Ok(Self { plan, draft }),
             TxResult::NeedsApprover(refusal) => Err(refusal),
             TxResult::Done(_) | TxResult::RolledBack(_) => Err(Error::bug("a plan was not saved")),
         }
@@ -53,7 +55,8 @@ impl ChangeRun<'_> {
         let stored = self
             .store_plan(context, consent, &TrialRun::default())
             .await?;
-        self.apply_plan(context, &stored.plan, consent).await
+        let conclusion = self.apply_plan(context, &stored.plan, consent).await?;
+        Ok(stored.draft.omitted.report(context.console, conclusion))
     }
 
     /// Freezes the members as a plan. A dry run rolls it back.
@@ -65,17 +68,19 @@ impl ChangeRun<'_> {
     ) -> Result<StoredPlan> {
         let progress = self.start_progress(context);
         let plan = async |tx: &mut AuditedTx<'_>| {
-            let count = self.select_expected(tx).await?;
+            let count = self.select(tx, consent).await?;
             let options = JudgeOptions {
                 overrides: &consent.overrides,
                 trial,
                 will_prompt: false,
             };
-            let proposal = self.propose(tx, count, &options, &progress).await?;
-            self.compare_with_preview(count, &proposal)?;
+            let draft = self
+                .draft_plan(tx, count, consent, &options, &progress)
+                .await?;
+            self.check_drift_since_preview(consent, &draft)?;
 
             consent.record_granted_flags(tx, tx.parameters().clone());
-            Ok(TxDecision::SavePlan(proposal))
+            Ok(TxDecision::SavePlan(draft))
         };
 
         let mode = if self.flags.dry_run {
@@ -91,46 +96,45 @@ impl ChangeRun<'_> {
         )
     }
 
-    /// Finds out how many items have changed while the prompt was open. They count as drift.
-    fn compare_with_preview(&self, count: u64, proposal: &ChangeProposal) -> Result<()> {
-        let Some(previewed) = &self.previewed else {
+    /// Counts the items that have changed while the prompt was open as drift.
+    fn check_drift_since_preview(&self, consent: &Consent, draft: &PlanDraft) -> Result<()> {
+        if consent.preview.is_none() {
             return Ok(());
-        };
-
-        let previewed_count = previewed.shown.len() as u64;
-        let vanished_count = previewed_count.saturating_sub(count);
-        self.vanished_count.set(vanished_count);
-
-        // The items that the preview refused are not members, so any refusal is new.
-        let assessment = proposal.assessment.as_ref();
-        let refused_count = assessment.map_or(0, Assessment::skipped_count);
-        self.pace
-            .check_drift_since_preview(vanished_count + refused_count, previewed_count)
-    }
-
-    /// Assesses the `count` selected members, and records the options from which the verb can be
-    /// rebuilt.
-    pub(super) async fn propose(
-        &self,
-        tx: &mut AuditedTx<'_>,
-        count: u64,
-        options: &JudgeOptions<'_>,
-        progress: &ProgressIndicator,
-    ) -> Result<ChangeProposal> {
-        let service = tx.capabilities().service.clone();
-
-        // Chunks are applied without the preview, so the items that it showed as refused must stay
-        // out of the plan.
-        if let Some(confirmed) = self.confirmed_preview() {
-            let dropped = drop_members(tx, &confirmed.refused).await?;
-            self.left_out_count.set(dropped);
         }
 
-        let count = count - self.left_out_count.get();
+        // The items that the preview refused are not members, so any refusal is new.
+        let assessment = draft.assessment.as_ref();
+        let refused_count = assessment.map_or(0, Assessment::skipped_count);
+        let changed_count = draft.omitted.vanished_count + refused_count;
+        self.pace
+            .check_drift_since_preview(changed_count, consent.shown_count())
+    }
+
+    /// Assesses the `selected_count` members, and records the options from which the verb can be
+    /// rebuilt.
+    pub(super) async fn draft_plan(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        selected_count: u64,
+        consent: &Consent,
+        options: &JudgeOptions<'_>,
+        progress: &ProgressIndicator,
+    ) -> Result<PlanDraft> {
+        // Chunks are applied without the preview, so the items that it showed as refused must stay
+        // out of the plan.
+        let omitted = OmittedItems {
+            refused_count: match consent.refused_ids() {
+                [] => 0,
+                ids => drop_members(tx, ids).await?,
+            },
+            vanished_count: self.count_vanished(consent, selected_count),
+        };
+
+        let count = selected_count - omitted.refused_count;
         if self.applies_now && count == 0 {
-            return Ok(ChangeProposal {
-                service,
+            return Ok(PlanDraft {
                 assessment: None,
+                omitted,
             });
         }
 
@@ -143,10 +147,13 @@ impl ChangeRun<'_> {
         // With `--yes` nothing is shown, so the items are judged only as a baseline for
         // `--max-drift`.
         let assessment = if !self.applies_now || self.pace.measures_drift() || !self.flags.yes {
-            let members = &self.selected.members;
-            let assessment =
-                Assessment::for_members(tx, self.verb, members, canary_size, options, progress)
-                    .await?;
+            let members = PlanMembers {
+                operation: tx.operation_id(),
+                are_work_rows: self.selected.members.has_work_rows(),
+                canary_size,
+            };
+            let verb = consent.restrict(self.verb);
+            let assessment = Assessment::for_members(tx, &verb, members, options, progress).await?;
             let judged = assessment.judged_count.cast_signed();
             save_judged_counts(tx, judged, assessment.ready_count().cast_signed()).await?;
             Some(assessment)
@@ -170,9 +177,9 @@ impl ChangeRun<'_> {
             json!({"overrides": options.overrides, "pace": self.pace.parameters()}),
         ]));
 
-        Ok(ChangeProposal {
-            service,
+        Ok(PlanDraft {
             assessment,
+            omitted,
         })
     }
 
@@ -213,7 +220,7 @@ impl ChangeRun<'_> {
 
         bulk::apply(
             context,
-            self.verb,
+            &consent.restrict(self.verb),
             &consent.overrides,
             spec,
             self.bulk.chunk,
@@ -242,11 +249,18 @@ impl ChangeRun<'_> {
             return report::report_recorded(context, operation, self.action().name(), tally).await;
         };
 
-        let waiting = self.to_result(
-            ids.iter()
-                .map(approver::awaiting_approval_outcome)
-                .collect(),
-        );
+        let outcome = |id: &Uuid| {
+            if consent.refused_ids().contains(id) {
+                let message = "It was not included in the change you confirmed.";
+                ItemOutcome {
+                    code: Some(NOT_AGREED.to_owned()),
+                    ..ItemOutcome::new(id.to_string(), ItemResult::Skipped, message)
+                }
+            } else {
+                approver::awaiting_approval_outcome(id)
+            }
+        };
+        let waiting = self.to_result(ids.iter().map(outcome).collect());
         ItemReport::new(self.action(), ReportStage::Result, &waiting)
             .with_overrides(&consent.overrides)
             .print(context)?;

@@ -1,7 +1,9 @@
 //! Previews a change and its requirements, for `--dry-run` and `--plan-only`.
 
 use super::ChangeRun;
-use super::confirmation::Consent;
+use super::agreement::Consent;
+use super::bulk::pace::SUGGESTED_CANARY;
+use super::confirmation::PreviewAccess;
 use super::direct::ApprovalMode;
 use super::plan::{RESERVED_LATER_NOTE, StoredPlan};
 use crate::base::ids::IdSpace;
@@ -21,33 +23,41 @@ use crate::store::operator::bulk::{MemberClaim, select_members, take_all};
 use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult};
 
 impl ChangeRun<'_> {
-    pub(super) async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+    pub(super) async fn preview(
+        &self,
+        context: &mut Context<'_>,
+        access: PreviewAccess,
+    ) -> Result<Conclusion> {
         let dry_run = self.flags.dry_run;
-        let consent = Consent {
-            overrides: self.verb.overrides(),
-            ..Consent::default()
-        };
-        let trial = if dry_run && !context.is_requester() {
+        let consent = Consent::without_preview(self.verb);
+        let trial = if dry_run && access == PreviewAccess::Write {
             self.run_trial(context).await?
         } else {
             TrialRun::default()
         };
-        let (plan, proposal) = match self.named_ids {
-            Some(ids) => (None, self.assess_ids(context, ids, &trial).await?),
-            None if context.is_requester() => (None, self.assess_matches(context).await?.0),
-            None => match self.store_plan(context, &consent, &trial).await {
-                Ok(StoredPlan { plan, proposal }) => (Some(plan), proposal),
-                Err(error) if dry_run && cannot_write_plan(&error) => {
-                    return self.preview_counts_only(context, error).await;
-                }
-                Err(error) => return Err(error),
-            },
-        };
 
+        let (plan, assessment) = match (self.named_ids, access) {
+            (Some(ids), _) => (
+                None,
+                self.assess_ids(context, ids, &trial).await?.assessment,
+            ),
+            (None, PreviewAccess::ReadOnly) => {
+                (None, self.assess_matches(context).await?.assessment)
+            }
+            (None, PreviewAccess::Write) => {
+                match self.store_plan(context, &consent, &trial).await {
+                    Ok(StoredPlan { plan, draft }) => {
+                        let missing = || Error::bug("a preview has no assessment");
+                        (Some(plan), draft.assessment.ok_or_else(missing)?)
+                    }
+                    Err(error) if dry_run && cannot_write_plan(&error) => {
+                        return self.preview_counts_only(context, error).await;
+                    }
+                    Err(error) => return Err(error),
+                }
+            }
+        };
         context.update_layout();
-        let assessment = proposal
-            .assessment
-            .ok_or_else(|| Error::bug("a preview has no assessment"))?;
 
         let awaits_approval = plan.as_ref().is_some_and(|plan| plan.awaits);
         let is_saved = self.bulk.plan_only && assessment.member_count > 0;
@@ -81,7 +91,7 @@ impl ChangeRun<'_> {
             );
         }
 
-        if context.is_requester() {
+        if access == PreviewAccess::ReadOnly {
             context.console.note(
                 "Requesters can't do a trial run. The runner decides whether the change needs \
                  approval.",
@@ -123,10 +133,7 @@ impl ChangeRun<'_> {
         context: &mut Context<'_>,
         approval_mode: ApprovalMode,
     ) -> Result<TxResult<trial::NotTried>> {
-        let consent = Consent {
-            overrides: self.verb.overrides(),
-            ..Consent::default()
-        };
+        let consent = Consent::without_preview(self.verb);
         let attempt = async |tx: &mut AuditedTx<'_>| {
             let count = match self.named_ids {
                 Some(ids) => ids.len() as u64,
@@ -172,7 +179,7 @@ impl ChangeRun<'_> {
             .pace
             .require_canary_choice(self.action(), &self.pace, count);
         if self.is_production && canary_choice.is_err() {
-            required_flags.push("--canary 50 or --no-canary".to_owned());
+            required_flags.push(format!("--canary {SUGGESTED_CANARY} or --no-canary"));
         }
 
         let other_needs: &[&str] = if awaits_approval && !self.flags.break_glass {

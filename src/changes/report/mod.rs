@@ -141,7 +141,14 @@ fn is_changed(outcome: &ItemOutcome) -> bool {
 }
 
 /// Prints the warnings of the items that are, or would be, changed.
-fn print_item_warnings(console: &mut Console, outcomes: &[ItemOutcome]) {
+///
+/// A preview has all of them, because the rarest, such as a colleague's note, may be the one that
+/// changes the decision.
+pub(super) fn print_item_warnings(
+    console: &mut Console,
+    outcomes: &[ItemOutcome],
+    stage: ReportStage,
+) {
     let changed = outcomes.iter().filter(|outcome| is_changed(outcome));
 
     // With a single item, there is no need to say which one is meant.
@@ -156,7 +163,11 @@ fn print_item_warnings(console: &mut Console, outcomes: &[ItemOutcome]) {
     for outcome in changed {
         warnings.add(&outcome.requested_id, &outcome.warnings);
     }
-    for line in warnings.format_lines() {
+    let lines = match stage {
+        ReportStage::Preview => warnings.format_all_lines(),
+        ReportStage::Result => warnings.format_lines().collect(),
+    };
+    for line in lines {
         console.warn(&line);
     }
 }
@@ -255,7 +266,11 @@ impl<'a> ItemReport<'a> {
             self.emit(console, &reported)
         };
         if console.layout().is_human_readable() {
-            print_item_warnings(console, &self.without_previewed_warnings(outcomes));
+            print_item_warnings(
+                console,
+                &self.without_previewed_warnings(outcomes),
+                self.stage,
+            );
         }
 
         if needs_totals_line(console.layout()) || write_result.is_err() {

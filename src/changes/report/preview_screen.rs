@@ -5,10 +5,13 @@ use std::time::Duration;
 
 use super::subject::ItemSubject;
 use super::wording::ActionWording;
-use super::{abbreviate_ids, describe_example, is_changed, print_item_warnings, should_list_items};
+use super::{
+    ReportStage, abbreviate_ids, describe_example, is_changed, print_item_warnings,
+    should_list_items,
+};
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
-use crate::base::sentences::Sentences;
+use crate::base::sentences::{Sentences, capitalize};
 use crate::changes::engine::assessment::{Assessment, RiskOffer};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::recovery_policy::SCAN_INTERVAL;
@@ -30,14 +33,12 @@ pub fn show_before_prompt(console: &mut Console, action: ChangeAction, assessmen
     print_warnings(console, assessment);
 }
 
-/// Shows why a change has nothing to ask about. There is no assessment if nothing matched.
+/// Shows why a change has nothing to ask about.
 pub fn show_refusal(
     console: &mut Console,
     action: ChangeAction,
-    assessment: Option<&Assessment>,
+    assessment: &Assessment,
 ) -> Result<()> {
-    let nothing = Assessment::default();
-    let assessment = assessment.unwrap_or(&nothing);
     abbreviate_ids(console, action, &assessment.items);
     let screen = ChangePreview::before_prompt(action).draw(assessment, console.layout());
     console.show(&screen)
@@ -46,12 +47,21 @@ pub fn show_refusal(
 pub(super) fn print_warnings(console: &mut Console, assessment: &Assessment) {
     let wide = console.layout().wide;
     if should_list_items(assessment, wide) {
-        print_item_warnings(console, &assessment.items);
+        print_item_warnings(console, &assessment.items, ReportStage::Preview);
     } else {
         for line in assessment.warning_lines(wide) {
             console.warn(&line);
         }
     }
+}
+
+/// Draws warnings as part of a screen.
+pub fn draw_warnings(warnings: impl IntoIterator<Item = String>) -> Screen {
+    let entry = |warning: String| Entry::marked(Mark::Warning, capitalize(&warning));
+
+    let mut screen = Screen::default();
+    screen.entries(warnings.into_iter().map(entry));
+    screen
 }
 
 #[derive(Clone, Copy)]
@@ -91,6 +101,14 @@ impl ChangePreview {
             screen.gap().append(draw_offer(assessment, layout.now));
         }
         screen.gap().append(skipped);
+        screen
+    }
+
+    /// Draws the change with its warnings, for a screen that continues below them.
+    pub fn draw_with_warnings(self, assessment: &Assessment, layout: &Layout) -> Screen {
+        let warnings = assessment.warning_lines(layout.wide);
+        let mut screen = self.draw(assessment, layout);
+        screen.gap().append(draw_warnings(warnings));
         screen
     }
 

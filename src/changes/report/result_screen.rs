@@ -38,10 +38,7 @@ impl ResultSection {
         let (mark, sentence) = match self {
             Self::Done => (Mark::Done, wording.result(items)),
             Self::HandedOver => (Mark::Done, format!("Asked the service to requeue {items}.")),
-            Self::Pending => (
-                Mark::Bullet,
-                format!("Nothing has been done to {items} yet."),
-            ),
+            Self::Pending => (Mark::Bullet, wording.pending(items)),
             Self::Skipped => (Mark::Warning, format!("Skipped {items}.")),
             Self::Failed => (Mark::Failed, format!("Could not change {items}.")),
             Self::NotFound => (Mark::Failed, format!("Could not find {items}.")),

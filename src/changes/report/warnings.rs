@@ -89,15 +89,17 @@ impl ItemWarnings {
     }
 
     /// Formats one sentence for each kind, the most frequent first.
-    pub fn format_lines(&self) -> impl Iterator<Item = String> {
-        let kinds = self.most_frequent_first();
-        let mut lines: Vec<String> = kinds
-            .iter()
-            .take(MAX_PRINTED_KINDS)
-            .map(|kind| kind.format_line())
-            .collect();
+    pub fn format_all_lines(&self) -> Vec<String> {
+        let kinds = self.most_frequent_first().into_iter();
+        kinds.map(WarningKind::format_line).collect()
+    }
 
-        let omitted_count = kinds.len().saturating_sub(MAX_PRINTED_KINDS);
+    /// Like [`format_all_lines`](Self::format_all_lines), but only counts the rarer kinds.
+    pub fn format_lines(&self) -> impl Iterator<Item = String> {
+        let mut lines = self.format_all_lines();
+        let omitted_count = lines.len().saturating_sub(MAX_PRINTED_KINDS);
+        lines.truncate(MAX_PRINTED_KINDS);
+
         if omitted_count > 0 {
             lines.push(format!(
                 "{} not shown, but `-o json` has them all",

@@ -16,6 +16,7 @@ pub struct ActionWording {
 
 const MESSAGE: &str = "message";
 const DEAD_LETTER: &str = "dead letter";
+const SAGA: &str = "saga";
 
 impl ActionWording {
     /// The wording for an action of a newer version.
@@ -27,6 +28,16 @@ impl ActionWording {
             past,
             ending: "",
             noun,
+        }
+    }
+
+    /// The sentence for items without a result. A repair has none until it is confirmed, although
+    /// it may have taken effect long before.
+    pub fn pending(self, items: &str) -> String {
+        if self.noun == SAGA {
+            format!("There is no confirmed result for {items} yet.")
+        } else {
+            format!("Nothing has been done to {items} yet.")
         }
     }
 
@@ -45,7 +56,9 @@ impl ActionWording {
             Action::Release => Self::new("Release the lease on", "Released the lease on", MESSAGE),
             Action::Replay => Self::new("Replay", "Replayed", DEAD_LETTER),
             Action::Hold => Self::new("Put", "Put", DEAD_LETTER).ending(" on hold"),
-            Action::Unhold => Self::new("Take", "Took", DEAD_LETTER).ending(" off hold"),
+            Action::Unhold => {
+                Self::new("Take", "Took", DEAD_LETTER).ending(" off hold for the service to retry")
+            }
             Action::GiveUp => Self::new("Give up", "Gave up", DEAD_LETTER),
             Action::RetryByService | Action::Sweep => Self::new(
                 "Ask the service to retry",
@@ -64,9 +77,9 @@ impl ActionWording {
             ),
             Action::Import => Self::new("Import", "Imported", DEAD_LETTER),
             Action::Resolve => Self::new("Resolve", "Resolved", "finding"),
-            Action::Compensate => Self::new("Compensate", "Compensated", "saga"),
-            Action::Complete => Self::new("Complete", "Completed", "saga"),
-            Action::Reconcile => Self::new("Repair", "Repaired", "saga"),
+            Action::Compensate => Self::new("Compensate", "Compensated", SAGA),
+            Action::Complete => Self::new("Complete", "Completed", SAGA),
+            Action::Reconcile => Self::new("Repair", "Repaired", SAGA),
             Action::Undo => Self::new("Undo the change to", "Undid the change to", MESSAGE),
             Action::Runbook => Self::new("Run", "Ran", "step"),
             Action::Acknowledge => Self::new(
@@ -82,6 +95,7 @@ impl ActionWording {
                 "operation",
             ),
             Action::Migrate => Self::new("Apply", "Applied", "migration"),
+            Action::Request => Self::new("Request", "Requested", "command"),
         }
     }
 

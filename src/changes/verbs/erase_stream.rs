@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use crate::base::sentences::Sentences;
 use crate::base::text::counted;
-use crate::changes::{Locks, OnLocked, Verb, done};
+use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
 use crate::error::Result;
 use crate::store::operator::erasure::{self, StreamLeftovers};
@@ -17,6 +17,7 @@ pub struct EraseStreamVerb;
 
 impl Verb for EraseStreamVerb {
     type Facts = ();
+    type Prefetched = ();
 
     fn action(&self) -> ChangeAction {
         ChangeAction::Erase
@@ -26,9 +27,13 @@ impl Verb for EraseStreamVerb {
         Vec::new()
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<()>>> {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        batch: ItemBatch<'_>,
+    ) -> Result<Vec<PlannedItem<()>>> {
         tx.capabilities().require_erasure()?;
-        let purged_streams = erasure::count_leftovers(tx, Some(ids)).await?;
+        let purged_streams = erasure::count_leftovers(tx, Some(batch.ids)).await?;
 
         let mut warnings = vec![
             "this can't be undone and no copy is kept; ids, reasons and command lines remain in \
@@ -41,7 +46,7 @@ impl Verb for EraseStreamVerb {
             );
         }
 
-        let planned = ids.iter().map(|&stream| {
+        let planned = batch.ids.iter().map(|&stream| {
             let leftovers = purged_streams
                 .iter()
                 .find(|leftovers| leftovers.stream_id == stream);
@@ -51,8 +56,13 @@ impl Verb for EraseStreamVerb {
     }
 
     /// A stream has no row to lock. The delete waits for its dead letters.
-    async fn lock(&self, _: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        Ok(Locks::without_lookup(ids.iter().copied().collect()))
+    async fn lock(
+        &self,
+        _: &mut AuditedTx<'_>,
+        batch: &mut ItemBatch<'_>,
+        _: OnLocked,
+    ) -> Result<Locks> {
+        Ok(Locks::without_lookup(batch.ids.iter().copied().collect()))
     }
 
     async fn apply(

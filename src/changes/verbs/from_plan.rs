@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::dead_letters::give_up::give_up_verb;
+use super::dead_letters::give_up::GiveUpVerb;
 use super::dead_letters::hold::HoldVerb;
 use super::dead_letters::note::{NoteOptions, NoteVerb};
 use super::dead_letters::purge::{OwnerGuard, PurgeVerb};
@@ -114,7 +114,7 @@ fn dead_letter_verb(
             handover,
             author,
         }),
-        ChangeAction::GiveUp => Box::new(give_up_verb(author)),
+        ChangeAction::GiveUp => Box::new(GiveUpVerb { author }),
         ChangeAction::RetryByService => Box::new(retry_by_service::RetryByServiceVerb {
             at: parse_options::<RetryOptions>(parameters)?.into_future_time()?,
             guard,

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
 use crate::domain::finding::InvariantFinding;
 use crate::error::Result;
@@ -112,6 +112,7 @@ async fn read_findings(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Invarian
 
 impl Verb for ResolveFindingVerb {
     type Facts = InvariantFinding;
+    type Prefetched = ();
 
     fn action(&self) -> ChangeAction {
         ChangeAction::Resolve
@@ -128,13 +129,13 @@ impl Verb for ResolveFindingVerb {
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<InvariantFinding>>> {
-        let known_findings = read_findings(tx, ids).await?;
+        let known_findings = read_findings(tx, batch.ids).await?;
 
         let mut id_by_finding: BTreeMap<Uuid, Uuid> = BTreeMap::new();
-        let mut planned = Vec::with_capacity(ids.len());
-        for &id in ids {
+        let mut planned = Vec::with_capacity(batch.ids.len());
+        for &id in batch.ids {
             let mut item = Self::choose_finding(id, &known_findings);
             if let Some(finding) = &item.facts
                 && let Some(earlier_id) = id_by_finding.insert(finding.finding_id, id)
@@ -154,9 +155,15 @@ impl Verb for ResolveFindingVerb {
             .collect()
     }
 
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        let known_findings = read_findings(tx, ids).await?;
-        let planned: Vec<PlannedItem<InvariantFinding>> = ids
+    async fn lock(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        batch: &mut ItemBatch<'_>,
+        _: OnLocked,
+    ) -> Result<Locks> {
+        let known_findings = read_findings(tx, batch.ids).await?;
+        let planned: Vec<PlannedItem<InvariantFinding>> = batch
+            .ids
             .iter()
             .map(|&id| Self::choose_finding(id, &known_findings))
             .collect();

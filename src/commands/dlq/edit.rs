@@ -13,7 +13,7 @@ use crate::base::json_path::format_path;
 use crate::base::text::{escape_terminal, truncate_width};
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::replay::{EditVerb, ReplayOptions, ReplayVerb, object_to_uneditable};
-use crate::changes::{self, SelectedItems, Verb};
+use crate::changes::{self, ItemBatch, SelectedItems, Verb};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
@@ -23,7 +23,7 @@ use crate::input::limits::{MAX_MESSAGE_BYTES, read_file, read_text};
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::{self, EditorDraft};
 use crate::reporting::payload::load_redactor;
-use crate::reporting::view_log::ViewedMessages;
+use crate::reporting::view_log::{ViewReasonArgs, ViewedMessages};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::writes::edits;
@@ -92,7 +92,7 @@ impl DlqEditArgs {
         context: &mut Context<'_>,
         draft: &mut Option<EditorDraft>,
     ) -> Result<Conclusion> {
-        let reason = changes::resolve_reason(context, &self.change)?;
+        let view_reason = self.view_reason(context)?;
         let actor = context.actor()?.name;
         let redactor = load_redactor(&context.settings)?;
 
@@ -110,7 +110,7 @@ impl DlqEditArgs {
 
         let revision = match original {
             Some(original) => match self
-                .revise(context, original, &reason, &redactor, draft)
+                .revise(context, original, &view_reason, &redactor, draft)
                 .await?
             {
                 ControlFlow::Continue(revision) => revision,
@@ -120,13 +120,6 @@ impl DlqEditArgs {
             None => Revision::default(),
         };
 
-        let mut note = format!(
-            "edit: superseded by message {message_id}: {}",
-            reason.reason
-        );
-        if let Some(ticket) = &reason.ticket {
-            note.push_str(&format!(" [{ticket}]"));
-        }
         let verb = EditVerb {
             replay,
             options: self.options,
@@ -137,13 +130,25 @@ impl DlqEditArgs {
             },
             changed_paths: revision.changed_paths,
             actor,
-            note,
         };
         let items = SelectedItems::from_ids(NamedIds {
             ids: vec![self.id],
             malformed: Vec::new(),
         });
         changes::run(context, &verb, &items, &self.change, &BulkArgs::default()).await
+    }
+
+    /// The reason to record for viewing the body. The view comes before any prompt for a reason.
+    fn view_reason(&self, context: &Context<'_>) -> Result<ActionReason> {
+        if let Some(reason) = changes::reason_before_preview(context, &self.change)? {
+            return Ok(reason);
+        }
+
+        let flags = ViewReasonArgs {
+            reason: None,
+            ticket: self.change.ticket.clone(),
+        };
+        flags.action_reason(&context.settings)
     }
 
     /// Gets the new body and shows the differences. Breaks if there is nothing to send.
@@ -256,7 +261,7 @@ async fn read_editable_body(
     replay: &ReplayVerb,
     id: Uuid,
 ) -> Result<Option<OriginalBody>> {
-    let mut planned = replay.plan(tx, &[id]).await?;
+    let mut planned = replay.plan(tx, ItemBatch::from_ids(&[id])).await?;
     object_to_uneditable(&mut planned, tx.capabilities().recovery_rules());
     let is_ready = planned.iter().any(|item| {
         item.decisive_objections(&replay.overrides())

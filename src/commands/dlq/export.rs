@@ -84,7 +84,7 @@ impl DlqExportArgs {
             format,
         };
         let expected = source.expected_count(context).await;
-        let reason = self.view_reason.action_reason(&context.settings);
+        let reason = self.view_reason.action_reason(&context.settings)?;
         let default_service = "";
         view_log::record(context, &reason, default_service, selection, expected).await;
 

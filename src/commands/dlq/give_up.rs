@@ -4,7 +4,7 @@ use clap::Args;
 
 use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::dead_letters::NoteAuthor;
-use crate::changes::verbs::dead_letters::give_up::give_up_verb;
+use crate::changes::verbs::dead_letters::give_up::GiveUpVerb;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -25,7 +25,7 @@ impl DlqGiveUpArgs {
         let author = NoteAuthor::with_reason(context)?;
         let conclusion = self
             .selection
-            .run(context, &give_up_verb(author), &self.change)
+            .run(context, &GiveUpVerb { author }, &self.change)
             .await?;
 
         if conclusion.operation_id.is_some() {

@@ -3,7 +3,6 @@
 use clap::Args;
 
 use crate::base::ids::parse_uuid;
-use crate::base::text::contains_control;
 use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::note::{NoteOptions, NoteVerb};
@@ -11,6 +10,7 @@ use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::reason::ChangeArgs;
+use crate::input::audit_text::AuditText;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 
@@ -66,9 +66,7 @@ fn validate_note(note: &str) -> Result<()> {
         let message = "the note is missing; the last argument must be the note, not an ID";
         return Err(Error::usage(message).hint(USAGE_HINT));
     }
-    if contains_control(note) {
-        return Err(Error::usage("the note contains control characters")
-            .hint("use a single line of plain text"));
-    }
+
+    AuditText::Note.validate(note)?;
     Ok(())
 }

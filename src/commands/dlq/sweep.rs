@@ -15,6 +15,7 @@ use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::reason::ChangeArgs;
+use crate::input::audit_text::AuditText;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::operator::bulk::MemberSelection;
@@ -40,6 +41,7 @@ impl DlqSweepArgs {
     /// Runs the sweep. Without a filter, it selects the same dead letters as the service's sweep.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let generation = self.generation.trim().to_owned();
+        AuditText::Generation.check_length(&generation)?;
         if generation.is_empty() || contains_control(&generation) {
             let histogram = command!("dlq histogram --by generation");
             return Err(

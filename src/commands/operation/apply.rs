@@ -5,18 +5,25 @@
 use clap::Args;
 use uuid::Uuid;
 
+use super::remaining;
 use super::show::{fetch_open_operation, inherit_reason, repeat_warnings};
 use crate::base::ids::parse_uuid;
+use crate::changes::engine::any_verb::AnyVerb;
+use crate::changes::engine::assessment::Assessment;
 use crate::changes::engine::bulk::pace::{BulkPace, PaceArgs};
 use crate::changes::engine::bulk::{self, PlanOptions};
+use crate::changes::engine::interference::{self, GuardedVerb};
+use crate::changes::report::preview_screen::ChangePreview;
 use crate::changes::{OneStepChange, report, verbs, warn_about_unused_flags};
 use crate::commands::saga;
 use crate::domain::conclusion::Conclusion;
+use crate::domain::consent::{AuditPosition, Baseline};
 use crate::error::Result;
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
+use crate::store::operator::bulk::OperationProgress;
 
 #[derive(Args, Clone, Debug)]
 pub struct OperationApplyArgs {
@@ -44,7 +51,7 @@ impl OperationApplyArgs {
         let operation = fetch_open_operation(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
 
-        let change = OneStepChange::for_operation(context, self.id, &operation, &self.change)?;
+        let mut change = OneStepChange::for_operation(context, self.id, &operation, &self.change)?;
         let action = change.action();
         let pending_count = operation.tally().pending;
         let pace = self.pace.resolve(action, &operation.parameters)?;
@@ -56,46 +63,118 @@ impl OperationApplyArgs {
         };
 
         let plan: PlanOptions = recorded::parse_options(&operation.parameters)?;
-        repeat_warnings(context, &plan);
         pace.warn_about_unused_flags(context.console);
 
+        let is_bound_by_approval =
+            operation.decision.is_some() && operation.glass_broken_at.is_none();
+        let approved_pace = if is_bound_by_approval {
+            pace.require_as_careful_as(&operation.parameters, self.chunk)
+        } else {
+            Ok(())
+        };
+        let needs_approver = operation.awaits || approved_pace.is_err();
+        let precondition = if self.change.break_glass {
+            canary_choice
+        } else {
+            canary_choice.and(approved_pace)
+        };
+
+        let can_run = precondition.is_ok() && (!needs_approver || self.change.break_glass);
+        let will_prompt =
+            can_run && context.console.is_interactive() && !self.change.yes && !self.change.dry_run;
+        let (previewed_at, preview) = if will_prompt {
+            let position = interference::mark_preview(context).await?;
+            let style = ChangePreview::before_prompt;
+            let preview = remaining::draw(context, self.id, &operation, style).await;
+            (position, preview)
+        } else {
+            let confirmed = context
+                .prior_consent()
+                .and_then(|prior| prior.preview.as_ref());
+            (confirmed.and_then(|seen| seen.previewed_at), None)
+        };
+        match preview {
+            Some(preview) => change = change.screen(preview),
+            None => repeat_warnings(context, &plan),
+        }
+
         change
-            .needs_approver(operation.awaits)
-            .precondition(canary_choice)
+            .previewed_at(previewed_at)
+            .needs_approver(needs_approver)
+            .precondition(precondition)
             .run(context, async |context, spec| {
-                // The dead letters could not be reserved until the plan was approved.
-                if plan.reserve && operation.decision.is_some() {
-                    bulk::reserve(context, spec).await?;
+                if spec.action.is_repair() {
+                    return self.continue_repair(context, spec).await;
                 }
-                self.run_remaining(context, spec, pace).await
+
+                let run = PlanRun {
+                    operation: &operation,
+                    options: &plan,
+                    pace,
+                    previewed_at,
+                };
+                self.run_remaining(context, spec, run).await
             })
             .await
+    }
+
+    async fn continue_repair(
+        &self,
+        context: &mut Context<'_>,
+        spec: &OperationSpec,
+    ) -> Result<Conclusion> {
+        warn_about_unused_flags(
+            context.console,
+            self.pace.chunk_only_flags(),
+            "on a saga repair",
+        );
+        saga::manual_repair::apply(context, spec).await
     }
 
     async fn run_remaining(
         &self,
         context: &mut Context<'_>,
         spec: &OperationSpec,
-        pace: BulkPace,
+        run: PlanRun<'_>,
     ) -> Result<Conclusion> {
-        if spec.action.is_repair() {
-            warn_about_unused_flags(
-                context.console,
-                self.pace.chunk_only_flags(),
-                "on a saga repair",
-            );
-            return saga::manual_repair::apply(context, spec).await;
+        let planned_verb = verbs::from_plan(context, spec).await?;
+        let verb = GuardedVerb {
+            verb: planned_verb.as_ref(),
+            baseline: Baseline {
+                previewed_at: run.previewed_at,
+                plan: Some(self.id),
+            },
+        };
+
+        // The pacer sees drift only in chunks that are committed. Whoever resumes has seen those.
+        let tally = run.operation.tally();
+        if run.pace.measures_drift() && tally.pending == tally.matched() {
+            let assessment = Assessment::for_remaining(context, &verb, self.id).await?;
+            run.pace
+                .check_drift_since_plan(self.id, run.operation, assessment.skipped_count())?;
         }
 
-        let verb = verbs::from_plan(context, spec).await?;
+        // The dead letters could not be reserved until the plan was approved.
+        if run.options.reserve && run.operation.decision.is_some() {
+            bulk::reserve(context, spec).await?;
+        }
+
         bulk::apply(
             context,
-            verb.as_ref(),
+            &verb,
             &verb.overrides(),
             spec,
             self.chunk,
-            pace,
+            run.pace,
         )
         .await
     }
+}
+
+/// A stored plan, with the terms on which it runs this time.
+struct PlanRun<'a> {
+    operation: &'a OperationProgress,
+    options: &'a PlanOptions,
+    pace: BulkPace,
+    previewed_at: Option<AuditPosition>,
 }

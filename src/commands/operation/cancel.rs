@@ -10,9 +10,10 @@ use crate::changes::{OneStepChange, PromptPolicy, check_expected, print_follow_u
 use crate::domain::conclusion::Conclusion;
 use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
+use crate::sagas::repair::hold;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
-use crate::store::operator::repairs;
+use crate::store::operator::bulk::{OperationProgress, require_no_effect};
 
 /// The number of times to retry after a lock timeout, while waiting for running chunks to commit.
 const MAX_RETRIES: u32 = 30;
@@ -33,8 +34,8 @@ impl OperationCancelArgs {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         // Validate `--columns` before changing anything.
         context.console.layout().select_columns(&report::RESULTS)?;
-        let is_withdrawing_request = context.is_requester() && !self.change.dry_run;
-        if is_withdrawing_request && context.store.cancel_request(self.id).await? {
+        let may_be_request = !self.change.dry_run && context.store.is_requester().await?;
+        if may_be_request && context.store.cancel_request(self.id).await? {
             context
                 .console
                 .note("Cancelled the request before it changed anything.");
@@ -44,20 +45,34 @@ impl OperationCancelArgs {
         let operation = fetch_open_operation(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
         let change = OneStepChange::for_operation(context, self.id, &operation, &self.change)?;
-        check_expected(operation.tally().matched(), self.change.expect)?;
 
-        // Abandoning takes effect immediately, whereas the cancellation itself needs a runner.
-        let is_abandoned = is_withdrawing_request && context.store.abandon_request(self.id).await?;
-        change
+        let is_abandoned = self.abandon_request(context, &operation).await?;
+        let result = change
             .prompt(PromptPolicy::Never)
             .run(context, cancel)
-            .await
-            .map_err(|error| match error.status() {
-                ExitStatus::Unavailable if is_abandoned => {
-                    error.hint("the operation stays open, but no other runner will continue it")
-                }
-                _ => error,
-            })
+            .await;
+        result.map_err(|error| match error.status() {
+            ExitStatus::Unavailable if is_abandoned => {
+                error.hint("the operation stays open, but no other runner will continue it")
+            }
+            _ => error,
+        })
+    }
+
+    /// Keeps runners from taking over the operation, if this role can only cancel through one of
+    /// them. That is so before migration 18, and with grants that predate `cancel_operation`.
+    async fn abandon_request(
+        &self,
+        context: &mut Context<'_>,
+        operation: &OperationProgress,
+    ) -> Result<bool> {
+        // The runner may refuse to cancel a repair, which then has to go on.
+        if !context.is_requester() || self.change.dry_run || operation.is_repair() {
+            return Ok(false);
+        }
+
+        check_expected(operation.tally().matched(), self.change.expect)?;
+        context.store.abandon_request(self.id).await
     }
 }
 
@@ -78,11 +93,14 @@ async fn cancel(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Concl
         fetch_open_operation(context, id).await?;
         context
             .store
-            .read_without_service(async |tx| repairs::require_no_effect(tx, spec).await)
+            .read_without_service(async |tx| require_no_effect(tx, spec).await)
             .await?;
     };
 
     let reported = report::report_recorded(context, id, spec.action.name(), tally).await;
     print_follow_up(context.console, spec.action, id, tally);
+    if spec.action.is_repair() {
+        hold::warn_about_holds(context, id).await?;
+    }
     reported.map(|()| ExitStatus::Ok.into())
 }

@@ -3,22 +3,24 @@
 use clap::Args;
 use uuid::Uuid;
 
-use super::screen;
-use super::show::{fetch_open_operation, fetch_operation, repeat_warnings};
+use super::show::{fetch_open_operation, fetch_operation};
+use super::{remaining, screen};
 use crate::base::ids::parse_uuid;
 use crate::base::text::counted;
-use crate::changes::engine::bulk;
+use crate::changes::engine::bulk::{self, PlanOptions};
+use crate::changes::report::preview_screen::{ChangePreview, draw_warnings};
 use crate::changes::{self, OneStepChange, PromptPolicy, report};
 use crate::domain::conclusion::Conclusion;
+use crate::domain::operation::ApprovalDecision;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Mark, NextStep, Screen};
+use crate::sagas::repair::hold;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
-use crate::store::operator::approvals::ApprovalDecision;
-use crate::store::operator::bulk::OperationProgress;
+use crate::store::operator::bulk::{OperationProgress, count_reserved};
 
 // Arguments of `operation approve` and `reject`.
 #[derive(Args, Clone, Debug)]
@@ -40,10 +42,16 @@ impl OperationDecideArgs {
         decision: ApprovalDecision,
     ) -> Result<Conclusion> {
         // Validate the reason and `--columns` before connecting.
-        changes::resolve_reason(context, &self.change)?;
+        changes::reason_before_preview(context, &self.change)?;
         context.console.layout().select_columns(&report::RESULTS)?;
         let operation = fetch_open_operation(context, self.id).await?;
-        let change = OneStepChange::for_operation(context, self.id, &operation, &self.change)?;
+        let mut change = OneStepChange::for_operation(context, self.id, &operation, &self.change)?;
+
+        if operation.is_in_effect {
+            let resume = command!("operation resume {}", self.id);
+            return Err(Error::conflict("the repair may already have taken effect")
+                .hint(format!("ask the participants with {resume}")));
+        }
 
         // An approved plan can still be rejected, which withdraws the approval.
         let can_decide = operation.awaits
@@ -57,12 +65,28 @@ impl OperationDecideArgs {
             }
         };
 
-        print_plan(context, self.id, &operation)?;
-
         let prompt = match decision {
             ApprovalDecision::Approved => PromptPolicy::Always,
             ApprovalDecision::Rejected => PromptPolicy::Never,
         };
+        let will_prompt = prompt == PromptPolicy::Always
+            && context.console.is_interactive()
+            && !self.change.yes
+            && !self.change.dry_run;
+
+        // Assessing the items takes time, so it is done only for someone who has yet to decide.
+        let preview = if will_prompt || self.change.dry_run {
+            remaining::draw(context, self.id, &operation, ChangePreview::dry_run).await
+        } else {
+            remaining::draw_repair(&operation)
+        };
+        let plan = draw_plan(context, self.id, &operation, preview)?;
+        if will_prompt {
+            change = change.screen(plan);
+        } else {
+            context.console.show_before_prompt(&plan);
+        }
+
         change
             .prompt(prompt)
             .run(context, async |context, spec| {
@@ -72,12 +96,48 @@ impl OperationDecideArgs {
     }
 }
 
-fn print_plan(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress) -> Result<()> {
-    let plan = screen::draw_plan(id, operation, context.console.layout());
-    context.console.show_before_prompt(&plan);
+/// Draws the plan. Without a preview, which has the current warnings, the planner's are added.
+fn draw_plan(
+    context: &Context<'_>,
+    id: Uuid,
+    operation: &OperationProgress,
+    preview: Option<Screen>,
+) -> Result<Screen> {
+    let options: PlanOptions = recorded::parse_options(&operation.parameters)?;
+    let has_preview = preview.is_some();
 
-    repeat_warnings(context, &recorded::parse_options(&operation.parameters)?);
-    Ok(())
+    let mut plan = screen::draw_plan(id, operation, preview, context.console.layout());
+    if !has_preview {
+        let warnings = options.warnings.iter();
+        let warnings = warnings.map(|warning| format!("when planned: {warning}"));
+        plan.gap().append(draw_warnings(warnings));
+    }
+    Ok(plan)
+}
+
+/// Names what a rejected operation leaves on hold, which an approver has no privilege to release.
+/// Returns whether there is anything.
+async fn warn_about_holds(
+    context: &mut Context<'_>,
+    spec: &OperationSpec,
+    reserved_count: u64,
+) -> Result<bool> {
+    if spec.action.is_repair() {
+        return hold::warn_about_holds(context, spec.operation_id).await;
+    }
+
+    if reserved_count > 0 {
+        context.console.warn(&format!(
+            "up to {} on hold. An operator can find them with {}, and replay or unhold them",
+            counted(
+                reserved_count,
+                "reserved dead letter stays",
+                "reserved dead letters stay"
+            ),
+            command!("dlq list --status held-by-operator")
+        ));
+    }
+    Ok(reserved_count > 0)
 }
 
 async fn record_decision(
@@ -87,13 +147,27 @@ async fn record_decision(
     decision: ApprovalDecision,
 ) -> Result<Conclusion> {
     let id = spec.operation_id;
+
+    // A rejection removes the members, and with them the record of what is reserved.
+    let reserved_count = match decision {
+        ApprovalDecision::Approved => 0,
+        ApprovalDecision::Rejected => {
+            context
+                .store
+                .read_without_service(async |tx| count_reserved(tx, id).await)
+                .await?
+        }
+    };
     context
         .store
         .decide(spec, &bulk::attribution(spec), digest, decision)
         .await?;
 
     let operation = fetch_operation(context, id).await?;
-    let is_requested = operation.selection.get("runner").is_some();
+    let is_requested = operation.is_requested();
+    let holds_messages = decision == ApprovalDecision::Rejected
+        && warn_about_holds(context, spec, reserved_count).await?;
+
     let sentence = match (decision, operation.tally().done) {
         (ApprovalDecision::Approved, _) if is_requested => format!(
             "Approved. Its requester (role {}) can apply it within 24 hours.",
@@ -101,6 +175,9 @@ async fn record_decision(
         ),
         (ApprovalDecision::Approved, _) => {
             "Approved. It can be applied within 24 hours.".to_owned()
+        }
+        (ApprovalDecision::Rejected, 0) if holds_messages => {
+            "Rejected. The operation has ended before its effect.".to_owned()
         }
         (ApprovalDecision::Rejected, 0) => {
             "Rejected. The operation has ended, and nothing was changed.".to_owned()

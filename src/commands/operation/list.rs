@@ -3,6 +3,7 @@
 use clap::Args;
 
 use crate::commands::audit::list::list_operations_in_states;
+use crate::domain::operation::OperationState;
 use crate::error::{ExitStatus, Result};
 use crate::reporting::listing::PageArgs;
 use crate::session::context::Context;
@@ -21,9 +22,7 @@ impl OperationListArgs {
         let states = if self.ended {
             Vec::new()
         } else {
-            ["awaiting-approval", "planned", "running"]
-                .map(str::to_owned)
-                .to_vec()
+            OperationState::OPEN.to_vec()
         };
         list_operations_in_states(context, states, &self.page).await
     }

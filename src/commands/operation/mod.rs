@@ -6,7 +6,8 @@ pub mod decide;
 pub mod describe;
 pub mod list;
 pub mod outcomes;
-mod screen;
+mod remaining;
+pub mod screen;
 pub mod show;
 pub mod watch;
 
@@ -14,9 +15,9 @@ use clap::Subcommand;
 
 use crate::commands::undo::UndoArgs;
 use crate::domain::conclusion::Conclusion;
+use crate::domain::operation::ApprovalDecision;
 use crate::error::Result;
 use crate::session::context::Context;
-use crate::store::operator::approvals::ApprovalDecision;
 
 #[derive(Debug, Subcommand)]
 pub enum OperationCommand {

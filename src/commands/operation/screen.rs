@@ -3,15 +3,16 @@
 use uuid::Uuid;
 
 use super::describe::terms::OperationTerms;
-use super::describe::{OperationFacts, approval_line};
+use super::describe::{OperationFacts, approval_line, format_when};
 use crate::base::text::counted;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Layout, Screen, Text};
 use crate::store::operator::bulk::OperationProgress;
 
 /// Draws who did what and why, and how far the operation has got.
-pub(super) fn draw_operation(operation: &OperationProgress, layout: &Layout) -> Screen {
+pub fn draw_operation(operation: &OperationProgress, layout: &Layout) -> Screen {
     let facts = OperationFacts::from(operation);
+    let terms = OperationTerms::new(&operation.selection, &operation.parameters);
     let planning = facts.planning(layout).map(|text| field("Planned", text));
 
     let mut screen = Screen::with_headline(facts.headline(layout));
@@ -20,34 +21,52 @@ pub(super) fn draw_operation(operation: &OperationProgress, layout: &Layout) -> 
         .lines(approval_line(operation, layout))
         .gap()
         .indented(|screen| {
-            screen.entries(plan_fields(operation).chain(planning));
+            screen.entries(plan_fields(operation, terms).chain(planning));
         });
     screen
 }
 
-/// Draws everything that an approver agrees to.
-pub(super) fn draw_plan(id: Uuid, operation: &OperationProgress, layout: &Layout) -> Screen {
-    let facts = OperationFacts::from(operation);
-    let items = field("Items", &command!("audit show {id}"));
+/// Draws everything that an approver agrees to: the preview if there is one, and then whatever it
+/// doesn't say.
+pub(super) fn draw_plan(
+    id: Uuid,
+    operation: &OperationProgress,
+    preview: Option<Screen>,
+    layout: &Layout,
+) -> Screen {
+    let mut terms = OperationTerms::new(&operation.selection, &operation.parameters);
+    let mut screen = match preview {
+        Some(mut preview) => {
+            terms.remove_previewed();
+            let when = format_when(operation.started_at, layout);
+            preview
+                .gap()
+                .line(format!("{} planned this {when}.", operation.actor));
+            preview
+        }
+        None => Screen::with_headline(OperationFacts::from(operation).plan_headline(layout)),
+    };
 
-    let mut screen = Screen::with_headline(facts.plan_headline(layout));
     let done_count = operation.tally().done;
     if done_count > 0 {
         let done = counted(done_count, "item has", "items have");
         screen.line(format!("{done} already been changed."));
     }
 
+    let items = (!operation.is_repair()).then(|| field("Items", &command!("audit show {id}")));
     screen
         .lines(approval_line(operation, layout))
         .gap()
         .indented(|screen| {
-            screen.entries(plan_fields(operation).chain([items]));
+            screen.entries(plan_fields(operation, terms).chain(items));
         });
     screen
 }
 
-fn plan_fields(operation: &OperationProgress) -> impl Iterator<Item = Entry> {
-    let terms = OperationTerms::new(&operation.selection, &operation.parameters);
+fn plan_fields(
+    operation: &OperationProgress,
+    terms: OperationTerms,
+) -> impl Iterator<Item = Entry> {
     let service = Some(&operation.service).filter(|service| !service.is_empty());
 
     std::iter::once(field("Reason", Text::data(&operation.reason)))

@@ -3,7 +3,7 @@
 use clap::Args;
 use uuid::Uuid;
 
-use super::describe::{OperationFacts, describe_approval, describe_pruning};
+use super::describe::{OperationFacts, describe_approval, describe_changed_pace, describe_pruning};
 use super::{outcomes, screen};
 use crate::base::ids::{IdSpace, parse_uuid};
 use crate::changes::engine::bulk::PlanOptions;
@@ -14,6 +14,7 @@ use crate::domain::change::ChangeAction;
 use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
+use crate::input::audit_text::AuditText;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::operator::bulk::{self, OperationProgress};
@@ -44,12 +45,15 @@ impl OperationShowArgs {
         } else {
             report::report_recorded(context, id, &operation.action, operation.tally()).await?;
             if operation.is_open() {
-                let state = OperationFacts::from(&operation).state;
-                context.console.suggest(steps_to_finish(id, state));
+                let facts = OperationFacts::from(&operation);
+                let is_active = operation.wait.is_some() || operation.is_being_repaired;
+                let steps = steps_to_finish(id, facts.state, is_active, !operation.is_in_effect);
+                context.console.suggest(steps);
             }
             print_outcomes(context, id, &operation).await?;
         }
 
+        note_changed_paces(context, id, &operation).await?;
         self.note_pruning(context).await?;
         Ok(ExitStatus::Ok)
     }
@@ -71,6 +75,23 @@ impl OperationShowArgs {
     }
 }
 
+async fn note_changed_paces(
+    context: &mut Context<'_>,
+    id: Uuid,
+    operation: &OperationProgress,
+) -> Result<()> {
+    let paces = context
+        .store
+        .read_without_service(async |tx| bulk::fetch_changed_paces(tx, id).await)
+        .await?;
+
+    for pace in paces {
+        let note = describe_changed_pace(id, &operation.parameters, &pace);
+        context.console.note(&note);
+    }
+    Ok(())
+}
+
 /// Prints who made the change and why. Beside a report, which has no fields for that, it is a note.
 fn print_heading(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress) -> Result<()> {
     let console = &mut *context.console;
@@ -86,6 +107,7 @@ fn print_heading(context: &mut Context<'_>, id: Uuid, operation: &OperationProgr
         Some(format!("Reason: {}", operation.reason)),
         Some(format!("Role: {}", operation.database_role)),
         Some(format!("State: {}", facts.state)),
+        operation.wait.map(|wait| wait.describe().to_owned()),
         describe_approval(&format!("Operation {id}"), operation, layout),
     ];
     for note in notes.iter().flatten() {
@@ -95,7 +117,7 @@ fn print_heading(context: &mut Context<'_>, id: Uuid, operation: &OperationProgr
 }
 
 /// For more messages than this, looking up the outcomes takes too long to do by default.
-const MAX_DEFAULT_OUTCOMES: u64 = 2_000;
+pub const MAX_DEFAULT_OUTCOMES: u64 = 2_000;
 
 /// Summarizes the outcomes of the messages that the operation made runnable.
 async fn print_outcomes(
@@ -142,7 +164,7 @@ pub(in crate::commands) async fn fetch_open_operation(
         return Ok(operation);
     }
 
-    if operation.action() == Some(ChangeAction::Runbook) && operation.state == "running" {
+    if operation.action() == Some(ChangeAction::Runbook) && operation.state.is_open() {
         return Err(Error::conflict(
             "this runbook is still running or was stopped; the only way to resume it is to rerun \
              it",
@@ -157,13 +179,7 @@ pub(in crate::commands) async fn fetch_open_operation(
         )));
     }
 
-    let message = match operation.state.as_str() {
-        "running" => "the operation is still running or was interrupted, and can't be resumed or \
-                      cancelled"
-            .to_owned(),
-        state => format!("the operation has already ended ({state})"),
-    };
-
+    let message = format!("the operation has already ended ({})", operation.state);
     Err(Error::conflict(message).hint(format!(
         "view its results with {}",
         command!("operation show {id}")
@@ -178,7 +194,8 @@ pub(super) fn inherit_reason(
     operation: &OperationProgress,
 ) {
     if context.settings.reason.is_none() && !flags.break_glass {
-        flags.reason.get_or_insert_with(|| operation.reason.clone());
+        let reason = AuditText::Reason.truncate(&operation.reason);
+        flags.reason.get_or_insert_with(|| reason.to_owned());
     }
 }
 

@@ -21,6 +21,7 @@ on_every_era!(
     edit_refuses_whatever_replay_refuses,
     a_body_that_changed_meanwhile_is_left_alone,
     the_editor_shows_the_body_and_asks,
+    the_reason_is_asked_for_after_the_preview_until_there_is_one,
     a_body_that_is_not_json_can_be_edited_again,
     sensitive_values_are_not_printed,
 );
@@ -553,6 +554,29 @@ async fn the_editor_shows_the_body_and_asks(db: TestDatabase) {
         let waiting: i64 = db.scalar("SELECT count(*) FROM wh_outbox").await;
         assert_eq!(waiting, i64::from(status == 0));
     }
+}
+
+async fn the_reason_is_asked_for_after_the_preview_until_there_is_one(db: TestDatabase) {
+    let id = db.insert(DeadLetter::outbox()).await;
+    let editor = create_editor(r#"echo '{"sku": "B-2"}' > "$1""#);
+    let edit = Whizbang::new(&db)
+        .args(["dlq", "edit", OUT_OF_ORDER, &id.to_string()])
+        .env("VISUAL", editor.path().join("editor"))
+        .env("TMPDIR", editor.path());
+
+    let mut terminal = edit.spawn_on_terminal();
+    terminal.expect("sku: ");
+    terminal.expect("Reason");
+    terminal.send_line("");
+    terminal.expect("required");
+    terminal.send_line("a wrong sku");
+    terminal.expect("Continue?");
+    terminal.send_line("y");
+    terminal.finish().expect_status(0);
+
+    let letter = fetch_dead_letter(&db, id).await;
+    let notes = letter["operator_notes"].as_str().unwrap();
+    assert!(notes.ends_with(": a wrong sku"), "{notes}");
 }
 
 async fn a_body_that_is_not_json_can_be_edited_again(db: TestDatabase) {

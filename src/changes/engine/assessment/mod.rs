@@ -7,6 +7,7 @@
 
 mod groups;
 mod offer;
+mod remaining;
 mod summary;
 
 use std::cmp::Reverse;
@@ -104,18 +105,37 @@ impl JudgeOptions<'_> {
     }
 }
 
+/// The stored members of an operation.
+#[derive(Clone, Copy)]
+pub(super) struct PlanMembers {
+    pub operation: Uuid,
+    pub are_work_rows: bool,
+    /// How many of them run first, as a canary.
+    pub canary_size: usize,
+}
+
 /// Plans a single member, so that the verb resolves its options before they are recorded.
 pub(super) async fn resolve_options(tx: &mut AuditedTx<'_>, verb: &dyn AnyVerb) -> Result<()> {
-    let (claim, _) = bulk::fetch_member_page(tx, i32::MIN, 1).await?;
-    verb.begin_batch(claim.table);
+    let operation = tx.operation_id();
+    let (claim, _) = bulk::fetch_member_page(tx, operation, i32::MIN, 1).await?;
 
     let state = ForecastState::default();
-    verb.forecast(tx, &claim.ids, BatchTerms::default(), &state)
+    verb.forecast(tx, &claim.ids, claim.table, BatchTerms::default(), &state)
         .await?;
     Ok(())
 }
 
 impl Assessment {
+    /// Predicts what a prompt would offer for these ids, without locking or writing anything.
+    pub async fn predict(tx: &mut ReadTx<'_>, verb: &dyn AnyVerb, ids: &[Uuid]) -> Result<Self> {
+        let options = JudgeOptions {
+            overrides: &verb.overrides(),
+            trial: &TrialRun::default(),
+            will_prompt: true,
+        };
+        Self::for_ids(tx, verb, ids, &[], &options, None).await
+    }
+
     /// Assesses the given ids in a read-only transaction.
     pub(super) async fn for_ids(
         tx: &mut ReadTx<'_>,
@@ -136,7 +156,9 @@ impl Assessment {
             expected_count: expected,
             ..options.terms()
         };
-        let forecast = verb.forecast(tx, ids, terms, &assessment.forecast).await?;
+        let forecast = verb
+            .forecast(tx, ids, None, terms, &assessment.forecast)
+            .await?;
         assessment.judge_batch(forecast, options, usize::MAX);
         assessment.group_subjects();
 
@@ -148,17 +170,21 @@ impl Assessment {
         Ok(assessment)
     }
 
-    /// Groups the members of the current operation, and judges as many as the timeout allows.
+    /// Groups the members of an operation, and judges as many as the timeout allows.
     pub(super) async fn for_members(
-        tx: &mut AuditedTx<'_>,
+        tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
-        members: &MemberSelection,
-        canary_size: usize,
+        members: PlanMembers,
         options: &JudgeOptions<'_>,
         progress: &ProgressIndicator,
     ) -> Result<Self> {
-        let size = bulk::count_members(tx).await?;
-        let summary = bulk::summarize(tx, members).await?;
+        let PlanMembers {
+            operation,
+            are_work_rows,
+            canary_size,
+        } = members;
+        let size = bulk::count_members(tx, operation).await?;
+        let summary = bulk::summarize(tx, operation, are_work_rows).await?;
         let count = size.members.unsigned_abs();
 
         let mut common = group_by_kind(&summary.kinds, count);
@@ -184,13 +210,13 @@ impl Assessment {
             ..Self::default()
         };
         assessment
-            .judge_stored_members(tx, verb, options, progress)
+            .judge_stored_members(tx, operation, verb, options, progress)
             .await?;
 
         if verb.action() == ChangeAction::Replay {
             assessment.status_counts =
                 bulk::status_warnings(&summary.kinds, tx.capabilities().recovery_rules());
-            assessment.common_warnings = bulk::fetch_warnings(tx)
+            assessment.common_warnings = bulk::fetch_warnings(tx, operation)
                 .await?
                 .into_iter()
                 .map(|(text, count)| (text, count.unsigned_abs()))
@@ -200,10 +226,11 @@ impl Assessment {
         Ok(assessment)
     }
 
-    /// Judges the members of the current operation in batches, until the timeout.
+    /// Judges the members of an operation in batches, until the timeout.
     async fn judge_stored_members(
         &mut self,
-        tx: &mut AuditedTx<'_>,
+        tx: &mut ReadTx<'_>,
+        operation: Uuid,
         verb: &dyn AnyVerb,
         options: &JudgeOptions<'_>,
         progress: &ProgressIndicator,
@@ -216,15 +243,14 @@ impl Assessment {
         let mut from_ordinal = i32::MIN;
         while started_at.elapsed() <= JUDGING_TIMEOUT {
             let (claim, next_ordinal) =
-                bulk::fetch_member_page(tx, from_ordinal, BATCH_SIZE).await?;
+                bulk::fetch_member_page(tx, operation, from_ordinal, BATCH_SIZE).await?;
             if claim.ids.is_empty() {
                 break;
             }
             from_ordinal = next_ordinal;
 
-            verb.begin_batch(claim.table);
             let forecast = verb
-                .forecast(tx, &claim.ids, options.terms(), &self.forecast)
+                .forecast(tx, &claim.ids, claim.table, options.terms(), &self.forecast)
                 .await?;
             self.judge_batch(forecast, options, BATCH_SIZE as usize);
             progress.set_position(self.judged_count);
@@ -263,9 +289,8 @@ impl Assessment {
                 break;
             }
 
-            verb.begin_batch(table);
             let forecast = verb
-                .forecast(tx, ids, options.terms(), &assessment.forecast)
+                .forecast(tx, ids, table, options.terms(), &assessment.forecast)
                 .await?;
             assessment.judge_batch(forecast, options, BATCH_SIZE as usize);
             progress.set_position(assessment.judged_count);

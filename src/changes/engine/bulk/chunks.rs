@@ -5,7 +5,8 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::flags::DEFAULT_CHUNK_SIZE;
-use super::pace::{BulkPace, ChunkLimits, EarlyStop, Pacer};
+use super::pace::BulkPace;
+use super::pacer::{ChunkLimits, EarlyStop, Pacer, PacerStep};
 use super::second_connection::SecondConnection;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::locks::OnLocked;
@@ -19,7 +20,7 @@ use crate::output::format::NextStep;
 use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::store::operator::bulk::{
-    ChunkResult, MemberClaim, OrdinalWindow, fetch_results, fetch_totals,
+    Attribution, ChunkResult, MemberClaim, OrdinalWindow, fetch_results, fetch_totals,
 };
 use crate::store::{AuditedTx, OperationSpec, Store, UnfinishedWork};
 
@@ -44,6 +45,7 @@ pub async fn apply(
         verb,
         overrides,
         spec,
+        attribution: attribution_with_pace(spec, pace),
         size: resolve_chunk_size(context, verb, requested_chunk_size, pace).await?,
     };
 
@@ -74,6 +76,16 @@ pub async fn apply(
         context.console.warn(&format!("stopped: {}", stop.reason));
     }
     conclusion
+}
+
+/// Adds the pace to the record of each chunk, because flags can override the one in the plan.
+fn attribution_with_pace(spec: &OperationSpec, pace: BulkPace) -> Attribution {
+    let attribution = super::attribution(spec);
+    let unpaced = BulkPace::default();
+    if pace == unpaced && BulkPace::from_recorded(&spec.parameters) == unpaced {
+        return attribution;
+    }
+    attribution.with_field("pace", pace.parameters())
 }
 
 async fn resolve_chunk_size(
@@ -144,6 +156,7 @@ pub(super) struct OperationChunks<'a> {
     verb: &'a dyn AnyVerb,
     overrides: &'a [&'static str],
     spec: &'a OperationSpec,
+    attribution: Attribution,
     pub size: u32,
 }
 
@@ -169,7 +182,7 @@ impl OperationChunks<'_> {
         };
 
         let chunk = store
-            .process_chunk(self.spec, &super::attribution(self.spec), window, work)
+            .process_chunk(self.spec, &self.attribution, window, work)
             .await?;
         // Only a committed chunk has a tally.
         if chunk.as_ref().is_some_and(|chunk| chunk.tally.is_some()) {
@@ -197,7 +210,10 @@ async fn apply_chunks(
 ) -> Result<ChunkSummary> {
     let spec = chunks.spec;
     let total = tally.pending;
-    let mut pacer = Pacer::new(pace, spec, context.is_takeover());
+    let is_continuation = context
+        .prior_consent()
+        .is_some_and(|consent| consent.is_continuation);
+    let mut pacer = Pacer::new(pace, spec, is_continuation);
     let progress = context
         .console
         .start_progress(spec.action.name(), Some(total));
@@ -210,9 +226,13 @@ async fn apply_chunks(
             .wait_for_next_chunk(context, chunks.size, scan.tally)
             .await?
         {
-            Ok(limits) => limits,
-            Err(stop) => {
+            PacerStep::Chunk(limits) => limits,
+            PacerStep::Stop(stop) => {
                 early_stop = Some(stop);
+                break;
+            }
+            PacerStep::Ended => {
+                scan.tally = fetch_tally(context, spec.operation_id).await?;
                 break;
             }
         };

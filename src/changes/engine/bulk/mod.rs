@@ -10,6 +10,7 @@
 mod chunks;
 pub mod flags;
 pub mod pace;
+mod pacer;
 mod second_connection;
 
 use serde::{Deserialize, Serialize};

@@ -1,13 +1,9 @@
 //! The rules of `dlq give-up`, which marks dead letters as never to be retried.
 
-use std::collections::BTreeMap;
-
-use uuid::Uuid;
-
 use super::NoteAuthor;
+use super::rule::DeadLetterRule;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::{handover, other_incarnations};
-use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -17,35 +13,28 @@ use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::dispositions::OperatorDecision;
 use crate::store::{AuditedTx, ReadTx};
 
-pub fn give_up_verb(author: NoteAuthor) -> impl Verb {
-    GiveUpVerb { author }
+pub struct GiveUpVerb {
+    pub author: NoteAuthor,
 }
 
-struct GiveUpVerb {
-    author: NoteAuthor,
-}
-
-impl Verb for GiveUpVerb {
+impl DeadLetterRule for GiveUpVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> ChangeAction {
-        ChangeAction::GiveUp
-    }
-
-    fn overrides(&self) -> Vec<&'static str> {
-        Vec::new()
-    }
+    const ACTION: ChangeAction = ChangeAction::GiveUp;
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
-        selected.without_no_ops([NoOp::Recovered, NoOp::GivenUpByOperator])
+        selected.without_no_ops([
+            NoOp::Recovered,
+            NoOp::GivenUpByOperator,
+            NoOp::GivenUpByService,
+        ])
     }
 
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
-        let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         handover::warn_about_ownership(tx, &mut planned).await?;
         other_incarnations::warn(tx, &mut planned).await?;
 
@@ -55,8 +44,8 @@ impl Verb for GiveUpVerb {
             };
             let letter = &resolved.letter;
 
-            // An operator may still give up a dead letter that the service gave up. Doing so also
-            // excludes it from the service's campaigns.
+            // An operator may still give up a dead letter that the service gave up, by its id or
+            // its status. Doing so also excludes it from the service's campaigns.
             if letter.recovery_status == RecoveryStatus::GIVEN_UP
                 && letter.disposition == Disposition::MARK_PERMANENTLY_FAILED
             {
@@ -68,18 +57,6 @@ impl Verb for GiveUpVerb {
         }
 
         Ok(planned)
-    }
-
-    async fn fetch_subjects(
-        &self,
-        tx: &mut ReadTx<'_>,
-        planned: &[PlannedItem<Self::Facts>],
-    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        super::fetch_subjects(tx, super::planned_letters(planned)).await
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        dead_letters::lock(tx, ids).await
     }
 
     async fn apply(

@@ -1,16 +1,14 @@
 //! The rules of `dlq hold`, which excludes dead letters from automatic recovery.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::rule::DeadLetterRule;
 use super::{DispositionGuard, NoteAuthor};
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::changes::verbs::guards::other_incarnations;
-use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::no_op::NoOp;
@@ -50,12 +48,10 @@ impl HoldVerb {
     }
 }
 
-impl Verb for HoldVerb {
+impl DeadLetterRule for HoldVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> ChangeAction {
-        ChangeAction::Hold
-    }
+    const ACTION: ChangeAction = ChangeAction::Hold;
 
     fn overrides(&self) -> Vec<&'static str> {
         [self.guard.override_flags(), self.handover.override_flags()].concat()
@@ -80,10 +76,9 @@ impl Verb for HoldVerb {
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let stays_held = tx.capabilities().recovery_rules().sweep_keeps_held;
-        let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         other_incarnations::warn(tx, &mut planned).await?;
 
         let already_held: Vec<Uuid> = planned
@@ -143,18 +138,6 @@ impl Verb for HoldVerb {
         }
 
         Ok(planned)
-    }
-
-    async fn fetch_subjects(
-        &self,
-        tx: &mut ReadTx<'_>,
-        planned: &[PlannedItem<Self::Facts>],
-    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        super::fetch_subjects(tx, super::planned_letters(planned)).await
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        dead_letters::lock(tx, ids).await
     }
 
     async fn apply(

@@ -8,6 +8,7 @@ pub mod purge;
 pub mod release_cohort;
 pub mod restore;
 pub mod retry_by_service;
+mod rule;
 pub mod sweep;
 pub mod unhold;
 
@@ -79,7 +80,7 @@ impl NoteAuthor {
     pub fn to_note(&self, tx: &AuditedTx<'_>) -> OperatorNote {
         OperatorNote {
             actor: self.actor.clone(),
-            text: self.text.as_deref().unwrap_or(tx.summary()).to_owned(),
+            text: self.text.clone().unwrap_or_else(|| tx.summary()),
         }
     }
 }
@@ -104,18 +105,9 @@ pub async fn fetch_subjects<'a>(
     Ok(subjects)
 }
 
-/// The dead letters of a plan, each with the id by which it was requested.
-fn planned_letters<F: AsRef<ResolvedLetter>>(
-    planned: &[PlannedItem<F>],
-) -> impl Iterator<Item = (Uuid, &DeadLetter)> {
-    planned
-        .iter()
-        .filter_map(|item| Some((item.requested_id, &item.facts.as_ref()?.as_ref().letter)))
-}
-
 /// Finds dead letters by their id, or by the id of a message with exactly one unrecovered dead
 /// letter.
-pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
+async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
     let mut matches_by_id = dead_letters::resolve_ids(tx, ids).await?;
     let missing: Vec<Uuid> = ids
         .iter()
@@ -146,7 +138,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<R
     Ok(planned)
 }
 
-/// Like [`find`], but objects to a dead letter that was recovered or whose message is back in a
+/// Like `find`, but objects to a dead letter that was recovered or whose message is back in a
 /// work table.
 pub async fn find_unrecovered(
     tx: &mut ReadTx<'_>,
@@ -292,7 +284,7 @@ pub fn unreadable_item<F>(requested_id: Uuid, letter: &UnreadableLetter) -> Plan
 
 /// Locks the dead letters that [`find`] would choose. Waits for a single one, but skips locked rows
 /// if there are several.
-pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
+async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
     let mut matches_by_id = dead_letters::resolve_ids(tx, ids).await?;
     let recovery = tx.capabilities().recovery_rules();
     let looked_up: Vec<PlannedItem<ResolvedLetter>> = ids

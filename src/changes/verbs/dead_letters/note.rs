@@ -1,15 +1,12 @@
 //! The rules of `dlq note`, which appends a line to the notes of dead letters.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use uuid::Uuid;
 
 use super::NoteAuthor;
+use super::rule::DeadLetterRule;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover;
-use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::error::Result;
 use crate::store::service::dead_letters::ResolvedLetter;
@@ -25,16 +22,12 @@ pub struct NoteVerb {
     pub author: NoteAuthor,
 }
 
-impl Verb for NoteVerb {
+impl DeadLetterRule for NoteVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> ChangeAction {
-        ChangeAction::Note
-    }
-
-    fn overrides(&self) -> Vec<&'static str> {
-        Vec::new()
-    }
+    const ACTION: ChangeAction = ChangeAction::Note;
+    /// The outcome of a recovery is worth recording.
+    const ACCEPTS_RECOVERED: bool = true;
 
     fn parameters(&self) -> Value {
         json!(self.options)
@@ -43,10 +36,8 @@ impl Verb for NoteVerb {
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
-        // Recovered dead letters accept notes too, because the outcome is worth recording.
-        let mut planned = dead_letters::find(tx, ids).await?;
         handover::warn_about_ownership(tx, &mut planned).await?;
 
         for item in &mut planned {
@@ -63,18 +54,6 @@ impl Verb for NoteVerb {
         }
 
         Ok(planned)
-    }
-
-    async fn fetch_subjects(
-        &self,
-        tx: &mut ReadTx<'_>,
-        planned: &[PlannedItem<Self::Facts>],
-    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        super::fetch_subjects(tx, super::planned_letters(planned)).await
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        dead_letters::lock(tx, ids).await
     }
 
     async fn apply(

@@ -7,9 +7,10 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::dead_letter_ids;
+use super::rule::DeadLetterRule;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover;
-use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use crate::changes::{done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, Objection, PlannedItem};
 use crate::domain::replay::choice::is_unrecovered;
 use crate::domain::status::RecoveryStatus;
@@ -39,12 +40,12 @@ pub struct PurgeVerb {
     pub guard: OwnerGuard,
 }
 
-impl Verb for PurgeVerb {
+impl DeadLetterRule for PurgeVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> ChangeAction {
-        ChangeAction::Purge
-    }
+    const ACTION: ChangeAction = ChangeAction::Purge;
+    const ACCEPTS_RECOVERED: bool = true;
+    const DESCRIBES_ITEMS: bool = false;
 
     fn overrides(&self) -> Vec<&'static str> {
         self.guard.override_flags()
@@ -57,9 +58,8 @@ impl Verb for PurgeVerb {
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
-        let mut planned = dead_letters::find(tx, ids).await?;
         handover::check_deletion(tx, &mut planned).await?;
         let (events, progress) = fetch_collective_progress(tx, planned.iter()).await?;
 
@@ -91,10 +91,6 @@ impl Verb for PurgeVerb {
         }
 
         Ok(planned)
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        dead_letters::lock(tx, ids).await
     }
 
     async fn apply(

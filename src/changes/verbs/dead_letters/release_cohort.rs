@@ -5,19 +5,17 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use uuid::Uuid;
 
 use super::NoteAuthor;
+use super::rule::DeadLetterRule;
 use crate::base::duration::format_exact;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
-use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
 use crate::store::service::dead_letters::ResolvedLetter;
-use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::writes::wakeups;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -34,12 +32,13 @@ pub struct ReleaseCohortVerb {
     pub author: NoteAuthor,
 }
 
-impl Verb for ReleaseCohortVerb {
+impl DeadLetterRule for ReleaseCohortVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> ChangeAction {
-        ChangeAction::ReleaseCohort
-    }
+    const ACTION: ChangeAction = ChangeAction::ReleaseCohort;
+    const DESCRIBES_ITEMS: bool = false;
+    /// There is a single chunk, because the service releases a cohort completely or not at all.
+    const CHUNK_SIZE: u32 = i32::MAX.unsigned_abs();
 
     fn overrides(&self) -> Vec<&'static str> {
         self.handover.override_flags()
@@ -49,17 +48,11 @@ impl Verb for ReleaseCohortVerb {
         json!(self.options)
     }
 
-    /// Uses a single chunk, because the service releases a cohort completely or not at all.
-    fn default_chunk_size(&self, _capabilities: &Capabilities) -> u32 {
-        i32::MAX.unsigned_abs()
-    }
-
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
-        let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         let seconds = u64::try_from(self.options.stagger_seconds).unwrap_or_default();
         let period = format_exact(Duration::from_secs(seconds));
 
@@ -108,10 +101,6 @@ impl Verb for ReleaseCohortVerb {
             item.objections
                 .push(Objection::new("whole-cohort", message));
         }
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        dead_letters::lock(tx, ids).await
     }
 
     async fn apply(

@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use crate::changes::engine::side_effects;
 use crate::changes::verbs::guards::rerun;
-use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
 use crate::error::Result;
 use crate::store::operator::retention::{self, PruneSummary};
@@ -21,6 +21,7 @@ pub struct RestoreVerb {
 
 impl Verb for RestoreVerb {
     type Facts = PurgedLetter;
+    type Prefetched = ();
 
     fn action(&self) -> ChangeAction {
         ChangeAction::Restore
@@ -37,13 +38,13 @@ impl Verb for RestoreVerb {
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<PurgedLetter>>> {
-        let mut purged = purges::fetch_purged(tx, self.purge, ids).await?;
+        let mut purged = purges::fetch_purged(tx, self.purge, batch.ids).await?;
         let pruned = retention::fetch_prune_summary(tx, self.purge).await?;
 
-        let mut planned = Vec::with_capacity(ids.len());
-        for &id in ids {
+        let mut planned = Vec::with_capacity(batch.ids.len());
+        for &id in batch.ids {
             planned.push(match purged.remove(&id) {
                 Some(letter) => plan_item(letter, pruned),
                 None => {
@@ -59,8 +60,13 @@ impl Verb for RestoreVerb {
     }
 
     /// There is no row to lock yet. If two sessions insert the same one, only one succeeds.
-    async fn lock(&self, _: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        Ok(Locks::without_lookup(ids.iter().copied().collect()))
+    async fn lock(
+        &self,
+        _: &mut AuditedTx<'_>,
+        batch: &mut ItemBatch<'_>,
+        _: OnLocked,
+    ) -> Result<Locks> {
+        Ok(Locks::without_lookup(batch.ids.iter().copied().collect()))
     }
 
     async fn apply(

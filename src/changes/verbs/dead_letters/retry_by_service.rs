@@ -1,15 +1,13 @@
 //! The rules of `dlq retry-by-service`, which makes dead letters due for the service's recovery.
 
-use std::collections::BTreeMap;
-
 use serde_json::{Value, json};
-use uuid::Uuid;
 
+use super::rule::DeadLetterRule;
 use super::{DispositionGuard, NoteAuthor};
+use crate::base::instant::Instant;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::changes::verbs::work_rows::retry::RetryOptions;
-use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::recovery_policy::policy_for;
@@ -31,12 +29,10 @@ pub struct RetryByServiceVerb {
     pub author: NoteAuthor,
 }
 
-impl Verb for RetryByServiceVerb {
+impl DeadLetterRule for RetryByServiceVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> ChangeAction {
-        ChangeAction::RetryByService
-    }
+    const ACTION: ChangeAction = ChangeAction::RetryByService;
 
     fn overrides(&self) -> Vec<&'static str> {
         [self.guard.override_flags(), self.handover.override_flags()].concat()
@@ -56,13 +52,16 @@ impl Verb for RetryByServiceVerb {
             .without_no_ops([NoOp::Requeued])
     }
 
+    fn check_options(&self, now: Instant) -> Result<()> {
+        self.at.resolve(now).map(drop)
+    }
+
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
-        let at = self.at.resolve(tx.now())?;
-        let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
+        let at = self.at.at();
         let live_instance_count = instances::fetch_live_ids(tx).await?.len();
 
         for item in &mut planned {
@@ -80,7 +79,7 @@ impl Verb for RetryByServiceVerb {
             let reason = letter.failure_reason;
             let effect = match at {
                 None if policy_for(reason).max_attempts == 0 => format!(
-                    "The service gives it up again, because it never retries messages that failed \
+                    "The service holds it again, because it never retries messages that failed \
                      with {reason}."
                 ),
                 Some(at) => format!(
@@ -111,20 +110,6 @@ impl Verb for RetryByServiceVerb {
         );
 
         Ok(planned)
-    }
-
-    async fn fetch_subjects(
-        &self,
-        tx: &mut ReadTx<'_>,
-        planned: &[PlannedItem<Self::Facts>],
-    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        super::fetch_subjects(tx, super::planned_letters(planned)).await
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        // Reject a time in the past before waiting for a lock.
-        self.at.resolve(tx.now())?;
-        dead_letters::lock(tx, ids).await
     }
 
     async fn apply(

@@ -4,10 +4,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::rule::DeadLetterRule;
 use super::{NoteAuthor, dead_letter_id};
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
-use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::replay::earlier::RequeueTime;
@@ -28,12 +28,11 @@ pub struct SweepVerb {
     pub author: NoteAuthor,
 }
 
-impl Verb for SweepVerb {
+impl DeadLetterRule for SweepVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> ChangeAction {
-        ChangeAction::Sweep
-    }
+    const ACTION: ChangeAction = ChangeAction::Sweep;
+    const DESCRIBES_ITEMS: bool = false;
 
     fn overrides(&self) -> Vec<&'static str> {
         self.handover.override_flags()
@@ -46,9 +45,8 @@ impl Verb for SweepVerb {
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
-        let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         let dead_letter_ids: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
         let sweepable =
             dispositions::find_sweepable(tx, &dead_letter_ids, &self.options.generation).await?;
@@ -80,10 +78,6 @@ impl Verb for SweepVerb {
         );
 
         Ok(planned)
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        dead_letters::lock(tx, ids).await
     }
 
     async fn apply(

@@ -1,18 +1,16 @@
 //! The rules of `dlq unhold`, which returns held dead letters to automatic recovery.
 
-use std::collections::BTreeMap;
-
 use uuid::Uuid;
 
+use super::rule::DeadLetterRule;
 use super::{DispositionGuard, NoteAuthor};
 use crate::base::instant::Instant;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
-use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::dead_letter::{NextRecovery, RecoveryRules};
 use crate::domain::no_op::NoOp;
-use crate::domain::recovery_policy::{PolicyStep, next_step};
+use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step};
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::Disposition;
 use crate::error::Result;
@@ -33,12 +31,10 @@ pub struct HeldLetter {
     next_recovery_at: Option<Instant>,
 }
 
-impl Verb for UnholdVerb {
+impl DeadLetterRule for UnholdVerb {
     type Facts = HeldLetter;
 
-    fn action(&self) -> ChangeAction {
-        ChangeAction::Unhold
-    }
+    const ACTION: ChangeAction = ChangeAction::Unhold;
 
     fn overrides(&self) -> Vec<&'static str> {
         [self.guard.override_flags(), self.handover.override_flags()].concat()
@@ -53,20 +49,19 @@ impl Verb for UnholdVerb {
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        found: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<HeldLetter>>> {
         let now = tx.now();
         let recovery = tx.capabilities().recovery_rules();
-        let resolved = dead_letters::find_unrecovered(tx, ids).await?;
-        let dead_letter_ids: Vec<Uuid> = resolved
+        let dead_letter_ids: Vec<Uuid> = found
             .iter()
             .filter_map(|item| Some(item.facts.as_ref()?.letter.dead_letter_id))
             .collect();
         let due_before_hold =
             dispositions::fetch_due_times_before_hold(tx, &dead_letter_ids).await?;
 
-        let mut planned = Vec::with_capacity(resolved.len());
-        for item in resolved {
+        let mut planned = Vec::with_capacity(found.len());
+        for item in found {
             let mut item = item.map_facts(|resolved| {
                 let due = due_before_hold.get(&resolved.letter.dead_letter_id);
                 let next_recovery_at = due.copied().flatten().filter(|time| *time > now);
@@ -94,18 +89,6 @@ impl Verb for UnholdVerb {
         );
 
         Ok(planned)
-    }
-
-    async fn fetch_subjects(
-        &self,
-        tx: &mut ReadTx<'_>,
-        planned: &[PlannedItem<Self::Facts>],
-    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        super::fetch_subjects(tx, super::planned_letters(planned)).await
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        dead_letters::lock(tx, ids).await
     }
 
     async fn apply(
@@ -145,9 +128,14 @@ impl HeldLetter {
 
         let letter = &self.resolved.letter;
         let effect = match next_step(letter.failure_reason, letter.recovery_attempts) {
-            PolicyStep::End { .. } => {
-                "It has no retries left, so the service gives it up at its next scan."
-            }
+            PolicyStep::End { policy } => match policy.end_state {
+                RecoveryEndState::Held => {
+                    "It has no retries left, so the service holds it for review at its next scan."
+                }
+                RecoveryEndState::GivenUp => {
+                    "It has no retries left, so the service gives it up at its next scan."
+                }
+            },
             PolicyStep::Recover { .. } => {
                 "The service retries it at its next scan, within 10 minutes."
             }

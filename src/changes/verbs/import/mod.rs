@@ -14,7 +14,7 @@ use uuid::Uuid;
 use self::file::ImportFile;
 use super::dead_letters::NoteAuthor;
 use super::guards::rerun::{self, RerunGuard};
-use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
 use crate::domain::rerun::{RerunRoute, objections};
 use crate::domain::tables::{SourceTable, short_table_name};
@@ -206,6 +206,7 @@ impl ImportVerb {
 
 impl Verb for ImportVerb {
     type Facts = ImportCandidate;
+    type Prefetched = ();
 
     fn action(&self) -> ChangeAction {
         ChangeAction::Import
@@ -226,12 +227,12 @@ impl Verb for ImportVerb {
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<ImportCandidate>>> {
-        let mut planned = Vec::with_capacity(ids.len());
-        for batch in self.file.batches(ids) {
-            let candidates = copies::compare_imports(tx, &self.file.read_lines(batch)?).await?;
-            let mut items: Vec<_> = batch
+        let mut planned = Vec::with_capacity(batch.ids.len());
+        for part in self.file.batches(batch.ids) {
+            let candidates = copies::compare_imports(tx, &self.file.read_lines(part)?).await?;
+            let mut items: Vec<_> = part
                 .iter()
                 .zip(candidates)
                 .map(|(id, candidate)| self.plan_item(*id, candidate))
@@ -243,8 +244,13 @@ impl Verb for ImportVerb {
     }
 
     /// There is no row to lock yet. One that is inserted concurrently is left alone.
-    async fn lock(&self, _: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        Ok(Locks::without_lookup(ids.iter().copied().collect()))
+    async fn lock(
+        &self,
+        _: &mut AuditedTx<'_>,
+        batch: &mut ItemBatch<'_>,
+        _: OnLocked,
+    ) -> Result<Locks> {
+        Ok(Locks::without_lookup(batch.ids.iter().copied().collect()))
     }
 
     async fn apply(

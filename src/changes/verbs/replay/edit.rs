@@ -8,7 +8,7 @@ use super::plan::ReplayItem;
 use super::verb::{ReplayVerb, to_requeue_message};
 use crate::base::sentences::Sentences;
 use crate::changes::verbs::work_rows::append_woken;
-use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::replay::facts::DeadLetterBody;
@@ -28,12 +28,11 @@ pub struct EditVerb {
     /// The JSON paths that differ between the old and the new body.
     pub changed_paths: Vec<String>,
     pub actor: String,
-    /// The line for the notes of the dead letter.
-    pub note: String,
 }
 
 impl Verb for EditVerb {
     type Facts = ReplayItem;
+    type Prefetched = ();
 
     fn action(&self) -> ChangeAction {
         ChangeAction::Edit
@@ -52,9 +51,9 @@ impl Verb for EditVerb {
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
-        let mut planned = self.replay.plan(tx, ids).await?;
+        let mut planned = self.replay.plan(tx, batch).await?;
         object_to_uneditable(&mut planned, tx.capabilities().recovery_rules());
         for item in &mut planned {
             let Some(replay) = &item.facts else { continue };
@@ -90,9 +89,14 @@ impl Verb for EditVerb {
         self.replay.rows_to_lock(item)
     }
 
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+    async fn lock(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        batch: &mut ItemBatch<'_>,
+        _: OnLocked,
+    ) -> Result<Locks> {
         // An edit always names one id.
-        self.replay.lock(tx, ids, OnLocked::Wait).await
+        self.replay.lock(tx, batch, OnLocked::Wait).await
     }
 
     async fn apply(
@@ -178,7 +182,11 @@ impl EditVerb {
     ) -> Result<Value> {
         let note = &OperatorNote {
             actor: self.actor.clone(),
-            text: self.note.clone(),
+            text: format!(
+                "edit: superseded by message {}: {}",
+                self.edit.message_id,
+                tx.reason_with_ticket()
+            ),
         };
         let disposition = Disposition::MARK_PERMANENTLY_FAILED;
         let given_up = dispositions::decide(

@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::options::ReplayOptions;
 use super::verb::ReplayVerb;
 use crate::base::sentences::Sentences;
-use crate::changes::Verb;
+use crate::changes::{ItemBatch, Verb};
 use crate::domain::change::PlannedItem;
 use crate::error::{ExitStatus, Result};
 use crate::settings::Settings;
@@ -105,7 +105,7 @@ pub async fn predict_replays(
         let plan_replay = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(STATEMENT_TIMEOUT).await?;
             ReplayVerb::new(ReplayOptions::default(), settings)?
-                .plan(tx, &dead_letter_ids)
+                .plan(tx, ItemBatch::from_ids(&dead_letter_ids))
                 .await
         };
 

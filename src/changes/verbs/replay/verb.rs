@@ -16,7 +16,7 @@ use crate::changes::engine::bulk;
 use crate::changes::verbs::dead_letters::fetch_subjects;
 use crate::changes::verbs::dead_letters::save_before_images;
 use crate::changes::verbs::work_rows::append_woken;
-use crate::changes::{HANDED_OVER, ItemSubject, Locks, OnLocked, Verb, done, moved};
+use crate::changes::{HANDED_OVER, ItemBatch, ItemSubject, Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::no_op::NoOp;
@@ -111,6 +111,7 @@ fn affected_dead_letters(choice: &DeadLetterChoice) -> impl Iterator<Item = Uuid
 
 impl Verb for ReplayVerb {
     type Facts = ReplayItem;
+    type Prefetched = ();
 
     fn action(&self) -> ChangeAction {
         ChangeAction::Replay
@@ -140,14 +141,14 @@ impl Verb for ReplayVerb {
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
-        ids: &[Uuid],
+        batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
         let sagas = SagaLookup {
             configured: &self.sagas,
             include_library: self.library_sagas,
             allow_unknown: self.options.overrides.include_closed_sagas,
         };
-        plan(tx, ids, &self.options, sagas).await
+        plan(tx, batch.ids, &self.options, sagas).await
     }
 
     /// Warns how long the service may take to pick up the messages that are handed to it.
@@ -221,20 +222,20 @@ impl Verb for ReplayVerb {
     async fn lock(
         &self,
         tx: &mut AuditedTx<'_>,
-        ids: &[Uuid],
+        batch: &mut ItemBatch<'_>,
         on_locked: OnLocked,
     ) -> Result<Locks> {
         if on_locked != OnLocked::Wait {
             // A bulk change locks all dead letters of the messages, so that it need not look up
             // their owners first.
-            return replay::lock(tx, ids).await.map(Locks::without_lookup);
+            return replay::lock(tx, batch.ids).await.map(Locks::without_lookup);
         }
 
-        let located = locate(tx, ids, &self.options).await?;
+        let located = locate(tx, batch.ids, &self.options).await?;
         let choices = || located.iter().filter_map(|item| item.facts.as_ref());
         let dead_letter_ids: BTreeSet<Uuid> = choices().flat_map(affected_dead_letters).collect();
         let dead_letter_ids = Vec::from_iter(dead_letter_ids);
-        let wait_for_lock = ids.len() == 1;
+        let wait_for_lock = batch.ids.len() == 1;
         let locked = dead_letters::lock(tx, &dead_letter_ids, wait_for_lock).await?;
 
         let streams: Vec<Uuid> = choices()

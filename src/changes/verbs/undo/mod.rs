@@ -126,7 +126,7 @@ fn explain_missing_undo(action: ChangeAction) -> &'static str {
         ChangeAction::Purge => "there is a separate command for restoring dead letters",
         ChangeAction::Erase => "no copy was kept",
         ChangeAction::Restore => "only a purge can remove the finished dead letters it restored",
-        ChangeAction::Undo => "it is an undo operation",
+        ChangeAction::Undo => "only the original command can repeat the change",
         ChangeAction::Compensate | ChangeAction::Complete | ChangeAction::Reconcile => {
             "the service made the changes, and whizbang can't reverse them"
         }
@@ -234,7 +234,8 @@ impl UndoMethod {
             | ChangeAction::Policy
             | ChangeAction::Look
             | ChangeAction::Prune
-            | ChangeAction::Migrate => None,
+            | ChangeAction::Migrate
+            | ChangeAction::Request => None,
         }
     }
 

@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::plan::{UndoItem, find, plan};
 use super::{UndoMethod, UndoSettings};
 use crate::changes::verbs::work_rows::{append_woken, attempt_limit, is_due};
-use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -247,6 +247,7 @@ impl UndoVerb {
 
 impl Verb for UndoVerb {
     type Facts = UndoItem;
+    type Prefetched = ();
 
     fn action(&self) -> ChangeAction {
         ChangeAction::Undo
@@ -276,8 +277,12 @@ impl Verb for UndoVerb {
         })
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<UndoItem>>> {
-        plan(tx, ids, self.settings).await
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        batch: ItemBatch<'_>,
+    ) -> Result<Vec<PlannedItem<UndoItem>>> {
+        plan(tx, batch.ids, self.settings).await
     }
 
     fn rows_to_lock(&self, item: &PlannedItem<UndoItem>) -> Vec<Uuid> {
@@ -298,17 +303,17 @@ impl Verb for UndoVerb {
     async fn lock(
         &self,
         tx: &mut AuditedTx<'_>,
-        ids: &[Uuid],
+        batch: &mut ItemBatch<'_>,
         on_locked: OnLocked,
     ) -> Result<Locks> {
         if on_locked != OnLocked::Wait
-            && let Some(locks) = self.lock_recorded(tx, ids).await?
+            && let Some(locks) = self.lock_recorded(tx, batch.ids).await?
         {
             return Ok(locks);
         }
 
         // Rows that no longer exist need no lock.
-        let located = find(tx, ids, self.settings).await?;
+        let located = find(tx, batch.ids, self.settings).await?;
         let items = || located.iter().filter_map(|item| item.facts.as_ref());
         let rows: Vec<_> = items()
             .filter(|item| item.row_exists)
@@ -319,7 +324,7 @@ impl Verb for UndoVerb {
             .filter_map(|item| item.recorded.dead_letter_id)
             .collect();
 
-        let wait_for_lock = ids.len() == 1;
+        let wait_for_lock = batch.ids.len() == 1;
         let locked = lock(tx, &rows, &dead_letter_ids, wait_for_lock).await?;
         Ok(Locks::new(locked, located))
     }

@@ -4,6 +4,7 @@
 use clap::Args;
 use serde::{Deserialize, Serialize};
 
+use super::rule::PlannedRow;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{Objection, PlannedItem};
 use crate::domain::tables::WorkTable;
@@ -35,6 +36,16 @@ pub struct AttemptLimitArgs {
     pub max_attempts: i32,
 }
 
+impl Default for AttemptLimitArgs {
+    fn default() -> Self {
+        Self {
+            reset_attempts: false,
+            keep_attempts: false,
+            max_attempts: DEFAULT_MAX_ATTEMPTS,
+        }
+    }
+}
+
 impl AttemptLimitArgs {
     pub fn override_flags(self) -> Vec<&'static str> {
         if self.reset_attempts {
@@ -45,8 +56,8 @@ impl AttemptLimitArgs {
     }
 
     /// Objects to running a row at the attempt limit, or only warns with `--keep-attempts`.
-    pub fn check(self, item: &mut PlannedItem<WorkRow>) {
-        let Some(row) = item.facts.as_ref() else {
+    pub fn check(self, item: &mut PlannedItem<PlannedRow>) {
+        let Some(PlannedRow { row, .. }) = &item.facts else {
             return;
         };
         if !row.is_at_cap(self.max_attempts) {
@@ -57,7 +68,10 @@ impl AttemptLimitArgs {
         if self.keep_attempts {
             item.warnings.push(warning);
         } else {
-            let message = format!("{warning}; use --keep-attempts to allow this");
+            let message = format!(
+                "{warning}; use {RESET_ATTEMPTS} to give it new attempts, or --keep-attempts to \
+                 allow this"
+            );
             item.objections
                 .push(Objection::unless(RESET_ATTEMPTS, "at-cap", message));
         }

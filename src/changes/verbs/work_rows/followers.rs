@@ -1,11 +1,10 @@
 //! Works out which followers are blocked or unblocked by a change to a row (facts §4).
 
-use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use super::rows;
+use super::rule::PlannedRow;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::base::text::counted;
@@ -18,52 +17,40 @@ use crate::store::ReadTx;
 use crate::store::service::work_rows::followers as store;
 
 /// The queue of each affected stream, read once before any lock is taken.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct StreamQueues {
-    /// The queues by table, or `None` before they are loaded. A table has no entry if its queues
-    /// are too long to read.
-    queues: RefCell<Option<BTreeMap<WorkTable, Vec<QueuedRow>>>>,
-    /// Rows whose own schedule lets them be claimed after the change.
-    due: RefCell<BTreeSet<Uuid>>,
+    /// A table has no entry if its queues are too long to read.
+    by_table: BTreeMap<WorkTable, Vec<QueuedRow>>,
     /// Whether a row that waits to be grouped blocks its followers.
-    grouped_rows_block: Cell<bool>,
+    grouped_rows_block: bool,
 }
 
 impl StreamQueues {
-    /// Reads the queues of the planned rows, unless they are cached.
-    pub async fn load(&self, tx: &mut ReadTx<'_>, planned: &[PlannedItem<WorkRow>]) -> Result<()> {
-        if self.queues.borrow().is_some() {
-            return Ok(());
-        }
-
-        self.grouped_rows_block
-            .set(tx.capabilities().grouped_rows_block());
-        let mut queues = BTreeMap::new();
+    /// Reads the queues of the rows that were found.
+    pub async fn fetch(tx: &mut ReadTx<'_>, found: &[PlannedItem<WorkRow>]) -> Result<Self> {
+        let mut by_table = BTreeMap::new();
         for table in WorkTable::ALL {
-            let streams: BTreeSet<Uuid> = rows(planned.iter())
+            let streams: BTreeSet<Uuid> = found
+                .iter()
+                .filter_map(|item| item.facts.as_ref())
                 .filter(|row| row.table == table && row.can_have_followers())
                 .filter_map(|row| row.stream_id)
                 .collect();
             if let Some(queue) =
                 store::fetch_queued_rows(tx, table, &Vec::from_iter(streams)).await?
             {
-                queues.insert(table, queue);
+                by_table.insert(table, queue);
             }
         }
 
-        *self.queues.borrow_mut() = Some(queues);
-        Ok(())
-    }
-
-    /// Clears the cache for the next batch.
-    pub fn clear(&self) {
-        self.queues.take();
-        self.due.take();
+        Ok(Self {
+            by_table,
+            grouped_rows_block: tx.capabilities().grouped_rows_block(),
+        })
     }
 
     fn rows_behind(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Option<BlockingImpact> {
-        let queues = self.queues.borrow();
-        let queue = queues.as_ref()?.get(&row.table)?;
+        let queue = self.by_table.get(&row.table)?;
         followers::blocking_impact(queue, row.message_id, removed)
     }
 
@@ -75,8 +62,7 @@ impl StreamQueues {
         if row.table == WorkTable::Perspective || !self.can_block(row) {
             return Vec::new();
         }
-        let queues = self.queues.borrow();
-        let Some(queue) = queues.as_ref().and_then(|queues| queues.get(&row.table)) else {
+        let Some(queue) = self.by_table.get(&row.table) else {
             return Vec::new();
         };
 
@@ -166,41 +152,11 @@ impl StreamQueues {
         self.can_block(row) && self.rows_behind(row, removed).is_none_or(frees_any)
     }
 
-    /// Records whether the row is due after the change. A row that is due blocks no other.
-    pub fn set_due(&self, row: &WorkRow, is_due: bool) {
-        let mut due_rows = self.due.borrow_mut();
-        if is_due {
-            due_rows.insert(row.message_id);
-        } else {
-            due_rows.remove(&row.message_id);
-        }
-    }
-
-    /// Warns about rows that stay blocked even after all ready items are changed.
-    pub fn warn_about_blockers(
-        &self,
-        planned: &mut [PlannedItem<WorkRow>],
-        overrides: &[&'static str],
-    ) {
-        let due = self.due.borrow();
-        let claimable: BTreeSet<Uuid> = ready_rows(planned, overrides)
-            .map(|row| row.message_id)
-            .filter(|id| due.contains(id))
-            .collect();
-
-        for item in planned {
-            if let Some(row) = &item.facts {
-                item.warnings
-                    .extend(self.still_blocked_warning(row, &claimable));
-            }
-        }
-    }
-
     /// Whether the row can block its stream.
     ///
     /// In most eras, a row that waits to be grouped cannot (facts §6.16).
     fn can_block(&self, row: &WorkRow) -> bool {
-        let is_queued = row.coalesce_group.is_none() || self.grouped_rows_block.get();
+        let is_queued = row.coalesce_group.is_none() || self.grouped_rows_block;
         row.can_have_followers() && is_queued
     }
 
@@ -232,12 +188,31 @@ impl StreamQueues {
     }
 }
 
+/// Warns about rows that stay blocked even after all ready items are changed.
+pub fn warn_about_blockers(planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
+    // A row that is due blocks no other.
+    let claimable: BTreeSet<Uuid> = ready_rows(planned, overrides)
+        .filter(|facts| facts.will_be_due())
+        .map(|facts| facts.row.message_id)
+        .collect();
+
+    for item in planned {
+        if let Some(PlannedRow { row, batch, .. }) = &item.facts {
+            item.warnings
+                .extend(batch.queues.still_blocked_warning(row, &claimable));
+        }
+    }
+}
+
 /// The rows that will change under the given override flags.
 pub fn ready_rows<'a>(
-    planned: &'a [PlannedItem<WorkRow>],
+    planned: &'a [PlannedItem<PlannedRow>],
     overrides: &'a [&'static str],
-) -> impl Iterator<Item = &'a WorkRow> {
-    rows(planned.iter().filter(move |item| item.is_ready(overrides)))
+) -> impl Iterator<Item = &'a PlannedRow> {
+    planned
+        .iter()
+        .filter(move |item| item.is_ready(overrides))
+        .filter_map(|item| item.facts.as_ref())
 }
 
 /// Describes why the remaining followers still wait. If nothing blocks them, they are leased.

@@ -1,23 +1,18 @@
 //! The rules of `park`, which pauses work rows in their queue.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::changes::verbs::work_rows::followers::StreamQueues;
-use crate::changes::verbs::work_rows::retention::{self, InboxRenewals, RetentionFlag};
+use crate::changes::verbs::work_rows::reschedule::reschedule;
+use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
+use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, attempt_limit};
-use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::no_op::NoOp;
-use crate::domain::tables::WorkTable;
-use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::flags::recorded::{self, overrides};
+use crate::flags::recorded::overrides;
 use crate::flags::time::FutureTime;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::{AuditedTx, ReadTx};
@@ -49,12 +44,12 @@ overrides! {
     }
 }
 
-pub struct ParkVerb {
+pub type ParkVerb = WorkRowVerb<ParkRule>;
+
+pub struct ParkRule {
     until: FutureTime,
     retention: RetentionFlag,
     reset: ResetFlag,
-    guards: work_rows::WorkRowGuardArgs,
-    queues: StreamQueues,
 }
 
 impl ParkVerb {
@@ -64,37 +59,20 @@ impl ParkVerb {
         reset: ResetFlag,
         guards: work_rows::WorkRowGuardArgs,
     ) -> Self {
-        Self {
+        let rule = ParkRule {
             until,
             retention,
             reset,
-            guards,
-            queues: StreamQueues::default(),
-        }
-    }
-
-    fn until(&self) -> Instant {
-        self.until.at().unwrap_or(Instant::Infinity)
+        };
+        Self { rule, guards }
     }
 }
 
-impl Verb for ParkVerb {
-    type Facts = WorkRow;
-
-    fn action(&self) -> ChangeAction {
-        ChangeAction::Park
-    }
-
-    fn begin_batch(&self, table: Option<WorkTable>) {
-        self.guards.restrict_to(table);
-        self.queues.clear();
-    }
+impl WorkRowRule for ParkRule {
+    const ACTION: ChangeAction = ChangeAction::Park;
 
     fn overrides(&self) -> Vec<&'static str> {
-        let mut overrides = self.guards.override_flags();
-        overrides.extend(self.retention.override_flags());
-        overrides.extend(self.reset.override_flags());
-        overrides
+        [self.retention.override_flags(), self.reset.override_flags()].concat()
     }
 
     fn parameters(&self) -> Value {
@@ -102,10 +80,7 @@ impl Verb for ParkVerb {
             .until
             .to_recorded()
             .unwrap_or_else(|| INDEFINITELY.to_owned());
-        recorded::merge([
-            json!(ParkOptions { until: Some(until) }),
-            self.guards.parameters(),
-        ])
+        json!(ParkOptions { until: Some(until) })
     }
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
@@ -117,19 +92,24 @@ impl Verb for ParkVerb {
         }
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<WorkRow>>> {
-        self.until.resolve(tx.now())?;
-        let until = self.until();
-        let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
-        self.queues.load(tx, &planned).await?;
+    fn check_options(&self, tx: &ReadTx<'_>) -> Result<()> {
+        self.until.resolve(tx.now()).map(drop)
+    }
 
-        let retention = retention::fetch_inbox_retention(tx, &planned).await?;
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &mut [PlannedItem<PlannedRow>],
+    ) -> Result<()> {
+        let until = self.until.at().unwrap_or(Instant::Infinity);
+        let retention = retention::fetch_inbox_retention(tx, planned).await?;
 
-        let now = tx.now();
-        for item in &mut planned {
-            let Some(row) = item.facts.as_ref() else {
+        for item in planned {
+            let Some(facts) = &mut item.facts else {
                 continue;
             };
+            facts.new_schedule = Some(until);
+            let PlannedRow { row, batch, .. } = &*facts;
 
             item.effect = match until {
                 Instant::Infinity => "It doesn't run until you unpark it.".into(),
@@ -151,14 +131,13 @@ impl Verb for ParkVerb {
             }
 
             item.objections
-                .extend(work_rows::object_if_state_missing(row, self.guards.table()));
+                .extend(work_rows::object_if_state_missing(row, batch.table));
             item.objections.extend(work_rows::object_if_coalescing(row));
-            item.warnings.extend(self.queues.blocking_warning(row));
+            item.warnings.extend(batch.queues.blocking_warning(row));
 
             if let Some(warning) = attempt_limit::parked_past_limit_warning(row, tx.capabilities())
             {
-                let promote =
-                    work_rows::suggest_command("promote", row.message_id, self.guards.table());
+                let promote = work_rows::suggest_command("promote", row.message_id, batch.table);
                 let message =
                     format!("{warning}; use {promote} to hold it as a dead letter instead");
                 item.objections.push(Objection::unless(
@@ -174,41 +153,17 @@ impl Verb for ParkVerb {
                     .push(attempt_limit::at_limit_warning(row, DEFAULT_MAX_ATTEMPTS));
             }
 
-            retention::check(item, Some(until), retention, now, self.guards.table());
+            retention::check(item, retention);
         }
 
-        Ok(planned)
-    }
-
-    async fn fetch_subjects(
-        &self,
-        _tx: &mut ReadTx<'_>,
-        planned: &[PlannedItem<WorkRow>],
-    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        Ok(work_rows::subjects(planned))
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        // Reject a time in the past before waiting for a lock.
-        self.until.resolve(tx.now())?;
-        let located = work_rows::locate(tx, ids, &self.guards).await?;
-        work_rows::lock(tx, located, &self.queues).await
+        Ok(())
     }
 
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &PlannedItem<WorkRow>)],
+        items: &[(i32, &PlannedItem<PlannedRow>)],
     ) -> Result<Vec<ItemOutcome>> {
-        let reset_attempts = self.reset.reset_attempts;
-        let schedule = |_: &WorkRow| Some(self.until());
-        work_rows::reschedule(
-            tx,
-            items,
-            reset_attempts,
-            &InboxRenewals::default(),
-            schedule,
-        )
-        .await
+        reschedule(tx, items, self.reset.reset_attempts).await
     }
 }

@@ -11,8 +11,9 @@ use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::work_rows;
-use crate::changes::verbs::work_rows::followers::{self, StreamQueues};
-use crate::changes::{self, ItemSubject, Locks, OnLocked, Verb, done};
+use crate::changes::verbs::work_rows::followers;
+use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
+use crate::changes::{self, done};
 use crate::domain::backoff::{self, DEFAULT_MAX_ATTEMPTS, ScheduledWait};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, Objection, PlannedItem};
 use crate::domain::dead_letter::RecoveryRules;
@@ -22,7 +23,6 @@ use crate::domain::status::Disposition;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::recorded;
 use crate::invocation::suggest::command;
 use crate::store::operator::images;
 use crate::store::postgres::quoting::quote_identifier;
@@ -69,14 +69,14 @@ impl Default for PromoteOptions {
     }
 }
 
-pub struct PromoteVerb {
+pub type PromoteVerb = WorkRowVerb<PromoteRule>;
+
+pub struct PromoteRule {
     /// The author of the notes on the new dead letters.
     author: NoteAuthor,
     options: PromoteOptions,
     /// Taken from the options, or looked up on first use.
     generation: OnceCell<String>,
-    guards: work_rows::WorkRowGuardArgs,
-    queues: StreamQueues,
 }
 
 impl PromoteVerb {
@@ -90,15 +90,16 @@ impl PromoteVerb {
             .clone()
             .map_or_else(OnceCell::new, OnceCell::from);
 
-        Self {
+        let rule = PromoteRule {
             author,
             options,
             generation,
-            guards,
-            queues: StreamQueues::default(),
-        }
+        };
+        Self { rule, guards }
     }
+}
 
+impl PromoteRule {
     /// Chooses the failure reason as the service would, because its recovery policy depends on the
     /// reason.
     fn failure_reason(&self, row: &WorkRow) -> FailureReason {
@@ -111,24 +112,15 @@ impl PromoteVerb {
         }
     }
 
-    async fn resolve_generation(&self, tx: &mut ReadTx<'_>) -> Result<()> {
-        if self.generation.get().is_none() {
-            let Some(generation) = promotion::find_generation(tx).await? else {
-                return Err(unknown_generation_error(tx).await?);
-            };
-            self.generation.get_or_init(|| generation);
-        }
-        Ok(())
-    }
-
     fn generation(&self) -> &str {
         self.generation.get().map_or("", String::as_str)
     }
 
     /// Describes the effect on a row and its followers, given that the rows in `removed` are
     /// promoted too.
-    fn describe_effect(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Sentences {
-        let mut effect = self.queues.describe_unblocked(row, removed);
+    fn describe_effect(&self, facts: &PlannedRow, removed: &BTreeSet<Uuid>) -> Sentences {
+        let PlannedRow { row, batch, .. } = facts;
+        let mut effect = batch.queues.describe_unblocked(row, removed);
         match self.options.fate {
             PromotedFate::Hold => {
                 effect.push("It stays on hold until you replay it or give it up.");
@@ -143,12 +135,14 @@ impl PromoteVerb {
     }
 
     /// Adds the objections and warnings that depend only on the row and the options.
-    fn check_row(&self, item: &mut PlannedItem<WorkRow>, recovery: RecoveryRules, now: Instant) {
-        let Some(row) = &item.facts else { return };
+    fn check_row(&self, item: &mut PlannedItem<PlannedRow>, recovery: RecoveryRules) {
+        let Some(PlannedRow { row, batch, .. }) = &item.facts else {
+            return;
+        };
         let left_to_service = self.options.fate == PromotedFate::Service;
 
         if row.is_state_missing {
-            let retry = work_rows::suggest_command("retry", row.message_id, self.guards.table());
+            let retry = work_rows::suggest_command("retry", row.message_id, batch.table);
             let message = format!(
                 "its wh_inbox_state row is missing, so the service's function would destroy the \
                  message; run {retry} first to create the row"
@@ -182,7 +176,7 @@ impl PromoteVerb {
                 );
             }
         } else {
-            item.warnings.extend(lost_delay_warning(row, now));
+            item.warnings.extend(lost_delay_warning(row, batch.now));
         }
     }
 
@@ -322,12 +316,18 @@ fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
 
 /// Objects to promoting a row if one of its followers stays in the queue, because the follower
 /// would run without it. The items are ordered from the last message of a stream to the first.
-fn object_to_skipped_followers(planned: &mut [PlannedItem<WorkRow>], overrides: &[&'static str]) {
+fn object_to_skipped_followers(
+    planned: &mut [PlannedItem<PlannedRow>],
+    overrides: &[&'static str],
+) {
     let mut staying_follower_by_lane = BTreeMap::new();
     for item in planned {
-        let Some(row) = item.facts.as_ref().filter(|row| row.processed_at.is_none()) else {
+        let Some(PlannedRow { row, .. }) = &item.facts else {
             continue;
         };
+        if row.processed_at.is_some() {
+            continue;
+        }
         let Some(stream) = row.stream_id else {
             continue;
         };
@@ -385,60 +385,61 @@ fn message_id_of(letter: &Value) -> Option<Uuid> {
     letter["source_id"].as_str()?.parse().ok()
 }
 
-impl Verb for PromoteVerb {
-    type Facts = WorkRow;
-
-    fn action(&self) -> ChangeAction {
-        ChangeAction::Promote
-    }
-
-    fn begin_batch(&self, table: Option<WorkTable>) {
-        self.guards.restrict_to(table);
-        self.queues.clear();
-    }
-
-    fn overrides(&self) -> Vec<&'static str> {
-        self.guards.override_flags()
-    }
+impl WorkRowRule for PromoteRule {
+    const ACTION: ChangeAction = ChangeAction::Promote;
 
     fn parameters(&self) -> Value {
         let options = PromoteOptions {
             generation: self.generation.get().cloned(),
             ..self.options.clone()
         };
-        recorded::merge([json!(options), self.guards.parameters()])
+        json!(options)
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<WorkRow>>> {
-        tx.capabilities().require_dead_letters()?;
-        let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
-        work_rows::warn_about_parked(tx, &mut planned).await?;
-        self.queues.load(tx, &planned).await?;
+    fn check_options(&self, tx: &ReadTx<'_>) -> Result<()> {
+        tx.capabilities().require_dead_letters()
+    }
 
-        let ids: Vec<Uuid> = work_rows::rows(planned.iter())
-            .map(|row| row.message_id)
-            .collect();
+    async fn resolve_options(&self, tx: &mut ReadTx<'_>) -> Result<()> {
+        if self.generation.get().is_none() {
+            let Some(generation) = promotion::find_generation(tx).await? else {
+                return Err(unknown_generation_error(tx).await?);
+            };
+            self.generation.get_or_init(|| generation);
+        }
+        Ok(())
+    }
+
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &mut [PlannedItem<PlannedRow>],
+    ) -> Result<()> {
+        work_rows::warn_about_parked(tx, planned).await?;
+
+        let ids: Vec<Uuid> = work_rows::rows(planned).map(|row| row.message_id).collect();
         let mut earlier = BTreeMap::new();
         if !ids.is_empty() {
-            self.resolve_generation(tx).await?;
             earlier = dead_letters::resolve_ids(tx, &ids).await?;
         }
 
-        let events: Vec<Uuid> = work_rows::rows(planned.iter())
+        let events: Vec<Uuid> = work_rows::rows(planned)
             .filter_map(|row| row.event_id)
             .collect();
         let missing_events = promotion::find_missing_events(tx, &events).await?;
 
         let recovery = tx.capabilities().recovery_rules();
-        for item in &mut planned {
-            let Some(row) = &item.facts else { continue };
+        for item in planned {
+            let Some(PlannedRow { row, .. }) = &item.facts else {
+                continue;
+            };
             let unreplayable = unreplayable_reason(row, &missing_events);
             if let Some(earlier) = earlier.remove(&row.message_id) {
                 item.warnings
                     .extend(earlier_dead_letter_warnings(row, &earlier, recovery));
             }
 
-            self.check_row(item, recovery, tx.now());
+            self.check_row(item, recovery);
             if let Some(reason) = unreplayable {
                 item.warnings.push(format!(
                     "it can't be replayed after it is promoted: {reason}"
@@ -446,56 +447,43 @@ impl Verb for PromoteVerb {
             }
         }
 
-        Ok(planned)
+        Ok(())
     }
 
-    fn judge_batch(&self, planned: &mut [PlannedItem<WorkRow>], overrides: &[&'static str]) {
+    fn judge_batch(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
         if self.options.with_followers {
             object_to_skipped_followers(planned, overrides);
         }
 
         let removed = followers::ready_rows(planned, overrides)
-            .map(|row| row.message_id)
+            .map(|facts| facts.row.message_id)
             .collect();
 
         for item in planned {
-            let Some(row) = &item.facts else { continue };
-            item.effect = self.describe_effect(row, &removed);
+            let Some(facts @ PlannedRow { row, batch, .. }) = &item.facts else {
+                continue;
+            };
+            item.effect = self.describe_effect(facts, &removed);
             if self.options.fate != PromotedFate::GiveUp
                 && row.table != WorkTable::Perspective
-                && self.queues.unblocks_any(row, &removed)
+                && batch.queues.unblocks_any(row, &removed)
             {
                 item.warnings.push(OVERTAKEN_WARNING.to_owned());
             }
         }
     }
 
-    async fn fetch_subjects(
-        &self,
-        _tx: &mut ReadTx<'_>,
-        planned: &[PlannedItem<WorkRow>],
-    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        Ok(work_rows::subjects(planned))
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        tx.capabilities().require_dead_letters()?;
-        let located = work_rows::locate(tx, ids, &self.guards).await?;
-        // Fail on an unknown generation before waiting for a lock.
-        if located.iter().any(|item| item.facts.is_some()) {
-            self.resolve_generation(tx).await?;
-        }
-        work_rows::lock(tx, located, &self.queues).await
-    }
-
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &PlannedItem<WorkRow>)],
+        items: &[(i32, &PlannedItem<PlannedRow>)],
     ) -> Result<Vec<ItemOutcome>> {
         let mut moved = MoveResults::default();
         for table in WorkTable::ALL {
-            let rows = work_rows::rows_in_table(items, table);
+            let rows: Vec<(i32, &WorkRow)> = work_rows::rows_in_table(items, table)
+                .into_iter()
+                .map(|(ordinal, facts)| (ordinal, &facts.row))
+                .collect();
             if !rows.is_empty() {
                 self.move_table(tx, table, &rows, &mut moved).await?;
             }
@@ -516,7 +504,7 @@ impl Verb for PromoteVerb {
     }
 }
 
-impl PromoteVerb {
+impl PromoteRule {
     /// Applies the fate to the new dead letters, and returns their final state.
     ///
     /// A new dead letter is otherwise due for the service's own recovery at once (facts §6.21).
@@ -565,13 +553,13 @@ impl PromoteVerb {
     /// Builds the outcome of a row. It includes the dead letter's id only if `show_id` is set.
     fn build_outcome(
         &self,
-        item: &PlannedItem<WorkRow>,
+        item: &PlannedItem<PlannedRow>,
         moved: &MoveResults,
         removed: &BTreeSet<Uuid>,
         states: &BTreeMap<Uuid, LetterState>,
         show_id: bool,
     ) -> ItemOutcome {
-        let Some(row) = item.facts.as_ref() else {
+        let Some(facts @ PlannedRow { row, batch, .. }) = &item.facts else {
             return changes::moved(item);
         };
         let Some(&dead_letter_id) = moved.dead_letter_ids.get(&row.message_id) else {
@@ -589,7 +577,7 @@ impl PromoteVerb {
         let shown_id = show_id.then_some(dead_letter_id);
         let reason = self.failure_reason(row);
 
-        let mut effect = self.describe_effect(row, removed);
+        let mut effect = self.describe_effect(facts, removed);
         if self.options.fate == PromotedFate::Service {
             effect.extend(describe_next_recovery(reason, state));
         }
@@ -614,7 +602,7 @@ impl PromoteVerb {
         if !other_images.is_empty() {
             after["others"] = json!(other_images);
         }
-        let followers = self.queues.first_follower_ids(row, removed);
+        let followers = batch.queues.first_follower_ids(row, removed);
         if !followers.is_empty() {
             after["followers"] = json!(followers);
         }

@@ -5,36 +5,28 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::retention::InboxRenewals;
-use super::{append_woken, is_due, rows_in_table};
+use super::rule::PlannedRow;
+use super::{append_woken, retention, rows_in_table};
 use crate::base::instant::Instant;
 use crate::changes::{done, moved};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::AuditedTx;
 use crate::store::operator::images;
 use crate::store::service::writes::result_check::{self, AssignedValues};
 use crate::store::service::writes::{schedules, wakeups};
 
-/// Saves the rows, then reschedules them, clears their leases and applies `renewals`.
+/// Saves the rows, then gives them their planned schedules and renewals, and clears their leases.
 ///
 /// Wakes the instances that can claim a row immediately.
 pub async fn reschedule(
     tx: &mut AuditedTx<'_>,
-    items: &[(i32, &PlannedItem<WorkRow>)],
+    items: &[(i32, &PlannedItem<PlannedRow>)],
     reset_attempts: bool,
-    renewals: &InboxRenewals,
-    schedule: impl Fn(&WorkRow) -> Option<Instant>,
 ) -> Result<Vec<ItemOutcome>> {
-    let change = ScheduleChange {
-        schedule: &schedule,
-        reset_attempts,
-        renewals,
-        now: tx.now(),
-    };
+    let change = ScheduleChange { reset_attempts };
 
     let mut changed_ids = BTreeSet::new();
     let mut woken = BTreeMap::new();
@@ -47,8 +39,8 @@ pub async fn reschedule(
 
         let claimable_streams: Vec<Option<Uuid>> = rows
             .iter()
-            .filter(|(_, row)| changed_ids.contains(&row.message_id) && change.makes_due(row))
-            .map(|(_, row)| row.stream_id)
+            .filter(|(_, facts)| changed_ids.contains(&facts.row.message_id) && facts.will_be_due())
+            .map(|(_, facts)| facts.row.stream_id)
             .collect();
         if !claimable_streams.is_empty() {
             woken.insert(
@@ -58,57 +50,47 @@ pub async fn reschedule(
         }
     }
 
-    let outcome = |item: &PlannedItem<WorkRow>| match &item.facts {
-        Some(row) if changed_ids.contains(&row.message_id) => {
-            let woken = if change.makes_due(row) {
-                woken.get(&row.table)
+    let outcome = |item: &PlannedItem<PlannedRow>| match &item.facts {
+        Some(facts) if changed_ids.contains(&facts.row.message_id) => {
+            let woken = if facts.will_be_due() {
+                woken.get(&facts.row.table)
             } else {
                 None
             };
             let message = append_woken(&item.effect, woken);
-            done(item, message, change.audit_after(row))
+            done(item, message, change.audit_after(facts))
         }
         _ => moved(item),
     };
     Ok(items.iter().map(|(_, item)| outcome(item)).collect())
 }
 
-struct ScheduleChange<'a> {
-    schedule: &'a dyn Fn(&WorkRow) -> Option<Instant>,
+struct ScheduleChange {
     reset_attempts: bool,
-    renewals: &'a InboxRenewals,
-    now: Instant,
 }
 
-impl ScheduleChange<'_> {
-    fn scheduled_for(&self, row: &WorkRow) -> Option<Instant> {
-        (self.schedule)(row)
-    }
-
-    fn makes_due(&self, row: &WorkRow) -> bool {
-        is_due(self.scheduled_for(row), self.now)
-    }
-
+impl ScheduleChange {
     /// The new values of the columns that change.
-    fn assigned_values(&self, row: &WorkRow) -> Value {
+    fn assigned_values(&self, facts: &PlannedRow) -> Value {
         let mut values = json!({
-            "scheduled_for": self.scheduled_for(row),
+            "scheduled_for": facts.new_schedule,
             "instance_id": null,
             "lease_expiry": null,
         });
         if self.reset_attempts {
             values["attempts"] = json!(0);
-            values["failures"] = json!(row.failures.map(|_| 0));
+            values["failures"] = json!(facts.row.failures.map(|_| 0));
         }
-        if self.renewals.contains(row) {
-            values["received_at"] = json!(self.now);
+        if facts.is_renewed {
+            values["received_at"] = json!(facts.batch.now);
         }
         values
     }
 
     /// Builds a row's `after` value for the audit log.
-    fn audit_after(&self, row: &WorkRow) -> Value {
-        let mut after = self.assigned_values(row);
+    fn audit_after(&self, facts: &PlannedRow) -> Value {
+        let row = &facts.row;
+        let mut after = self.assigned_values(facts);
         after["scheduled_for_before"] = json!(row.scheduled_for);
         after["at_cap_before"] = json!(row.is_at_cap(DEFAULT_MAX_ATTEMPTS));
         after["at_most_once"] = json!(row.at_most_once_schedule.is_some());
@@ -120,18 +102,18 @@ impl ScheduleChange<'_> {
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
-        rows: &[(i32, &WorkRow)],
+        rows: &[(i32, &PlannedRow)],
     ) -> Result<BTreeSet<Uuid>> {
         let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
-        let ids: Vec<Uuid> = rows.iter().map(|(_, row)| row.message_id).collect();
+        let ids: Vec<Uuid> = rows.iter().map(|(_, facts)| facts.row.message_id).collect();
         images::save_work_rows(tx, table, &ordinals, &ids).await?;
 
         let assigned: Vec<AssignedValues> = rows
             .iter()
-            .map(|&(ordinal, row)| AssignedValues {
+            .map(|&(ordinal, facts)| AssignedValues {
                 ordinal,
-                message_id: row.message_id,
-                columns: self.assigned_values(row),
+                message_id: facts.row.message_id,
+                columns: self.assigned_values(facts),
             })
             .collect();
         let operation = tx.operation_id();
@@ -143,27 +125,27 @@ impl ScheduleChange<'_> {
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
-        rows: &[(i32, &WorkRow)],
+        rows: &[(i32, &PlannedRow)],
     ) -> Result<BTreeSet<Uuid>> {
-        let rows = || rows.iter().map(|(_, row)| *row);
-        let (without_state, with_state): (Vec<&WorkRow>, Vec<&WorkRow>) =
-            rows().partition(|row| row.is_state_missing);
+        let (without_state, with_state): (Vec<&PlannedRow>, Vec<&PlannedRow>) = rows
+            .iter()
+            .map(|(_, facts)| *facts)
+            .partition(|facts| facts.row.is_state_missing);
 
         let updates = with_state
             .into_iter()
-            .map(|row| (row.message_id, self.assigned_values(row)));
+            .map(|facts| (facts.row.message_id, self.assigned_values(facts)));
         let mut changed_ids = schedules::reschedule(tx, table, updates).await?;
 
         if !without_state.is_empty() {
-            let ids: Vec<Uuid> = without_state.iter().map(|row| row.message_id).collect();
-            let times: Vec<Option<Instant>> = without_state
+            let (ids, times): (Vec<Uuid>, Vec<Option<Instant>>) = without_state
                 .iter()
-                .map(|row| self.scheduled_for(row))
-                .collect();
+                .map(|facts| (facts.row.message_id, facts.new_schedule))
+                .unzip();
             changed_ids.extend(schedules::insert_missing_states(tx, &ids, &times).await?);
         }
 
-        self.renewals.apply(tx, rows(), &changed_ids).await?;
+        retention::apply_renewals(tx, rows, &changed_ids).await?;
         Ok(changed_ids)
     }
 }

@@ -1,12 +1,12 @@
 //! Guards against the inbox retention: the service deletes an unleased inbox row some days after
 //! receiving it, even if it never ran (facts §6.11).
 
-use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use uuid::Uuid;
 
+use super::rule::{PlannedRow, RowBatch};
 use super::{rows, suggest_command};
 use crate::base::instant::Instant;
 use crate::domain::change::{Objection, PlannedItem};
@@ -36,90 +36,66 @@ overrides! {
 /// A setting that is not a valid duration is a configuration error (78).
 pub async fn fetch_inbox_retention(
     tx: &mut ReadTx<'_>,
-    planned: &[PlannedItem<WorkRow>],
+    planned: &[PlannedItem<PlannedRow>],
 ) -> Result<Duration> {
-    if rows(planned.iter()).any(|row| row.table == WorkTable::Inbox) {
+    if rows(planned).any(|row| row.table == WorkTable::Inbox) {
         service_settings::fetch_inbox_retention(tx).await
     } else {
         Ok(Duration::MAX)
     }
 }
 
-/// The inbox rows that get a new `received_at`, as in a replay, so that the service does not delete
-/// them before they run. Planning fills this set.
-#[derive(Debug, Default)]
-pub struct InboxRenewals {
-    ids: RefCell<BTreeSet<Uuid>>,
-}
-
-impl InboxRenewals {
-    /// Like [`check`], but renews the row instead if the service would then keep it until `due_at`.
-    ///
-    /// A row that has more than half of its retention left by then is not renewed.
-    pub fn check(
-        &self,
-        item: &mut PlannedItem<WorkRow>,
-        due_at: Option<Instant>,
-        retention: Duration,
-        now: Instant,
-        table: Option<WorkTable>,
-    ) {
-        let Some(row) = &item.facts else { return };
-        if row.table != WorkTable::Inbox {
-            return;
-        }
-
-        let runs_at = due_at.map_or(now, |due_at| due_at.max(now));
-        let is_recent = row.created_at > runs_at.saturating_sub(retention / 2);
-        let renewal_helps = runs_at <= now.saturating_add(retention).saturating_sub(CLAIM_MARGIN);
-        if is_recent || !renewal_helps {
-            self.ids.borrow_mut().remove(&row.message_id);
-            check(item, due_at, retention, now, table);
-            return;
-        }
-
-        self.ids.borrow_mut().insert(row.message_id);
-        item.effect
-            .push("Its arrival time is reset, so that the service doesn't delete it first.");
-    }
-
-    pub fn contains(&self, row: &WorkRow) -> bool {
-        row.table == WorkTable::Inbox && self.ids.borrow().contains(&row.message_id)
-    }
-
-    /// Sets the new `received_at` on the renewed rows whose ids are in `changed`.
-    pub async fn apply(
-        &self,
-        tx: &mut AuditedTx<'_>,
-        rows: impl Iterator<Item = &WorkRow>,
-        changed: &BTreeSet<Uuid>,
-    ) -> Result<()> {
-        let ids: Vec<Uuid> = rows
-            .filter(|row| self.contains(row) && changed.contains(&row.message_id))
-            .map(|row| row.message_id)
-            .collect();
-        if ids.is_empty() {
-            return Ok(());
-        }
-
-        let now = tx.now();
-        schedules::renew(tx, &ids, now).await
-    }
-}
-
-/// Objects if the service would delete an inbox row before `due_at` or shortly after.
+/// Like [`check`], but renews the row instead if the service would then keep it until it is due.
 ///
-/// Only warns if the row is due now (`None`, or a past time). `table` is the value of `--table`.
-pub fn check(
-    item: &mut PlannedItem<WorkRow>,
-    due_at: Option<Instant>,
-    retention: Duration,
-    now: Instant,
-    table: Option<WorkTable>,
-) {
-    let Some(row) = &item.facts else { return };
-    match deletion_warning(row, due_at, retention, now, table) {
-        Some(message) if due_at.is_some_and(|due_at| due_at > now) => {
+/// A row that has more than half of its retention left by then is not renewed.
+pub fn renew_or_check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
+    let Some(facts) = &mut item.facts else { return };
+    if facts.row.table != WorkTable::Inbox {
+        return;
+    }
+
+    let now = facts.batch.now;
+    let runs_at = facts.new_schedule.map_or(now, |due_at| due_at.max(now));
+    let is_recent = facts.row.created_at > runs_at.saturating_sub(retention / 2);
+    let renewal_helps = runs_at <= now.saturating_add(retention).saturating_sub(CLAIM_MARGIN);
+    if is_recent || !renewal_helps {
+        check(item, retention);
+        return;
+    }
+
+    facts.is_renewed = true;
+    item.effect
+        .push("Its arrival time is reset, so that the service doesn't delete it first.");
+}
+
+/// Sets the new `received_at` on the renewed rows whose ids are in `changed`.
+pub async fn apply_renewals(
+    tx: &mut AuditedTx<'_>,
+    rows: &[(i32, &PlannedRow)],
+    changed: &BTreeSet<Uuid>,
+) -> Result<()> {
+    let ids: Vec<Uuid> = rows
+        .iter()
+        .filter(|(_, facts)| facts.is_renewed)
+        .map(|(_, facts)| facts.row.message_id)
+        .filter(|id| changed.contains(id))
+        .collect();
+    if ids.is_empty() {
+        return Ok(());
+    }
+
+    let now = tx.now();
+    schedules::renew(tx, &ids, now).await
+}
+
+/// Objects if the service would delete an inbox row before it is due or shortly after. Only warns
+/// if the row is due right after the change.
+pub fn check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
+    let Some(facts) = &item.facts else { return };
+    let RowBatch { now, table, .. } = *facts.batch;
+
+    match deletion_warning(&facts.row, facts.new_schedule, retention, now, table) {
+        Some(message) if !facts.will_be_due() => {
             item.objections
                 .push(Objection::unless(ACCEPT_DELETION, "deletion", message));
         }

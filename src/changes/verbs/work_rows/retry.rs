@@ -1,20 +1,15 @@
 //! The rules of `retry`, which makes work rows due now or at a given time.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use uuid::Uuid;
 
-use crate::changes::verbs::guards::rerun::{self, RerunGuard};
-use crate::changes::verbs::work_rows;
+use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
-use crate::changes::verbs::work_rows::followers::StreamQueues;
-use crate::changes::verbs::work_rows::retention::{self, InboxRenewals, RetentionFlag};
-use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
+use crate::changes::verbs::work_rows::reschedule::reschedule;
+use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
+use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
+use crate::changes::verbs::work_rows::{self, followers};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
-use crate::domain::tables::WorkTable;
-use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded;
 use crate::flags::time::FutureTime;
@@ -31,14 +26,13 @@ impl RetryOptions {
     }
 }
 
-pub struct RetryVerb {
+pub type RetryVerb = WorkRowVerb<RetryRule>;
+
+pub struct RetryRule {
     at: FutureTime,
     retention: RetentionFlag,
-    renewals: InboxRenewals,
     attempt_limit: AttemptLimitArgs,
-    guards: work_rows::WorkRowGuardArgs,
     rerun: RerunGuard,
-    queues: StreamQueues,
 }
 
 impl RetryVerb {
@@ -49,36 +43,26 @@ impl RetryVerb {
         guards: work_rows::WorkRowGuardArgs,
         rerun: RerunGuard,
     ) -> Self {
-        Self {
+        let rule = RetryRule {
             at,
-            attempt_limit,
             retention,
-            guards,
+            attempt_limit,
             rerun,
-            renewals: InboxRenewals::default(),
-            queues: StreamQueues::default(),
-        }
+        };
+        Self { rule, guards }
     }
 }
 
-impl Verb for RetryVerb {
-    type Facts = WorkRow;
-
-    fn action(&self) -> ChangeAction {
-        ChangeAction::Retry
-    }
-
-    fn begin_batch(&self, table: Option<WorkTable>) {
-        self.guards.restrict_to(table);
-        self.queues.clear();
-    }
+impl WorkRowRule for RetryRule {
+    const ACTION: ChangeAction = ChangeAction::Retry;
 
     fn overrides(&self) -> Vec<&'static str> {
-        let mut overrides = self.guards.override_flags();
-        overrides.extend(self.rerun.override_flags());
-        overrides.extend(self.retention.override_flags());
-        overrides.extend(self.attempt_limit.override_flags());
-        overrides
+        [
+            self.rerun.override_flags(),
+            self.retention.override_flags(),
+            self.attempt_limit.override_flags(),
+        ]
+        .concat()
     }
 
     fn parameters(&self) -> Value {
@@ -87,90 +71,67 @@ impl Verb for RetryVerb {
             json!(RetryOptions {
                 at: self.at.to_recorded()
             }),
-            self.guards.parameters(),
         ])
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<WorkRow>>> {
-        let now = tx.now();
-        let at = self.at.resolve(now)?;
-        let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
-        self.queues.load(tx, &planned).await?;
-        let retention = retention::fetch_inbox_retention(tx, &planned).await?;
+    fn check_options(&self, tx: &ReadTx<'_>) -> Result<()> {
+        self.at.resolve(tx.now()).map(drop)
+    }
 
-        for item in &mut planned {
-            let Some(row) = item.facts.as_ref() else {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &mut [PlannedItem<PlannedRow>],
+    ) -> Result<()> {
+        let at = self.at.at();
+        let retention = retention::fetch_inbox_retention(tx, planned).await?;
+
+        for item in &mut *planned {
+            let Some(facts) = &mut item.facts else {
                 continue;
             };
 
+            // Without `--at` the schedule is cleared, so the row is due even for a worker whose
+            // clock is behind.
+            facts.new_schedule = at;
+            let PlannedRow { row, batch, .. } = &*facts;
+
             item.effect = match at {
                 Some(time) => format!("It can run from {}.", time.rfc3339()).into(),
-                None => "It can run now.".into(),
+                None => "It is due now.".into(),
             };
             if row.is_state_missing {
                 item.effect
                     .push("Its missing row in wh_inbox_state is created.");
             }
 
-            self.queues.set_due(row, at.is_none());
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
             item.objections.extend(work_rows::object_if_coalescing(row));
             if at.is_some() {
-                item.warnings.extend(self.queues.blocking_warning(row));
+                item.warnings.extend(batch.queues.blocking_warning(row));
             }
 
             item.warnings
                 .extend(work_rows::claim_warning(row, tx.capabilities()));
-            self.renewals
-                .check(item, at, retention, now, self.guards.table());
+            retention::renew_or_check(item, retention);
             self.attempt_limit.check(item);
         }
 
-        rerun::check_work_rows(tx, &mut planned, |row| {
-            row.is_parked().then_some((row.table, row.message_id))
-        })
-        .await?;
-        work_rows::warn_about_parked(tx, &mut planned).await?;
-        Ok(planned)
+        work_rows::check_parked(tx, planned).await
     }
 
-    fn judge_batch(&self, planned: &mut [PlannedItem<WorkRow>], overrides: &[&'static str]) {
+    fn judge_batch(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
         if self.at.at().is_none() {
-            self.queues.warn_about_blockers(planned, overrides);
+            followers::warn_about_blockers(planned, overrides);
         }
-    }
-
-    async fn fetch_subjects(
-        &self,
-        _tx: &mut ReadTx<'_>,
-        planned: &[PlannedItem<WorkRow>],
-    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        Ok(work_rows::subjects(planned))
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        // Reject a time in the past before waiting for a lock.
-        self.at.resolve(tx.now())?;
-        let located = work_rows::locate(tx, ids, &self.guards).await?;
-        work_rows::lock(tx, located, &self.queues).await
     }
 
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &PlannedItem<WorkRow>)],
+        items: &[(i32, &PlannedItem<PlannedRow>)],
     ) -> Result<Vec<ItemOutcome>> {
-        // Without `--at` the schedule is cleared, so the row is due even for a worker whose clock
-        // is behind.
-        let schedule = |_: &WorkRow| self.at.at();
-        work_rows::reschedule(
-            tx,
-            items,
-            self.attempt_limit.reset_attempts,
-            &self.renewals,
-            schedule,
-        )
-        .await
+        reschedule(tx, items, self.attempt_limit.reset_attempts).await
     }
 }

@@ -7,28 +7,25 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
-use crate::changes::verbs::guards::rerun::{self, RerunGuard};
-use crate::changes::verbs::work_rows;
+use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
-use crate::changes::verbs::work_rows::followers::StreamQueues;
-use crate::changes::verbs::work_rows::retention::{self, InboxRenewals, RetentionFlag};
-use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
+use crate::changes::verbs::work_rows::reschedule::reschedule;
+use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
+use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
+use crate::changes::verbs::work_rows::{self, followers};
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::no_op::NoOp;
-use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::flags::recorded;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::work_rows::parks::{self, RecordedPark};
 use crate::store::{AuditedTx, ReadTx};
 
-pub struct UnparkVerb {
-    queues: StreamQueues,
+pub type UnparkVerb = WorkRowVerb<UnparkRule>;
+
+pub struct UnparkRule {
     attempt_limit: AttemptLimitArgs,
     retention: RetentionFlag,
-    renewals: InboxRenewals,
-    guards: work_rows::WorkRowGuardArgs,
     rerun: RerunGuard,
 }
 
@@ -69,7 +66,7 @@ fn restored_schedule(
             let scheduled_for = park.scheduled_before;
             let schedule = match scheduled_for {
                 Some(time) if time > now => format!("It is scheduled for {}", time.rfc3339()),
-                _ => "It can run now".to_owned(),
+                _ => "It is due now".to_owned(),
             };
 
             Some(RestoredSchedule {
@@ -79,7 +76,7 @@ fn restored_schedule(
         }
         _ if park.is_some() || row.is_parked() => Some(RestoredSchedule {
             scheduled_for: Some(now),
-            effect: "It can run now.".into(),
+            effect: "It is due now.".into(),
         }),
         _ => None,
     }
@@ -92,66 +89,54 @@ impl UnparkVerb {
         guards: work_rows::WorkRowGuardArgs,
         rerun: RerunGuard,
     ) -> Self {
-        Self {
+        let rule = UnparkRule {
             attempt_limit,
             retention,
-            guards,
             rerun,
-            renewals: InboxRenewals::default(),
-            queues: StreamQueues::default(),
-        }
+        };
+        Self { rule, guards }
     }
 }
 
-impl Verb for UnparkVerb {
-    type Facts = WorkRow;
-
-    fn action(&self) -> ChangeAction {
-        ChangeAction::Unpark
-    }
-
-    fn begin_batch(&self, table: Option<WorkTable>) {
-        self.guards.restrict_to(table);
-        self.queues.clear();
-    }
+impl WorkRowRule for UnparkRule {
+    const ACTION: ChangeAction = ChangeAction::Unpark;
 
     fn overrides(&self) -> Vec<&'static str> {
-        let mut overrides = self.guards.override_flags();
-        overrides.extend(self.rerun.override_flags());
-        overrides.extend(self.attempt_limit.override_flags());
-        overrides.extend(self.retention.override_flags());
-        overrides
+        [
+            self.rerun.override_flags(),
+            self.attempt_limit.override_flags(),
+            self.retention.override_flags(),
+        ]
+        .concat()
     }
 
     fn parameters(&self) -> Value {
-        recorded::merge([json!(self.attempt_limit), self.guards.parameters()])
+        json!(self.attempt_limit)
     }
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         selected.without_no_ops([NoOp::NotParked])
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<WorkRow>>> {
-        let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
-        self.queues.load(tx, &planned).await?;
-        let schedules = fetch_restored_schedules(tx, work_rows::rows(planned.iter())).await?;
-        let retention = retention::fetch_inbox_retention(tx, &planned).await?;
-        let now = tx.now();
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &mut [PlannedItem<PlannedRow>],
+    ) -> Result<()> {
+        let schedules = fetch_restored_schedules(tx, work_rows::rows(planned)).await?;
+        let retention = retention::fetch_inbox_retention(tx, planned).await?;
 
-        for item in &mut planned {
-            let Some(row) = item.facts.as_ref() else {
+        for item in &mut *planned {
+            let Some(facts) = &mut item.facts else {
                 continue;
             };
+            let PlannedRow { row, batch, .. } = &*facts;
 
             item.objections
-                .extend(work_rows::object_if_state_missing(row, self.guards.table()));
+                .extend(work_rows::object_if_state_missing(row, batch.table));
             let restored = schedules.get(&row.message_id);
             match restored {
-                Some(restored) => {
-                    item.effect.clone_from(&restored.effect);
-                    self.queues
-                        .set_due(row, work_rows::is_due(restored.scheduled_for, now));
-                }
+                Some(restored) => item.effect.clone_from(&restored.effect),
                 None if row.coalesce_group.is_some() => {
                     item.objections
                         .push(Objection::new("not-parked", "it is not parked"));
@@ -160,7 +145,7 @@ impl Verb for UnparkVerb {
                     "not-parked",
                     format!(
                         "it is not parked; if it is waiting for a retry, use {} to run it now",
-                        work_rows::suggest_command("retry", row.message_id, self.guards.table())
+                        work_rows::suggest_command("retry", row.message_id, batch.table)
                     ),
                 )),
             }
@@ -171,52 +156,23 @@ impl Verb for UnparkVerb {
             item.warnings
                 .extend(work_rows::claim_warning(row, tx.capabilities()));
 
-            let due = restored.and_then(|restored| restored.scheduled_for);
-            self.renewals
-                .check(item, due, retention, now, self.guards.table());
+            facts.new_schedule = restored.and_then(|restored| restored.scheduled_for);
+            retention::renew_or_check(item, retention);
             self.attempt_limit.check(item);
         }
 
-        rerun::check_work_rows(tx, &mut planned, |row| {
-            row.is_parked().then_some((row.table, row.message_id))
-        })
-        .await?;
-        work_rows::warn_about_parked(tx, &mut planned).await?;
-        Ok(planned)
+        work_rows::check_parked(tx, planned).await
     }
 
-    fn judge_batch(&self, planned: &mut [PlannedItem<WorkRow>], overrides: &[&'static str]) {
-        self.queues.warn_about_blockers(planned, overrides);
-    }
-
-    async fn fetch_subjects(
-        &self,
-        _tx: &mut ReadTx<'_>,
-        planned: &[PlannedItem<WorkRow>],
-    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        Ok(work_rows::subjects(planned))
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        let located = work_rows::locate(tx, ids, &self.guards).await?;
-        work_rows::lock(tx, located, &self.queues).await
+    fn judge_batch(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
+        followers::warn_about_blockers(planned, overrides);
     }
 
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &PlannedItem<WorkRow>)],
+        items: &[(i32, &PlannedItem<PlannedRow>)],
     ) -> Result<Vec<ItemOutcome>> {
-        let rows = items.iter().filter_map(|(_, item)| item.facts.as_ref());
-        let schedules = fetch_restored_schedules(tx, rows).await?;
-        let schedule = |row: &WorkRow| schedules.get(&row.message_id)?.scheduled_for;
-        work_rows::reschedule(
-            tx,
-            items,
-            self.attempt_limit.reset_attempts,
-            &self.renewals,
-            schedule,
-        )
-        .await
+        reschedule(tx, items, self.attempt_limit.reset_attempts).await
     }
 }

@@ -80,7 +80,7 @@ impl DlqDiffArgs {
         ]);
 
         viewed
-            .record(context, &self.view_reason.action_reason(&context.settings))
+            .record(context, &self.view_reason.action_reason(&context.settings)?)
             .await;
         let status = context.show_or_emit(&KIND, &differences, &summary, |_| {
             screen::draw(&left_name, &right_name, &differences)

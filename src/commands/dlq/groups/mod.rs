@@ -2,7 +2,7 @@
 
 pub mod fleet;
 mod suggestions;
-mod table;
+pub mod table;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

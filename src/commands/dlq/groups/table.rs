@@ -27,7 +27,7 @@ pub(super) const TABLE: &[Field<InService<ErrorLine>>] = &[
     ERROR.with_cell(|line| error_summary_cell(line)),
 ];
 
-fn cause(group: &SignatureGroup) -> Option<&'static str> {
+pub fn cause(group: &SignatureGroup) -> Option<&'static str> {
     match group.verdicts[..] {
         [] => None,
         [(verdict, _)] => Some(verdict.cause()),

@@ -25,6 +25,7 @@ use crate::output::format::{
 };
 use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell};
 use crate::reporting::error_cells::{error_cell, signature_cell};
+use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::verdicts::{
     ATTEMPTS_USED_UP, RULE, VERDICT, attempts_used_up_cell, judge_dead_letters, rule_cell,
@@ -69,13 +70,9 @@ impl DlqListArgs {
         }
         self.filter.messages.warn_about_empty_text(context.console);
 
-        let mut list = DeadLetterListing {
-            filter_flags: self.filter.format_flags(&[]),
-            filter: self.filter.into_filter(&context.settings)?,
-            order: self.sort,
-            shown_ids: Vec::new(),
-            shown_totals: DeadLetterTotals::default(),
-        };
+        let filter_flags = self.filter.format_flags(&[]);
+        let filter = self.filter.into_filter(&context.settings)?;
+        let mut list = DeadLetterListing::new(filter, self.sort, filter_flags);
         let status = listing::run(context, &mut list, &self.page).await?;
 
         if let Some(file) = &self.fail_if_new
@@ -102,6 +99,16 @@ impl DlqListArgs {
         }
         Ok(())
     }
+}
+
+/// Fetches the newest dead letters that pass a filter.
+pub async fn fetch_newest(
+    store: &mut Store,
+    filter: DeadLetterFilter,
+    limit: usize,
+) -> Result<FirstLines<DeadLetterListRow>> {
+    let mut list = DeadLetterListing::new(filter, TimeOrder::Newest, String::new());
+    listing::fetch_first(store, &mut list, limit).await
 }
 
 /// Records every matching dead letter in `file`, even beyond the page that was shown. Returns
@@ -148,11 +155,23 @@ struct DeadLetterListing {
     shown_totals: DeadLetterTotals,
 }
 
+impl DeadLetterListing {
+    fn new(filter: DeadLetterFilter, order: TimeOrder, filter_flags: String) -> Self {
+        Self {
+            filter,
+            order,
+            filter_flags,
+            shown_ids: Vec::new(),
+            shown_totals: DeadLetterTotals::default(),
+        }
+    }
+}
+
 /// A dead letter and what happens to it next.
 pub struct DeadLetterListRow {
-    letter: DeadLetter,
+    pub letter: DeadLetter,
     next: NextRecovery,
-    state: DeadLetterState,
+    pub state: DeadLetterState,
     judgement: Option<Judgement>,
     tenant: Option<String>,
 }

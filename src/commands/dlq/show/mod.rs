@@ -133,7 +133,7 @@ impl DlqShowArgs {
         let id_warnings = unknown_id_warnings(context, &input, &report.found_ids).await?;
 
         let any_found = !report.rows.is_empty();
-        let reason = self.payload.view_reason.action_reason(&context.settings);
+        let reason = self.payload.view_reason.action_reason(&context.settings)?;
         report.viewed.record(context, &reason).await;
         let status = context.list_exit_status(report.rows.len() as u64);
 

@@ -83,6 +83,8 @@ impl<'a> ActionWords<'a> {
             }
             ChangeAction::Migrate => Self::new("apply", "applied", ("migration", "migrations"))
                 .labelled_without_count("migrated"),
+            ChangeAction::Request => Self::new("request", "requested", ("command", "commands"))
+                .labelled_without_count("request"),
         }
     }
 

@@ -10,8 +10,10 @@ use uuid::Uuid;
 
 use self::action_words::ActionWords;
 use crate::base::instant::Instant;
+use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::change::{ChangeAction, ItemTally};
+use crate::domain::operation::{OperationState, OperationWait};
 use crate::output::format::{Layout, Text, Tone};
 use crate::store::operator::audit::AuditedOperation;
 use crate::store::operator::bulk::OperationProgress;
@@ -20,11 +22,47 @@ use crate::store::operator::retention::PruneSummary;
 /// An event that is more recent than this happened "just now".
 const JUST_NOW: Duration = Duration::from_secs(60);
 
+/// How far an open repair has got.
+#[derive(Clone, Copy)]
+enum RepairProgress {
+    /// A session is working on it.
+    Active,
+    BeforeEffect,
+    Unconfirmed,
+}
+
+impl RepairProgress {
+    fn of(operation: &OperationProgress) -> Self {
+        if operation.is_being_repaired {
+            Self::Active
+        } else if operation.is_in_effect {
+            Self::Unconfirmed
+        } else {
+            Self::BeforeEffect
+        }
+    }
+
+    const fn describe(self) -> &'static str {
+        match self {
+            Self::Active => "It is running.",
+            Self::BeforeEffect => "It was interrupted before it took effect.",
+            Self::Unconfirmed => {
+                "It may have taken effect, but the probes have not confirmed that."
+            }
+        }
+    }
+}
+
 /// Who did what and when, from either of the two forms in which an operation is read.
 pub struct OperationFacts<'a> {
     action: &'a str,
     /// The state, which is `awaiting-approval` whenever an approver has to act next.
-    pub state: &'a str,
+    pub state: &'a OperationState,
+    wait: Option<OperationWait>,
+    /// `None` unless it is a repair whose progress was read.
+    repair: Option<RepairProgress>,
+    /// The actor and their reason, if those were read.
+    cancellation: Option<(&'a str, &'a str)>,
     planned_by: &'a str,
     planned_at: Instant,
     ran_by: &'a str,
@@ -39,6 +77,9 @@ impl<'a> From<&'a AuditedOperation> for OperationFacts<'a> {
         Self {
             action: &operation.action,
             state: &operation.state,
+            wait: operation.wait,
+            repair: None,
+            cancellation: None,
             planned_by: &operation.actor,
             planned_at: operation.started_at,
             ran_by: operation.ran_by(),
@@ -59,11 +100,20 @@ impl<'a> From<&'a OperationProgress> for OperationFacts<'a> {
     fn from(operation: &'a OperationProgress) -> Self {
         Self {
             action: &operation.action,
-            state: if operation.awaits && operation.is_open() {
-                "awaiting-approval"
+            // An earlier version left an approved repair planned while its command ran.
+            state: if operation.is_in_effect {
+                &OperationState::Running
+            } else if operation.awaits && operation.is_open() {
+                &OperationState::AwaitingApproval
             } else {
                 &operation.state
             },
+            wait: operation.wait,
+            cancellation: operation
+                .cancelled_by
+                .as_deref()
+                .zip(operation.cancelled_why.as_deref()),
+            repair: operation.is_repair().then(|| RepairProgress::of(operation)),
             planned_by: &operation.actor,
             planned_at: operation.started_at,
             ran_by: &operation.ran_by,
@@ -84,10 +134,15 @@ impl OperationFacts<'_> {
 
         let what = match (self.tally.done, self.state) {
             _ if self.is_view() => format!("{} {}", words.past, words.count(self.viewed_count())),
-            (0, "awaiting-approval" | "planned" | "cancelled") => {
+            (
+                0,
+                OperationState::AwaitingApproval
+                | OperationState::Planned
+                | OperationState::Cancelled,
+            ) => {
                 return self.plan_headline(layout);
             }
-            (0, "running") => format!("began to {} {items}", words.infinitive),
+            (0, OperationState::Running) => format!("began to {} {items}", words.infinitive),
             (0, _) => format!("tried to {} {items}", words.infinitive),
             (done, _) if done == matched => format!("{} {items}", words.past),
             (done, _) => format!("{} {done} of {items}", words.past),
@@ -125,25 +180,44 @@ impl OperationFacts<'_> {
 
     /// A sentence on the operation's state, unless the headline says everything.
     pub fn status(&self) -> Option<Text> {
-        let left = counted(self.tally.pending, "item", "items");
         let (sentence, tone) = match self.state {
-            "awaiting-approval" => ("It is waiting for approval.".into(), Some(Tone::Warning)),
-            "planned" => ("It has not been applied yet.".into(), None),
-            "running" if self.tally.pending > 0 => (
-                format!("It is still running or was interrupted, with {left} left."),
-                Some(Tone::Warning),
-            ),
-            "running" => (
-                "It is still running or was interrupted.".into(),
-                Some(Tone::Warning),
-            ),
-            "cancelled" => ("It was cancelled.".into(), None),
-            "refused" => ("It was refused, so nothing was changed.".into(), None),
-            "failed" => ("It failed.".into(), Some(Tone::Urgent)),
+            OperationState::AwaitingApproval => {
+                ("It is waiting for approval.".into(), Some(Tone::Warning))
+            }
+            OperationState::Planned if self.wait.is_none() => {
+                ("It has not been applied yet.".into(), None)
+            }
+            OperationState::Planned | OperationState::Running => {
+                (self.describe_progress(), Some(Tone::Warning))
+            }
+            OperationState::Cancelled => return Some(self.describe_cancellation()),
+            OperationState::Refused => ("It was refused, so nothing was changed.".into(), None),
+            OperationState::Failed => ("It failed.".into(), Some(Tone::Urgent)),
             _ if self.tally.matched() == 0 && !self.is_view() => ("Nothing matched.".into(), None),
             _ => return None,
         };
         Some(Text::from(sentence).toned(tone))
+    }
+
+    fn describe_cancellation(&self) -> Text {
+        match self.cancellation {
+            Some((actor, reason)) => {
+                Text::data(format!("It was cancelled by {actor} (\"{reason}\")."))
+            }
+            None => Text::from("It was cancelled."),
+        }
+    }
+
+    fn describe_progress(&self) -> String {
+        let left = counted(self.tally.pending, "item", "items");
+        match (self.wait, self.repair) {
+            (Some(wait), _) => format!("{} It has {left} left.", wait.describe()),
+            (None, Some(repair)) => repair.describe().to_owned(),
+            (None, None) if self.tally.pending > 0 => {
+                format!("It is still running or was interrupted, with {left} left.")
+            }
+            (None, None) => "It is still running or was interrupted.".to_owned(),
+        }
     }
 
     /// Who stored the plan and when, if it was applied later.
@@ -193,7 +267,7 @@ pub fn describe_approval(
         ));
     }
 
-    let decision = operation.decision.as_deref()?;
+    let decision = operation.decision?.name();
     let when = format_when(operation.decided_at?, layout);
     let approver = operation.decided_by.as_deref().unwrap_or("somebody");
     let reason = operation.decided_why.as_deref().unwrap_or_default();
@@ -218,4 +292,19 @@ pub fn describe_pruning(operation: Uuid, pruned: PruneSummary, layout: &Layout) 
         format_when(pruned.pruned_at, layout),
         pruned.pruned_by
     )
+}
+
+/// Says how a pace with which an operation was applied differs from the one in its `parameters`.
+pub fn describe_changed_pace(operation: Uuid, parameters: &Value, applied: &Value) -> String {
+    let limits = applied.as_object().into_iter().flatten();
+    let changes: Vec<String> = limits
+        .filter(|(key, value)| parameters["pace"][key.as_str()] != **value)
+        .map(|(key, value)| match value {
+            Value::Null => format!("without {}", terms::flag_name(key)),
+            value => format!("with {}", terms::format_pace_flag(key, value)),
+        })
+        .collect();
+
+    let changes = list_in_prose(&changes);
+    format!("Operation {operation} was applied {changes}, unlike its plan.")
 }

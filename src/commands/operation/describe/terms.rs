@@ -16,7 +16,7 @@ use crate::output::format::{Entry, Text, Tone};
 
 const OVERRIDES_LABEL: &str = "Overrides";
 /// These come first, in this order.
-const LEADING_LABELS: [&str; 4] = ["Selection", "Only", "Except", OVERRIDES_LABEL];
+const LEADING_LABELS: [&str; 5] = ["Preview", "Selection", "Only", "Except", OVERRIDES_LABEL];
 
 /// What an operation applies to and how, as labelled values.
 #[derive(Debug, Default)]
@@ -47,6 +47,19 @@ impl OperationTerms {
         terms
     }
 
+    /// Removes the recorded preview of a repair, and the names that it mentions.
+    pub fn remove_previewed(&mut self) {
+        let Some(index) = self.values.iter().position(|(label, _)| label == "Preview") else {
+            return;
+        };
+
+        let (_, preview) = self.values.remove(index);
+        self.values.retain(|(label, value)| {
+            let is_name = label == "Saga" || label == "Invariant";
+            !(is_name && preview.contains(value))
+        });
+    }
+
     pub fn into_entries(self) -> impl Iterator<Item = Entry> {
         self.values.into_iter().map(|(label, value)| {
             let tone = (label == OVERRIDES_LABEL).then_some(Tone::Warning);
@@ -59,6 +72,9 @@ impl OperationTerms {
             // The planner's warnings are repeated as warnings, and a view's count is in the
             // headline.
             ("warnings" | "messages", _) => {}
+            // These identify a repair and the saga's state for whizbang, and its preview says the
+            // rest.
+            ("repair" | "repair_key" | "revision" | "follows" | "by", _) => {}
             _ if is_default(key, value) => {}
 
             ("filter", Value::Object(conditions)) => {
@@ -74,6 +90,9 @@ impl OperationTerms {
             ("ids", ids) => self.add("IDs", format_value(ids)),
             ("found_unasked", _) => self.add("Except", "dead letters on hold"),
             ("finished", _) => self.add("Only", "dead letters that were requeued or given up"),
+            ("preview", Value::String(text)) if text.is_empty() => {}
+            ("preview", text) => self.add("Preview", format_value(text)),
+            ("holds", ids) => self.add("Holds messages", format_value(ids)),
             ("quarantine", stream) => self.add("Stream", format_value(stream)),
             ("sagas", names) => self.add("Sagas checked", format_value(names)),
             ("content", digest) => self.add("File digest", format_value(digest)),
@@ -139,7 +158,7 @@ fn is_default(key: &str, value: &Value) -> bool {
     }
 }
 
-fn format_pace_flag(key: &str, value: &Value) -> String {
+pub(super) fn format_pace_flag(key: &str, value: &Value) -> String {
     let unit = match key {
         "rate" => "/s",
         "max_drift" | "stop_on_refailure" => "%",
@@ -149,7 +168,7 @@ fn format_pace_flag(key: &str, value: &Value) -> String {
     format!("{} {}{unit}", flag_name(key), format_value(value))
 }
 
-fn flag_name(key: &str) -> String {
+pub(super) fn flag_name(key: &str) -> String {
     format!("--{}", key.replace('_', "-"))
 }
 

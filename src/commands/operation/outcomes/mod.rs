@@ -15,7 +15,7 @@ use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, Format, NextStep, ReportKind, ReportShape, Summary, TimedStatus,
+    Cell, Column, Format, NextStep, ReportKind, ReportShape, Screen, Summary, TimedStatus,
 };
 use crate::output::terminal::Console;
 use crate::reporting::error_cells::{error_cell, short_headline};
@@ -134,6 +134,12 @@ fn suggest_steps(console: &mut Console, operation: Uuid, groups: &[OutcomeGroup]
         let watch = command!("operation watch {operation}");
         console.suggest([NextStep::new(&watch, "wait for the messages to run")]);
     }
+}
+
+/// Draws a count for each outcome and error.
+pub fn draw(id: Uuid, items: &[ItemFate]) -> Screen {
+    let per_message = false;
+    screen::draw_groups(items, &group_items(id, items, per_message))
 }
 
 /// Adds the outcomes to the results that `operation show` has printed.

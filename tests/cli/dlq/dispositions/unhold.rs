@@ -83,6 +83,43 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
     }
 }
 
+/// A summary has no room for the effect on each dead letter, and shows only some of the warnings.
+#[tokio::test]
+async fn a_summary_says_that_the_service_retries_what_needed_a_decision() {
+    let mut screens = Screens::new();
+    let db = TestDatabase::new(Era::C).await;
+    let held_by_service = || DeadLetter::outbox_without_stream().status(2);
+    let id = db.insert(held_by_service().reason(2)).await;
+    for _ in 0..24 {
+        let exhausted = held_by_service().reason(2).column("recovery_attempts", 3);
+        db.insert(exhausted).await;
+    }
+    run(&db, &["hold", "--all"]).expect_status(0);
+
+    for flags in [&["--dry-run"][..], &["--chunk", "10"]] {
+        let output = run(&db, &[&["unhold", "--all"], flags].concat()).expect_status(0);
+        let headline = output.stdout.lines().next().unwrap();
+        screens.add_part(&output, "headline", headline);
+    }
+    assert!(is_due(&db, id).await);
+}
+
+#[tokio::test]
+async fn without_retries_the_effect_is_the_end_that_the_policy_has() {
+    let mut screens = Screens::new();
+    let db = TestDatabase::new(Era::C).await;
+
+    // The service gives up after transport errors, but holds after serialization errors.
+    for reason in [2, 3] {
+        let exhausted = DeadLetter::outbox_without_stream()
+            .status(2)
+            .reason(reason)
+            .column("recovery_attempts", 3);
+        let id = db.insert(exhausted).await.to_string();
+        screens.add(&run(&db, &["unhold", &id, "--dry-run"]).expect_status(0));
+    }
+}
+
 async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::EPlus]);
     let id = db

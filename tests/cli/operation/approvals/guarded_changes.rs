@@ -77,6 +77,27 @@ async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
 }
 
 #[tokio::test]
+async fn a_rejection_says_which_reservations_it_leaves() {
+    let guarded = GuardedDatabase::new(3).await;
+    let policy = "UPDATE whizbang_operator.policy SET over_items = 2 WHERE action = 'replay'";
+    guarded.db.execute(policy).await;
+
+    let replay = "replay --all --reserve --canary 1 --canary-wait 1s --allow-out-of-order \
+                  --allow-lossy --yes";
+    let replay: Vec<&str> = replay.split(' ').collect();
+    let waiting = guarded.run(&guarded.maria, &replay).expect_status(5).json();
+    let id = waiting["summary"]["operation_id"].as_str().unwrap();
+    guarded.approve(id).expect_status(0);
+
+    // No service processes the canary.
+    guarded.apply(id).expect_status(3);
+
+    let reject = ["operation", "reject", id];
+    let rejected = guarded.run(&guarded.omar, &reject).expect_status(0);
+    rejected.assert_stderr_contains("2 reserved dead letters stay on hold");
+}
+
+#[tokio::test]
 async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;

@@ -4,6 +4,7 @@ mod break_glass;
 mod decisions;
 mod enforcement;
 mod guarded_changes;
+mod pace;
 mod policy;
 mod screens;
 

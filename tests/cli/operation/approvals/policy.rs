@@ -3,6 +3,7 @@
 use super::GuardedDatabase;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::screens::Screens;
 
 /// The rules of the policy, as lines of CSV.
@@ -86,4 +87,27 @@ async fn only_the_owner_sets_the_policy() {
     hold("staging").expect_status(0);
 
     guarded.verify_audit();
+}
+
+#[tokio::test]
+async fn rules_are_suggested_until_recovery_needs_approval_like_a_replay() {
+    let db = TestDatabase::new(Era::C).await;
+    let suggestion = || {
+        let shown = Whizbang::new(&db).args(["policy", "show"]);
+        let shown = shown.run_on_terminal().expect_status(0);
+        (*shown.next_steps().last().unwrap()).to_owned()
+    };
+
+    for action in ["unhold", "retry-by-service", "release-cohort", "sweep"] {
+        let command = format!("policy set {action} --over 1000");
+        assert!(suggestion().starts_with(&command), "{}", suggestion());
+        Whizbang::new(&db)
+            .by_owner()
+            .args(command.split(' '))
+            .args(["--reason", "x", "--yes"])
+            .run()
+            .expect_status(0);
+    }
+
+    assert!(suggestion().starts_with("policy set replay"));
 }

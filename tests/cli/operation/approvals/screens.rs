@@ -1,7 +1,8 @@
 //! What planners and approvers see on a terminal.
 
 use super::GuardedDatabase;
-use crate::support::command::Whizbang;
+use crate::migrate::{migrate, psql};
+use crate::support::command::{Output, Whizbang};
 use crate::support::screens::Screens;
 
 #[tokio::test]
@@ -39,4 +40,57 @@ async fn an_approver_sees_the_selection_and_every_override() {
     }
     screens.add(&approved);
     screens.add(&run_as_omar(&["policy", "show"]));
+}
+
+/// Approves a plan at the prompt, with a role that has only the approver's grants and then loses
+/// `revoked`.
+async fn approve_at_prompt(guarded: &GuardedDatabase, id: &str, revoked: Option<&str>) -> Output {
+    let db = &guarded.db;
+    let (role, url) = db.create_role().await;
+    let grants = migrate(db, &["grants", "--role", &role, "--approver"]).expect_status(0);
+    psql(db, &grants.stdout).expect_status(0);
+    if let Some(privilege) = revoked {
+        db.execute(&format!("REVOKE {privilege} FROM \"{role}\""))
+            .await;
+    }
+
+    let approve = Whizbang::new(db)
+        .env("WHIZBANG_DATABASE_URL", &url)
+        .env("NO_COLOR", "1")
+        .args(["operation", "approve", id]);
+    let mut terminal = approve.spawn_on_terminal();
+    terminal.expect("Reason:");
+    terminal.send_line("agreed");
+    terminal.expect("Continue?");
+    terminal.send_line("y");
+    terminal.finish().without_progress().expect_status(0)
+}
+
+fn before_reason_prompt(output: &Output) -> &str {
+    output.stdout.split_once("Reason:").unwrap().0
+}
+
+#[tokio::test]
+async fn an_approver_sees_the_items_as_they_are_now_before_giving_a_reason() {
+    let mut screens = Screens::new();
+    let guarded = GuardedDatabase::new(6).await;
+    let id = guarded.hold();
+    let give_up_one = "UPDATE wh_dead_letters SET recovery_status = 4
+                       WHERE dead_letter_id = (SELECT dead_letter_id FROM wh_dead_letters LIMIT 1)";
+    guarded.db.execute(give_up_one).await;
+
+    let approved = approve_at_prompt(&guarded, &id, None).await;
+
+    screens.add_part(&approved, "plan", before_reason_prompt(&approved));
+}
+
+#[tokio::test]
+async fn an_approver_sees_the_recorded_plan_if_its_items_cannot_be_read() {
+    let mut screens = Screens::new();
+    let guarded = GuardedDatabase::new(3).await;
+    let id = guarded.hold();
+
+    let approved = approve_at_prompt(&guarded, &id, Some("SELECT ON wh_dead_letters")).await;
+
+    screens.add_part(&approved, "plan", before_reason_prompt(&approved));
 }

@@ -12,6 +12,7 @@ on_every_era!(
     the_rate_is_not_exceeded,
     the_next_chunk_waits_while_the_backlog_is_too_large,
     max_drift_stops_a_plan_whose_items_changed_since,
+    max_drift_is_checked_before_the_first_chunk,
 );
 
 async fn the_rate_is_not_exceeded(db: TestDatabase) {
@@ -66,9 +67,19 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
 
     let operation = plan_replay(&db);
     let other = plan_replay(&db);
+
+    // The items change once the first chunk has been applied.
     db.execute(
-        "UPDATE wh_dead_letters SET recovery_status = 4 WHERE dead_letter_id IN
-         (SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id DESC LIMIT 20)",
+        "CREATE FUNCTION give_up_half() RETURNS trigger LANGUAGE plpgsql
+         SET search_path FROM CURRENT AS $$
+         BEGIN
+             UPDATE wh_dead_letters SET recovery_status = 4 WHERE dead_letter_id IN (
+                 SELECT m.id FROM whizbang_operator.members AS m
+                 WHERE m.operation_id = NEW.operation_id AND m.ordinal BETWEEN 10 AND 29);
+             RETURN NULL;
+         END $$;
+         CREATE TRIGGER give_up_half AFTER INSERT ON whizbang_operator.audit
+             FOR EACH ROW EXECUTE FUNCTION give_up_half()",
     )
     .await;
 
@@ -101,4 +112,27 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
         "{}",
         resumed.stderr
     );
+}
+
+async fn max_drift_is_checked_before_the_first_chunk(db: TestDatabase) {
+    insert_dead_letters(&db, 6).await;
+    let operation = plan_replay(&db);
+    db.execute(
+        "UPDATE wh_dead_letters SET recovery_status = 4
+         WHERE dead_letter_id IN (SELECT dead_letter_id FROM wh_dead_letters LIMIT 2)",
+    )
+    .await;
+
+    let apply = |max_drift: &str| {
+        change_command(&db, &["operation", "apply", &operation, "--yes"])
+            .args(["--max-drift", max_drift])
+            .run()
+    };
+    apply("5%")
+        .expect_status(6)
+        .assert_stderr_contains("--max-drift");
+    assert_eq!(count_requeued(&db).await, (0, 0));
+
+    apply("50%").expect_status(3);
+    assert_eq!(count_requeued(&db).await, (4, 4));
 }

@@ -1,0 +1,44 @@
+//! Assesses the items that a stored operation has yet to change.
+
+use uuid::Uuid;
+
+use super::{Assessment, JudgeOptions, PlanMembers};
+use crate::changes::engine::any_verb::AnyVerb;
+use crate::changes::engine::trial::TrialRun;
+use crate::error::Result;
+use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::bulk;
+
+impl Assessment {
+    /// Assesses the remaining members of an operation as they are now. This only reads, so an
+    /// approver's grants are enough.
+    pub async fn for_remaining(
+        context: &mut Context<'_>,
+        verb: &dyn AnyVerb,
+        operation: Uuid,
+    ) -> Result<Self> {
+        let options = JudgeOptions {
+            overrides: &verb.overrides(),
+            trial: &TrialRun::default(),
+            // The overrides of a stored plan are fixed, so no prompt can add one.
+            will_prompt: false,
+        };
+        let label = format!("{}: checking items", verb.action().name());
+        let progress = context.console.start_progress(&label, None);
+
+        let assess = async |tx: &mut ReadTx<'_>| {
+            let (first, _) = bulk::fetch_member_page(tx, operation, i32::MIN, 1).await?;
+            let members = PlanMembers {
+                operation,
+                are_work_rows: first.table.is_some(),
+                canary_size: 0,
+            };
+            Self::for_members(tx, verb, members, &options, &progress).await
+        };
+
+        let assessment = context.store.read(assess).await?;
+        context.update_layout();
+        Ok(assessment)
+    }
+}

@@ -1,0 +1,154 @@
+//! Lets a few messages go first, and waits for the service to process them.
+
+use std::time::{Duration, Instant};
+
+use super::pause::PauseEnd;
+use super::{EarlyStop, Pacer};
+use crate::domain::operation::OperationWait;
+use crate::domain::outcome::FateEvidence;
+use crate::domain::recovery_policy::longest_wait;
+use crate::error::Result;
+use crate::session::context::Context;
+use crate::store::operator::{bulk, outcomes};
+
+/// The default of `--canary-wait`.
+const DEFAULT_CANARY_WAIT: Duration = Duration::from_secs(300);
+
+pub(super) enum CanaryStatus {
+    /// The canary has items left, which must go first.
+    Running,
+    Passed,
+    Failed(EarlyStop),
+    /// The operation was cancelled during the wait.
+    OperationEnded,
+}
+
+/// The wait for the outcome of a canary.
+struct CanaryWait {
+    timeout: Duration,
+    started_at: Option<Instant>,
+}
+
+impl Pacer {
+    /// Lets the canary go first, and waits for its outcome.
+    pub(super) async fn run_canary(&mut self, context: &mut Context<'_>) -> Result<CanaryStatus> {
+        let mut wait = CanaryWait {
+            timeout: self.pace.canary_wait.unwrap_or(DEFAULT_CANARY_WAIT),
+            started_at: None,
+        };
+
+        while !self.canary_passed {
+            let canary = context
+                .store
+                .read_without_service(async |tx| {
+                    bulk::fetch_canary_progress(tx, self.operation, self.canary_below).await
+                })
+                .await?;
+
+            if self.pace.starts_new_canary {
+                self.pace.starts_new_canary = false;
+                // After an automatic resume, the latest canary may be this run's own, so it still has to be
+                // judged.
+                self.canary_below = if self.is_continuation {
+                    0
+                } else {
+                    canary.first
+                };
+                self.repeats_canary = canary.passed;
+            } else if canary.passed && !self.repeats_canary {
+                self.canary_passed = true;
+            } else if canary.left_to_do > 0 || self.top_up_canary(context, canary.done).await? {
+                return Ok(CanaryStatus::Running);
+            } else if let Some(status) = self.judge_canary(context, canary.done, &mut wait).await? {
+                return Ok(status);
+            }
+        }
+        Ok(CanaryStatus::Passed)
+    }
+
+    /// Adds items to a canary that is below its size, and returns whether any were added. Skipped
+    /// items prove nothing, so others take their place.
+    async fn top_up_canary(&self, context: &mut Context<'_>, done_count: i64) -> Result<bool> {
+        let wanted = self.pace.canary.unwrap_or_default();
+        match u32::try_from(i64::from(wanted).saturating_sub(done_count)) {
+            Ok(0) | Err(_) => Ok(false),
+            Ok(missing) => Ok(context.store.choose_canary(&self.spec, missing).await? > 0),
+        }
+    }
+
+    /// Polls the outcomes of the canary's `size` messages once. Then it passes the canary, stops
+    /// the operation, moves on to another canary, or sleeps until the next poll.
+    async fn judge_canary(
+        &mut self,
+        context: &mut Context<'_>,
+        size: i64,
+        wait: &mut CanaryWait,
+    ) -> Result<Option<CanaryStatus>> {
+        let below = Some(self.canary_below);
+        let messages = context
+            .store
+            .read(async |tx| outcomes::fetch_item_fates(tx, self.operation, below).await)
+            .await?;
+        let total = messages.len();
+        let refailed = messages
+            .iter()
+            .filter(|message| message.fate.failed_again())
+            .count();
+        let waiting = messages
+            .iter()
+            .filter(|message| message.fate.is_pending())
+            .count();
+        self.refailed_count = Some(refailed);
+
+        // Unlike the periodic check, a canary is judged however small it is.
+        let min_sample = 1;
+        if let Some(stop) = self.check_refailure_rate(refailed, total, min_sample) {
+            let failed_before_resume = self.processed_count == 0 && !self.is_continuation;
+            if failed_before_resume && let Some(first) = messages.first() {
+                self.canary_below = first.ordinal;
+                context.console.note(&format!(
+                    "canary: {refailed} of {total} messages failed again last time; starting with \
+                     different ones"
+                ));
+                return Ok(None);
+            }
+            return Ok(Some(CanaryStatus::Failed(stop)));
+        }
+
+        // Messages that were handed to the service run only when it gets to them.
+        let handed_over = messages
+            .iter()
+            .filter(|message| {
+                message.fate.is_pending() && message.evidence == Some(FateEvidence::DeadLetter)
+            })
+            .count() as u64;
+        if handed_over > 0 && self.pace.canary_wait.is_none() {
+            wait.timeout = wait
+                .timeout
+                .max(longest_wait(handed_over) + DEFAULT_CANARY_WAIT);
+        }
+
+        let timeout = humantime::format_duration(wait.timeout);
+        let started_at = *wait.started_at.get_or_insert_with(|| {
+            context.console.note(&format!(
+                "canary: running {size} first; the rest follow once the canary is processed or \
+                 fails again (timeout: {timeout})"
+            ));
+            Instant::now()
+        });
+
+        if waiting == 0 {
+            context.console.note(&format!(
+                "canary: {refailed} of {total} messages failed again; continuing with the rest"
+            ));
+            self.canary_passed = true;
+        } else if started_at.elapsed() >= wait.timeout {
+            let why = format!("{waiting} of {total} canary messages still waiting after {timeout}");
+            return Ok(Some(CanaryStatus::Failed(EarlyStop::new(why))));
+        } else if self.pause.wait(context, OperationWait::Canary).await? == PauseEnd::OperationEnded
+        {
+            return Ok(Some(CanaryStatus::OperationEnded));
+        }
+        Ok(None)
+    }
+}

@@ -1,0 +1,128 @@
+//! Skips the items that another operation has changed since the operator saw or planned them.
+//!
+//! A verb's own rules can't do this. Naming a held dead letter is a valid way to replay it, but
+//! only for an operator who saw the hold.
+
+use futures_util::future::LocalBoxFuture;
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::any_verb::{AnyVerb, BatchForecast, BatchTerms, ForecastState};
+use super::locks::OnLocked;
+use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::consent::{AuditPosition, Baseline};
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::session::context::Context;
+use crate::store::operator::bulk::MemberClaim;
+use crate::store::operator::later_changes::{self, LaterChange};
+use crate::store::service::schema::capabilities::Capabilities;
+use crate::store::{AuditedTx, ReadTx};
+
+/// Reads the position of a preview that is about to begin. Reading it afterwards would miss the
+/// changes that were made while the preview was worked out.
+pub async fn mark_preview(context: &mut Context<'_>) -> Result<Option<AuditPosition>> {
+    context
+        .store
+        .read(async |tx| later_changes::fetch_position(tx).await)
+        .await
+}
+
+/// Objects to the items that operations other than `own_operation` have changed since the baseline.
+/// The answer is final only for rows that are locked.
+pub(super) async fn object<F>(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<F>],
+    baseline: Baseline,
+    own_operation: Option<Uuid>,
+) -> Result<()> {
+    if baseline == Baseline::default() {
+        return Ok(());
+    }
+
+    let targets: Vec<_> = planned.iter().map(|item| item.target.as_ref()).collect();
+    let changes = later_changes::find(tx, baseline, own_operation, &targets).await?;
+
+    for (index, item) in planned.iter_mut().enumerate() {
+        item.objections
+            .extend(changes.get(&index).and_then(objection));
+    }
+    Ok(())
+}
+
+/// Any change after a preview is news to the operator. A stored plan is meant to outlast other
+/// work on its items, so only a colleague's decision to set one aside stops it.
+fn objection(change: &LaterChange) -> Option<Objection> {
+    let who = format!(
+        "{} ({}, operation {})",
+        change.actor, change.action, change.operation_id
+    );
+    if change.is_after_preview {
+        let message = format!("it was changed after your preview by {who}");
+        return Some(Objection::new("changed-since-preview", message));
+    }
+
+    (change.sets_aside && !change.is_by_planner).then(|| {
+        let message = format!("it was set aside after the plan was stored, by {who}");
+        Objection::new("set-aside", message)
+    })
+}
+
+/// A verb that applies one baseline to every batch, such as each chunk of a plan.
+pub struct GuardedVerb<'v> {
+    pub verb: &'v dyn AnyVerb,
+    pub baseline: Baseline,
+}
+
+impl GuardedVerb<'_> {
+    fn complete<'t>(&self, terms: BatchTerms<'t>) -> BatchTerms<'t> {
+        BatchTerms {
+            baseline: self.baseline,
+            ..terms
+        }
+    }
+}
+
+impl AnyVerb for GuardedVerb<'_> {
+    fn action(&self) -> ChangeAction {
+        self.verb.action()
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        self.verb.overrides()
+    }
+
+    fn parameters(&self) -> Value {
+        self.verb.parameters()
+    }
+
+    fn default_chunk_size(&self, capabilities: &Capabilities) -> u32 {
+        self.verb.default_chunk_size(capabilities)
+    }
+
+    fn supports_concurrency(&self) -> bool {
+        self.verb.supports_concurrency()
+    }
+
+    fn forecast<'a>(
+        &'a self,
+        tx: &'a mut ReadTx<'_>,
+        ids: &'a [Uuid],
+        table: Option<WorkTable>,
+        terms: BatchTerms<'a>,
+        state: &'a ForecastState,
+    ) -> LocalBoxFuture<'a, Result<BatchForecast>> {
+        self.verb
+            .forecast(tx, ids, table, self.complete(terms), state)
+    }
+
+    fn change<'a>(
+        &'a self,
+        tx: &'a mut AuditedTx<'_>,
+        claim: &'a MemberClaim,
+        terms: BatchTerms<'a>,
+        on_locked: OnLocked,
+    ) -> LocalBoxFuture<'a, Result<Vec<ItemOutcome>>> {
+        self.verb.change(tx, claim, self.complete(terms), on_locked)
+    }
+}

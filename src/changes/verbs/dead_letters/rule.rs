@@ -1,0 +1,144 @@
+//! Turns the rule of a change to dead letters into a [`Verb`].
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::{fetch_subjects, find, find_unrecovered, lock};
+use crate::base::instant::Instant;
+use crate::changes::engine::bulk::DEFAULT_CHUNK_SIZE;
+use crate::changes::{ItemBatch, ItemSubject, Locks, OnLocked, Verb};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::error::Result;
+use crate::store::operator::bulk::MemberSelection;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::schema::capabilities::Capabilities;
+use crate::store::{AuditedTx, ReadTx};
+
+/// A change to dead letters that exist. Finding, locking and describing them is shared.
+///
+/// The methods without a comment are those of [`Verb`].
+#[allow(
+    async_fn_in_trait,
+    reason = "only ever called with static dispatch on one thread"
+)]
+pub trait DeadLetterRule {
+    type Facts: AsRef<ResolvedLetter>;
+
+    const ACTION: ChangeAction;
+    /// Whether the change also applies to dead letters that were recovered or requeued.
+    const ACCEPTS_RECOVERED: bool = false;
+    /// Whether a preview looks up the type and the error of each dead letter.
+    const DESCRIBES_ITEMS: bool = true;
+    /// The default number of items in one transaction.
+    const CHUNK_SIZE: u32 = DEFAULT_CHUNK_SIZE;
+
+    fn overrides(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    fn parameters(&self) -> Value {
+        json!({})
+    }
+
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
+        selected
+    }
+
+    /// Rejects invalid options. This comes first, so that a mistake never waits for a lock.
+    fn check_options(&self, _now: Instant) -> Result<()> {
+        Ok(())
+    }
+
+    /// Adds the effect, objections and warnings to the dead letters that were found.
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        found: Vec<PlannedItem<ResolvedLetter>>,
+    ) -> Result<Vec<PlannedItem<Self::Facts>>>;
+
+    fn judge_batch(&self, _planned: &mut [PlannedItem<Self::Facts>], _overrides: &[&'static str]) {}
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &PlannedItem<Self::Facts>)],
+    ) -> Result<Vec<ItemOutcome>>;
+}
+
+impl<R: DeadLetterRule> Verb for R {
+    type Facts = R::Facts;
+    type Prefetched = ();
+
+    fn action(&self) -> ChangeAction {
+        R::ACTION
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        DeadLetterRule::overrides(self)
+    }
+
+    fn parameters(&self) -> Value {
+        DeadLetterRule::parameters(self)
+    }
+
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
+        DeadLetterRule::adjust_selection(self, selected)
+    }
+
+    fn default_chunk_size(&self, _capabilities: &Capabilities) -> u32 {
+        R::CHUNK_SIZE
+    }
+
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        batch: ItemBatch<'_>,
+    ) -> Result<Vec<PlannedItem<R::Facts>>> {
+        self.check_options(tx.now())?;
+        let found = if R::ACCEPTS_RECOVERED {
+            find(tx, batch.ids).await?
+        } else {
+            find_unrecovered(tx, batch.ids).await?
+        };
+        DeadLetterRule::plan(self, tx, found).await
+    }
+
+    fn judge_batch(&self, planned: &mut [PlannedItem<R::Facts>], overrides: &[&'static str]) {
+        DeadLetterRule::judge_batch(self, planned, overrides);
+    }
+
+    async fn fetch_subjects(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &[PlannedItem<R::Facts>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
+        if !R::DESCRIBES_ITEMS {
+            return Ok(BTreeMap::new());
+        }
+
+        let letters = planned
+            .iter()
+            .filter_map(|item| Some((item.requested_id, &item.facts.as_ref()?.as_ref().letter)));
+        fetch_subjects(tx, letters).await
+    }
+
+    async fn lock(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        batch: &mut ItemBatch<'_>,
+        _: OnLocked,
+    ) -> Result<Locks> {
+        self.check_options(tx.now())?;
+        lock(tx, batch.ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &PlannedItem<R::Facts>)],
+    ) -> Result<Vec<ItemOutcome>> {
+        DeadLetterRule::apply(self, tx, items).await
+    }
+}

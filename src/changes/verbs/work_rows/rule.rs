@@ -1,0 +1,209 @@
+//! Turns the rule of a change to work rows into a [`Verb`].
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::followers::StreamQueues;
+use super::{WorkRowGuardArgs, is_due, lookup};
+use crate::base::instant::Instant;
+use crate::changes::{ItemBatch, ItemSubject, Locks, OnLocked, Verb};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::flags::recorded;
+use crate::store::operator::bulk::MemberSelection;
+use crate::store::{AuditedTx, ReadTx};
+
+/// A change to work rows. Finding, locking and describing them is left to [`WorkRowVerb`].
+///
+/// The methods without a comment are those of [`Verb`].
+#[allow(
+    async_fn_in_trait,
+    reason = "only ever called with static dispatch on one thread"
+)]
+pub trait WorkRowRule {
+    const ACTION: ChangeAction;
+
+    fn overrides(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    fn parameters(&self) -> Value {
+        json!({})
+    }
+
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
+        selected
+    }
+
+    /// Rejects invalid options. This comes first, so that a mistake never waits for a lock.
+    fn check_options(&self, _tx: &ReadTx<'_>) -> Result<()> {
+        Ok(())
+    }
+
+    /// Looks up the options that default to a value in the database. This also comes before the
+    /// locks, but only if there is a row to change.
+    async fn resolve_options(&self, _tx: &mut ReadTx<'_>) -> Result<()> {
+        Ok(())
+    }
+
+    /// Adds the effect, objections and warnings to the rows that were found.
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &mut [PlannedItem<PlannedRow>],
+    ) -> Result<()>;
+
+    fn judge_batch(&self, _planned: &mut [PlannedItem<PlannedRow>], _overrides: &[&'static str]) {}
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &PlannedItem<PlannedRow>)],
+    ) -> Result<Vec<ItemOutcome>>;
+}
+
+/// A work row, and what the plan has decided about it.
+pub struct PlannedRow {
+    pub row: WorkRow,
+    pub batch: Rc<RowBatch>,
+    /// The schedule after the change.
+    pub new_schedule: Option<Instant>,
+    /// Whether an inbox row gets a new `received_at`, as in a replay, so that the service does not
+    /// delete it before it runs.
+    pub is_renewed: bool,
+}
+
+impl PlannedRow {
+    /// Whether the row's own schedule lets it be claimed after the change.
+    pub fn will_be_due(&self) -> bool {
+        is_due(self.new_schedule, self.batch.now)
+    }
+}
+
+/// What the rows of one batch share. It is dropped with them, so it can't go stale.
+pub struct RowBatch {
+    /// The only table in which the ids were looked up, if any. Suggested commands name it too.
+    pub table: Option<WorkTable>,
+    pub now: Instant,
+    pub queues: StreamQueues,
+}
+
+/// The verb that applies a [`WorkRowRule`].
+pub struct WorkRowVerb<R> {
+    pub(super) rule: R,
+    pub(super) guards: WorkRowGuardArgs,
+}
+
+impl<R: WorkRowRule> WorkRowVerb<R> {
+    /// Resolves the rule's options if any id matched a row.
+    async fn resolve_options(
+        &self,
+        tx: &mut ReadTx<'_>,
+        found: &[PlannedItem<WorkRow>],
+    ) -> Result<()> {
+        if found.iter().any(|item| item.facts.is_some()) {
+            self.rule.resolve_options(tx).await?;
+        }
+        Ok(())
+    }
+}
+
+impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
+    type Facts = PlannedRow;
+    type Prefetched = StreamQueues;
+
+    fn action(&self) -> ChangeAction {
+        R::ACTION
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        [self.guards.override_flags(), self.rule.overrides()].concat()
+    }
+
+    fn parameters(&self) -> Value {
+        recorded::merge([self.rule.parameters(), self.guards.parameters()])
+    }
+
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
+        self.rule.adjust_selection(selected)
+    }
+
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        batch: ItemBatch<'_, StreamQueues>,
+    ) -> Result<Vec<PlannedItem<PlannedRow>>> {
+        self.rule.check_options(tx)?;
+        let table = batch.table.or(self.guards.table);
+        let found = lookup::find(tx, batch.ids, table, R::ACTION).await?;
+        self.resolve_options(tx, &found).await?;
+
+        let queues = match batch.prefetched {
+            Some(queues) => queues,
+            None => StreamQueues::fetch(tx, &found).await?,
+        };
+        let batch = Rc::new(RowBatch {
+            table,
+            now: tx.now(),
+            queues,
+        });
+        let unchanged = |row: WorkRow| PlannedRow {
+            batch: Rc::clone(&batch),
+            new_schedule: row.scheduled_for,
+            is_renewed: false,
+            row,
+        };
+
+        let mut planned: Vec<_> = found
+            .into_iter()
+            .map(|item| item.map_facts(unchanged))
+            .collect();
+        self.rule.plan(tx, &mut planned).await?;
+        Ok(planned)
+    }
+
+    fn judge_batch(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
+        self.rule.judge_batch(planned, overrides);
+    }
+
+    async fn fetch_subjects(
+        &self,
+        _tx: &mut ReadTx<'_>,
+        planned: &[PlannedItem<PlannedRow>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
+        let subject = |item: &PlannedItem<PlannedRow>| {
+            let row = &item.facts.as_ref()?.row;
+            Some((item.requested_id, ItemSubject::from_work_row(row)))
+        };
+        Ok(planned.iter().filter_map(subject).collect())
+    }
+
+    async fn lock(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        batch: &mut ItemBatch<'_, StreamQueues>,
+        _: OnLocked,
+    ) -> Result<Locks> {
+        self.rule.check_options(tx)?;
+        let table = batch.table.or(self.guards.table);
+        let located = lookup::locate(tx, batch.ids, table).await?;
+        self.resolve_options(tx, &located).await?;
+
+        // A queue can be long, so it must not be read while the locks are held.
+        batch.prefetched = Some(StreamQueues::fetch(tx, &located).await?);
+        lookup::lock(tx, located).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &PlannedItem<PlannedRow>)],
+    ) -> Result<Vec<ItemOutcome>> {
+        self.rule.apply(tx, items).await
+    }
+}

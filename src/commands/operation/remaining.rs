@@ -1,0 +1,85 @@
+//! Previews what a stored operation has yet to do, for whoever approves or applies it.
+
+use uuid::Uuid;
+
+use crate::base::sentences::Sentences;
+use crate::changes::engine::assessment::Assessment;
+use crate::changes::engine::interference::GuardedVerb;
+use crate::changes::report::preview_screen::ChangePreview;
+use crate::changes::{new_operation_spec, verbs};
+use crate::domain::change::ChangeAction;
+use crate::domain::consent::Baseline;
+use crate::error::Result;
+use crate::flags::reason::ActionReason;
+use crate::output::format::Screen;
+use crate::session::context::Context;
+use crate::store::OperationSpec;
+use crate::store::operator::bulk::OperationProgress;
+
+/// Draws the remaining items as they are now. Returns `None` if the operation has no preview, or
+/// with a warning if its items can't be assessed.
+pub(super) async fn draw(
+    context: &mut Context<'_>,
+    id: Uuid,
+    operation: &OperationProgress,
+    style: fn(ChangeAction) -> ChangePreview,
+) -> Option<Screen> {
+    let action = operation.action()?;
+    if action.is_repair() {
+        return draw_repair(operation);
+    }
+    // The items of an import are in a file on the planner's machine.
+    if action == ChangeAction::Import {
+        return None;
+    }
+
+    match assess(context, id, action, operation).await {
+        Ok(assessment) => {
+            Some(style(action).draw_with_warnings(&assessment, context.console.layout()))
+        }
+        Err(error) => {
+            context.console.warn(&format!(
+                "could not preview the items, so only the recorded plan is shown: {}",
+                error.message_with_causes()
+            ));
+            None
+        }
+    }
+}
+
+/// Draws the preview that the planner of a repair saw. The repair is refused if that is no longer
+/// true, so there is no need to ask the participants again.
+pub(super) fn draw_repair(operation: &OperationProgress) -> Option<Screen> {
+    // A repair that may have taken effect is verified, not run again.
+    if !operation.is_repair() || operation.is_in_effect {
+        return None;
+    }
+
+    let preview = Sentences::split(operation.parameters["preview"].as_str()?);
+    let mut sentences = preview.iter();
+    let mut screen = Screen::with_headline(sentences.next()?);
+    screen.indented(|details| {
+        details.lines(sentences);
+    });
+    Some(screen)
+}
+
+async fn assess(
+    context: &mut Context<'_>,
+    id: Uuid,
+    action: ChangeAction,
+    operation: &OperationProgress,
+) -> Result<Assessment> {
+    let spec = OperationSpec {
+        operation_id: id,
+        parameters: operation.parameters.clone(),
+        ..new_operation_spec(context, action, &ActionReason::default())?
+    };
+
+    let planned_verb = verbs::from_plan(context, &spec).await?;
+    let verb = GuardedVerb {
+        verb: planned_verb.as_ref(),
+        baseline: Baseline::of_plan(id),
+    };
+    Assessment::for_remaining(context, &verb, id).await
+}
