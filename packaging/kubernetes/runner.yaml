@@ -32,6 +32,8 @@ spec:
       labels:
         app: whizbang-runner
     spec:
+      # A repair that has begun may finish, so this must exceed the timeout of the slowest one.
+      terminationGracePeriodSeconds: 120
       automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true

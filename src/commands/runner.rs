@@ -1,4 +1,4 @@
-//! The arguments of `whizbang runner`. The implementation is in the `cli` module, because it
+//! The arguments of `whizbang runner`. The implementation is in the `runner` module, because it
 //! dispatches other commands.
 
 use std::time::Duration;

@@ -1,6 +1,5 @@
-//! Helpers for running whizbang as a child process, as runbooks and the triage screen do.
+//! Runs whizbang from within whizbang, as runbooks and the triage screen do.
 
-use std::ffi::OsString;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
@@ -9,7 +8,7 @@ use tokio::process::Child;
 
 use crate::base::duration;
 use crate::session::context::Context;
-use crate::settings::PARENT_SERVER;
+use crate::settings::{Env, PARENT_SERVER};
 
 /// How long a child gets to cancel its statement after a timeout or a request to stop.
 pub const GRACE_PERIOD: Duration = Duration::from_secs(15);
@@ -22,7 +21,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 pub fn build_environment<'v>(
     context: &Context<'_>,
     extra_vars: impl IntoIterator<Item = (&'v str, Option<String>)>,
-) -> Vec<(OsString, OsString)> {
+) -> Env {
     let flags = &context.globals.connection;
 
     // A profile given by flag must not conflict with an inherited URL, and vice versa.
@@ -68,11 +67,7 @@ pub fn build_environment<'v>(
         }
     }
 
-    env.variables()
-        .iter()
-        .filter(|(_, value)| !value.is_empty())
-        .map(|(name, value)| (name.clone(), value.clone()))
-        .collect()
+    env.without_empty_vars()
 }
 
 /// Stops the child when dropped, which happens when this process is interrupted or times out.

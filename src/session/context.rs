@@ -5,15 +5,16 @@ use std::cell::OnceCell;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::base::text::contains_control;
 use crate::domain::change::Actor;
+use crate::domain::consent::PriorConsent;
 use crate::domain::invariant::{BuiltInInvariant, Invariant};
-use crate::domain::request::{CommandParts, ConfirmedPreview};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
+use crate::input::audit_text::AuditText;
+use crate::invocation::Invocation;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{Layout, NextStep, ReportKind, Screen, Summary};
-use crate::output::terminal::{Console, Transcript};
+use crate::output::terminal::Console;
 use crate::settings::{Env, PARENT_OPERATION, Settings};
 use crate::store::Store;
 use crate::store::service::messages::short_ids;
@@ -40,20 +41,17 @@ pub enum ChangeRoute {
     #[default]
     Direct,
     /// This role can't write, so it asks a runner to execute this command.
-    ToRunner(CommandParts),
-    /// This is a runner, which executes a request.
-    OnRunner(Box<RunnerRequest>),
+    ToRunner(Invocation),
+    /// The change was confirmed elsewhere, and is made here.
+    Delegated(Box<DelegatedChange>),
 }
 
-/// The request that a runner is executing.
-pub struct RunnerRequest {
-    /// The id of the request, and of its operation.
+pub struct DelegatedChange {
+    /// The id that the change is known by there. A new operation gets the same.
     pub id: Uuid,
-    pub confirmed: Option<ConfirmedPreview>,
-    /// Whether this continues an earlier attempt that was interrupted.
-    pub is_takeover: bool,
-    /// The engine's output. The rest of a command's output is produced on the requester's side.
-    pub transcript: Transcript,
+    /// The database role on whose behalf it is made, if that is not the session's.
+    pub requester: Option<String>,
+    pub consent: PriorConsent,
 }
 
 impl Context<'_> {
@@ -78,18 +76,20 @@ impl Context<'_> {
         matches!(self.route, ChangeRoute::ToRunner(_))
     }
 
-    /// Returns the preview that the requester confirmed, if this is a runner and there was a
-    /// prompt.
-    pub fn confirmed_preview(&self) -> Option<&ConfirmedPreview> {
+    /// The operator's confirmation, if it was given elsewhere.
+    pub fn prior_consent(&self) -> Option<&PriorConsent> {
         match &self.route {
-            ChangeRoute::OnRunner(request) => request.confirmed.as_ref(),
+            ChangeRoute::Delegated(change) => Some(&change.consent),
             ChangeRoute::Direct | ChangeRoute::ToRunner(_) => None,
         }
     }
 
-    /// Whether this is a runner that continues an interrupted attempt.
-    pub fn is_takeover(&self) -> bool {
-        matches!(&self.route, ChangeRoute::OnRunner(request) if request.is_takeover)
+    /// The role on whose behalf this session makes a change, if that is not its own.
+    pub fn requester_role(&self) -> Option<&str> {
+        match &self.route {
+            ChangeRoute::Delegated(change) => change.requester.as_deref(),
+            ChangeRoute::Direct | ChangeRoute::ToRunner(_) => None,
+        }
     }
 
     /// Tells the layout what the server has reported. Relative times use its clock, which also
@@ -201,13 +201,7 @@ impl Context<'_> {
             .and_then(|name| name.into_string().ok())
             .unwrap_or_default();
         let name = match &self.settings.actor {
-            Some(actor) if contains_control(&actor.value) || actor.value.trim().is_empty() => {
-                return Err(
-                    Error::usage("the actor is empty or contains control characters")
-                        .hint("use a single line of plain text"),
-                );
-            }
-            Some(actor) => actor.value.trim().to_owned(),
+            Some(actor) => AuditText::Actor.validate(&actor.value)?.to_owned(),
             None => format!("{os_user}@{host}"),
         };
 

@@ -4,5 +4,6 @@
 pub mod child_process;
 pub mod context;
 pub mod fleet;
+pub mod hosted;
 pub mod launch;
 pub mod single_run;

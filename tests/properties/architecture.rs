@@ -12,7 +12,7 @@ const FOUNDATIONS: [&str; 3] = ["error", "base", "invocation"];
 
 /// The other modules that each module may use, lowest layer first.
 #[rustfmt::skip]
-const MAY_USE: [(&str, &[&str]); 15] = [
+const MAY_USE: [(&str, &[&str]); 16] = [
     ("domain", &[]),
     ("input", &[]),
     ("settings", &["domain", "input"]),
@@ -30,9 +30,12 @@ const MAY_USE: [(&str, &[&str]); 15] = [
         "changes", "demo", "domain", "flags", "health", "input", "output", "reporting", "sagas",
         "session", "settings", "store",
     ]),
+    ("runner", &[
+        "changes", "commands", "domain", "flags", "output", "sagas", "session", "settings", "store",
+    ]),
     ("cli", &[
-        "changes", "commands", "domain", "flags", "notify", "output", "reporting", "session",
-        "settings", "store",
+        "changes", "commands", "domain", "flags", "notify", "output", "reporting", "runner",
+        "session", "settings", "store",
     ]),
 ];
 

@@ -11,12 +11,12 @@ use proptest::prelude::*;
 use uuid::Uuid;
 
 use crate::on_every_era_and_e;
-use crate::seeds::{generate, seeds};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::seeds::{generate, seeds};
 use crate::support::worker::{RowOutcome, Worker};
 use crate::{EXIT_CONFLICT, EXIT_KILLED, EXIT_OK, EXIT_PARTIAL};
 

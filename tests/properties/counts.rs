@@ -204,12 +204,9 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
             &listed_count.to_string(),
         ];
 
-        let is_given_up = |row: &Value| {
-            row["status"] == "given-up" && row["disposition"] == "mark-permanently-failed"
-        };
         let open_count = listed
             .iter()
-            .filter(|row| row["status"] != "recovered" && !is_given_up(row))
+            .filter(|row| row["status"] != "recovered" && row["status"] != "given-up")
             .count();
         assert_eq!(
             run_json(&db, &change, &filter)["summary"]["matched"],

@@ -7,7 +7,6 @@ mod counts;
 mod delivery;
 mod harness;
 mod naming;
-mod seeds;
 mod storm;
 #[allow(dead_code)]
 #[path = "../support/mod.rs"]

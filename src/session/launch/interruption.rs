@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::signals;
+use super::signals::{self, StopSwitch};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::{Backend, ConnectionProgress, TxPhase, UnfinishedWork};
@@ -22,10 +22,12 @@ pub(super) struct Interruption {
 /// Runs the command until it finishes, is interrupted or times out.
 ///
 /// An in-flight COMMIT and its report are awaited, because the outcome would otherwise be unknown.
-/// The remaining chunks of a bulk operation are not.
+/// The remaining chunks of a bulk operation are not. A repair whose effect has begun may finish,
+/// unless the operator insists with Ctrl-C.
 pub(super) async fn run_interruptibly<T>(
     command: impl Future<Output = Result<T>>,
     timeout: Option<Duration>,
+    stop_switch: Option<StopSwitch>,
     progress: &ConnectionProgress,
 ) -> Result<Result<T>, Interruption> {
     tokio::pin!(command);
@@ -36,15 +38,34 @@ pub(super) async fn run_interruptibly<T>(
         }
     };
 
+    let switched_off = async {
+        match stop_switch {
+            Some(stop_switch) => stop_switch.wait().await,
+            None => std::future::pending().await,
+        }
+    };
+    let interrupted = || Error::new(ExitStatus::Interrupted, "interrupted");
+
     let error = tokio::select! {
         // Poll the command first, so that Ctrl-C keeps its default action while ids are being typed
         // on standard input.
         biased;
         result = &mut command => return Ok(result),
-        () = signals::stop_requested() => Error::new(ExitStatus::Interrupted, "interrupted"),
+        () = signals::stop_requested() => interrupted(),
+        () = switched_off => interrupted(),
         () = deadline => Error::new(ExitStatus::Timeout, "the command timed out")
             .hint("raise `--timeout` or narrow the query"),
     };
+
+    if let Some(UnfinishedWork::RepairInEffect(_)) = progress.unfinished() {
+        progress.postpone_stop(error.status());
+        tokio::select! {
+            biased;
+            result = &mut command => return Ok(result),
+            // Only Ctrl-C counts, because SIGTERM and SIGHUP often arrive twice.
+            () = signals::ctrl_c() => (),
+        }
+    }
 
     let operation = progress.operation();
     if progress.phase() == TxPhase::Committing {
@@ -84,9 +105,19 @@ fn add_state_hints(error: Error, progress: &ConnectionProgress, operation: Optio
                 ))
                 .hint(format!("or stop it with {cancel}"))
         }
-        (Some(UnfinishedWork::Repair), _) => error.hint(
-            "run the same command again; it checks the repair's progress and won't repeat any work",
-        ),
+        (Some(UnfinishedWork::Repair(id)), _) => error
+            .hint(format!(
+                "continue the repair with {}; it won't repeat any work",
+                command!("operation resume {id}")
+            ))
+            .hint(format!(
+                "or cancel it with {}",
+                command!("operation cancel {id}")
+            )),
+        (Some(UnfinishedWork::RepairInEffect(id)), _) => error.hint(format!(
+            "the repair may have taken effect; {} asks the participants, and won't repeat it",
+            command!("operation resume {id}")
+        )),
         (None, Some(operation)) if progress.phase() == TxPhase::Committing => error.hint(format!(
             "the change may or may not have been committed; run {} to check",
             command!("audit show {operation}")

@@ -8,6 +8,7 @@ use std::cell::OnceCell;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use self::interruption::{Interruption, run_interruptibly};
+pub use self::signals::StopSwitch;
 use crate::base::instant::Instant;
 use crate::base::time_input::parse_time;
 use crate::domain::redact::command_line::redact_argv;
@@ -36,6 +37,7 @@ pub struct Launch {
     pub clock: StartClock,
     /// The limit of `check -t`, which counts from startup and includes disconnecting.
     pub hard_limit: Option<Duration>,
+    pub stop_switch: Option<StopSwitch>,
 }
 
 impl Launch {
@@ -83,11 +85,24 @@ impl Launch {
             route: ChangeRoute::Direct,
         };
 
-        let result = runtime.block_on(run_and_disconnect(context, work, time_limits));
+        let result = runtime.block_on(run_and_disconnect(
+            context,
+            work,
+            time_limits,
+            self.stop_switch,
+        ));
 
         // A pending DNS lookup must not delay the exit.
         runtime.shutdown_background();
         result
+    }
+
+    /// Limits the run, including connecting and disconnecting, to `limit` from now.
+    #[must_use]
+    pub fn limited_to(mut self, limit: Duration) -> Self {
+        self.clock.started_at = std::time::Instant::now();
+        self.hard_limit = Some(limit);
+        self
     }
 
     fn time_limits(&self, settings: &Settings) -> TimeLimits {
@@ -113,6 +128,7 @@ async fn run_and_disconnect<T>(
     mut context: Context<'_>,
     work: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>,
     time_limits: TimeLimits,
+    stop_switch: Option<StopSwitch>,
 ) -> Result<T> {
     let connect_limit = context.store.timeouts().connect;
     let progress = context.store.progress();
@@ -123,7 +139,7 @@ async fn run_and_disconnect<T>(
             Err(error) => Err(context.store.blame_invalid_text(error).await),
         }
     };
-    let result = run_interruptibly(Box::pin(work), time_limits.work, &progress).await;
+    let result = run_interruptibly(Box::pin(work), time_limits.work, stop_switch, &progress).await;
 
     let disconnect = async {
         match &result {

@@ -2,11 +2,27 @@
 
 use tokio::process::Command;
 use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::watch;
 
 use crate::input::blocking::{child_has_terminal, interrupt_reads_on};
 
 /// The bit of SIGHUP, which is signal 1, in a signal mask.
 const SIGHUP_BIT: u64 = 1;
+
+/// Stops commands as a signal would. Unlike a signal, it also reaches one that starts later.
+#[derive(Clone, Default)]
+pub struct StopSwitch(watch::Sender<bool>);
+
+impl StopSwitch {
+    pub fn stop(&self) {
+        self.0.send_replace(true);
+    }
+
+    pub(super) async fn wait(&self) {
+        // This fails only without a sender, and we are one.
+        let _ = self.0.subscribe().wait_for(|is_stopped| *is_stopped).await;
+    }
+}
 
 /// Waits for Ctrl-C, SIGTERM, or the SIGHUP of a closed terminal or ssh session.
 ///
@@ -25,6 +41,10 @@ pub async fn stop_requested() {
         () = wait_for_signal(SignalKind::terminate()) => (),
         () = hung_up => (),
     }
+}
+
+pub async fn ctrl_c() {
+    wait_for_signal(SignalKind::interrupt()).await;
 }
 
 async fn wait_for_signal(kind: SignalKind) {

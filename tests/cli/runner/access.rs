@@ -126,6 +126,12 @@ async fn a_requester_and_a_runner_of_c641d06_keep_working() {
         .expect_status(0);
     team.request(&["undo"]).expect_status(0);
     assert_eq!(team.count_held().await, 1);
+
+    // These grants lack `cancel_operation`, so the runner does the cancelling.
+    let plan = team.plan(&["replay", "--status", "held"]);
+    team.request(&["operation", "cancel", &plan])
+        .expect_status(0);
+    assert_eq!(team.state_of(&plan).await, "cancelled");
 }
 
 #[tokio::test]
@@ -152,5 +158,5 @@ async fn public_may_not_execute_a_trigger_function_that_runs_as_its_owner() {
                AND prorettype = 'trigger'::regtype",
         )
         .await;
-    assert_eq!(executable, [false; 3]);
+    assert_eq!(executable, [false; 4]);
 }

@@ -1,6 +1,9 @@
 //! The runner changes only what the requester saw and confirmed.
 
+use serde_json::{Value, json};
+
 use super::Team;
+use crate::support::data::DeadLetter;
 use crate::support::row::Row;
 
 #[tokio::test]
@@ -83,4 +86,48 @@ async fn a_row_that_arrives_in_another_table_during_the_prompt_stays_unchanged()
         |table: &str| format!("SELECT count(*) FROM {table} WHERE scheduled_for = 'infinity'");
     assert_eq!(team.db.scalar::<i64>(&parked("wh_outbox")).await, 1);
     assert_eq!(team.db.scalar::<i64>(&parked("wh_inbox")).await, 0);
+}
+
+#[tokio::test]
+async fn a_hold_during_the_prompt_is_not_overridden() {
+    for selection in ["IDS", "--all", "--all --chunk 1"] {
+        let team = Team::new().await;
+        let _runner = team.start_runner().await;
+        let ids = team.insert_dead_letters(2).await;
+
+        let selection = selection.replace("IDS", &ids.join(" "));
+        let give_up = team
+            .change_command(&["dlq", "give-up"])
+            .args(selection.split(' '));
+        let mut terminal = give_up.spawn_on_terminal();
+        terminal.expect("[y/N]");
+        team.request(&["dlq", "hold", &ids[0]]).expect_status(0);
+        terminal.send_line("y");
+
+        terminal.finish().expect_status(3);
+        assert_eq!(team.count_held().await, 1, "{selection}");
+    }
+}
+
+#[tokio::test]
+async fn an_override_that_was_granted_at_the_prompt_is_recorded_as_such() {
+    for flags in [&[][..], &["--chunk", "1"]] {
+        let team = Team::new().await;
+        let _runner = team.start_runner().await;
+        for _ in 0..2 {
+            team.db.insert(DeadLetter::outbox()).await;
+        }
+
+        let replay = team.change_command(&["replay", "--all"]).args(flags);
+        let mut terminal = replay.spawn_on_terminal();
+        terminal.expect("[n]one?");
+        terminal.send_line("a");
+        terminal.finish().expect_status(0);
+
+        let granted = "SELECT parameters -> 'granted_at_prompt' FROM whizbang_operator.operations";
+        assert_eq!(
+            team.db.scalar::<Value>(granted).await,
+            json!(["--allow-unknown-order"])
+        );
+    }
 }

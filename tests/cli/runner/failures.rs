@@ -2,23 +2,22 @@
 
 use nix::sys::signal::Signal;
 
-use super::{HELD_COUNT_SQL, Process, Team};
-use crate::saga::repair;
+use super::{Process, Team};
 use crate::support::command::{Output, Running, Whizbang};
 use crate::support::pooler::Pooler;
 use crate::support::row::Row;
 
 /// Counts the requests that are waiting or running.
-const OPEN_REQUESTS_SQL: &str =
+pub(super) const OPEN_REQUESTS_SQL: &str =
     "SELECT count(*) FROM whizbang_operator.requests WHERE state IN ('waiting', 'running')";
 
-async fn wait_for_open_requests(team: &Team, count: usize) {
+pub(super) async fn wait_for_open_requests(team: &Team, count: usize) {
     let condition_sql = format!("SELECT ({OPEN_REQUESTS_SQL}) = {count}");
     team.db.wait_until(&condition_sql).await;
 }
 
 /// Makes every runner count as dead, without waiting for its heartbeat to expire.
-async fn expire_runners(team: &Team) {
+pub(super) async fn expire_runners(team: &Team) {
     team.db
         .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
         .await;
@@ -26,21 +25,21 @@ async fn expire_runners(team: &Team) {
 
 /// Runs `runner --once`, as cron would, and asserts that it succeeds.
 #[track_caller]
-fn run_runner_once(team: &Team) -> Output {
+pub(super) fn run_runner_once(team: &Team) -> Output {
     team.command(&team.runner, &["runner", "--once"])
         .run()
         .expect_status(0)
 }
 
 /// Fetches the id of the only operation.
-async fn fetch_operation_id(team: &Team) -> String {
+pub(super) async fn fetch_operation_id(team: &Team) -> String {
     team.db
         .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
         .await
 }
 
 /// Requests a slow replay of twelve new dead letters, and waits until it has started.
-async fn start_slow_replay(team: &Team) -> Running {
+pub(super) async fn start_slow_replay(team: &Team) -> Running {
     team.insert_dead_letters(12).await;
     let args = [
         "replay", "--all", "--expect", "12", "--chunk", "1", "--rate", "5/s", "--yes", "-o", "json",
@@ -154,26 +153,6 @@ async fn the_operation_continues_without_its_requester() {
     output.assert_stderr_contains("the request stays with the runner");
 
     assert_each_was_replayed_once(&team).await;
-}
-
-#[tokio::test]
-async fn a_requester_can_stop_a_running_operation() {
-    let team = Team::new().await;
-    let _runner = team.start_runner().await;
-    team.insert_dead_letters(30).await;
-
-    let args = [
-        "dlq", "hold", "--all", "--expect", "30", "--chunk", "1", "--rate", "1/s", "--yes",
-    ];
-    let requester = team.change_command(&args).spawn();
-    team.db
-        .wait_until(&format!("SELECT ({HELD_COUNT_SQL}) > 0"))
-        .await;
-
-    let id = fetch_operation_id(&team).await;
-    team.request(&["operation", "cancel", &id]).expect_status(0);
-    assert_ne!(requester.wait().status, 0);
-    assert!(team.count_held().await < 30);
 }
 
 #[tokio::test]
@@ -396,201 +375,6 @@ async fn assert_canary_fails_between_runners(team: &Team, first: Process, change
 }
 
 #[tokio::test]
-async fn cancelling_without_a_runner_prevents_the_takeover() {
-    let team = Team::new().await;
-    let runner = team.start_runner().await;
-    let requester = start_slow_replay(&team).await;
-
-    // The only runner stops in the middle of the replay.
-    runner.running.signal(Signal::SIGTERM);
-    runner.running.wait();
-
-    // No runner can execute the cancellation, but it ends the request for the replay.
-    let id = fetch_operation_id(&team).await;
-    let output = team.request(&["operation", "cancel", &id]).expect_status(8);
-    output.assert_stderr_contains("no other runner will continue it");
-    assert!(
-        !requester
-            .wait()
-            .expect_status(6)
-            .stderr
-            .contains("nothing was changed")
-    );
-
-    // A later runner does not continue the replay.
-    run_runner_once(&team);
-    assert!(team.count_rows("wh_outbox").await < 12);
-}
-
-#[tokio::test]
-async fn cancelling_right_after_a_runner_was_killed_prevents_the_takeover() {
-    let team = Team::new().await;
-    let runner = team.start_runner().await;
-    let requester = start_slow_replay(&team).await;
-
-    // A killed runner still counts as alive until its heartbeat expires.
-    runner.running.signal(Signal::SIGKILL);
-    runner.running.wait();
-
-    // The cancellation waits for that runner, until it turns out to be dead.
-    let id = fetch_operation_id(&team).await;
-    let cancel = team.change_command(&["operation", "cancel", &id]).spawn();
-    team.db
-        .wait_until("SELECT bool_or(is_abandoned) FROM whizbang_operator.requests")
-        .await;
-    expire_runners(&team).await;
-    cancel
-        .wait()
-        .expect_status(8)
-        .assert_stderr_contains("no other runner will continue it");
-
-    // A later runner does not continue the replay.
-    requester.wait().expect_status(6);
-    run_runner_once(&team);
-    assert!(team.count_rows("wh_outbox").await < 12);
-
-    let states_sql = "SELECT array_agg(DISTINCT state) FROM whizbang_operator.requests";
-    assert_eq!(
-        team.db.scalar::<Vec<String>>(states_sql).await,
-        ["cancelled"]
-    );
-}
-
-#[tokio::test]
-async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
-    let team = Team::new().await;
-    let runner = team.start_runner().await;
-    team.insert_dead_letters(2).await;
-
-    // Store a plan, then switch to a runner from cron, so that requests have to wait.
-    let plan = team
-        .change_command(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
-        .run()
-        .expect_status(0)
-        .stdout;
-    runner.running.signal(Signal::SIGTERM);
-    runner.running.wait();
-
-    run_runner_once(&team);
-
-    // The id is in upper case, because the cancellation must find the request however the id
-    // was spelled.
-    let apply = team
-        .change_command(&["operation", "apply", &plan.trim().to_uppercase(), "--yes"])
-        .spawn();
-    wait_for_open_requests(&team, 1).await;
-
-    // This cancellation is refused, because the plan has two items rather than one.
-    team.request(&["operation", "cancel", plan.trim(), "--expect", "1"])
-        .expect_status(6);
-    assert_eq!(
-        team.db.scalar::<i64>(OPEN_REQUESTS_SQL).await,
-        1,
-        "a refused cancellation withdraws nothing"
-    );
-
-    // A valid cancellation withdraws the request to apply the plan at once.
-    let cancel = team
-        .change_command(&["operation", "cancel", plan.trim()])
-        .spawn();
-    apply
-        .wait()
-        .expect_status(6)
-        .assert_stderr_contains("was cancelled");
-
-    // The cancellation itself is a request, which the next run executes.
-    wait_for_open_requests(&team, 1).await;
-    run_runner_once(&team);
-    cancel.wait().expect_status(0);
-    assert_eq!(team.count_held().await, 0);
-}
-
-#[tokio::test]
-async fn an_interrupted_repair_is_left_to_a_person() {
-    for needs_approval in [false, true] {
-        let (db, id) = repair::database_with_checkout("PAID").await;
-        let dir = tempfile::tempdir().unwrap();
-
-        // The script runs until the test ends.
-        let wait = format!(
-            "while [ -d '{}' ]; do sleep 0.1; done",
-            dir.path().display()
-        );
-        let team =
-            Team::for_database(db, &repair::config("", &repair::script(dir.path(), &wait))).await;
-        let first = team.start_runner().await;
-
-        // Request the repair, and kill the runner while the script is running.
-        let command = if needs_approval {
-            team.change_command(&["operation", "apply", &team.approved_compensation(&id).await])
-        } else {
-            team.change_command(&["saga", "compensate", &id, "--again"])
-        };
-        let command = command.args(["--yes"]);
-        let requester = command.spawn();
-        repair::wait_for_script(dir.path()).await;
-        first.running.signal(Signal::SIGKILL);
-        expire_runners(&team).await;
-
-        // The next runner does not repeat the script. The requester is told how to go on.
-        let _second = team.start_runner().await;
-        let stderr = requester.wait().expect_status(6).stderr;
-        assert!(stderr.contains("stopped during the repair"), "{stderr}");
-
-        let next = if needs_approval {
-            "operation apply".to_owned()
-        } else {
-            format!("saga compensate {id}")
-        };
-        assert!(
-            stderr.contains(&next) && !stderr.contains("--again"),
-            "{stderr}"
-        );
-        assert_eq!(repair::logged_keys(dir.path()).len(), 1);
-    }
-}
-
-#[tokio::test]
-async fn a_role_whose_requests_fill_its_slots_can_still_cancel_and_blocks_nobody() {
-    let team = Team::new().await;
-    let other = super::create_role(&team.db, "", &["--requester"]).await;
-    let _runner = team.start_runner().await;
-
-    // Two waiting messages exceed `--max-waiting 1`, so every replay pauses and keeps its slot.
-    for _ in 0..2 {
-        team.db.insert(Row::outbox()).await;
-    }
-
-    // Of the 17 dead letters, the first is for the other role, and 16 are for 8 replays of 2 each.
-    // That would fill all 8 slots of the runner, but one role gets at most 4. So all 8 requests
-    // stay open, and only 4 of them start an operation.
-    let ids = team.insert_dead_letters(17).await;
-    let request_paused_replay = |ids: &[String]| {
-        team.change_command(&["replay", &ids[0], &ids[1], "--max-waiting", "1", "--yes"])
-            .spawn()
-    };
-    let _requesters: Vec<Running> = ids[1..].chunks(2).map(request_paused_replay).collect();
-    team.db
-        .wait_until(&format!(
-            "SELECT ({OPEN_REQUESTS_SQL}) = 8 AND count(*) = 4 FROM whizbang_operator.operations"
-        ))
-        .await;
-
-    let id: String = team
-        .db
-        .scalar("SELECT min(operation_id::text) FROM whizbang_operator.operations")
-        .await;
-
-    // The other role still gets a slot.
-    team.command(&other, &["dlq", "hold", &ids[0], "--reason", "r", "--yes"])
-        .run()
-        .expect_status(0);
-
-    // A cancellation runs even though its role has used all of its slots.
-    team.request(&["operation", "cancel", &id]).expect_status(0);
-}
-
-#[tokio::test]
 async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -627,40 +411,104 @@ async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
 }
 
 #[tokio::test]
-async fn a_request_that_waits_for_cron_can_be_looked_up_and_cancelled() {
+async fn a_request_waits_for_a_free_connection_without_using_up_its_attempts() {
     let team = Team::new().await;
-    let once = |interval: &str| {
-        team.command(&team.runner, &["runner", "--once", "--interval", interval])
-            .run()
+    let _runner = team.start_runner().await;
+    let set_limit = async |limit: i32| {
+        let sql = format!("ALTER ROLE {} CONNECTION LIMIT {limit}", team.runner.name);
+        team.db.execute(&sql).await;
     };
 
-    // The interval may be an hour at most. The latest run announces five minutes.
-    once("30d").expect_status(2);
-    once("1h").expect_status(0);
-    team.db
-        .execute("UPDATE whizbang_operator.runners SET seen_at = now() - interval '1 minute'")
-        .await;
-    once("5m").expect_status(0);
-
-    // A request then stays valid for about that long, rather than for an hour.
+    // The runner's own connection is the only one that it gets.
+    set_limit(1).await;
     let id = team.insert_dead_letters(1).await.remove(0);
-    let _requester = team.change_command(&["dlq", "hold", &id, "--yes"]).spawn();
-    wait_for_open_requests(&team, 1).await;
+    let requester = team.change_command(&["replay", &id, "--yes"]).spawn();
+    team.db
+        .wait_until(
+            "SELECT count(*) = 1 FROM whizbang_operator.requests AS q
+             JOIN whizbang_operator.runners AS r USING (runner_id)
+             WHERE r.seen_at > q.submitted_at + interval '2 seconds'",
+        )
+        .await;
 
-    let request_id_sql = "SELECT request_id::text FROM whizbang_operator.requests \
-                          WHERE expires_at < now() + interval '6 minutes'";
-    let request: String = team.db.scalar(request_id_sql).await;
+    set_limit(-1).await;
+    requester.wait().expect_status(0);
+    let attempts_sql = "SELECT attempts FROM whizbang_operator.requests";
+    assert_eq!(team.db.scalar::<i32>(attempts_sql).await, 1);
+}
 
-    // `operation show` and `operation cancel` accept the request's id.
-    let shown = || {
-        team.command(&team.requester, &["operation", "show", &request])
-            .run()
-            .expect_status(6)
-            .stderr
-    };
-    assert!(shown().contains("it is waiting for a runner"));
+#[tokio::test]
+async fn a_runner_with_a_broken_configuration_says_so_until_it_is_fixed() {
+    let team = Team::new().await;
+    let dir = tempfile::tempdir().unwrap();
+    let config = dir.path().join("config.toml");
+    std::fs::write(&config, "").unwrap();
+    let runner = team.command(&team.runner, &["runner"]);
+    let runner = team.start(runner.env("WHIZBANG_CONFIG", &config)).await;
+    let id = team.insert_dead_letters(1).await.remove(0);
+    let check = || team.command(&team.requester, &["check", "runner"]).run();
 
-    team.request(&["operation", "cancel", &request])
-        .expect_status(0);
-    assert!(shown().contains("it was cancelled"));
+    std::fs::write(&config, "[saga.checkout").unwrap();
+    let has_problem_sql = "SELECT problem IS NOT NULL FROM whizbang_operator.runners";
+    team.db.wait_until(has_problem_sql).await;
+
+    check()
+        .expect_status(1)
+        .assert_stdout_contains("accepts no requests");
+    team.request(&["dlq", "hold", &id])
+        .expect_status(8)
+        .assert_stderr_contains("config.toml");
+
+    std::fs::write(&config, "").unwrap();
+    team.db
+        .wait_until(&format!("SELECT NOT ({has_problem_sql})"))
+        .await;
+    check().expect_status(0);
+    team.request(&["dlq", "hold", &id]).expect_status(0);
+
+    // Each line of the log begins with its time.
+    runner.running.signal(Signal::SIGTERM);
+    let log = runner.running.wait().expect_status(0).stderr;
+    assert!(log.lines().count() >= 4, "{log}");
+    for line in log.lines() {
+        let time = line.split(' ').next().unwrap();
+        assert!(chrono::DateTime::parse_from_rfc3339(time).is_ok(), "{log}");
+    }
+}
+
+#[tokio::test]
+async fn a_request_that_is_still_reading_the_configuration_does_not_miss_sigterm() {
+    let team = Team::new().await;
+    let dir = tempfile::tempdir().unwrap();
+    let gate = dir.path().join("closed");
+    let waiting = dir.path().join("waiting");
+
+    // Only the request's thread finds the gate closed, and it opens the gate for the others.
+    let script = format!(
+        "if mv '{gate}' '{waiting}' 2>/dev/null; then \
+             while [ -e '{waiting}' ]; do sleep 0.05; done; fi; echo '{}'",
+        team.runner.url,
+        gate = gate.display(),
+        waiting = waiting.display()
+    );
+    let profile = format!(
+        "[profile.live]\nurl_command = {}",
+        serde_json::json!(script)
+    );
+    let runner = team.command(&team.runner, &["--profile", "live", "runner"]);
+    let runner = runner.without_env("WHIZBANG_DATABASE_URL").config(&profile);
+    let runner = team.start(runner).await;
+
+    std::fs::write(&gate, "").unwrap();
+    team.insert_dead_letters(30).await;
+    let replay = ["replay", "--all", "--chunk", "1", "--rate", "1/s", "--yes"];
+    let _requester = team.change_command(&replay).spawn();
+    while !waiting.exists() {
+        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+    }
+
+    runner.running.signal(Signal::SIGTERM);
+    std::fs::remove_file(&waiting).unwrap();
+    let log = runner.running.wait().expect_status(0);
+    log.assert_stderr_contains("not finished: interrupted");
 }

@@ -2,9 +2,12 @@
 //! changes.
 
 mod access;
+mod approved_repairs;
+mod cancel;
 mod confirmation;
 mod deployment;
 mod failures;
+mod model;
 mod repairs;
 mod requests;
 mod untrusted;
@@ -61,6 +64,19 @@ impl Team {
 
     fn request(&self, args: &[&str]) -> Output {
         self.change_command(args).args(["--yes"]).run()
+    }
+
+    /// Stores a plan as the requester, and returns its id.
+    fn plan(&self, args: &[&str]) -> String {
+        let command = self.change_command(args).args(["--plan-only", "-o", "ids"]);
+        command.run().expect_status(0).stdout.trim().to_owned()
+    }
+
+    async fn state_of(&self, operation: &str) -> String {
+        let sql = format!(
+            "SELECT state FROM whizbang_operator.operations WHERE operation_id = '{operation}'"
+        );
+        self.db.scalar(&sql).await
     }
 
     /// Starts a runner and waits for its first heartbeat.

@@ -10,6 +10,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::support::triage::TriageScreen;
 
 on_newer_eras!(a_requested_replay_has_the_result_of_a_direct_one);
 
@@ -206,16 +207,56 @@ async fn the_triage_screen_works_for_a_requester() {
         .insert(DeadLetter::outbox_without_stream().column("recovery_status", 2))
         .await;
 
-    let mut terminal = team
-        .change_command(&["watch", "--every", "1s"])
-        .spawn_on_terminal_with_size(24, 80);
-    terminal.expect_screen("p hold");
-    crate::watch::decide(&mut terminal, "p", "y");
-    terminal.expect_screen("dlq hold: 1 held");
+    let mut screen = TriageScreen::open(team.command(&team.requester, &[]));
+    screen.expect_screen("as a requester");
+    screen.select_problem("Dead letters");
+    screen.use_offer("p hold");
+    screen.confirm("INC-1");
+    screen.expect_number("Dead letters", None);
     assert_eq!(team.count_held().await, 1);
 
-    crate::watch::decide(&mut terminal, "u", "y");
-    terminal.expect_screen("undo: 1 undone");
+    screen.select_problem("Your changes");
+    screen.use_offer("u undo");
+    screen.confirm("INC-2");
+    screen.expect_screen("Undid the change");
+    assert_eq!(team.count_held().await, 0);
+}
+
+#[tokio::test]
+async fn on_the_triage_screen_only_another_role_is_offered_the_approval() {
+    let team = Team::new().await;
+    team.db
+        .execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)")
+        .await;
+    team.db.insert(Row::live_instance()).await;
+    team.db
+        .insert(DeadLetter::outbox_without_stream().column("recovery_status", 2))
+        .await;
+    let approver = create_role(&team.db, "", &["--approver"]).await;
+    let _runner = team.start_runner().await;
+
+    let mut planner = TriageScreen::open(team.command(&team.requester, &[]));
+    planner.select_problem("Dead letters");
+    planner.use_offer("p hold");
+    planner.confirm("INC-1");
+    planner.select_problem("Approvals");
+    planner.expect_screen("x cancel");
+    planner.press("A", "can't approve");
+
+    let mut approver = TriageScreen::open(team.command(&approver, &[]));
+    approver.select_problem("Dead letters");
+    approver.expect_screen("It can be put on hold");
+    approver.press("p", "can't make changes");
+    approver.select_problem("Approvals");
+    approver.use_offer("A approve");
+    approver.confirm("agreed");
+
+    planner.select_problem("Your changes");
+    planner.use_offer("r apply");
+    planner.expect_screen("Enter confirm");
+    planner.send("\r");
+    planner.expect_number("Dead letters", None);
+    assert_eq!(team.count_held().await, 1);
 }
 
 #[tokio::test]

@@ -1,6 +1,8 @@
 //! Requests are untrusted, because a requester can call our SQL functions with any arguments.
 
+use nix::sys::signal::Signal;
 use serde_json::{Value, json};
+use sqlx::Connection;
 
 use super::{Role, Team, create_role, query_as_role};
 use crate::support::command::Whizbang;
@@ -56,14 +58,18 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
         json!({"words": ["policy", "set", "--never", "--reason=r", "--", "any"]}),
         json!({"words": ["check"]}),
         json!({"words": ["runner"]}),
+        json!({"words": ["reconcile", "--apply", "--reason=r", "--", "checkout"]}),
+        json!({"words": ["reconcile", format!("--ledger={list}"), "--as-of=-1h", "--", "checkout"]}),
+        json!({"words": vec!["a"; 10_001]}),
+        hold("--dry-run"),
         json!({"words": "dlq hold"}),
         json!([1, 2]),
         json!(null),
     ];
 
     let before = team.db.checksum_wh_tables().await;
-    for command in refused {
-        let reply = submit_and_get_reply(&team, &command).await;
+    for command in &refused {
+        let reply = submit_and_get_reply(&team, command).await;
         assert!(
             [2, 9].contains(&reply["exit_code"].as_i64().unwrap()),
             "{command}: {reply}"
@@ -72,7 +78,18 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
 
     assert_eq!(team.db.checksum_wh_tables().await, before);
     assert!(!std::path::Path::new(written).exists());
-    assert_eq!(team.count_rows("whizbang_operator.operations").await, 0);
+
+    // Each refusal is in the audit log under the requester's role, except that of the missing
+    // reason, which a command with direct access doesn't record either.
+    let refusals = format!(
+        "whizbang_operator.operations
+         WHERE action = 'request' AND state = 'refused' AND database_role = '{}'",
+        team.requester.name
+    );
+    let recorded_count = team.count_rows("whizbang_operator.operations").await;
+    assert_eq!(team.count_rows(&refusals).await, recorded_count);
+    assert_eq!(usize::try_from(recorded_count), Ok(refused.len() - 1));
+    team.assert_audit_log_is_intact();
 
     // The same request without the extra word is fine.
     assert_eq!(
@@ -168,6 +185,45 @@ async fn the_runner_decides_which_environment_this_is() {
 }
 
 #[tokio::test]
+async fn a_runner_without_an_environment_adopts_that_of_another() {
+    let team = Team::new().await;
+    team.db
+        .execute(
+            "INSERT INTO whizbang_operator.policy (action, environment, over_items)
+             VALUES ('hold', 'production', 0);
+             INSERT INTO whizbang_operator.runners
+                 (runner_id, service, host, environment, seen_at, expected_until)
+             VALUES (gen_random_uuid(), 'orders_svc', 'gone', 'production',
+                     now() - interval '1 day', now() - interval '1 day')",
+        )
+        .await;
+    let runner = team.start_runner().await;
+    let id = team.insert_dead_letters(1).await.remove(0);
+
+    team.request(&["dlq", "hold", &id]).expect_status(5);
+
+    runner.running.signal(Signal::SIGTERM);
+    let log = runner.running.wait();
+    log.assert_stderr_contains("has the environment production");
+}
+
+#[tokio::test]
+async fn a_requester_cannot_silence_a_check_for_long() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    team.insert_dead_letters(1).await;
+    let acknowledge = ["check", "--ack=dead-letters", "--until=+8d", "--reason=r"];
+
+    let refused = team.request(&acknowledge);
+    assert_ne!(refused.status, 0);
+    refused.assert_stdout_contains("at most 7 days");
+
+    let reply = submit_and_get_reply(&team, &json!({"words": acknowledge})).await;
+    assert_eq!(reply["exit_code"], 9, "{reply}");
+    assert_eq!(team.count_rows("whizbang_operator.operations").await, 0);
+}
+
+#[tokio::test]
 async fn a_requester_controls_only_their_own_requests() {
     let team = Team::new().await;
     let other = create_role(&team.db, "", &["--requester"]).await;
@@ -243,6 +299,45 @@ async fn one_role_cannot_flood_the_runner() {
         query_as_role(&team.requester, &submit(1)).await,
         Err("54000".to_owned())
     );
+}
+
+#[tokio::test]
+async fn the_limit_of_open_requests_cannot_be_raced() {
+    let team = Team::new().await;
+    team.command(&team.runner, &["runner", "--once"])
+        .run()
+        .expect_status(0);
+    let submit = "SELECT count(whizbang_operator.submit_request('orders_svc', '{}'))::text \
+                  FROM generate_series(1, 15)";
+
+    let mut first = sqlx::PgConnection::connect(&team.requester.url)
+        .await
+        .unwrap();
+    let mut run_first = async |sql: String| {
+        let statement = sqlx::raw_sql(sqlx::AssertSqlSafe(sql));
+        statement.execute(&mut first).await.map(drop)
+    };
+    run_first(format!("BEGIN; {submit}")).await.unwrap();
+
+    let commit_once_second_waits = async {
+        team.db
+            .wait_until(
+                "SELECT EXISTS (SELECT FROM pg_stat_activity
+                                WHERE datname = current_database() AND wait_event = 'advisory')",
+            )
+            .await;
+        run_first("COMMIT".to_owned()).await.unwrap();
+    };
+    let (second, ()) = tokio::join!(
+        query_as_role(&team.requester, submit),
+        commit_once_second_waits
+    );
+    assert_eq!(second, Err("54000".to_owned()));
+
+    // An old snapshot would not see the other session's requests.
+    let one = "SELECT whizbang_operator.submit_request('orders_svc', '{}')";
+    let from_snapshot = format!("BEGIN ISOLATION LEVEL REPEATABLE READ; {one}");
+    assert!(run_first(from_snapshot).await.is_err());
 }
 
 #[tokio::test]

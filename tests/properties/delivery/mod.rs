@@ -14,8 +14,8 @@ mod scenario;
 use self::model::Model;
 use self::scenario::scenario;
 use crate::on_every_era_and_e;
-use crate::seeds::{generate, seeds};
 use crate::support::database::TestDatabase;
+use crate::support::seeds::{generate, seeds};
 
 /// The number of scenarios for each era. It is small because most steps start a process.
 const RUNS: u64 = 4;

@@ -1,0 +1,92 @@
+//! What must hold after each step of a scenario, and at its end.
+
+use std::collections::BTreeSet;
+
+use super::world::{SAGA_COUNT, World, saga_id};
+
+/// The operations that began to take effect without an earlier approval in the audit log. A job
+/// needs none for a repair that holds no messages, and the steps of a repair inherit its own.
+const UNAPPROVED_SQL: &str = "
+    SELECT DISTINCT a.operation_id::text AS found
+    FROM whizbang_operator.audit AS a
+    JOIN whizbang_operator.operations AS o USING (operation_id)
+    WHERE (a.body::jsonb -> 'by' ? 'begun' OR (a.body::jsonb ->> 'done')::int > 0)
+      AND NOT (o.action = 'reconcile' AND o.parameters -> 'holds' = '[]')
+      AND NOT EXISTS (
+          SELECT FROM whizbang_operator.audit AS earlier
+          WHERE earlier.operation_id = coalesce(o.parent_id, o.operation_id)
+            AND earlier.sequence < a.sequence AND earlier.body::jsonb ->> 'decision' = 'approved')";
+
+/// The dead letters that were replayed more than once, or not as often as the audit log says.
+const MISCOUNTED_REPLAYS_SQL: &str = "
+    SELECT d.source_id::text AS found
+    FROM wh_dead_letters AS d
+    WHERE d.stream_id IS NULL
+      AND (SELECT count(*) FROM wh_outbox AS w WHERE w.message_id = d.source_id)
+          <> (SELECT count(*) FROM whizbang_operator.items AS i
+              WHERE i.dead_letter_id = d.dead_letter_id AND i.result = 'done')";
+
+/// The sagas of the repair operations that match a condition on `o`, once for each operation.
+fn sagas_with_operation_sql(condition: &str) -> String {
+    format!(
+        "SELECT o.parameters ->> 'saga_id' AS found FROM whizbang_operator.operations AS o
+         WHERE o.parameters ? 'repair_key' AND {condition}"
+    )
+}
+
+async fn find(world: &World, query: &str) -> Vec<String> {
+    let sql =
+        format!("SELECT coalesce(array_agg(found ORDER BY found), '{{}}') FROM ({query}) AS q");
+    world.team.db.scalar(&sql).await
+}
+
+pub async fn assert_safety(world: &World) {
+    let begun = world.logged("begun");
+    let distinct: BTreeSet<&String> = begun.iter().collect();
+    assert_eq!(distinct.len(), begun.len(), "a script ran twice");
+
+    let nothing = Vec::<String>::new();
+    assert_eq!(find(world, UNAPPROVED_SQL).await, nothing);
+    assert_eq!(find(world, MISCOUNTED_REPLAYS_SQL).await, nothing);
+
+    // A script belongs to an operation that doesn't deny it.
+    let admitting = sagas_with_operation_sql(
+        "o.skipped = 0 AND o.operation_id IN (
+             SELECT r.operation_id FROM whizbang_operator.repairs AS r WHERE r.outside)",
+    );
+    let admitted = find(world, &admitting).await;
+    assert!(
+        begun.iter().all(|saga| admitted.contains(saga)),
+        "{begun:?}"
+    );
+
+    for id in &world.stopped_operations {
+        assert_eq!(world.team.state_of(id).await, "cancelled");
+    }
+}
+
+pub async fn assert_ended_truthfully(world: &World) {
+    assert_eq!(world.open_operations().await, Vec::<String>::new());
+    world.team.assert_audit_log_is_intact();
+
+    // Exactly one operation has the credit for each refund, and it is the one that began it.
+    let mut refunded = world.logged("refunded");
+    refunded.sort();
+    let credited = sagas_with_operation_sql("o.done > 0");
+    assert_eq!(find(world, &credited).await, refunded);
+
+    let credited_and_begun = sagas_with_operation_sql(
+        "o.done > 0 AND EXISTS (
+             SELECT FROM whizbang_operator.audit AS a
+             WHERE a.operation_id = o.operation_id AND a.body::jsonb -> 'by' ? 'begun')",
+    );
+    assert_eq!(find(world, &credited_and_begun).await, refunded);
+
+    // A saga's message is held if its repair may have had an effect, and still pending otherwise.
+    let attempted = find(world, &sagas_with_operation_sql("o.done + o.failed > 0")).await;
+    let pending_sql = "SELECT stream_id::text AS found FROM wh_outbox WHERE stream_id IS NOT NULL";
+    let pending = find(world, pending_sql).await;
+    for saga in (0..SAGA_COUNT).map(saga_id) {
+        assert_ne!(attempted.contains(&saga), pending.contains(&saga), "{saga}");
+    }
+}

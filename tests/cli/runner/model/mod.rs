@@ -1,0 +1,93 @@
+//! A model-based test of the lifecycle of operations.
+//!
+//! Requesters, an approver, runners and a nightly job act in a random order on three sagas and a
+//! bulk replay. A refund is a script that stands still while a gate is closed, so the other steps
+//! happen in the middle of it. Whatever the order:
+//!
+//! - Each effect happens at most once, and a signal other than SIGKILL never cuts one short.
+//! - Nothing runs that wasn't approved.
+//! - Every operation reaches an end.
+//! - The audit log tells the truth.
+
+mod checks;
+mod world;
+
+use proptest::prelude::*;
+
+use self::world::{SAGA_COUNT, World};
+use crate::support::seeds::{generate, seeds};
+
+const STEP_COUNT: usize = 22;
+
+/// A step that acts on an operation picks one by an index into those that are open.
+#[derive(Clone, Copy, Debug)]
+enum Step {
+    RequestRefund(usize),
+    RequestReplay,
+    Approve(usize),
+    Reject(usize),
+    Apply(usize),
+    /// Approves an operation and applies it, which the two steps alone would rarely get to.
+    ApproveAndApply(usize),
+    Cancel(usize),
+    /// Sends SIGTERM to the runner, and starts another.
+    Deploy,
+    /// Kills the runner, and starts another only if this is true.
+    Kill(bool),
+    Reconcile,
+    ToggleGate,
+    /// The service learns of the refunds, and ends their sagas.
+    CatchUp,
+}
+
+fn step() -> impl Strategy<Value = Step> {
+    let operation = || 0..12_usize;
+    prop_oneof![
+        5 => (0..SAGA_COUNT).prop_map(Step::RequestRefund),
+        2 => Just(Step::RequestReplay),
+        1 => operation().prop_map(Step::Approve),
+        2 => operation().prop_map(Step::Reject),
+        2 => operation().prop_map(Step::Apply),
+        6 => operation().prop_map(Step::ApproveAndApply),
+        3 => operation().prop_map(Step::Cancel),
+        2 => Just(Step::Deploy),
+        3 => any::<bool>().prop_map(Step::Kill),
+        2 => Just(Step::Reconcile),
+        1 => Just(Step::ToggleGate),
+        1 => Just(Step::CatchUp),
+    ]
+}
+
+#[expect(
+    clippy::print_stdout,
+    reason = "a failure shows the steps that led to it"
+)]
+async fn run_scenario(seed: u64) {
+    let steps = generate(prop::collection::vec(step(), STEP_COUNT), seed);
+    println!("seed {seed}: {steps:?}");
+
+    // In every other scenario the job makes repairs, instead of only confirming them.
+    let job_repairs = seed % 2 == 1;
+    let mut world = World::new(job_repairs).await;
+    for step in steps {
+        world.take(step).await;
+        checks::assert_safety(&world).await;
+    }
+
+    world.wind_down().await;
+    checks::assert_safety(&world).await;
+    checks::assert_ended_truthfully(&world).await;
+}
+
+#[tokio::test]
+async fn the_lifecycle_holds_in_one_scenario() {
+    run_scenario(0).await;
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn the_lifecycle_holds_in_any_order() {
+    for seed in seeds(8).filter(|seed| *seed > 0) {
+        run_scenario(seed).await;
+    }
+}
