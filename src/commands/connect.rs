@@ -11,14 +11,17 @@ use crate::flags::global::GlobalArgs;
 use crate::invocation::suggest::command;
 use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Screen, Summary, Text};
 use crate::output::terminal::{self, AtomicFile, Console};
-use crate::settings::{ConnectTarget, DiscoveredConnection, Env, NewProfile, discover};
+use crate::settings::{
+    ConnectTarget, ConnectionChoice, ConnectionSearch, DiscoveredConnection, Env, NewProfile,
+    ParameterOverrides,
+};
 use crate::store::{Store, StoreTimeouts};
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Args, Clone, Debug)]
 pub struct ConnectArgs {
-    /// Folder or file of the project or solution, or a JSON settings file
+    /// Folder or file of the project or solution, a settings or .env file, or a mounted Secret
     #[arg(value_name = "PATH", default_value = ".")]
     path: PathBuf,
     /// Name of the new profile [default: that of the connection string or project]
@@ -27,7 +30,7 @@ pub struct ConnectArgs {
     /// Name of the connection string, if there are several
     #[arg(long, value_name = "NAME")]
     connection: Option<String>,
-    /// Environment whose settings to use, such as production [default: guessed]
+    /// Environment whose settings to use, such as production [default: as in .NET]
     #[arg(long, value_name = "NAME")]
     environment: Option<String>,
     /// Log in as this role instead of the service's
@@ -36,9 +39,17 @@ pub struct ConnectArgs {
     /// Shell command that prints the password or a token
     #[arg(long, value_name = "COMMAND")]
     password_command: Option<String>,
+    /// Override a parameter of the connection string, or remove it with NAME=; may be repeated
+    #[arg(long = "set", value_name = "NAME=VALUE", value_parser = parse_override)]
+    overrides: Vec<(String, String)>,
     /// Don't prompt; fail if there is more than one choice
     #[arg(long)]
     yes: bool,
+}
+
+fn parse_override(text: &str) -> Result<(String, String), &'static str> {
+    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
+    Ok((name.trim().to_owned(), value.trim().to_owned()))
 }
 
 /// A profile that has been saved.
@@ -97,13 +108,15 @@ impl ConnectArgs {
         // Validate `--columns` before prompting.
         console.layout().select_columns(&KIND)?;
 
-        let connection = self.choose_connection(console, env)?;
+        let overrides = ParameterOverrides::from_iter(self.overrides.clone());
+        let connection = self.choose_connection(console, &overrides, env)?;
         let mut profile = NewProfile {
             name: self
                 .name
                 .clone()
                 .unwrap_or_else(|| connection.profile_name()),
             connection,
+            overrides,
             user: self.user.clone(),
             password_command: self.password_command.clone(),
             schema: None,
@@ -116,7 +129,7 @@ impl ConnectArgs {
         // Fail before connecting if the profile can't be saved.
         profile.render_updated_config(env)?;
         let target = profile.resolve_target(env)?;
-        console.note(&format!("Connecting to {target}."));
+        announce_target(console, &profile.connection, &target);
 
         let scope = if flags.schemas.is_empty() {
             ServiceScope::Only
@@ -155,63 +168,33 @@ impl ConnectArgs {
         Ok(ExitStatus::Ok)
     }
 
-    fn choose_connection(&self, console: &mut Console, env: &Env) -> Result<DiscoveredConnection> {
-        let discovery = discover(&self.path, self.environment.as_deref(), env)?;
-        let mut candidates = discovery.candidates;
-        candidates.retain(|candidate| {
-            self.connection
-                .as_ref()
-                .is_none_or(|name| name.eq_ignore_ascii_case(&candidate.name))
-        });
+    fn choose_connection(
+        &self,
+        console: &mut Console,
+        overrides: &ParameterOverrides,
+        env: &Env,
+    ) -> Result<DiscoveredConnection> {
+        let search = ConnectionSearch {
+            path: &self.path,
+            environment: self.environment.as_deref(),
+            name: self.connection.as_deref(),
+            overrides,
+        };
+        let discovery = search.run(env)?;
 
-        // Mention skipped connection strings, since one of them may be the one the service uses.
-        for error in &discovery.skipped {
-            console.note(&format!(
-                "Skipped a connection string: {}",
-                error.message_with_causes()
-            ));
-        }
-
-        if self.yes && candidates.iter().any(|candidate| candidate.is_effective) {
-            candidates.retain(|candidate| candidate.is_effective);
-        }
-
-        let labels: Vec<String> = candidates
-            .iter()
-            .map(|candidate| {
-                format!(
-                    "{} in {} ({})",
-                    candidate.name, candidate.location, candidate.server
-                )
-            })
-            .collect();
-        let index = match labels.len() {
-            0 => return Err(self.no_connection_error()),
-            1 => 0,
-            _ if self.yes => {
-                let message = format!("found several connection strings: {}", labels.join(", "));
-                return Err(Error::usage(message).hint(
-                    "pass the path of its project or file, or choose a name with \
-                     `--connection NAME`",
-                ));
+        let connection = match &discovery.choices()?[..] {
+            _ if self.yes => discovery.choose()?,
+            [only] => discovery.accept(only)?,
+            choices => {
+                let labels = Vec::from_iter(choices.iter().map(ConnectionChoice::label));
+                discovery.accept(&choices[terminal::choose("Connection string", &labels)?])?
             }
-            _ => terminal::choose("Connection string", &labels)?,
         };
 
-        Ok(candidates.swap_remove(index))
-    }
-
-    fn no_connection_error(&self) -> Error {
-        let name_clause = match &self.connection {
-            Some(name) => format!(" named {name}"),
-            None => String::new(),
-        };
-        let message = format!(
-            "found no PostgreSQL connection string{name_clause} in {}",
-            self.path.display()
-        );
-        Error::new(ExitStatus::Empty, message)
-            .hint("pass the folder that contains appsettings.json, or set ConnectionStrings__NAME")
+        for note in discovery.notes(&connection) {
+            console.note(&note);
+        }
+        Ok(connection)
     }
 
     fn choose_schema(&self, mut services: Vec<String>) -> Result<String> {
@@ -235,7 +218,7 @@ impl ConnectArgs {
             return Ok(Some(environment.clone()));
         }
 
-        let guess = connection.looks_like_production();
+        let guess = connection.looks_like_production;
         let is_production = if self.yes {
             guess
         } else {
@@ -245,6 +228,25 @@ impl ConnectArgs {
             )?
         };
         Ok(is_production.then(|| "production".to_owned()))
+    }
+}
+
+/// Says where the string comes from and where it leads, while there is still time to cancel.
+fn announce_target(
+    console: &mut Console,
+    connection: &DiscoveredConnection,
+    target: &ConnectTarget,
+) {
+    let DiscoveredConnection { name, location, .. } = connection;
+    console.note(&format!(
+        "Using the connection string {name} from {location}."
+    ));
+    console.note(&format!(
+        "Connecting to {target} ({}).",
+        target.describe_protection()
+    ));
+    for note in &target.notes {
+        console.warn(note);
     }
 }
 

@@ -335,7 +335,11 @@ fn collect_profile_problems(profile: &ProfileFile, origin: Origin, env: &Env) ->
     }
 
     if let Some(url) = &profile.url
-        && let Some(url) = problems.ok_or_record(ConnectionString::parse(url, &origin))
+        && let Some(url) = problems.ok_or_record(ConnectionString::parse_with_overrides(
+            url,
+            &origin,
+            &profile.parameters,
+        ))
         && let Some(lookup) =
             problems.ok_or_record(ParameterLookup::open(Some(&Sourced::new(url, origin)), env))
     {

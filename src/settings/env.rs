@@ -56,6 +56,13 @@ impl Env {
         self
     }
 
+    /// Removes the variables that are empty, which other programs may not treat as unset.
+    #[must_use]
+    pub fn without_empty_vars(mut self) -> Self {
+        self.variables.retain(|_, value| !value.is_empty());
+        self
+    }
+
     #[must_use]
     pub fn with_home(mut self, home: impl Into<PathBuf>) -> Self {
         self.home = Some(home.into());

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use serde_json::json;
 
+use super::connection_string::ParameterOverrides;
 use super::demo::is_demo;
 use super::dotnet::DiscoveredConnection;
 use super::env::Env;
@@ -19,6 +20,7 @@ use crate::error::{Error, Result};
 pub struct NewProfile {
     pub name: String,
     pub connection: DiscoveredConnection,
+    pub overrides: ParameterOverrides,
     pub user: Option<String>,
     pub password_command: Option<String>,
     pub schema: Option<String>,
@@ -38,6 +40,7 @@ impl NewProfile {
     pub fn resolve_target(&self, env: &Env) -> Result<ConnectTarget> {
         let file = ProfileFile {
             url_from: Some(self.connection.source.clone()),
+            parameters: self.parameters(),
             user: self.user.clone(),
             password_command: self.password_command.clone(),
             ..ProfileFile::default()
@@ -53,7 +56,7 @@ impl NewProfile {
         let mut problems = ConfigProblems::default();
         let target = target::resolve(&lookup, env, &mut problems);
         if let Some(problem) = problems.into_first() {
-            return Err(problem);
+            return Err(problem.hint(ParameterOverrides::FLAG_HINT));
         }
 
         let target =
@@ -114,15 +117,17 @@ impl NewProfile {
         })
     }
 
+    fn parameters(&self) -> ParameterOverrides {
+        self.overrides.clone().or(&self.connection.file_overrides)
+    }
+
     /// Renders the profile as a TOML section. Strings are quoted as JSON, which TOML also accepts.
     fn to_toml(&self) -> String {
         let source = match &self.connection.source {
             UrlSource::File { file, key } => {
-                format!(
-                    "file = {}, key = {}",
-                    json!(file.to_string_lossy()),
-                    json!(key)
-                )
+                let key = key.as_ref().map(|key| format!(", key = {}", json!(key)));
+                let file = json!(file.to_string_lossy());
+                format!("file = {file}{}", key.unwrap_or_default())
             }
             UrlSource::Variable { env } => format!("env = {}", json!(env)),
         };
@@ -135,6 +140,9 @@ impl NewProfile {
         ];
 
         let mut section = format!("[profile.{}]\nurl_from = {{ {source} }}\n", self.name);
+        for (name, value) in self.parameters().iter() {
+            section += &format!("parameters.{} = {}\n", json!(name), json!(value));
+        }
         for (key, value) in settings {
             if let Some(value) = value {
                 section += &format!("{key} = {}\n", json!(value));

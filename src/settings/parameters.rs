@@ -102,6 +102,12 @@ pub(super) const PARAMETERS: &[LibpqParameter] = &[
         variable: None,
         handling: ParameterHandling::Used,
     },
+    // Not a libpq parameter. With it, Npgsql's `Require` verifies nothing.
+    LibpqParameter {
+        name: "trust_server_certificate",
+        variable: None,
+        handling: ParameterHandling::Used,
+    },
     // `channel_binding::reject_if_required` accepts only `disable` and `prefer`, and suggests an
     // alternative to other values.
     used("channel_binding", "PGCHANNELBINDING"),

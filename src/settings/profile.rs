@@ -4,7 +4,7 @@
 //! environment and schema are never applied to a different database.
 
 use super::command::SecretCommand;
-use super::connection_string::ConnectionString;
+use super::connection_string::{ConnectionString, ParameterOverrides};
 use super::demo::is_demo;
 use super::env::Env;
 use super::file::{self, Configuration, LoadedFile, ProfileFile};
@@ -220,11 +220,26 @@ impl Profile {
             return Err(Error::config(format!("{} has no url", self.origin)));
         };
 
-        let mut url = parse_url(Sourced::new(text, self.origin.clone()))?;
-        if let Some(user) = &self.file.user {
-            url.value.set_user(user);
+        let mut url =
+            ConnectionString::parse_with_overrides(&text, &self.origin, &self.file.parameters)
+                .map_err(|error| self.suggest_override(error))?;
+        if let Some(source) = &self.file.url_from
+            && let Some(dir) = source.base_dir(env)
+        {
+            url.locate_files(&dir);
         }
-        Ok(url)
+        if let Some(user) = &self.file.user {
+            url.set_user(user);
+        }
+        Ok(Sourced::new(url, self.origin.clone()))
+    }
+
+    /// Adds a hint for a connection string that is kept elsewhere, and may not be editable.
+    fn suggest_override(&self, error: Error) -> Error {
+        match self.file.url_from {
+            Some(_) => error.hint(ParameterOverrides::PROFILE_HINT),
+            None => error,
+        }
     }
 
     /// Adds the profile's `password_command`, which overrides every other source of a password.

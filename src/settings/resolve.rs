@@ -23,6 +23,7 @@ use crate::domain::redact::Redactor;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::scope::ServiceScope;
 use crate::error::{Error, Result};
+use crate::input::audit_text::AuditText;
 
 const DEFAULT_STATEMENT_TIMEOUT: Duration = Duration::from_secs(30);
 const DEFAULT_LOCK_TIMEOUT: Duration = Duration::from_secs(2);
@@ -125,7 +126,7 @@ pub fn environment_name(environment: &str) -> String {
 
 /// Whether an environment is production. Common aliases count, so that an abbreviation does not
 /// bypass the production prompt.
-fn is_production(environment: &str) -> bool {
+pub(super) fn is_production(environment: &str) -> bool {
     ["production", "prod", "prd", "live"]
         .iter()
         .any(|name| environment.eq_ignore_ascii_case(name))
@@ -450,13 +451,20 @@ impl SettingSources<'_> {
     }
 
     fn actor(&self) -> Result<Option<Sourced<String>>> {
-        let Some(actor) = &self.flags.actor else {
-            return self.read_text_variable("WHIZBANG_ACTOR");
+        let actor = match &self.flags.actor {
+            Some(actor) => {
+                let origin = Origin::Flag("--actor");
+                input::validate_name("actor", actor, &origin)?;
+                Some(Sourced::new(actor.clone(), origin))
+            }
+            None => self.read_text_variable("WHIZBANG_ACTOR")?,
         };
 
-        let origin = Origin::Flag("--actor");
-        input::validate_name("actor", actor, &origin)?;
-        Ok(Some(Sourced::new(actor.clone(), origin)))
+        // A view that can't be recorded is shown anyway, so this can't wait until then.
+        if let Some(actor) = &actor {
+            AuditText::Actor.check_length(&actor.value)?;
+        }
+        Ok(actor)
     }
 
     fn read_bool_variable(&self, variable: &'static str) -> Result<Option<Sourced<bool>>> {

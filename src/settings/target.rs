@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::net::IpAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::command::SecretCommand;
 use super::env::Env;
@@ -11,7 +11,7 @@ use super::mask::Secret;
 use super::origin::{Origin, Sourced};
 use super::problems::ConfigProblems;
 use super::servers::{self, Host, ServerEndpoint, WantedServer};
-use super::tls::{self, RootCertificates, SslMode, Tls};
+use super::tls::{self, HostNameCheck, RootCertificates, SslMode, Tls};
 use super::variables::PARENT_SERVER;
 use super::{channel_binding, passfile, server_options};
 use crate::base::text::escape_terminal;
@@ -36,6 +36,7 @@ pub struct ConnectTarget {
     pub sslmode: Sourced<SslMode>,
     /// Authorities that may sign the server's certificate.
     pub root_certificates: Option<Sourced<RootCertificates>>,
+    pub host_name_check: HostNameCheck,
     /// The PEM file with the client's certificate, which the server may ask for.
     pub client_certificate: Option<Sourced<PathBuf>>,
     /// The PEM file with the private key of the client's certificate.
@@ -154,7 +155,8 @@ impl ConnectTarget {
     /// As in libpq, sockets use no TLS, and `require` verifies if there is a root certificate. Two
     /// modes are stronger than in libpq. `allow` becomes `prefer`, because sqlx would never try
     /// TLS. `verify-ca` becomes `verify-full`, because sqlx also trusts the system's authorities,
-    /// so any public certificate would pass without the name check.
+    /// so any public certificate would pass without the name check. A driver's `VerifyCA` without a
+    /// root certificate asks for exactly that.
     pub fn effective_sslmode(&self) -> SslMode {
         if self.servers().all(uses_socket) {
             return SslMode::Disable;
@@ -163,8 +165,22 @@ impl ConnectTarget {
         match self.sslmode.value {
             SslMode::Allow => SslMode::Prefer,
             SslMode::Require if self.root_certificates.is_some() => SslMode::VerifyFull,
-            SslMode::VerifyCa => SslMode::VerifyFull,
+            SslMode::VerifyCa if self.checks_host_name() || self.root_file().is_some() => {
+                SslMode::VerifyFull
+            }
             mode => mode,
+        }
+    }
+
+    fn checks_host_name(&self) -> bool {
+        self.host_name_check == HostNameCheck::Required
+    }
+
+    /// The file with the authorities that may sign the server's certificate, if there is one.
+    pub fn root_file(&self) -> Option<&Path> {
+        match &self.root_certificates.as_ref()?.value {
+            RootCertificates::File(path) => Some(path),
+            RootCertificates::System => None,
         }
     }
 
@@ -210,6 +226,9 @@ impl ConnectTarget {
                 "encrypted if the server supports it; the server is not verified"
             }
             (SslMode::Require, _) => "encrypted; the server is not verified",
+            (SslMode::VerifyCa | SslMode::VerifyFull, _) if !self.checks_host_name() => {
+                "encrypted; the server is verified by its certificate, but not by its name"
+            }
             (SslMode::VerifyCa | SslMode::VerifyFull, SslMode::VerifyFull) => {
                 "encrypted; the server is verified by its certificate and name"
             }
@@ -284,6 +303,7 @@ pub(super) fn resolve(
         user: user?,
         sslmode: tls.mode,
         root_certificates: tls.roots,
+        host_name_check: tls.host_name_check,
         client_certificate: tls.client_certificate,
         client_key: tls.client_key,
         server_options: server_options?,

@@ -82,12 +82,24 @@ impl fmt::Display for RootCertificates {
     }
 }
 
+/// Whether a verified certificate must also be for the host.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum HostNameCheck {
+    Required,
+    /// Any name will do, as in the `VerifyCA` mode of Npgsql and JDBC.
+    Waived,
+    /// It was waived, and the server has shown a certificate for this name from the authority in
+    /// `sslrootcert`.
+    Replaced(String),
+}
+
 #[derive(Debug)]
 pub(super) struct Tls {
     pub mode: Sourced<SslMode>,
     pub roots: Option<Sourced<RootCertificates>>,
     pub client_certificate: Option<Sourced<PathBuf>>,
     pub client_key: Option<Sourced<PathBuf>>,
+    pub host_name_check: HostNameCheck,
     pub notes: Vec<String>,
 }
 
@@ -98,6 +110,7 @@ impl Tls {
             roots: None,
             client_certificate: None,
             client_key: None,
+            host_name_check: HostNameCheck::Required,
             notes: Vec::new(),
         }
     }
@@ -117,14 +130,26 @@ pub(super) fn resolve(lookup: &ParameterLookup<'_>, env: &Env) -> Result<Tls> {
 
     let roots = resolve_roots(lookup, env, &mode)?;
     let (client_certificate, client_key) = resolve_client_files(lookup, env)?.unzip();
-    let notes = collect_notes(mode.value, roots.as_ref(), env);
+    let host_name_check = match mode.value {
+        SslMode::Require | SslMode::VerifyCa if is_drivers_mode(lookup) => HostNameCheck::Waived,
+        _ => HostNameCheck::Required,
+    };
+
+    let notes = collect_notes(mode.value, roots.as_ref(), &host_name_check, env);
     Ok(Tls {
         mode,
         roots,
         client_certificate,
         client_key,
+        host_name_check,
         notes,
     })
+}
+
+/// Whether the mode is from a .NET or JDBC connection string, and has that driver's meaning.
+fn is_drivers_mode(lookup: &ParameterLookup<'_>) -> bool {
+    let string = lookup.connection_string_with("sslmode");
+    string.is_some_and(|string| string.is_driver_syntax)
 }
 
 fn resolve_mode(lookup: &ParameterLookup<'_>) -> Result<Sourced<SslMode>> {
@@ -159,6 +184,12 @@ fn resolve_roots(
     env: &Env,
     mode: &Sourced<SslMode>,
 ) -> Result<Option<Sourced<RootCertificates>>> {
+    let must_verify = matches!(mode.value, SslMode::VerifyCa | SslMode::VerifyFull);
+    let trust = lookup.value("trust_server_certificate");
+    if !must_verify && trust.is_some_and(|trust| trust.value == "true") {
+        return Ok(None);
+    }
+
     let file = match lookup.value("sslrootcert") {
         Some(roots) if roots.value == "system" => {
             return Ok(Some(Sourced::new(RootCertificates::System, roots.origin)));
@@ -172,15 +203,12 @@ fn resolve_roots(
         return Ok(Some(file.map(RootCertificates::File)));
     }
 
-    if !matches!(mode.value, SslMode::VerifyCa | SslMode::VerifyFull) {
+    if !must_verify {
         return Ok(None);
     }
 
     // Npgsql and JDBC verify against the system's authorities by default.
-    if lookup
-        .connection_string_with("sslmode")
-        .is_some_and(|string| string.is_driver_syntax)
-    {
+    if is_drivers_mode(lookup) {
         let origin = Origin::Derived("no root certificate was specified");
         return Ok(Some(Sourced::new(RootCertificates::System, origin)));
     }
@@ -309,6 +337,7 @@ fn find_default_file(env: &Env, name: &str) -> Option<Sourced<PathBuf>> {
 fn collect_notes(
     mode: SslMode,
     roots: Option<&Sourced<RootCertificates>>,
+    host_name_check: &HostNameCheck,
     env: &Env,
 ) -> Vec<String> {
     let verifies = matches!(
@@ -316,6 +345,13 @@ fn collect_notes(
         SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull
     );
     let has_root_file = roots.is_some_and(|roots| matches!(roots.value, RootCertificates::File(_)));
+    let is_name_checked = *host_name_check == HostNameCheck::Required;
+    if mode == SslMode::VerifyCa && !has_root_file && !is_name_checked {
+        return vec![
+            "without a root certificate, VerifyCA accepts any certificate from a public authority"
+                .to_owned(),
+        ];
+    }
     if !verifies || !has_root_file {
         return Vec::new();
     }
@@ -323,7 +359,7 @@ fn collect_notes(
     let mut notes = Vec::new();
     let system_roots_note =
         "the system's certificate authorities are trusted in addition to sslrootcert";
-    if mode == SslMode::VerifyFull {
+    if mode == SslMode::VerifyFull || !is_name_checked {
         notes.push(system_roots_note.to_owned());
     } else {
         notes.push(format!(

@@ -143,6 +143,36 @@ async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
 }
 
 #[tokio::test]
+async fn a_parameter_that_cannot_be_honoured_is_overridden_only_on_request() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let program = Whizbang::without_database();
+    let config = config_path(&program);
+    let string = connection_string_with_password(&db) + ";Check Certificate Revocation=true";
+    let settings = json!({"ConnectionStrings": {"orders": string}});
+    write_file(
+        &program.home().join("appsettings.json"),
+        &settings.to_string(),
+    );
+
+    let program = program.args(["connect", "--yes"]);
+    program
+        .run()
+        .expect_status(78)
+        .assert_stderr_contains("--set");
+    assert!(!config.exists());
+
+    let program = program.args(["--set", "Check Certificate Revocation="]);
+    let output = program.run().expect_status(0);
+    output.assert_stderr_contains("orders from appsettings.json");
+
+    Whizbang::without_database()
+        .env("WHIZBANG_CONFIG", &config)
+        .args(["dlq", "list"])
+        .run()
+        .expect_status(0);
+}
+
+#[tokio::test]
 async fn on_a_terminal_the_user_chooses() {
     let db = TestDatabase::new(Era::EPlus).await;
     let program = Whizbang::without_database();

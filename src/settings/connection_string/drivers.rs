@@ -46,6 +46,7 @@ const ALIASES: &[(&[&str], &str)] = &[
     ),
     (&["loadbalancehosts"], "load_balance_hosts"),
     (&["searchpath", "currentschema"], "search_path"),
+    (&["trustservercertificate"], "trust_server_certificate"),
 ];
 
 /// Driver settings that affect neither the target nor the security of the connection.
@@ -62,11 +63,14 @@ const IGNORED_PARAMETERS: &[&str] = &[
     "connectionidlelifetime",
     "connectionlifetime",
     "connectionpruninginterval",
+    "convertinfinitydatetime",
     "defaultrowfetchsize",
     "efadmindatabase",
     "eftemplatedatabase",
     "encoding",
     "enlist",
+    "entityadmindatabase",
+    "entitytemplatedatabase",
     "hostrecheckseconds",
     "includeerrordetail",
     "includeerrordetails",
@@ -75,6 +79,8 @@ const IGNORED_PARAMETERS: &[&str] = &[
     "internalcommandtimeout",
     "keepalive",
     "kerberosservicename",
+    "krbsrvname",
+    "loadbalancetimeout",
     "loadtablecomposites",
     "loggerlevel",
     "logparameters",
@@ -89,6 +95,7 @@ const IGNORED_PARAMETERS: &[&str] = &[
     "persistsecurityinfo",
     "pooling",
     "preferquerymode",
+    "preloadreader",
     "preparedstatementcachequeries",
     "preparedstatementcachesizemib",
     "preparethreshold",
@@ -104,15 +111,16 @@ const IGNORED_PARAMETERS: &[&str] = &[
     "tcpkeepalivetime",
     "tcpnodelay",
     "timezone",
-    // In Npgsql this turns off verification, so ignoring it never weakens the connection.
-    "trustservercertificate",
+    "useextendedtypes",
+    "useperfcounters",
+    "usesslstream",
     "writebuffersize",
     "writecoalescingbufferthresholdbytes",
 ];
 
 /// Translates a driver's parameter to libpq's. Returns `None` for an unknown parameter.
 pub(super) fn translate(name: &str, value: &str) -> Option<DriverParameter> {
-    let name = name.replace(' ', "").to_lowercase();
+    let name = normalize_name(name);
     let translation = match (name.as_str(), value.to_lowercase().as_str()) {
         ("integratedsecurity" | "checkcertificaterevocation", "false") => DriverParameter::Ignored,
         ("integratedsecurity", _) => {
@@ -133,6 +141,10 @@ pub(super) fn translate(name: &str, value: &str) -> Option<DriverParameter> {
         }
     };
     Some(translation)
+}
+
+pub(super) fn normalize_name(name: &str) -> String {
+    name.replace(' ', "").to_lowercase()
 }
 
 /// Converts a keyword value to libpq's spelling.
@@ -157,7 +169,8 @@ fn to_libpq_value(parameter: &str, value: &str) -> String {
             | "sslnegotiation"
             | "channel_binding"
             | "gssencmode"
-            | "target_session_attrs",
+            | "target_session_attrs"
+            | "trust_server_certificate",
             keyword,
         ) => keyword,
         _ => value,

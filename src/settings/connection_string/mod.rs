@@ -4,11 +4,14 @@
 //! part of a password.
 
 mod drivers;
+mod overrides;
 mod pairs;
 mod url;
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
+pub use self::overrides::ParameterOverrides;
 use super::mask::Secret;
 use super::origin::Origin;
 use crate::error::{Error, Result};
@@ -17,6 +20,9 @@ const URL_TEMPLATE: &str = "postgresql://USER@HOST:PORT/DATABASE";
 
 /// Quotes that may have been copied along with the string.
 const QUOTES: [(char, char); 5] = [('"', '"'), ('\'', '\''), ('`', '`'), ('“', '”'), ('‘', '’')];
+
+/// The parameters whose values are paths.
+const FILE_PARAMETERS: [&str; 4] = ["sslrootcert", "sslcert", "sslkey", "passfile"];
 
 /// The decoded parameters of a connection string, under libpq's names.
 #[derive(Clone, Debug)]
@@ -31,9 +37,25 @@ pub(super) struct ConnectionString {
 impl ConnectionString {
     /// Parses a connection string in any supported syntax. `origin` is used in error messages.
     pub fn parse(text: &str, origin: &Origin) -> Result<Self> {
+        Self::parse_with_overrides(text, origin, &ParameterOverrides::default())
+    }
+
+    /// Like [`parse`](Self::parse). A parameter that is overridden may be one that is not supported.
+    pub fn parse_with_overrides(
+        text: &str,
+        origin: &Origin,
+        overrides: &ParameterOverrides,
+    ) -> Result<Self> {
+        let mut string = Self::parse_text(text, origin, overrides)?;
+        overrides.apply(&mut string, origin)?;
+        Ok(string)
+    }
+
+    fn parse_text(text: &str, origin: &Origin, overrides: &ParameterOverrides) -> Result<Self> {
         let text = strip_wrapping(text);
         let builder = ConnectionStringBuilder {
             origin,
+            overrides,
             parameters: BTreeMap::new(),
             is_driver_syntax: false,
         };
@@ -66,6 +88,28 @@ impl ConnectionString {
             self.parameters.remove("password");
         }
         self.parameters.insert("user".to_owned(), Secret::new(user));
+    }
+
+    /// The parameters that name a file by a relative path, with those paths. Settings that were
+    /// written on Windows separate folders by backslashes.
+    pub fn relative_files(&self) -> Vec<(&'static str, String)> {
+        let relative = |name| {
+            let path = self.get(name).filter(|path| *path != "system")?;
+            let is_relative = Path::new(path).is_relative();
+            is_relative.then(|| (name, path.replace('\\', "/")))
+        };
+        FILE_PARAMETERS.into_iter().filter_map(relative).collect()
+    }
+
+    /// Resolves relative paths against `dir`, for the files that exist there.
+    pub fn locate_files(&mut self, dir: &Path) {
+        for (name, file) in self.relative_files() {
+            let path = dir.join(file);
+            if path.is_file() {
+                let path = Secret::new(path.to_string_lossy());
+                self.parameters.insert(name.to_owned(), path);
+            }
+        }
     }
 
     pub fn names(&self) -> impl Iterator<Item = &str> {
@@ -114,6 +158,7 @@ fn strip_wrapping(text: &str) -> &str {
 /// Collects the parameters while a string is parsed.
 struct ConnectionStringBuilder<'a> {
     origin: &'a Origin,
+    overrides: &'a ParameterOverrides,
     parameters: BTreeMap<String, Secret>,
     is_driver_syntax: bool,
 }

@@ -1,7 +1,7 @@
 //! Parses `key=value` pairs, separated by white space (libpq) or by `;` (.NET).
 
 use super::drivers::{self, DriverParameter};
-use super::{ConnectionString, ConnectionStringBuilder};
+use super::{ConnectionString, ConnectionStringBuilder, ParameterOverrides};
 use crate::error::Result;
 use crate::settings::parameters;
 
@@ -84,7 +84,7 @@ pub(super) fn parse(
         "use single quotes around a value that contains spaces, as in password='..'";
 
     let has_semicolon = text.contains(';');
-    let (error, quoting_hint) = match (parse_dotnet(text), parse_libpq(text)) {
+    let (error, quoting_hint) = match (parse_dotnet(text, builder.overrides), parse_libpq(text)) {
         (Ok(pairs), _) => {
             builder.is_driver_syntax = has_semicolon;
             return build(pairs, builder, ";");
@@ -114,8 +114,9 @@ fn build(
     Ok(builder.build("require", separator))
 }
 
-/// Parses .NET syntax: `Host=db;Username=ann;Password="a;b"`. A quote within quotes is doubled.
-fn parse_dotnet(text: &str) -> Result<Pairs, PairsError> {
+/// Parses .NET syntax: `Host=db;Username=ann;Password="a;b"`. A quote within quotes is doubled, and
+/// the last value of a repeated parameter wins.
+fn parse_dotnet(text: &str, overrides: &ParameterOverrides) -> Result<Pairs, PairsError> {
     let mut pairs = Pairs::new();
     let mut previous = None;
     let mut rest = text;
@@ -141,9 +142,11 @@ fn parse_dotnet(text: &str) -> Result<Pairs, PairsError> {
                 if !may_have_spaces && translated.contains(char::is_whitespace) {
                     return Err(syntax_error("a value with a space"));
                 }
+                pairs.retain(|(earlier, _)| earlier != parameter);
                 pairs.push((parameter.to_owned(), translated));
             }
             Some(DriverParameter::Ignored) => {}
+            _ if overrides.covers(name) && text.contains(';') => {}
             Some(DriverParameter::Unsupported(hint)) => {
                 return Err(PairsError::unsupported(name, hint));
             }

@@ -19,6 +19,7 @@ pub(super) use self::validation::{
 };
 use self::validation::{validate_sections, validate_user_file};
 use super::classify::{ClassificationConfig, ClassifyFile, JudgementFile};
+use super::connection_string::ParameterOverrides;
 use super::demo::demo_config_path;
 use super::env::Env;
 use super::fleet::FleetFile;
@@ -97,6 +98,8 @@ pub(super) struct ProfileFile {
     #[serde(default, deserialize_with = "deserialize_duration")]
     pub statement_timeout: Option<Duration>,
     pub url_from: Option<UrlSource>,
+    #[serde(default)]
+    pub parameters: ParameterOverrides,
     pub user: Option<String>,
     pub password_command: Option<String>,
     #[serde(default, deserialize_with = "deserialize_trace_url")]

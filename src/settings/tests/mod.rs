@@ -1,6 +1,7 @@
 //! Tests of settings resolution as a whole. The environment is always injected.
 
 mod checking;
+mod dotnet;
 mod files;
 mod sagas;
 mod sources;

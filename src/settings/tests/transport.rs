@@ -1,7 +1,8 @@
 //! Tests that security settings are honoured or rejected, but never weakened.
 
 use super::*;
-use crate::settings::{ConnectTarget, RootCertificates, SslMode};
+use crate::settings::tls::RootCertificates;
+use crate::settings::{ConnectTarget, SslMode};
 
 /// Resolution checks only this header. The handshake checks the rest.
 const CERTIFICATE: &str = "-----BEGIN CERTIFICATE-----";

@@ -182,6 +182,52 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
 }
 
 #[test]
+fn npgsqls_verify_ca_accepts_any_name_but_only_from_its_own_authority() {
+    let server = PrivateServer::start(tempfile::tempdir().unwrap());
+    let certificates = tempfile::tempdir().unwrap();
+    let path = |name: &str| certificates.path().join(name);
+    for name in ["server", "other"] {
+        let create = format!(
+            "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN={name} \
+             -addext 'subjectAltName=DNS:*.db.example' \
+             -addext basicConstraints=critical,CA:FALSE -keyout {name}.key -out {name}.crt"
+        );
+        run_shell(certificates.path(), &create);
+    }
+    let read = |name| fs::read_to_string(path(name)).unwrap();
+    server.use_certificate(&read("server.crt"), &read("server.key"));
+
+    let doctor = |parameters: &str, root: &str| {
+        let string = format!(
+            "Host=127.0.0.1;Port={};Username=postgres;Password={};Root Certificate={};{parameters}",
+            server.server.port(),
+            server.server.password().unwrap(),
+            path(root).display()
+        );
+        // The system trusts the server's certificate, as it would one that anybody can buy.
+        Whizbang::without_database()
+            .env("DATABASE_URL", string)
+            .env("SSL_CERT_FILE", path("server.crt"))
+            .args(["doctor", "-o", "json"])
+            .run()
+    };
+
+    let verified = finding_text(doctor("SSL Mode=VerifyCA", "server.crt"), "connection");
+    assert!(verified.contains("but not by its name"), "{verified}");
+    doctor("SSL Mode=VerifyCA", "other.crt").expect_status(8);
+    doctor("SSL Mode=VerifyFull", "server.crt").expect_status(8);
+
+    let trusting = "SSL Mode=Require;Trust Server Certificate=true";
+    let unverified = finding_text(doctor(trusting, "other.crt"), "connection");
+    assert!(unverified.contains("is not verified"), "{unverified}");
+    doctor(
+        "SSL Mode=VerifyFull;Trust Server Certificate=true",
+        "other.crt",
+    )
+    .expect_status(8);
+}
+
+#[test]
 fn the_first_suitable_server_is_used() {
     let mut screens = Screens::new();
     let mut primary = PrivateServer::start(tempfile::tempdir().unwrap());

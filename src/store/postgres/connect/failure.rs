@@ -13,7 +13,7 @@ use sqlx::postgres::PgDatabaseError;
 use crate::error::{Error, ExitStatus};
 use crate::invocation::suggest::quote;
 use crate::settings::{
-    ConnectTarget, Host, Origin, ServerEndpoint, Sourced, SslMode, WantedServer,
+    ConnectTarget, Host, HostNameCheck, Origin, ServerEndpoint, Sourced, SslMode, WantedServer,
 };
 
 // The SQLSTATEs with which a server refuses a connection.
@@ -338,6 +338,10 @@ fn with_certificate_hints(target: &ConnectTarget, explained: Explanation) -> Exp
         )
 }
 
+pub(super) fn is_name_mismatch(message: &str) -> bool {
+    message.contains("not valid for name") || message.contains("NotValidForName")
+}
+
 fn explain_tls_error(target: &ConnectTarget, message: &str) -> Explanation {
     let mode = target.effective_sslmode();
     if message.contains("does not support TLS") {
@@ -375,7 +379,18 @@ fn explain_tls_error(target: &ConnectTarget, message: &str) -> Explanation {
             .hint("set sslrootcert to the certificate of the CA that signed it");
     }
 
-    if message.contains("not valid for name") || message.contains("NotValidForName") {
+    if is_name_mismatch(message) && target.host_name_check != HostNameCheck::Required {
+        return explanation(
+            "the server's certificate has no subject alternative name, or is not signed by \
+             sslrootcert",
+        )
+        .hint(
+            "to encrypt without verifying the server, override the parameters `SSL Mode=Require` \
+             and `Trust Server Certificate=true`",
+        );
+    }
+
+    if is_name_mismatch(message) {
         let explained = explanation(format!(
             "the server's certificate is not valid for {}",
             target.server.host.value

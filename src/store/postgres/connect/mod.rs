@@ -3,6 +3,7 @@
 //! The only query sent from here asks for the server's role. Each kind of failure gets its own
 //! message and hint.
 
+mod certified_name;
 mod failure;
 #[cfg(test)]
 mod tests;
@@ -16,7 +17,7 @@ use sqlx::postgres::{PgConnectOptions, PgConnection, PgSslMode};
 use sqlx::{ConnectOptions, Connection, FromRow};
 
 use crate::error::{Error, Result};
-use crate::settings::{ConnectTarget, Host, RootCertificates, SslMode, WantedServer};
+use crate::settings::{ConnectTarget, Host, HostNameCheck, SslMode, WantedServer};
 
 queries! {
     // Whether the server is a standby and whether it is read-only, for choosing among several
@@ -63,17 +64,17 @@ pub fn options(target: &ConnectTarget) -> PgConnectOptions {
     if let Some(address) = &server.address {
         options = options.hostaddr(address.value);
     }
-    options = match &server.host.value {
+    options = match (&server.host.value, &target.host_name_check) {
         // The certificate must match this name, whatever the address.
-        Host::Tcp(name) => options.host(name),
+        (Host::Tcp(_), HostNameCheck::Replaced(name)) | (Host::Tcp(name), _) => options.host(name),
         // The host is unused with a socket, but appears in logs.
-        Host::Socket(dir) => options.host("localhost").socket(dir),
+        (Host::Socket(dir), _) => options.host("localhost").socket(dir),
     };
 
-    options = match target.root_certificates.as_ref().map(|roots| &roots.value) {
-        Some(RootCertificates::File(path)) => options.ssl_root_cert(path),
+    options = match target.root_file() {
+        Some(path) => options.ssl_root_cert(path),
         // An empty list leaves only the system's certificates.
-        Some(RootCertificates::System) | None => options.ssl_root_cert_from_pem(Vec::new()),
+        None => options.ssl_root_cert_from_pem(Vec::new()),
     };
     if let (Some(certificate), Some(key)) = (&target.client_certificate, &target.client_key) {
         options = options
@@ -180,8 +181,9 @@ async fn connect_to_server(
     }
 
     let mut last_failure = None;
-    for target in resolved {
-        let unreachable = match tokio::time::timeout(timeout, options(&target).connect()).await {
+    for mut target in resolved {
+        let logging_in = log_in(&mut target, timeout);
+        let unreachable = match tokio::time::timeout(timeout, logging_in).await {
             Ok(Ok(connection)) => return Ok(OpenConnection { connection, target }),
             Ok(Err(cause)) if failure::affects_all_servers(&cause) => {
                 return Err(ConnectFailure::Refused(failure::explain(&target, cause)));
@@ -193,6 +195,24 @@ async fn connect_to_server(
     }
 
     Err(last_failure.unwrap_or_else(timed_out))
+}
+
+/// Connects to the target's address. If the certificate may be for another name, and is, the target
+/// takes that name.
+async fn log_in(target: &mut ConnectTarget, timeout: Duration) -> sqlx::Result<PgConnection> {
+    let error = match options(target).connect().await {
+        Err(error)
+            if target.host_name_check == HostNameCheck::Waived
+                && failure::is_name_mismatch(&error.to_string()) =>
+        {
+            error
+        }
+        result => return result,
+    };
+
+    let name = certified_name::fetch(target, timeout).await.ok_or(error)?;
+    target.host_name_check = HostNameCheck::Replaced(name);
+    options(target).connect().await
 }
 
 /// Resolves the target's only server into one target per address.

@@ -1,0 +1,328 @@
+//! Chooses among the connection strings of a solution, and refuses to guess.
+
+use std::path::Path;
+
+use super::connection::{DiscoveredConnection, ResolvedString};
+use super::project::{LAUNCH_FILE, ProjectKind};
+use super::resolve::ProjectResolver;
+use super::search::find_projects;
+use super::value::StringValue;
+use crate::error::{Error, ExitStatus, Result};
+use crate::settings::connection_string::ParameterOverrides;
+use crate::settings::env::Env;
+use crate::settings::resolve::is_production;
+use crate::settings::url_source::UrlSource;
+
+/// Parts of names that suggest another product, for strings whose values don't tell.
+const FOREIGN_NAMES: [&str; 12] = [
+    "blob",
+    "broker",
+    "bus",
+    "cache",
+    "insights",
+    "kafka",
+    "messaging",
+    "mongo",
+    "rabbit",
+    "redis",
+    "smtp",
+    "storage",
+];
+const ASPIRE_ADVICE: &str = "Aspire passes the connection string to the service when it starts. \
+                             Copy the service's ConnectionStrings__NAME variable from the Aspire \
+                             dashboard, and set it here.";
+
+pub struct ConnectionSearch<'s> {
+    /// A folder, a solution or project file, or a file with settings.
+    pub path: &'s Path,
+    /// The requested environment. The default is the one that .NET would use.
+    pub environment: Option<&'s str>,
+    /// The requested name of the connection string.
+    pub name: Option<&'s str>,
+    pub overrides: &'s ParameterOverrides,
+}
+
+pub struct DotnetDiscovery<'s> {
+    search: &'s ConnectionSearch<'s>,
+    /// The strings of every project in every environment.
+    strings: Vec<ResolvedString>,
+    /// The strings of the default environment that can't be assumed, each with the reason.
+    doubts: Vec<(ResolvedString, String)>,
+    has_app_host: bool,
+}
+
+/// A connection string that the user may choose.
+pub struct ConnectionChoice<'d>(&'d ResolvedString);
+
+impl ConnectionChoice<'_> {
+    pub fn label(&self) -> String {
+        format!("{}: {}", self.0.environment, self.0.label())
+    }
+}
+
+impl ConnectionSearch<'_> {
+    pub fn run(&self, env: &Env) -> Result<DotnetDiscovery<'_>> {
+        let mut discovery = DotnetDiscovery {
+            search: self,
+            strings: Vec::new(),
+            doubts: Vec::new(),
+            has_app_host: false,
+        };
+
+        for project in &find_projects(self.path, env)? {
+            discovery.has_app_host |= project.kind == ProjectKind::AppHost;
+            let resolver = ProjectResolver {
+                project,
+                search: self,
+                env,
+            };
+
+            for string in resolver.resolve_all() {
+                if string.is_in_scope && self.environment.is_none() {
+                    let doubt = find_doubt(&resolver, &string);
+                    discovery
+                        .doubts
+                        .extend(doubt.map(|doubt| (string.clone(), doubt)));
+                }
+                discovery.strings.push(string);
+            }
+        }
+
+        discovery.strings.sort_by_key(|string| !string.is_in_scope);
+        Ok(discovery)
+    }
+
+    pub(super) fn asks_for(&self, name: &str) -> bool {
+        self.name.is_some_and(|own| own.eq_ignore_ascii_case(name))
+    }
+}
+
+/// Says why a string of the default environment may not be the one that the service uses.
+fn find_doubt(resolver: &ProjectResolver<'_>, string: &ResolvedString) -> Option<String> {
+    let effective = string.effective()?;
+    let name = &effective.definition.name;
+    if matches!(effective.definition.source, UrlSource::Variable { .. }) {
+        return None;
+    }
+
+    if let Some(overlay) = resolver.doubtful_overlay() {
+        let environment = &overlay.environment;
+        let when = if environment.eq_ignore_ascii_case(&string.environment) {
+            "only on Windows, or if"
+        } else {
+            "only if"
+        };
+        return Some(format!(
+            "appsettings.{environment}.json applies {when} the environment is called {environment}"
+        ));
+    }
+
+    // A local database that is not meant for production is probably just a default.
+    let is_for_production = effective.is_specific && !string.location().ends_with(LAUNCH_FILE);
+    if is_for_production || !string.database()?.is_local() {
+        return None;
+    }
+    let mut local_run = resolver.resolve_local_run().into_iter();
+    let other = local_run.find(|other| other.has_name(name) && !other.has_same_database(string))?;
+    Some(format!(
+        "{} uses {}, but `dotnet run` uses {}",
+        string.environment,
+        string.label(),
+        other.label()
+    ))
+}
+
+impl DotnetDiscovery<'_> {
+    /// Lists one string for each database, those of the environment in scope first. Fails if there
+    /// is none.
+    pub fn choices(&self) -> Result<Vec<ConnectionChoice<'_>>> {
+        let is_allowed =
+            |string: &&ResolvedString| string.is_in_scope || self.search.environment.is_none();
+        let mut relevant: Vec<_> = self.relevant().filter(is_allowed).collect();
+        if relevant.is_empty() {
+            relevant.extend(self.unidentified().filter(is_allowed));
+        }
+
+        match distinct(relevant) {
+            choices if choices.is_empty() => Err(self.nothing_found_error()),
+            choices => Ok(choices.into_iter().map(ConnectionChoice).collect()),
+        }
+    }
+
+    /// Chooses without asking. Fails unless one string is clearly the service's.
+    pub fn choose(&self) -> Result<DiscoveredConnection> {
+        let mut choices = self.choices()?;
+        if choices.iter().any(|choice| choice.0.is_in_scope) {
+            choices.retain(|choice| choice.0.is_in_scope);
+        }
+
+        let [only] = &choices[..] else {
+            let labels = Vec::from_iter(choices.iter().map(|choice| choice.0.label()));
+            let message = format!("found several connection strings: {}", labels.join(", "));
+            return Err(Error::usage(message).hint(
+                "pass the path of its project or file, or choose a name with `--connection NAME`",
+            ));
+        };
+
+        let connection = self.accept(only)?;
+        let mut doubts = self.doubts.iter();
+        match doubts.find(|(string, _)| string.is_same_choice(only.0)) {
+            Some((_, doubt)) => {
+                Err(Error::usage(doubt).hint("choose one with `--environment NAME`"))
+            }
+            None => Ok(connection),
+        }
+    }
+
+    /// Checks that a choice can be used, and that it won't be saved under the wrong environment.
+    pub fn accept(&self, choice: &ConnectionChoice<'_>) -> Result<DiscoveredConnection> {
+        let string = choice.0;
+        let is_remote = string.database().is_some_and(|address| !address.is_local());
+        let production = self.find_in_production(string);
+
+        if let Some(requested) = self.search.environment
+            && !is_production(requested)
+            && let Some(production) = production
+        {
+            let message = format!(
+                "{} uses the same database as {}: {}",
+                string.environment,
+                production.environment,
+                production.label()
+            );
+            return Err(Error::usage(message)
+                .hint("use `--environment production`, so that changes need extra confirmation")
+                .hint(format!(
+                    "if it isn't production, pass {} instead of the folder",
+                    describe_narrower_source(string)
+                )));
+        }
+
+        let connection = string.require_usable(is_remote || production.is_some());
+        connection.map_err(|error| self.add_aspire_hint(error))
+    }
+
+    /// Remarks on what may make `connection` the wrong one.
+    pub fn notes(&self, connection: &DiscoveredConnection) -> Vec<String> {
+        let unidentified = self.unidentified().filter(|string| string.is_in_scope);
+        let mut notes: Vec<String> = distinct(unidentified)
+            .into_iter()
+            .map(|string| format!("Ignored {}.", string.label()))
+            .collect();
+
+        if self.has_app_host && matches!(connection.source, UrlSource::File { .. }) {
+            notes.push(format!(
+                "The AppHost may override this string. {ASPIRE_ADVICE}"
+            ));
+        }
+        notes
+    }
+
+    /// Finds the string with which a service uses the same database in production. An inherited one
+    /// counts only if its host is remote, and it is in a project's settings.
+    fn find_in_production(&self, string: &ResolvedString) -> Option<&ResolvedString> {
+        self.strings.iter().find(|other| {
+            let Some((effective, address)) = other.effective().zip(other.database()) else {
+                return false;
+            };
+            let is_in_project = other.project_dir.is_some()
+                && matches!(
+                    effective.definition.source,
+                    UrlSource::File { key: Some(_), .. }
+                );
+
+            is_production(&other.environment)
+                && other.has_same_database(string)
+                && (effective.is_specific || (is_in_project && !address.is_local()))
+        })
+    }
+
+    /// The strings that have the requested name, and that are for PostgreSQL in some environment.
+    /// An unreadable file could have such a string.
+    fn relevant(&self) -> impl Iterator<Item = &ResolvedString> {
+        self.strings.iter().filter(|string| match string.name() {
+            None => true,
+            Some(name) if self.search.name.is_some() => self.search.asks_for(name),
+            Some(name) => {
+                self.any_value(string, StringValue::is_for_postgres)
+                    && !self.is_for_migrations(name)
+            }
+        })
+    }
+
+    /// The strings of which no environment tells whether they are for PostgreSQL.
+    fn unidentified(&self) -> impl Iterator<Item = &ResolvedString> {
+        let is_telling =
+            |value: &StringValue| value.is_for_postgres() || matches!(value, StringValue::Foreign);
+        self.strings.iter().filter(move |string| {
+            let Some(name) = string.name().map(str::to_lowercase) else {
+                return false;
+            };
+            self.search.name.is_none()
+                && !self.any_value(string, is_telling)
+                && !FOREIGN_NAMES.iter().any(|part| name.contains(part))
+        })
+    }
+
+    /// Whether the project has such a value under the string's name, in any environment.
+    fn any_value(&self, string: &ResolvedString, test: impl Fn(&StringValue) -> bool) -> bool {
+        self.strings.iter().any(|other| {
+            other.project_dir == string.project_dir
+                && string.name().is_some_and(|name| other.has_name(name))
+                && other.effective().is_some_and(|other| test(&other.value))
+        })
+    }
+
+    /// The library's `NAME-init` string only bypasses the pooler for its migrations.
+    fn is_for_migrations(&self, name: &str) -> bool {
+        let main_name = name.strip_suffix("-init");
+        main_name.is_some_and(|name| self.strings.iter().any(|other| other.has_name(name)))
+    }
+
+    fn nothing_found_error(&self) -> Error {
+        let search = self.search;
+        let name = search.name.map(|name| format!(" named {name}"));
+        let environment = search.environment.map(|name| format!(" for {name}"));
+        let message = format!(
+            "found no PostgreSQL connection string{}{} in {}",
+            name.unwrap_or_default(),
+            environment.unwrap_or_default(),
+            search.path.display()
+        );
+
+        let others = distinct(self.relevant()).into_iter();
+        let hints = others.map(|other| format!("{} has {}", other.environment, other.label()));
+        let error = hints.fold(Error::new(ExitStatus::Empty, message), Error::hint);
+        self.add_aspire_hint(error.hint(
+            "pass the folder with appsettings.json, a .env file or a mounted Secret, or set \
+             ConnectionStrings__NAME",
+        ))
+    }
+
+    fn add_aspire_hint(&self, error: Error) -> Error {
+        if self.has_app_host {
+            error.hint(ASPIRE_ADVICE)
+        } else {
+            error
+        }
+    }
+}
+
+/// Names what to pass to `connect` so that it reads nothing but this string.
+fn describe_narrower_source(string: &ResolvedString) -> &str {
+    match string.effective().map(|string| &string.definition.source) {
+        Some(UrlSource::File { .. }) => string.location(),
+        _ => "a file that has the string",
+    }
+}
+
+/// Keeps the first string of each choice.
+fn distinct<'s>(strings: impl IntoIterator<Item = &'s ResolvedString>) -> Vec<&'s ResolvedString> {
+    let mut kept: Vec<&ResolvedString> = Vec::new();
+    for string in strings {
+        if !kept.iter().any(|other| other.is_same_choice(string)) {
+            kept.push(string);
+        }
+    }
+    kept
+}

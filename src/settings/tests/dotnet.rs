@@ -1,0 +1,294 @@
+//! The search for a .NET service's connection string.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use serde::Deserialize;
+use serde_json::json;
+
+use super::{config_error, env_with_home, error_text, with_profile, write_config};
+use crate::error::Result;
+use crate::settings::connection_string::ConnectionString;
+use crate::settings::{
+    ConnectionSearch, DiscoveredConnection, Env, NewProfile, Origin, ParameterOverrides, resolve,
+};
+
+/// An entry of `layouts.toml`, which describes the fields.
+#[derive(Deserialize)]
+struct ServiceLayout {
+    files: BTreeMap<String, String>,
+    #[serde(default)]
+    encodings: BTreeMap<String, String>,
+    #[serde(default)]
+    variables: BTreeMap<String, String>,
+    environment: Option<String>,
+    stops: Option<String>,
+}
+
+fn write_file(path: &Path, bytes: impl AsRef<[u8]>) {
+    std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+    std::fs::write(path, bytes).unwrap();
+}
+
+/// Encodes text as Python does under these names.
+fn encode(text: &str, encoding: &str) -> Vec<u8> {
+    let marked = format!("\u{feff}{text}");
+    let utf16 = |text: &str| text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    match encoding {
+        "utf-8" => text.into(),
+        "utf-8-sig" => marked.into(),
+        "utf-16" => utf16(&marked),
+        "utf-16-le" => utf16(text),
+        "utf-32" => marked
+            .chars()
+            .flat_map(|c| u32::from(c).to_le_bytes())
+            .collect(),
+        "latin-1" => text.chars().map(|c| u8::try_from(c).unwrap()).collect(),
+        other => panic!("unknown encoding {other}"),
+    }
+}
+
+fn settings_with(string: &str) -> String {
+    json!({"ConnectionStrings": {"orders": string}}).to_string()
+}
+
+fn choose(path: &Path, environment: Option<&str>, env: &Env) -> Result<DiscoveredConnection> {
+    let search = ConnectionSearch {
+        path,
+        environment,
+        name: None,
+        overrides: &ParameterOverrides::default(),
+    };
+    search.run(env)?.choose()
+}
+
+fn new_profile(connection: DiscoveredConnection) -> NewProfile {
+    NewProfile {
+        name: "p".to_owned(),
+        connection,
+        overrides: ParameterOverrides::default(),
+        user: None,
+        password_command: None,
+        schema: None,
+        environment: None,
+    }
+}
+
+/// Saves a profile, and returns the database that it leads to.
+fn saved_database(connection: DiscoveredConnection, env: &Env) -> String {
+    let config = new_profile(connection).render_updated_config(env).unwrap();
+    write_file(&config.path, config.text);
+
+    let settings = resolve(&with_profile("p"), env).unwrap();
+    std::fs::remove_file(config.path).unwrap();
+    settings.target.database.value
+}
+
+#[test]
+fn the_choice_is_that_of_dotnet_or_an_error_says_why_there_is_none() {
+    let layouts = include_str!("../../../tests/fixtures/dotnet/layouts.toml");
+    let layouts: BTreeMap<String, ServiceLayout> = toml::from_str(layouts).unwrap();
+    let answers = include_str!("../../../tests/fixtures/dotnet/answers.json");
+    let answers: BTreeMap<String, Option<String>> = serde_json::from_str(answers).unwrap();
+    assert!(layouts.keys().eq(answers.keys()));
+
+    let mut mismatches = Vec::new();
+    for (name, layout) in layouts {
+        let home = tempfile::tempdir().unwrap();
+        let service = home.path().join("solution/service");
+        std::fs::create_dir_all(&service).unwrap();
+        for (file, text) in &layout.files {
+            let in_home = file.strip_prefix("~/").map(|file| home.path().join(file));
+            let encoding = layout.encodings.get(file).map_or("utf-8", String::as_str);
+            write_file(
+                &in_home.unwrap_or(service.join(file)),
+                encode(text, encoding),
+            );
+        }
+        let variables = layout.variables.iter();
+        let env = variables.fold(env_with_home(home.path()), |env, (name, value)| {
+            env.with_var(name, value)
+        });
+
+        let result = choose(&service, layout.environment.as_deref(), &env)
+            .map(|connection| saved_database(connection, &env))
+            .map_err(|error| error_text(&error));
+        let answer = answers[&name].as_deref().unwrap_or_default();
+        let is_right = match (&result, &layout.stops) {
+            (Err(error), Some(expected)) => error.contains(expected),
+            (Ok(database), None) => ConnectionString::parse(answer, &Origin::Default)
+                .is_ok_and(|string| string.get("dbname") == Some(database)),
+            _ => false,
+        };
+        if !is_right {
+            mismatches.push(format!("{name}: {result:?}, but .NET has {answer:?}"));
+        }
+    }
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
+}
+
+#[test]
+fn a_solution_is_searched_for_services_but_not_for_tests_or_build_output() {
+    let home = tempfile::tempdir().unwrap();
+    let env = env_with_home(home.path());
+    let write = |file: &str, text: &str| write_file(&home.path().join(file), text);
+
+    let service = settings_with("Host=db;Database=orders");
+    write("src/Services/Orders/Orders.Api/appsettings.json", &service);
+    write("src/Services/Orders/Orders.Api/Api.csproj", "<Project/>");
+    write(
+        "src/Worker/appsettings.json",
+        &settings_with("Server=DB;Port=5432;Database=orders"),
+    );
+
+    for dir in [
+        "tests/Integration",
+        "src/Orders.UnitTests",
+        "src/Checks",
+        "src/Worker/bin/Debug",
+        "src/Services/Orders/Orders.Api/Samples",
+    ] {
+        let other = settings_with("Host=db;Database=other");
+        write(&format!("{dir}/appsettings.json"), &other);
+    }
+    let test_project = r#"<Project><PackageReference Include="xunit.v3"/></Project>"#;
+    write("src/Checks/Checks.csproj", test_project);
+
+    let database =
+        |path: &str| saved_database(choose(&home.path().join(path), None, &env).unwrap(), &env);
+    assert_eq!(database("."), "orders");
+    assert_eq!(database("src/Checks/Checks.csproj"), "other");
+}
+
+#[test]
+fn strings_for_other_products_are_neither_offered_nor_mentioned() {
+    let home = tempfile::tempdir().unwrap();
+    let env = env_with_home(home.path());
+    let settings = json!({"ConnectionStrings": {
+        "orders": "Server=db;Database=orders;User Id=app",
+        "a": "Server=sql;Database=a;User Id=sa;Password=x;TrustServerCertificate=True",
+        "b": "Server=tcp:x.database.windows.net,1433;Database=b;User ID=app",
+        "c": r"Server=(localdb)\mssqllocaldb;Database=c;Trusted_Connection=True",
+        "d": "Server=my;Port=3306;Database=d;Uid=app;Pwd=x",
+        "e": "Server=my;Database=e;Uid=root;Pwd=x",
+        "f": "localhost:6379,abortConnect=false",
+        "g": "amqp://guest:guest@localhost",
+        "h": "host=rabbit;virtualHost=/;username=guest",
+        "i": "Endpoint=sb://x.servicebus.windows.net/;SharedAccessKey=y",
+        "j": "Data Source=app.db",
+        "redis": "#{Redis}#",
+    }});
+    write_file(&home.path().join("appsettings.json"), settings.to_string());
+
+    let search = ConnectionSearch {
+        path: home.path(),
+        environment: None,
+        name: None,
+        overrides: &ParameterOverrides::default(),
+    };
+    let discovery = search.run(&env).unwrap();
+    let connection = discovery.choose().unwrap();
+    assert_eq!(connection.name, "orders");
+    assert_eq!(discovery.notes(&connection), [""; 0]);
+}
+
+#[test]
+fn a_remote_host_is_production_whichever_file_names_it() {
+    for (file, host, expected) in [
+        ("appsettings.json", "db.example", true),
+        ("appsettings.Staging.json", "db.example", true),
+        ("appsettings.Development.json", "localhost,db.example", true),
+        ("appsettings.Production.json", "localhost", true),
+        ("appsettings.json", "127.0.0.1", false),
+        ("appsettings.Development.json", "localhost", false),
+    ] {
+        let home = tempfile::tempdir().unwrap();
+        let string = format!("Host={host};Database=orders");
+        write_file(&home.path().join(file), settings_with(&string));
+
+        let connection = choose(home.path(), None, &env_with_home(home.path())).unwrap();
+        assert_eq!(connection.looks_like_production, expected, "{file} {host}");
+    }
+}
+
+#[test]
+fn a_named_env_file_or_mounted_secret_is_read_again_for_each_command() {
+    let home = tempfile::tempdir().unwrap();
+    let env = env_with_home(home.path());
+    let path = |name: &str| home.path().join(name);
+
+    let dotenv = "# local\nexport ConnectionStrings__orders=\"Host=db;Database=a b\" # main\nX=1";
+    write_file(&path(".env"), dotenv);
+    assert_eq!(
+        saved_database(choose(&path(".env"), None, &env).unwrap(), &env),
+        "a b"
+    );
+
+    // Kubernetes links each key to a folder, which it replaces when the Secret changes.
+    let key = "secret/ConnectionStrings__orders";
+    write_file(&path("secret/..1/key"), "Host=db;Database=old\n");
+    write_file(&path("secret/..2/key"), "Host=db;Database=new\n");
+    std::os::unix::fs::symlink("..1/key", path(key)).unwrap();
+    let found = ["secret", key].map(|name| choose(&path(name), None, &env).unwrap());
+
+    std::fs::remove_file(path(key)).unwrap();
+    std::os::unix::fs::symlink("..2/key", path(key)).unwrap();
+    for connection in found {
+        assert_eq!(connection.name, "orders");
+        assert_eq!(saved_database(connection, &env), "new");
+    }
+}
+
+#[test]
+fn under_aspire_the_error_says_where_the_string_is() {
+    let home = tempfile::tempdir().unwrap();
+    let app_host = r#"<Project Sdk="Aspire.AppHost.Sdk/13.0.0"/>"#;
+    write_file(&home.path().join("AppHost/AppHost.csproj"), app_host);
+
+    let error = choose(home.path(), None, &env_with_home(home.path())).unwrap_err();
+    assert!(error_text(&error).contains("Aspire dashboard"));
+}
+
+#[test]
+fn a_relative_certificate_is_found_in_the_services_folder() {
+    let home = tempfile::tempdir().unwrap();
+    let service = home.path().canonicalize().unwrap().join("service");
+    let certificate = service.join("certs/ca.pem");
+    write_file(&certificate, "-----BEGIN CERTIFICATE-----");
+
+    let string = r"Host=db;SSL Mode=VerifyFull;Root Certificate=certs\ca.pem";
+    write_file(&service.join("appsettings.json"), settings_with(string));
+
+    let from_file = env_with_home(home.path());
+    let from_variable = from_file
+        .clone()
+        .with_var("ConnectionStrings__orders", string);
+    for env in [from_file, from_variable] {
+        let profile = new_profile(choose(&service, None, &env).unwrap());
+        let target = profile.resolve_target(&env).unwrap();
+        assert_eq!(target.root_file(), Some(certificate.as_path()));
+    }
+}
+
+#[test]
+fn a_profile_overrides_or_removes_parameters_under_any_of_their_names() {
+    let home = tempfile::tempdir().unwrap();
+    let string = "Host=db;Database=a;Check Certificate Revocation=true;Channel Binding=Require";
+    let env = env_with_home(home.path()).with_var("DB", string);
+    let write_profile = |parameters: &str| {
+        let profile = "[profile.p]\nurl_from = { env = 'DB' }";
+        write_config(
+            home.path(),
+            &format!("{profile}\nparameters = {{ {parameters} }}"),
+        );
+    };
+
+    write_profile("");
+    assert!(config_error(&with_profile("p"), &env).contains("the profile's `parameters`"));
+    write_profile("CheckCertificateRevocation = '', Hots = 'x'");
+    assert!(config_error(&with_profile("p"), &env).contains("`Hots` can't be set"));
+
+    write_profile("CheckCertificateRevocation = '', channel_binding = '', Server = 'tunnel'");
+    let target = resolve(&with_profile("p"), &env).unwrap().target;
+    assert_eq!(target.to_string(), "ann@tunnel:5432/a");
+}
