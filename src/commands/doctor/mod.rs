@@ -3,6 +3,8 @@
 mod finding;
 mod grants;
 mod health;
+mod locks;
+mod roles;
 mod run;
 mod screen;
 mod server;

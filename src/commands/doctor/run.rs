@@ -6,7 +6,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::finding::{DoctorFinding, DoctorStatus, KIND, recover_from_error};
-use super::{screen, server, service};
+use super::{locks, screen, server, service};
 use crate::base::text::counted;
 use crate::domain::scope::ServiceScope;
 use crate::error::{ExitStatus, Result};
@@ -42,6 +42,9 @@ impl DoctorArgs {
             })
             .await;
         findings.extend(recover_from_error("operator-schema", schema_findings)?);
+
+        let lock_findings = locks::check(&mut context.store).await;
+        findings.extend(recover_from_error(locks::CHECK, lock_findings)?);
 
         for name in &services {
             let service_findings = service::check(context, name).await?;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::finding::{DoctorFinding, DoctorStatus, recover_from_error};
-use super::{grants, health, visibility};
+use super::{grants, health, roles, visibility};
 use crate::base::text::counted;
 use crate::domain::diagnosis::{InstanceFacts, ServiceCircumstances};
 use crate::domain::tables::WorkTable;
@@ -41,6 +41,7 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Docto
     };
     checker.check_version().await?;
     checker.check_setup(&configured).await?;
+    checker.check_roles().await?;
     checker.check_processing().await?;
     checker.check_rows().await?;
     Ok(checker.findings)
@@ -119,6 +120,26 @@ impl ServiceChecker<'_> {
         .await
     }
 
+    /// Lists who can do what. This also works for a DBA who may not use the service's schema.
+    async fn check_roles(&mut self) -> Result<()> {
+        let service = self.service;
+        let findings = self
+            .store
+            .read_without_service(async |tx| {
+                if !tx
+                    .capabilities()
+                    .services
+                    .iter()
+                    .any(|name| name == service)
+                {
+                    return Ok(Vec::new());
+                }
+                roles::check(tx, service).await
+            })
+            .await;
+        self.add("writers", findings)
+    }
+
     async fn check_processing(&mut self) -> Result<()> {
         self.run("inbox-claims", check_delays).await?;
 
@@ -192,8 +213,11 @@ async fn check_runner(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     }
 
     let text = runners.describe(tx.now());
-    let finding = match runners.alive {
-        0 => DoctorFinding::warning("runner", text)
+    let finding = match (runners.alive, &runners.problem) {
+        (0, Some(_)) => DoctorFinding::warning("runner", text).with_remedy(
+            "fix that on the runner's host. Until then, requesters can't make changes",
+        ),
+        (0, None) => DoctorFinding::warning("runner", text)
             .with_remedy("start the runner. Until then, requesters can't make changes"),
         _ => DoctorFinding::ok("runner", text),
     };

@@ -6,11 +6,13 @@ use serde_json::json;
 use crate::changes::{OneStepChange, check_expected, warn_about_unused_flags};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::Conclusion;
-use crate::error::Result;
+use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
-use crate::store::OperationResult;
+use crate::store::operator::lock_holders::LockWaiter;
 use crate::store::operator::migrate::{self, MigrationStatus, StandAlonePlan};
+use crate::store::service::schema::privileges;
+use crate::store::{OperationResult, Store};
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("break_glass", |arg| arg.hide(true)))]
@@ -66,12 +68,30 @@ impl MigrateRunArgs {
                         outcomes: Vec::new(),
                     }
                 } else {
-                    context.store.migrate(spec, self.stand_alone).await?
+                    match context.store.migrate(spec, self.stand_alone).await {
+                        Ok(result) => result,
+                        Err(error) => return Err(explain_failure(&mut context.store, error).await),
+                    }
                 };
 
                 OneStepChange::report(context, ChangeAction::Migrate, &result)
             })
             .await
+    }
+}
+
+/// Adds hints about the grant that a failed migration lacked, or the sessions that blocked it.
+async fn explain_failure(store: &mut Store, error: Error) -> Error {
+    if error.status() != ExitStatus::Forbidden {
+        return store.with_lock_holders(LockWaiter::Migration, error).await;
+    }
+
+    let grant = store
+        .read_without_service(async |tx| privileges::fetch_missing_create_grant(tx).await)
+        .await;
+    match grant {
+        Ok(Some(grant)) => error.hint(format!("or ask the database's owner to run `{grant}`")),
+        Ok(None) | Err(_) => error,
     }
 }
 

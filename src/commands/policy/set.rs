@@ -10,6 +10,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
+use crate::input::audit_text::AuditText;
 use crate::session::context::Context;
 use crate::settings::environment_name;
 use crate::store::AuditedTx;
@@ -63,6 +64,8 @@ impl PolicySetArgs {
     /// Sets or deletes the rule, and records that. Only the owner of the `whizbang_operator` schema
     /// may do so.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
+        AuditText::Environment.check_length(&self.environment)?;
+
         let action = self.action;
         let environment = environment_name(&self.environment);
         let message = match self.over {

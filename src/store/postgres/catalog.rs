@@ -42,6 +42,11 @@ pub struct Capabilities {
     pub has_operator_retention: bool,
     /// Our schema has `erase_items`, which deletes the saved rows of purged streams.
     pub has_operator_erasure: bool,
+    /// Our schema records what an operation waits for, and lets a repair's approval cover its
+    /// holds (migration 18).
+    pub has_operation_lifecycle: bool,
+    /// This role may call `cancel_operation`, which needs no write privilege.
+    pub may_cancel_operations: bool,
     /// This role may read the operation records.
     pub operations_readable: bool,
     /// Our schema has `requests`, and this role may read it.

@@ -52,7 +52,8 @@ pub struct OperationSpec {
 pub struct AuditedTx<'c> {
     pub(in crate::store) read: ReadTx<'c>,
     operation_id: Uuid,
-    summary: String,
+    action: ChangeAction,
+    reason_with_ticket: String,
     parameters: Value,
     /// Whether this transaction has recorded the current value of `parameters`.
     pub(in crate::store) parameters_recorded: bool,
@@ -88,12 +89,12 @@ impl<'c> AuditedTx<'c> {
     /// itself also passes `CommitMode::Apply`.
     pub(in crate::store) fn new(read: ReadTx<'c>, spec: &OperationSpec, mode: CommitMode) -> Self {
         let ticket = spec.ticket.as_ref().map(|ticket| format!(" [{ticket}]"));
-        let summary = format!("{}: {}", spec.action.name(), spec.reason);
 
         Self {
             read,
             operation_id: spec.operation_id,
-            summary: summary + &ticket.unwrap_or_default(),
+            action: spec.action,
+            reason_with_ticket: spec.reason.clone() + &ticket.unwrap_or_default(),
             parameters: spec.parameters.clone(),
             parameters_recorded: false,
             savepoint_count: 0,
@@ -110,8 +111,12 @@ impl<'c> AuditedTx<'c> {
     }
 
     /// The action with its reason and ticket, on one line.
-    pub fn summary(&self) -> &str {
-        &self.summary
+    pub fn summary(&self) -> String {
+        format!("{}: {}", self.action.name(), self.reason_with_ticket)
+    }
+
+    pub fn reason_with_ticket(&self) -> &str {
+        &self.reason_with_ticket
     }
 
     /// Replaces the recorded options with their resolved values, such as a time on the server's

@@ -11,6 +11,9 @@ pub const LIVENESS_FUNCTION: &str = "wh_instance_is_live";
 /// The SQLSTATE that our schema raises for a change that has not been approved.
 const NEEDS_APPROVER: &str = "WB001";
 
+/// The SQLSTATE of a lock timeout.
+const LOCK_NOT_AVAILABLE: &str = "55P03";
+
 /// Converts a driver error into a user-facing one, whose message is "could not `error_context`".
 pub fn convert_error(error_context: &str, error: sqlx::Error) -> Error {
     let Some(db_error) = error
@@ -99,15 +102,24 @@ pub struct ServerError {
 
 /// Whether our schema refused a change because it needs an approver.
 pub fn needs_approver(error: &Error) -> bool {
+    has_sqlstate(error, NEEDS_APPROVER)
+}
+
+/// Whether a statement gave up waiting for a lock.
+pub fn is_lock_timeout(error: &Error) -> bool {
+    has_sqlstate(error, LOCK_NOT_AVAILABLE)
+}
+
+fn has_sqlstate(error: &Error, sqlstate: &str) -> bool {
     let server_error =
         std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<ServerError>());
-    server_error.is_some_and(|server_error| server_error.code == NEEDS_APPROVER)
+    server_error.is_some_and(|server_error| server_error.code == sqlstate)
 }
 
 /// Maps a SQLSTATE to an exit status and a hint.
 fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
     match sqlstate {
-        "55P03" => (
+        LOCK_NOT_AVAILABLE => (
             ExitStatus::Conflict,
             Some("another session has locked these rows; try again or raise `--lock-timeout`"),
         ),

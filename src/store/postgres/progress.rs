@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use uuid::Uuid;
 
+use crate::error::ExitStatus;
 use crate::settings::ConnectTarget;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -22,8 +23,10 @@ pub enum TxPhase {
 pub enum UnfinishedWork {
     /// An operation of many items.
     Items(Uuid),
-    /// The repair of a saga.
-    Repair,
+    /// The repair of a saga, which can safely be interrupted.
+    Repair(Uuid),
+    /// A repair whose effect has begun. Interrupting it could leave the effect half done.
+    RepairInEffect(Uuid),
     /// A request, which a runner executes whether or not we wait for it.
     Request(Uuid),
 }
@@ -38,6 +41,8 @@ struct ProgressState {
     backend: Option<Backend>,
     operation: Option<Uuid>,
     unfinished: Option<UnfinishedWork>,
+    /// The exit status of a stop that waits for a repair.
+    postponed_stop: Option<ExitStatus>,
     server: Option<ConnectTarget>,
     /// The command's other connections.
     others: Vec<ConnectionProgress>,
@@ -81,6 +86,20 @@ impl ConnectionProgress {
 
     pub fn set_unfinished(&self, unfinished: Option<UnfinishedWork>) {
         self.with_state(|state| state.unfinished = unfinished);
+    }
+
+    /// Whether the command was told to stop, and may finish its current repair first.
+    pub fn is_stop_postponed(&self) -> bool {
+        self.postponed_stop().is_some()
+    }
+
+    /// The exit status that a command owes to the stop that it has postponed.
+    pub fn postponed_stop(&self) -> Option<ExitStatus> {
+        self.with_state(|state| state.postponed_stop)
+    }
+
+    pub fn postpone_stop(&self, status: ExitStatus) {
+        self.with_state(|state| state.postponed_stop = Some(status));
     }
 
     /// Registers another connection, to be interrupted together with this one.

@@ -127,18 +127,6 @@ impl Statement {
         }
     }
 
-    /// Turns `INSERT INTO table (columns) SELECT ..` into its query, which returns the rows instead
-    /// of storing them.
-    pub(in crate::store) fn without_insert(self) -> Self {
-        let clause = self
-            .sql
-            .lines()
-            .find(|line| line.split_whitespace().next() == Some("INSERT"))
-            .unwrap_or_default()
-            .to_owned();
-        self.fill_placeholder(&clause, "")
-    }
-
     pub(in crate::store) fn is_declared_for(&self, table: &str) -> bool {
         self.query
             .is_some_and(|query| query.tables.contains(&table))

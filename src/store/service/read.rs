@@ -213,6 +213,8 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
         has_repairs: exists("repairs"),
         has_operator_retention: exists("pruned"),
         has_operator_erasure: exists("erase_items()"),
+        has_operation_lifecycle: exists("cancel_operation()"),
+        may_cancel_operations: may_use("cancel_operation()"),
         operations_readable: may_use("operations") && may_use("items"),
         requests_readable: may_use("requests"),
         job_states_readable: may_use("notifications"),

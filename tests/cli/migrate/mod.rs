@@ -1,6 +1,7 @@
 //! `migrate`: our own schema, the stand-alone schema, and privileges.
 
 pub mod grants;
+mod set_up;
 mod stand_alone;
 
 use std::io::Write;
@@ -430,4 +431,11 @@ async fn grants_quote_what_they_name() {
     output.assert_stdout_contains("TO \"on\"\"call; --\";");
 
     migrate(&db, &["grants", "--role", " "]).expect_status(2);
+
+    let (role, _) = db.create_role().await;
+    let odd_name = format!(r#"{role}'"\$check$"#);
+    let quoted = format!(r#""{}""#, odd_name.replace('"', r#""""#));
+    let script = migrate(&db, &["grants", "--role", &odd_name]).expect_status(0);
+    let rename = format!("ALTER ROLE {role} RENAME TO {quoted};");
+    psql(&db, &format!("BEGIN; {rename}\n{}ROLLBACK;", script.stdout)).expect_status(0);
 }

@@ -1,14 +1,19 @@
 //! `whizbang policy show`: lists the rules for approvals and payload view logging.
 
+mod replay_gap;
 mod screen;
 
 use clap::Args;
 
+use self::replay_gap::ReplayGap;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::{Column, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
 use crate::store::operator::approvals::{self, ApprovalRule};
+
+/// Matches every action on messages, or every environment.
+const ANY: &str = "any";
 
 #[derive(Args, Clone, Debug)]
 pub struct PolicyShowArgs {}
@@ -19,11 +24,16 @@ impl PolicyShowArgs {
             .store
             .read_without_service(async |tx| approvals::list_rules(tx).await)
             .await?;
-        let status =
-            context.show_or_emit(&KIND, &rules, &Summary::new(), |_| screen::draw(&rules))?;
+        let gap = ReplayGap::find(&rules);
+        let status = context.show_or_emit(&KIND, &rules, &Summary::new(), |_| {
+            screen::draw(&rules, gap.as_ref())
+        })?;
 
         context.suggest(&command!("operation list"), "see what is waiting");
-        context.suggest(&command!("policy set replay --over 1000"), "change a rule");
+        match gap.as_ref().and_then(ReplayGap::closing_command) {
+            Some(command) => context.suggest(&command, "require approval as for replay"),
+            None => context.suggest(&command!("policy set replay --over 1000"), "change a rule"),
+        }
         Ok(status)
     }
 }

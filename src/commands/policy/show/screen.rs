@@ -1,14 +1,14 @@
 //! Shows people the rules of the policy.
 
+use super::ANY;
+use super::replay_gap::ReplayGap;
+use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::change::ChangeAction;
 use crate::output::format::{Entry, Screen, Text};
 use crate::store::operator::approvals::ApprovalRule;
 
-/// Matches every action on messages, or every environment.
-const ANY: &str = "any";
-
-pub(super) fn draw(rules: &[ApprovalRule]) -> Screen {
+pub(super) fn draw(rules: &[ApprovalRule], gap: Option<&ReplayGap<'_>>) -> Screen {
     let (view_rules, change_rules): (Vec<_>, Vec<_>) = rules
         .iter()
         .partition(|rule| rule.action == ChangeAction::Look.name());
@@ -26,6 +26,12 @@ pub(super) fn draw(rules: &[ApprovalRule]) -> Screen {
         })
         .gap();
 
+    if let Some(gap) = gap {
+        screen.line(format!(
+            "The rule for replay doesn't cover {}, which can also make dead letters run again.",
+            list_in_prose(&gap.actions)
+        ));
+    }
     if view_rules.is_empty() {
         screen.line("Views of payloads are not recorded in the audit log.");
     }

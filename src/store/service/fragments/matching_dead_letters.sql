@@ -24,6 +24,8 @@
                WHEN 'given-up' = ANY ($20) AND (d.recovery_status = 4 OR d.operator_disposition = 3) THEN 'given-up'
                WHEN 'given-up-by-operator' = ANY ($20) AND d.recovery_status = 4 AND d.operator_disposition = 3
                    THEN 'given-up-by-operator'
+               WHEN 'given-up-by-service' = ANY ($20) AND d.recovery_status = 4 AND d.operator_disposition <> 3
+                   THEN 'given-up-by-service'
                WHEN 'held-by-operator' = ANY ($20) AND d.recovery_status = 2 AND d.operator_disposition = 2 AND NOT state.reserved
                    THEN 'held-by-operator'
                WHEN 'held-by-service' = ANY ($20) AND d.recovery_status = 2 AND d.operator_disposition = 0 AND NOT state.reserved

@@ -250,6 +250,14 @@ impl Capabilities {
         Err(older_schema_error())
     }
 
+    pub fn require_lifecycle(&self) -> Result<()> {
+        self.require_operator_schema()?;
+        if self.has_operation_lifecycle {
+            return Ok(());
+        }
+        Err(older_schema_error())
+    }
+
     pub fn require_erasure(&self) -> Result<()> {
         self.require_operator_schema()?;
         if self.has_operator_erasure {

@@ -80,6 +80,15 @@ fn shape_definition(
         "recorded_operations" => subquery(NO_OPERATIONS),
         "job_states" if schema.job_states_readable => "whizbang_operator.notifications".to_owned(),
         "job_states" => subquery("SELECT NULL::bytea AS job WHERE false"),
+        "operation_waits" if schema.has_operation_lifecycle => {
+            subquery(include_str!("shapes/operation_waits.sql"))
+        }
+        "operation_waits" => subquery(NO_WAITS),
+        "registered_runners" if schema.has_operation_lifecycle => {
+            "whizbang_operator.runners".to_owned()
+        }
+        "registered_runners" => subquery(RUNNERS_WITHOUT_PROBLEMS),
+        "busy_repairs" => subquery(include_str!("shapes/busy_repairs.sql")),
         "dated_operations" => subquery(include_str!("shapes/dated_operations.sql")),
         "plan_applications" => subquery(include_str!("shapes/applications.sql")),
         _ => return optional_shape(name, schema),
@@ -96,6 +105,9 @@ fn optional_shape(name: &str, schema: &Capabilities) -> Option<String> {
 }
 
 const IS_UNSTORED: &str = include_str!("shapes/is_unstored.sql");
+const NO_WAITS: &str = "SELECT NULL::uuid AS operation_id, NULL::text AS wait WHERE false";
+const RUNNERS_WITHOUT_PROBLEMS: &str =
+    "SELECT r.*, NULL::text AS problem FROM whizbang_operator.runners AS r";
 const NO_ITEMS: &str = "
     SELECT NULL::uuid AS operation_id, NULL::int AS ordinal, NULL::uuid AS dead_letter_id,
            NULL::text AS result, NULL::uuid AS message_id, NULL::uuid AS stream_id,

@@ -78,9 +78,10 @@ CROSS JOIN LATERAL (
 ) AS message (id)
 LEFT JOIN LATERAL (SELECT e.version FROM event_rows AS e WHERE e.event_id = message.id OFFSET 0) AS event ON true
 LEFT JOIN LATERAL (
-    -- Only a promotion records an inbox row together with its dead letter.
+    -- A promotion records the inbox row as the service had it. The undo of a replay records one that whizbang made.
     SELECT i.before FROM recorded_items AS i
     WHERE kind.is_received AND event.version IS NULL AND i.dead_letter_id = d.dead_letter_id AND i.result = 'done'
+      AND (SELECT o.action FROM recorded_operations AS o WHERE o.operation_id = i.operation_id) <> 'undo'
       AND i.before ->> 'handler_name' NOT IN ('recovered', 'broker-recovered')
     LIMIT 1
 ) AS promoted ON true

@@ -56,7 +56,9 @@ SELECT verb, kind, schema, privilege,
            WHEN 'function' THEN has_function_privilege(oid, privilege)
            WHEN 'sequence' THEN has_sequence_privilege(oid, privilege)
            ELSE has_table_privilege(oid, privilege)
-       END AS held
+       END AS held,
+       CASE kind WHEN 'function' THEN oid::regprocedure::text ELSE format('%I.%I', schema, name) END AS signature
 FROM needed
 UNION
-SELECT verb, 'schema', schema, 'USAGE', quote_ident(schema), has_schema_privilege(namespace, 'USAGE') FROM needed
+SELECT verb, 'schema', schema, 'USAGE', quote_ident(schema), has_schema_privilege(namespace, 'USAGE'), quote_ident(schema)
+FROM needed

@@ -89,26 +89,28 @@ WITH RECURSIVE need AS (
     WHERE t.privilege = 'INSERT'
 )
 SELECT 'read' AS verb, 'schema' AS kind, nspname::text AS schema, quote_ident(nspname) AS object, 'USAGE' AS privilege,
-       has_schema_privilege(oid, 'USAGE') AS held
+       has_schema_privilege(oid, 'USAGE') AS held, quote_ident(nspname) AS signature
 FROM home WHERE nspname <> 'whizbang_operator'
 UNION ALL
-SELECT 'audit', 'schema', nspname::text, quote_ident(nspname), 'USAGE', has_schema_privilege(oid, 'USAGE')
+SELECT 'audit', 'schema', nspname::text, quote_ident(nspname), 'USAGE', has_schema_privilege(oid, 'USAGE'), quote_ident(nspname)
 FROM home WHERE nspname = 'whizbang_operator'
 UNION ALL
 SELECT CASE WHEN ours THEN 'audit' ELSE 'read' END, 'table', schema, format('%I.%I', schema, name), 'SELECT',
-       has_table_privilege(oid, 'SELECT')
+       has_table_privilege(oid, 'SELECT'), format('%I.%I', schema, name)
 FROM relation WHERE NOT is_sequence
 UNION ALL
 -- A service that was upgraded from era B may have left copies of its dead letters in public. Several checks read them.
-SELECT 'read', 'table', 'public', 'public.wh_dead_letters', 'SELECT', has_table_privilege(oid, 'SELECT')
+SELECT 'read', 'table', 'public', 'public.wh_dead_letters', 'SELECT', has_table_privilege(oid, 'SELECT'),
+       'public.wh_dead_letters'
 FROM pg_class
 WHERE relname = 'wh_dead_letters' AND relnamespace = to_regnamespace('public') AND oid NOT IN (SELECT oid FROM relation)
 UNION ALL
 SELECT verb, CASE WHEN is_sequence THEN 'sequence' ELSE 'table' END, schema, format('%I.%I', schema, name), privilege,
-       CASE WHEN is_sequence THEN has_sequence_privilege(oid, privilege) ELSE has_table_privilege(oid, privilege) END
+       CASE WHEN is_sequence THEN has_sequence_privilege(oid, privilege) ELSE has_table_privilege(oid, privilege) END,
+       format('%I.%I', schema, name)
 FROM (SELECT * FROM touched UNION SELECT * FROM sequenced) AS t
 UNION ALL
 SELECT verb, 'function', schema, format('%I.%I(%s)', schema, name, pg_get_function_identity_arguments(oid)), 'EXECUTE',
-       has_function_privilege(oid, 'EXECUTE')
+       has_function_privilege(oid, 'EXECUTE'), oid::regprocedure::text
 FROM used JOIN routine AS f USING (oid) WHERE NOT f.is_trigger
 ORDER BY verb, kind DESC, object, privilege

@@ -1,5 +1,8 @@
 //! The privileges that each verb needs, and the GRANTs that give them.
 
+pub mod assertion;
+pub mod holders;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use sqlx::FromRow;
@@ -18,11 +21,17 @@ use crate::store::service::health;
 use crate::store::service::sagas::library;
 
 queries! {
-    NEEDED = [include_str!("privileges/needed.sql")];
-    CONFIGURED = [include_str!("privileges/configured.sql")];
+    NEEDED = [include_str!("needed.sql")];
+    CONFIGURED = [include_str!("configured.sql")];
 
     // The current role, to name in suggested GRANT statements.
     ROLE = ["SELECT current_user::text AS role"];
+
+    // The grant that the current role needs to create our schema, if it needs one.
+    MISSING_CREATE_GRANT = ["
+        SELECT format('GRANT CREATE ON DATABASE %I TO %I', current_database(), current_user) AS sql
+        WHERE to_regnamespace('whizbang_operator') IS NULL
+          AND NOT has_database_privilege(current_database(), 'CREATE')"];
 }
 
 /// A privilege that a verb needs on an existing object.
@@ -30,11 +39,13 @@ queries! {
 pub struct Privilege {
     /// `read`, `audit` (reading the audit log), or the verb of a change.
     pub verb: String,
-    /// `schema`, `add_table`, `sequence` or `function`.
+    /// `schema`, `table`, `sequence` or `function`.
     pub kind: String,
     pub schema: String,
     /// The object with its schema, quoted; a function with its arguments.
     pub object: String,
+    /// Like `object`, but without the names of arguments, as `has_function_privilege` requires.
+    pub signature: String,
     /// The SQL keyword, such as `USAGE` or `SELECT`.
     pub privilege: String,
     /// Whether the session's role has the privilege.
@@ -323,6 +334,7 @@ impl RequiredPrivileges {
             &[
                 "submit_request",
                 "cancel_request",
+                "cancel_operation",
                 "abandon_request",
                 "needs_approval",
             ],
@@ -433,17 +445,21 @@ pub async fn fetch_required(
         .await?
         .into_iter()
         .filter(|model| !model.name.starts_with("wh_"))
-        .map(|model| Privilege {
-            verb: READ.to_owned(),
-            kind: "table".to_owned(),
-            object: format!(
+        .map(|model| {
+            let object = format!(
                 "{}.{}",
                 quote_identifier(&service),
                 quote_identifier(&model.name)
-            ),
-            schema: service.clone(),
-            privilege: "SELECT".to_owned(),
-            held: model.granted,
+            );
+            Privilege {
+                verb: READ.to_owned(),
+                kind: "table".to_owned(),
+                signature: object.clone(),
+                object,
+                schema: service.clone(),
+                privilege: "SELECT".to_owned(),
+                held: model.granted,
+            }
         })
         .collect();
 
@@ -507,6 +523,19 @@ pub async fn fetch_current_role(tx: &mut ReadTx<'_>) -> Result<String> {
         .fetch_one("read the current role", statement(ROLE))
         .await?;
     Ok(row.role)
+}
+
+#[derive(FromRow)]
+struct CreateGrantRow {
+    sql: String,
+}
+
+/// Returns the GRANT statement that the session's role needs to create our schema, if any.
+pub async fn fetch_missing_create_grant(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
+    let mut rows: Vec<CreateGrantRow> = tx
+        .fetch_all("read the privileges", statement(MISSING_CREATE_GRANT))
+        .await?;
+    Ok(rows.pop().map(|row| format!("{};", row.sql)))
 }
 
 /// Returns the GRANT statements that the session's role still needs for a verb.

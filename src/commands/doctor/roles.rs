@@ -1,0 +1,112 @@
+//! Lists who can write to a service's tables, approve, request and act as a runner.
+//!
+//! The lists count as checks that passed, so only `--wide` and the machine formats print them.
+
+use std::collections::BTreeSet;
+
+use super::finding::DoctorFinding;
+use crate::base::sentences::list_in_prose;
+use crate::base::text::counted;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::service::schema::privileges::holders::{
+    self, AbilityHolder, PrivilegeBasis, RoleAbility,
+};
+
+/// How many names a finding on the default screen lists.
+const MAX_NAMES: usize = 3;
+
+pub(super) async fn check(tx: &mut ReadTx<'_>, service: &str) -> Result<Vec<DoctorFinding>> {
+    let holders = holders::list_holders(tx, service).await?;
+
+    let mut findings = Vec::from(
+        [
+            RoleAbility::Write,
+            RoleAbility::Approve,
+            RoleAbility::Request,
+            RoleAbility::Run,
+        ]
+        .map(|ability| list_finding(&holders, ability)),
+    );
+    findings.extend(writing_requesters_finding(&holders));
+    Ok(findings)
+}
+
+fn list_finding(holders: &[AbilityHolder], ability: RoleAbility) -> DoctorFinding {
+    let (check, activity) = match ability {
+        RoleAbility::Write => ("writers", "write to the service's tables"),
+        RoleAbility::Approve => ("approvers", "approve changes"),
+        RoleAbility::Request => ("requesters", "request changes"),
+        RoleAbility::Run => ("runners", "act as a runner"),
+    };
+    let holders: Vec<&AbilityHolder> = holders
+        .iter()
+        .filter(|holder| holder.ability == ability)
+        .collect();
+
+    if holders.is_empty() {
+        return DoctorFinding::ok(check, format!("no login role can {activity}"));
+    }
+    if holders.iter().any(|holder| holder.role.is_none()) {
+        let text = format!("every role has privileges to {activity}, through PUBLIC");
+        return DoctorFinding::warning(check, text)
+            .with_remedy("revoke them from PUBLIC, and grant them to the roles that need them");
+    }
+
+    let count = counted(holders.len(), "login role", "login roles");
+    let names: Vec<String> = holders.into_iter().map(describe_holder).collect();
+    DoctorFinding::ok(
+        check,
+        format!("{count} can {activity}: {}", names.join(", ")),
+    )
+}
+
+fn describe_holder(holder: &AbilityHolder) -> String {
+    let role = holder.role.as_deref().unwrap_or("PUBLIC");
+    let basis = match holder.basis {
+        PrivilegeBasis::Superuser => Some("superuser"),
+        PrivilegeBasis::Owner => Some("owner"),
+        PrivilegeBasis::Grant => None,
+    };
+
+    match (basis, &holder.through) {
+        (None, None) => role.to_owned(),
+        (None, Some(group)) => format!("{role} (through {group})"),
+        (Some(basis), None) => format!("{role} ({basis})"),
+        (Some(basis), Some(group)) => format!("{role} ({basis} through {group})"),
+    }
+}
+
+/// Names the roles that were set up as requesters, but can bypass the runner.
+fn writing_requesters_finding(holders: &[AbilityHolder]) -> Option<DoctorFinding> {
+    let writers: BTreeSet<&str> = holders
+        .iter()
+        .filter(|holder| holder.ability == RoleAbility::Write)
+        .filter_map(|holder| holder.role.as_deref())
+        .collect();
+    let mut names: Vec<String> = holders
+        .iter()
+        .filter(|holder| holder.ability == RoleAbility::Request)
+        .filter(|holder| holder.basis == PrivilegeBasis::Grant)
+        .filter_map(|holder| holder.role.clone())
+        .filter(|role| writers.contains(role.as_str()))
+        .collect();
+    if names.is_empty() {
+        return None;
+    }
+
+    let count = counted(names.len(), "requester", "requesters");
+    if names.len() > MAX_NAMES {
+        let others = names.split_off(MAX_NAMES);
+        names.push(format!("{} more", others.len()));
+    }
+
+    let text = format!(
+        "{count} can also write to the service's tables: {}",
+        list_in_prose(&names)
+    );
+    Some(
+        DoctorFinding::note("writing-requesters", text)
+            .with_remedy("use `--wide` to see all roles that can write"),
+    )
+}

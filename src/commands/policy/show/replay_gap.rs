@@ -1,0 +1,59 @@
+//! Finds the changes that let dead letters run again without the approval that a replay needs.
+
+use super::ANY;
+use crate::domain::change::ChangeAction;
+use crate::invocation::shell::quote_argument;
+use crate::invocation::suggest::{SuggestedCommand, command};
+use crate::store::operator::approvals::ApprovalRule;
+
+/// The actions that hand dead letters to the service's own recovery.
+const RECOVERY_ACTIONS: [ChangeAction; 4] = [
+    ChangeAction::Unhold,
+    ChangeAction::RetryByService,
+    ChangeAction::ReleaseCohort,
+    ChangeAction::Sweep,
+];
+
+/// A rule for `replay`, and the recovery actions that have no rule as strict as it.
+pub(super) struct ReplayGap<'a> {
+    replay_rule: &'a ApprovalRule,
+    pub actions: Vec<&'static str>,
+}
+
+impl<'a> ReplayGap<'a> {
+    pub fn find(rules: &'a [ApprovalRule]) -> Option<Self> {
+        rules
+            .iter()
+            .filter(|rule| rule.action == ChangeAction::Replay.name())
+            .map(|replay_rule| Self {
+                replay_rule,
+                actions: RECOVERY_ACTIONS
+                    .into_iter()
+                    .map(ChangeAction::name)
+                    .filter(|action| !rules.iter().any(|rule| covers(rule, action, replay_rule)))
+                    .collect(),
+            })
+            .find(|gap| !gap.actions.is_empty())
+    }
+
+    /// The command that gives the first of the actions the same rule as `replay`.
+    pub fn closing_command(&self) -> Option<SuggestedCommand> {
+        let action = self.actions.first()?;
+        let limit = self.replay_rule.over_items;
+
+        Some(match self.replay_rule.environment.as_str() {
+            ANY => command!("policy set {action} --over {limit}"),
+            environment => command!(
+                "policy set {action} --over {limit} --environment {}",
+                quote_argument(environment)
+            ),
+        })
+    }
+}
+
+/// Whether `rule` requires approval for `action` whenever `replay_rule` does for a replay.
+fn covers(rule: &ApprovalRule, action: &str, replay_rule: &ApprovalRule) -> bool {
+    (rule.action == action || rule.action == ANY)
+        && (rule.environment == replay_rule.environment || rule.environment == ANY)
+        && rule.over_items <= replay_rule.over_items
+}
