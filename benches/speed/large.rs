@@ -59,7 +59,7 @@ pub fn scans() {
 }
 
 /// The URL of a database with this many outbox rows.
-fn fill(bench: &Bench, rows: u64) -> String {
+pub fn fill(bench: &Bench, rows: u64) -> String {
     std::env::var("WHIZBANG_BENCH_URL").unwrap_or_else(|_| {
         println!("filling: {rows} outbox rows, {} dead letters", rows / 10);
         bench.create(

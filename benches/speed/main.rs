@@ -10,7 +10,8 @@
 //! `bulk` measures a large replay (see [`bulk`]); `export` and `groups` read very many dead letters
 //! (see [`many`]). `quick` measures the reads and the replay with a third of the runs, in about 10
 //! minutes. `large` measures only the reports on ten million rows and `scans` only the commands
-//! that read every row (see [`large`]). `fleet` measures only ten databases at once.
+//! that read every row (see [`large`]). `fleet` measures only ten databases at once, and
+//! `watch` only the triage screen.
 //!
 //! `WHIZBANG_BENCH_ROWS` (1,000,000) sets the number of outbox rows. There are a tenth as many dead
 //! letters and streams.
@@ -26,6 +27,7 @@ mod many;
 mod measure;
 mod tables;
 mod tls;
+mod watch;
 
 use std::time::Instant;
 
@@ -51,6 +53,9 @@ fn main() {
     }
     if words.iter().any(|word| word == "scans") {
         return large::scans();
+    }
+    if words.iter().any(|word| word == "watch") {
+        return watch::run();
     }
     if words.iter().any(|word| word == "fleet") {
         return fleet::run();

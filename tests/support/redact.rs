@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use regex_lite::{Captures, Regex, escape};
 
 /// What differs between runs and machines, apart from ids, times and ages, with its placeholder.
-const ENVIRONMENT: [(&str, &str); 10] = [
+const ENVIRONMENT: [(&str, &str); 11] = [
     (r"\btest_[0-9a-f]{32}\b", "[database]"),
     (r"\brole_[0-9a-f]{32}\b", "[role]"),
     (r"(?:/|%2F)[\w/%.-]*whizbang-tests-[\w/%.-]+", "[socket]"),
@@ -17,6 +17,7 @@ const ENVIRONMENT: [(&str, &str); 10] = [
         r"(port[= ]|\]:|127\.0\.0\.1:|localhost:)\d{4,5}\b",
         "${1}[port]",
     ),
+    (r"\b(session |pg_terminate_backend\()\d+", "${1}[pid]"),
     (r"\b[0-9a-f]{64}\b", "[hash]"),
     (
         r"\bPostgreSQL \d+[\w.]*(?: \([^)]*\))?",
@@ -42,7 +43,7 @@ const TIME: &str =
 
 /// Replaces ids, times and the details of the test's environment, without moving any column.
 pub fn redact(text: &str) -> String {
-    static PATTERNS: LazyLock<[(Regex, &str); 10]> = LazyLock::new(|| {
+    static PATTERNS: LazyLock<[(Regex, &str); 11]> = LazyLock::new(|| {
         let host = nix::unistd::gethostname().unwrap();
         ENVIRONMENT.map(|(pattern, placeholder)| {
             let pattern = pattern

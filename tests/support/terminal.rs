@@ -198,42 +198,9 @@ impl Terminal {
         text
     }
 
-    /// Renders the screen as text, with escape sequences only for colours and styles.
-    pub fn render_styled(&self) -> String {
-        let screen = self.screen.0.lock().unwrap();
-        let screen = screen.emulator.screen();
-        let (rows, columns) = screen.size();
-        let cell = |cell: &vt100::Cell| {
-            let colour = if let vt100::Color::Idx(index) = cell.fgcolor() {
-                format!(";38;5;{index}")
-            } else {
-                String::new()
-            };
-            let flags = [
-                (cell.bold(), ";1"),
-                (cell.dim(), ";2"),
-                (cell.inverse(), ";7"),
-            ];
-            let flags: String = flags
-                .into_iter()
-                .filter_map(|(is_set, code)| is_set.then_some(code))
-                .collect();
-
-            let contents = if cell.has_contents() {
-                cell.contents()
-            } else {
-                " "
-            };
-            format!("\u{1b}[0{colour}{flags}m{contents}")
-        };
-
-        let line = |row| {
-            (0..columns)
-                .filter_map(|column| screen.cell(row, column))
-                .map(cell)
-                .collect::<String>()
-        };
-        (0..rows).map(|row| line(row) + "\u{1b}[0m\n").collect()
+    /// A copy of what the terminal shows now.
+    pub fn capture(&self) -> vt100::Screen {
+        self.screen.0.lock().unwrap().emulator.screen().clone()
     }
 
     /// Types keys: `\r` is the return key, `\u{3}` Ctrl-C, `\u{4}` Ctrl-D.

@@ -10,12 +10,14 @@ const CHEAP_READ: Duration = Duration::from_millis(250);
 pub struct SamplePace {
     /// The interval that the user asked for.
     every: Duration,
-    /// When the last sample started. `None` makes the next one due immediately.
-    started_at: Option<Instant>,
+    /// When the last sample started.
+    started_at: Instant,
     /// The duration of the last sample.
     sample_time: Duration,
     /// The duration of the last sample and of all reads since.
     total_read_time: Duration,
+    /// The duration of the reads that the user's keys have caused since the last sample.
+    lookup_time: Duration,
 }
 
 impl SamplePace {
@@ -23,16 +25,19 @@ impl SamplePace {
     pub fn new(every: Duration, started_at: Instant) -> Self {
         Self {
             every,
-            started_at: Some(started_at),
+            started_at,
             sample_time: started_at.elapsed(),
             total_read_time: started_at.elapsed(),
+            lookup_time: Duration::ZERO,
         }
     }
 
     pub fn record_sample(&mut self, elapsed: Duration) {
-        self.started_at = Instant::now().checked_sub(elapsed);
+        let now = Instant::now();
+        self.started_at = now.checked_sub(elapsed).unwrap_or(now);
         self.sample_time = elapsed;
         self.total_read_time = elapsed;
+        self.lookup_time = Duration::ZERO;
     }
 
     /// Records a read other than a sample. This stretches the interval, so that the total load is
@@ -41,8 +46,10 @@ impl SamplePace {
         self.total_read_time += elapsed;
     }
 
-    pub fn make_due(&mut self) {
-        self.started_at = None;
+    /// Records a read for the details of a selection. It only counts towards the idle time, because
+    /// moving around would otherwise keep the numbers from being refreshed.
+    pub fn record_lookup(&mut self, elapsed: Duration) {
+        self.lookup_time += elapsed;
     }
 
     fn interval(&self) -> Duration {
@@ -52,14 +59,13 @@ impl SamplePace {
             .max(1.0);
         let stretched = Duration::try_from_secs_f64(self.every.as_secs_f64() * stretch)
             .unwrap_or(Duration::MAX);
-        stretched.max(self.total_read_time.saturating_mul(IDLE_FACTOR))
+        let busy_time = self.total_read_time + self.lookup_time;
+        stretched.max(busy_time.saturating_mul(IDLE_FACTOR))
     }
 
     /// The time until the next sample.
     pub fn time_until_due(&self) -> Duration {
-        self.started_at.map_or(Duration::ZERO, |started_at| {
-            self.interval().saturating_sub(started_at.elapsed())
-        })
+        self.interval().saturating_sub(self.started_at.elapsed())
     }
 }
 

@@ -18,6 +18,7 @@ use crate::output::format::Format;
 use crate::output::terminal::output_error;
 use crate::reporting::partial_reads;
 use crate::session::context::Context;
+use crate::session::hosted::RunHosted;
 
 /// The shortest interval between samples.
 const MIN_INTERVAL: Duration = Duration::from_millis(500);
@@ -45,7 +46,11 @@ pub struct WatchArgs {
 
 impl WatchArgs {
     /// Shows the service on the triage screen, or prints samples in a machine format.
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(
+        self,
+        context: &mut Context<'_>,
+        run_command: RunHosted,
+    ) -> Result<ExitStatus> {
         if self.every < MIN_INTERVAL {
             return Err(
                 Error::usage("--every must be at least 500ms").hint("try `--every 1s` or longer")
@@ -55,7 +60,7 @@ impl WatchArgs {
         // Fail unless exactly one service is selected.
         context.store.scope().single_schema()?;
         match context.console.layout().format {
-            Format::Table => self.run_triage_screen(context).await,
+            Format::Table => self.run_triage_screen(context, run_command).await,
             Format::Ndjson => self.stream_samples(context).await,
             _ if self.samples.is_some() => self.report_samples(context).await,
             _ => Err(
@@ -146,7 +151,11 @@ impl WatchArgs {
         }
     }
 
-    async fn run_triage_screen(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    async fn run_triage_screen(
+        self,
+        context: &mut Context<'_>,
+        run_command: RunHosted,
+    ) -> Result<ExitStatus> {
         if !context.console.is_on_terminal()
             || context.env.var("TERM").is_none_or(|term| term == "dumb")
         {
@@ -162,6 +171,7 @@ impl WatchArgs {
             every: self.every,
             samples: self.samples,
             read_only: self.read_only,
+            run_command,
         };
         Box::pin(triage::run(context, options)).await
     }

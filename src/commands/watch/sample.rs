@@ -236,7 +236,7 @@ const OPERATION_COLUMNS: &[Field<OpenOperation>] = &[
         .with_cell(|operation| operation.operation_id.into()),
     Column::new("action", "what it does").with_cell(|operation| operation.action.clone().into()),
     Column::new("state", "awaiting-approval, planned or running")
-        .with_cell(|operation| operation.state.clone().into()),
+        .with_cell(|operation| operation.state.name().into()),
     Column::new("actor", "who planned it").with_cell(|operation| operation.actor.clone().into()),
     Column::new("started_at", "when it was planned")
         .with_cell(|operation| operation.started_at.into()),

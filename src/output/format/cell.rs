@@ -95,6 +95,15 @@ impl Cell {
         }
     }
 
+    /// The words of a text or a status, for a search.
+    pub fn to_search_text(&self) -> String {
+        match self.plain() {
+            Self::Text(text) => text.clone(),
+            Self::TimedStatus(status) => status.label.to_owned(),
+            _ => String::new(),
+        }
+    }
+
     /// The value without its tone.
     pub(super) fn plain(&self) -> &Self {
         match self {

@@ -8,6 +8,7 @@ use super::cell::Cell;
 use super::column::{Column, ColumnLookup};
 use super::kind::{ReportKind, ReportOutline};
 use super::recorded::RecordedReport;
+use super::sparkline::{ascii_sparkline, sparkline};
 use super::tone::Tone;
 use crate::base::duration;
 use crate::base::instant::Instant;
@@ -138,6 +139,15 @@ impl Layout {
         match tone.into() {
             Some(tone) if self.colour && !text.is_empty() => tone.paint(text),
             _ => text.to_owned(),
+        }
+    }
+
+    /// Draws one bar for each count, with characters that the locale has.
+    pub fn sparkline(&self, counts: &[i64]) -> String {
+        if self.is_ascii {
+            ascii_sparkline(counts)
+        } else {
+            sparkline(counts)
         }
     }
 

@@ -2,12 +2,14 @@
 
 use std::error::Error as _;
 use std::io::{self, Read, Write};
+use std::time::SystemTime;
 
 use anstyle::{AnsiColor, Style};
 use indicatif::ProgressBar;
 use uuid::Uuid;
 
 use super::escape::EscapingWriter;
+use super::host::{CommandHost, HostMessage};
 use super::progress::ProgressIndicator;
 use super::streams::StandardStreams;
 use super::transcript::{RemarkKind, Transcript};
@@ -30,6 +32,7 @@ pub struct Console {
     stderr_is_terminal: bool,
     /// The wrap width for notes. Notes sent to a pipe are not wrapped.
     stderr_columns: Option<usize>,
+    host: Option<CommandHost>,
     layout: Layout,
     quiet: bool,
     colour_notes: bool,
@@ -43,6 +46,7 @@ pub struct Console {
     /// The commands to suggest when the command ends, the recommended one first.
     next_steps: Vec<NextStep>,
     last_printed: LastPrinted,
+    shows_times: bool,
 }
 
 /// What is directly above the next line, which decides whether a blank line comes first.
@@ -64,6 +68,7 @@ impl Console {
             stdout_is_terminal: streams.stdout_is_terminal,
             stderr_is_terminal: streams.stderr_is_terminal,
             stderr_columns: streams.stderr_columns,
+            host: streams.host,
             layout,
             quiet,
             colour_notes,
@@ -72,6 +77,7 @@ impl Console {
             last_warning: None,
             next_steps: Vec::new(),
             last_printed: LastPrinted::Nothing,
+            shows_times: false,
         }
     }
 
@@ -87,6 +93,7 @@ impl Console {
             stdout_rows: None,
             stderr_is_terminal: false,
             stderr_columns: None,
+            host: None,
         };
 
         let quiet = false;
@@ -102,12 +109,23 @@ impl Console {
         }
     }
 
-    /// Returns the transcript so far, and starts a new one.
-    pub fn take_transcript(&mut self) -> Transcript {
-        self.transcript
-            .as_mut()
-            .map(std::mem::take)
-            .unwrap_or_default()
+    /// Marks where the output of a change begins. If the change was confirmed elsewhere, what comes
+    /// before and after it has been printed there.
+    pub fn mark_change_start(&mut self) {
+        if let Some(transcript) = &mut self.transcript {
+            transcript.mark_change_start();
+        }
+    }
+
+    pub fn mark_change_end(&mut self) {
+        if let Some(transcript) = &mut self.transcript {
+            transcript.mark_change_end();
+        }
+    }
+
+    /// Begins each later note, warning and error with the time, as a log does.
+    pub fn show_times(&mut self) {
+        self.shows_times = true;
     }
 
     pub fn into_transcript(self) -> Transcript {
@@ -134,11 +152,29 @@ impl Console {
         self.stdin_is_terminal && self.stdout_is_terminal
     }
 
+    /// The program that asks this command's questions, if the command runs inside one.
+    pub fn host(&self) -> Option<&CommandHost> {
+        self.host.as_ref()
+    }
+
+    /// Tells the host that the change with this id has the consent that it needs. The id of a change
+    /// that is interrupted or left to an approver is known in no other way.
+    pub fn announce_change(&self, operation: Uuid) {
+        if let Some(host) = &self.host {
+            host.send(HostMessage::ChangeBegun(operation));
+        }
+    }
+
     /// Shows progress until the result is dropped. Nothing is drawn unless standard error is a
     /// terminal.
     pub fn start_progress(&mut self, label: &str, total: Option<u64>) -> ProgressIndicator {
-        let progress = ProgressIndicator::new(label, total, self.stderr_is_terminal && !self.quiet);
+        let is_drawn = self.stderr_is_terminal && !self.quiet && self.host.is_none();
+        let progress = ProgressIndicator::new(label, total, is_drawn);
         self.progress_bar = progress.bar();
+
+        if let Some(host) = &self.host {
+            host.send(HostMessage::Progress(progress.reader()));
+        }
         progress
     }
 
@@ -392,6 +428,9 @@ impl Console {
     /// Prints an error with its causes and hints.
     pub fn error(&mut self, error: &Error) {
         self.print_next_steps();
+        if let Some(host) = &self.host {
+            host.send(HostMessage::Failure(error.message_with_causes()));
+        }
 
         let error_style = AnsiColor::Red.on_default().bold();
         self.write_message(error_style, "error: ", &error.message_with_causes());
@@ -420,7 +459,13 @@ impl Console {
         let trimmed = text.trim_start();
         let padding = " ".repeat(text.len() - trimmed.len());
 
-        let indent = label.len() + padding.len();
+        let time = if self.shows_times {
+            format!("{} ", humantime::format_rfc3339_seconds(SystemTime::now()))
+        } else {
+            String::new()
+        };
+
+        let indent = time.len() + label.len() + padding.len();
         let width = self
             .stderr_columns
             .map_or(usize::MAX, |columns| columns.saturating_sub(indent));
@@ -431,7 +476,7 @@ impl Console {
         } else {
             Style::new()
         };
-        self.write_line(&format!("{style}{label}{style:#}{padding}{lines}"));
+        self.write_line(&format!("{time}{style}{label}{style:#}{padding}{lines}"));
     }
 
     fn write_line(&mut self, line: &str) {

@@ -4,20 +4,26 @@ mod console;
 mod destination;
 mod editor;
 mod escape;
+mod host;
+mod keyboard;
 mod progress;
 mod prompt;
 mod screen;
 mod streams;
+mod styled;
 mod transcript;
 
 pub use console::{Console, is_closed_pipe, output_error};
 pub use destination::AtomicFile;
 pub use editor::EditorDraft;
-pub use progress::ProgressIndicator;
+pub use host::{CommandHost, ConsentForm, ConsentOption, FormAnswers, HostMessage};
+pub use keyboard::{KeyPress, TerminalInput};
+pub use progress::{ProgressIndicator, ProgressReader};
 pub use prompt::{
     DISCARD_TYPEAHEAD, ask_for_word, choose, confirm, confirm_with_default, declined_error,
     is_declined, prompt_line, type_to_confirm, wait_for_enter,
 };
 pub use screen::FullScreen;
 pub use streams::StandardStreams;
+pub use styled::{fold_line, parse_styles, strip_styles};
 pub use transcript::{RemarkKind, Transcript};

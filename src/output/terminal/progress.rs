@@ -32,6 +32,10 @@ impl ProgressIndicator {
         self.bar.clone()
     }
 
+    pub(super) fn reader(&self) -> ProgressReader {
+        ProgressReader(self.bar.clone())
+    }
+
     /// Restarts the count once the total is known.
     pub fn begin(&self, total: u64) {
         self.bar.set_length(total);
@@ -50,6 +54,27 @@ impl ProgressIndicator {
     /// Shows extra detail next to the count.
     pub fn set_detail(&self, text: &str) {
         self.bar.set_message(format!(", {text}"));
+    }
+}
+
+/// Reads the progress of a command from another thread.
+pub struct ProgressReader(ProgressBar);
+
+impl ProgressReader {
+    /// Describes the progress, as in `replay: 500 of 1200, paused`. Returns `None` once the step
+    /// has ended.
+    pub fn describe(&self) -> Option<String> {
+        let bar = &self.0;
+        if bar.is_finished() {
+            return None;
+        }
+
+        let count = match (bar.position(), bar.length()) {
+            (position, Some(total)) => format!(": {position} of {total}"),
+            (0, None) => String::new(),
+            (position, None) => format!(": {position}"),
+        };
+        Some(format!("{}{count}{}", bar.prefix(), bar.message()))
     }
 }
 

@@ -4,23 +4,28 @@
 
 use std::io::{self, Stdout, Write};
 use std::sync::Arc;
-use std::time::Duration;
 
-use crossterm::event::{self, Event, EventStream, KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
+use crossterm::clipboard::CopyToClipboard;
+use crossterm::event::{DisableBracketedPaste, EnableBracketedPaste, KeyCode, KeyModifiers};
+use crossterm::style::Print;
 use crossterm::terminal::{
     self, BeginSynchronizedUpdate, EndSynchronizedUpdate, EnterAlternateScreen,
     LeaveAlternateScreen,
 };
 use crossterm::{cursor, execute, queue};
-use futures_util::StreamExt;
 use ratatui::backend::CrosstermBackend;
+use ratatui::layout::Size;
 use ratatui::style::Color;
 use ratatui::{Frame, Terminal};
 
+use super::keyboard::{KeyPress, Keyboard, TerminalInput};
 use crate::error::{Error, ExitStatus, Result};
 
 /// The columns and rows to assume if the terminal doesn't report its size.
 const FALLBACK_SIZE: (u16, u16) = (80, 24);
+/// Makes the mouse wheel send arrow keys. Capturing the mouse instead would keep people from
+/// selecting an error or an id with it.
+const ENABLE_ALTERNATE_SCROLL: &str = "\x1b[?1007h";
 
 pub struct FullScreen {
     terminal: Terminal<CrosstermBackend<Stdout>>,
@@ -57,6 +62,8 @@ impl FullScreen {
         execute!(
             io::stdout(),
             EnterAlternateScreen,
+            EnableBracketedPaste,
+            Print(ENABLE_ALTERNATE_SCROLL),
             terminal::Clear(terminal::ClearType::All)
         )
         .map_err(terminal_error)?;
@@ -64,9 +71,9 @@ impl FullScreen {
         Ok(screen)
     }
 
-    /// The terminal's size as `(columns, rows)`.
-    pub fn size(&self) -> (u16, u16) {
-        terminal::size().unwrap_or(FALLBACK_SIZE)
+    pub fn size() -> Size {
+        let (columns, rows) = terminal::size().unwrap_or(FALLBACK_SIZE);
+        Size::new(columns, rows)
     }
 
     /// Draws one frame as a synchronized update, so that the terminal never shows parts of two
@@ -86,9 +93,14 @@ impl FullScreen {
         execute!(io::stdout(), EndSynchronizedUpdate).map_err(terminal_error)
     }
 
-    /// Waits for the next key press. Returns `None` for other events, such as a resize.
-    pub async fn next_key(&mut self) -> Result<Option<KeyEvent>> {
-        self.keyboard.next_key().await
+    /// Waits for input, and returns all of it that has arrived.
+    pub async fn next_input(&mut self) -> Result<Vec<TerminalInput>> {
+        self.keyboard.next_input().await
+    }
+
+    /// Asks the terminal to put text on the clipboard (OSC 52), which also works over ssh.
+    pub fn copy_to_clipboard(&mut self, text: &str) -> Result<()> {
+        execute!(io::stdout(), CopyToClipboard::to_clipboard_from(text)).map_err(terminal_error)
     }
 
     /// Waits for Enter, Esc, `q` or Ctrl-C on the normal screen, so that the user can read what a
@@ -99,7 +111,7 @@ impl FullScreen {
             .and_then(|()| io::stdout().flush())
             .map_err(terminal_error)?;
 
-        while !keyboard.next_key().await?.is_some_and(ends_pause) {}
+        while !keyboard.next_input().await?.iter().any(ends_pause) {}
 
         execute!(
             io::stdout(),
@@ -110,7 +122,11 @@ impl FullScreen {
     }
 }
 
-fn ends_pause(key: KeyEvent) -> bool {
+fn ends_pause(input: &TerminalInput) -> bool {
+    let TerminalInput::Key(KeyPress { key, .. }) = input else {
+        return false;
+    };
+
     match key.code {
         KeyCode::Enter | KeyCode::Esc | KeyCode::Char('q') => true,
         KeyCode::Char('c') => key.modifiers.contains(KeyModifiers::CONTROL),
@@ -129,57 +145,19 @@ impl Drop for FullScreen {
     }
 }
 
-/// Reads keys in raw mode until it is dropped.
-struct Keyboard {
-    events: EventStream,
-}
-
-impl Keyboard {
-    /// Switches to raw mode and starts reading keys.
-    fn open() -> Result<Self> {
-        terminal::enable_raw_mode().map_err(terminal_error)?;
-        discard_pending_input();
-        Ok(Self {
-            events: EventStream::new(),
-        })
-    }
-
-    async fn next_key(&mut self) -> Result<Option<KeyEvent>> {
-        match self.events.next().await {
-            Some(Ok(Event::Key(key))) if key.kind != KeyEventKind::Release => Ok(Some(key)),
-            Some(Ok(_)) => Ok(None),
-            Some(Err(_)) | None => Err(Error::new(
-                ExitStatus::Interrupted,
-                "the terminal was closed",
-            )),
-        }
-    }
-}
-
-impl Drop for Keyboard {
-    fn drop(&mut self) {
-        // There is nowhere to report a failure.
-        let _ = terminal::disable_raw_mode();
-    }
-}
-
-/// Discards the keys that were typed earlier, because they were meant for something else.
-fn discard_pending_input() {
-    while event::poll(Duration::ZERO).unwrap_or(false) && event::read().is_ok() {}
-}
-
 /// Restores the terminal. It is safe to call this twice.
 fn restore_terminal() {
     let _ = execute!(
         io::stdout(),
         EndSynchronizedUpdate,
+        DisableBracketedPaste,
         LeaveAlternateScreen,
         cursor::Show
     );
     let _ = terminal::disable_raw_mode();
 }
 
-fn terminal_error(error: io::Error) -> Error {
+pub(super) fn terminal_error(error: io::Error) -> Error {
     Error::new(
         ExitStatus::Output,
         "could not use the terminal in full-screen mode",

@@ -5,6 +5,8 @@ use std::io::{self, IsTerminal, Read, Write};
 
 use terminal_size::terminal_size_of;
 
+use super::host::CommandHost;
+
 pub struct StandardStreams {
     pub stdin: Box<dyn Read>,
     /// Standard output: data only.
@@ -17,6 +19,8 @@ pub struct StandardStreams {
     pub stdout_rows: Option<usize>,
     pub stderr_is_terminal: bool,
     pub stderr_columns: Option<usize>,
+    /// The program that stands in for the terminal, if the command runs inside one.
+    pub host: Option<CommandHost>,
 }
 
 impl StandardStreams {
@@ -31,6 +35,7 @@ impl StandardStreams {
             stdout_rows: terminal_size_of(io::stdout()).map(|(_, height)| height.0.into()),
             stderr_is_terminal: io::stderr().is_terminal(),
             stderr_columns: terminal_size_of(io::stderr()).map(|(width, _)| width.0.into()),
+            host: None,
         }
     }
 }

@@ -1,24 +1,24 @@
-//! The triage screen: a full-screen list of problems, with keys that run ordinary commands on them.
+//! The triage screen: the problems of a service, their items, and the details of the selection.
 //!
-//! The screen has no SQL and no rules of its own. `reader` gets its rows from the existing reports,
-//! `board` holds the state and turns keys into command lines, `child` runs those commands with
-//! their own preview, prompt and audit record, and `frame` draws the board.
+//! The screen has no SQL and no rules of its own. A key runs an ordinary command in a thread, and
+//! the command's preview and questions appear in a dialog.
 //!
-//! A *page* is a list of *sections*, and each section has a heading and rows. The home page has a
-//! section for each problem, grouped into *bands* such as "NEEDS ATTENTION". A *listing* is the
-//! report that supplies a section's rows, and the *details* pane explains the selected row.
+//! | Module | Job |
+//! |---|---|
+//! | `model` | The values on the screen: problems, items, and what each key does to a selection |
+//! | `board` | The state, and a pure function from an event to its effect |
+//! | `view` | A pure function from the state to a frame |
+//! | `read` | Loads values with the code that the commands use |
+//! | `commands` | Runs the commands |
+//! | `event_loop` | Connects them all to the terminal |
 
 mod board;
-mod child;
+mod commands;
 mod event_loop;
-mod frame;
-mod keys;
-mod listing;
-mod outline;
-mod page;
-mod reader;
-mod row;
+mod model;
+mod read;
 #[cfg(test)]
 mod tests;
+mod view;
 
 pub use event_loop::{TriageOptions, run};

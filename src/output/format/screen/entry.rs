@@ -27,6 +27,12 @@ pub enum Mark {
 }
 
 impl Mark {
+    /// The symbol in its colour, for an entry that stands alone.
+    pub fn render(self, layout: &Layout) -> String {
+        let is_last = true;
+        self.symbol(is_last, layout)
+    }
+
     fn symbol(self, is_last: bool, layout: &Layout) -> String {
         let (unicode, ascii, tone) = match self {
             Self::Critical => ("●", "*", Tone::Urgent),

@@ -1,10 +1,13 @@
 //! Renders tables with one line for each row.
 
+use std::ops::Range;
+
 use comfy_table::{CellAlignment, Table, TableStyle};
 use unicode_width::UnicodeWidthStr;
 
 use super::width_after;
 use crate::output::format::cell::Cell;
+use crate::output::format::cell::NestedRows;
 use crate::output::format::cell_text::format_abbreviated;
 use crate::output::format::column::{Column, ColumnPriority};
 use crate::output::format::fit::{
@@ -42,6 +45,38 @@ pub fn render_list(
         }
     }
     text
+}
+
+/// Renders the headings and then one line for each of the rows in `window`. The columns fit all
+/// rows, so that they stay in place while the table scrolls.
+pub fn render_window(table: &NestedRows, window: Range<usize>, layout: &Layout) -> Vec<String> {
+    let mut columns: Vec<FormattedColumn<'_>> = (table.columns.iter().enumerate())
+        .map(|(index, column)| FormattedColumn::new(column, index, &table.rows, layout))
+        .filter(FormattedColumn::has_values)
+        .collect();
+    fit_terminal(&mut columns, layout);
+
+    let mut lines = vec![String::new(); window.len() + 1];
+    for column in &columns {
+        let widths = column.texts.iter().map(|text| text.width());
+        let width = widths.fold(column.heading.width(), usize::max);
+
+        let heading = (&column.heading, Some(Tone::Muted));
+        let cells = window
+            .clone()
+            .map(|row| (&column.texts[row], column.cells[row].tone()));
+        for (line, (text, tone)) in lines.iter_mut().zip(std::iter::once(heading).chain(cells)) {
+            let padding = " ".repeat(width - text.width());
+            let text = layout.paint(tone, text);
+            if column.definition.is_right_aligned {
+                line.extend([padding, text]);
+            } else {
+                line.extend([text, padding]);
+            }
+            line.push_str(&" ".repeat(GAP));
+        }
+    }
+    lines
 }
 
 /// A column with its cells and their texts.

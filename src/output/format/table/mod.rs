@@ -7,6 +7,7 @@ mod record;
 use std::io::{self, Write};
 
 pub(super) use self::list::render_list;
+pub use self::list::render_window;
 use super::cell::Cell;
 use super::column::Column;
 use super::kind::ReportOutline;

@@ -1,0 +1,141 @@
+//! What has to be read about a selection before the screen can say what will work.
+
+use std::collections::BTreeMap;
+
+use uuid::Uuid;
+
+use super::action::ActionKey;
+use super::item::{Item, ListedLetter};
+use super::problem::ProblemId;
+use super::selection::Selection;
+use crate::base::ids::IdSpace;
+use crate::commands::saga::list::SagaRow;
+use crate::commands::saga::show::SagaDetails;
+use crate::domain::diagnosis::LaneDiagnosis;
+use crate::domain::judgement::Verdict;
+use crate::output::format::Screen;
+
+#[derive(Default)]
+pub struct SelectionFacts {
+    /// The prediction for each key. A key is missing if the result is unknown.
+    pub outlooks: BTreeMap<ActionKey, KeyOutlook>,
+    /// The verdicts on the errors with their counts, the most frequent first.
+    pub verdicts: Vec<(Verdict, i64)>,
+    pub background: SelectionBackground,
+    /// The latest note on the selected dead letter, if it is the only one and is on hold.
+    pub hold_note: Option<String>,
+    /// The ids in the background that may be abbreviated.
+    pub ids: Vec<(IdSpace, Uuid)>,
+    /// Why some of the facts are missing.
+    pub error: Option<String>,
+}
+
+/// What a key would do, in whole sentences.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum KeyOutlook {
+    Works(String),
+    /// It would change only this many of the selected items.
+    WorksOnSome(u64, String),
+    /// It would be refused without a flag that the dialog doesn't offer.
+    NeedsOverride(String),
+    /// It would redo work that a saga no longer expects, so its override is not suggested.
+    SagaIsClosed(String),
+    Refused(String),
+}
+
+impl KeyOutlook {
+    pub fn works(&self) -> bool {
+        matches!(self, Self::Works(_) | Self::WorksOnSome(..))
+    }
+
+    pub fn explanation(&self) -> &str {
+        match self {
+            Self::Works(text)
+            | Self::WorksOnSome(_, text)
+            | Self::NeedsOverride(text)
+            | Self::SagaIsClosed(text)
+            | Self::Refused(text) => text,
+        }
+    }
+}
+
+/// The facts that only one kind of selection has.
+#[derive(Default)]
+pub enum SelectionBackground {
+    #[default]
+    None,
+    /// The queue of the selected message's stream.
+    Lane(Box<LaneDiagnosis>),
+    /// The newest dead letters of the selected groups.
+    Members(Vec<ListedLetter>),
+    Saga(Box<SagaRow<SagaDetails>>),
+    /// The screen of the command that shows the selection.
+    Screen(Screen),
+}
+
+impl SelectionFacts {
+    /// The verdict, if all the selected errors have the same.
+    pub fn verdict(&self) -> Option<Verdict> {
+        match self.verdicts[..] {
+            [(verdict, _)] => Some(verdict),
+            _ => None,
+        }
+    }
+
+    /// The lane, if its diagnosis is about this message rather than another one in its stream.
+    pub fn lane_led_by(&self, id: Uuid) -> Option<&LaneDiagnosis> {
+        let SelectionBackground::Lane(lane) = &self.background else {
+            return None;
+        };
+        (lane.subject_row()?.message_id == id).then_some(lane)
+    }
+
+    /// Whether the selected saga has done every step, so that compensating it would undo an order
+    /// that succeeded.
+    pub fn is_saga_finished(&self) -> bool {
+        let SelectionBackground::Saga(saga) = &self.background else {
+            return false;
+        };
+        saga.details.completion.as_ref().is_some_and(|steps| {
+            !steps.done.is_empty() && steps.unfinished.is_empty() && steps.unknown.is_empty()
+        })
+    }
+
+    /// Whether a replay is refused because the sagas of the selected dead letters are closed.
+    pub fn are_sagas_closed(&self) -> bool {
+        let replay = self.outlooks.get(&ActionKey::Run);
+        matches!(replay, Some(KeyOutlook::SagaIsClosed(_)))
+    }
+
+    /// The keys that would deal with the selection, the best one first.
+    pub fn preferred_keys(&self, selection: &Selection) -> &'static [ActionKey] {
+        use ActionKey::{Approve, Compensate, Pause, Promote, Run};
+
+        let is_transient = self.verdict() == Some(Verdict::Retry);
+        match (
+            selection.problem.id,
+            selection.items.first().map(|item| &**item),
+        ) {
+            _ if selection.is_about_invariants() => &[Compensate, Run],
+            (ProblemId::OnHold | ProblemId::AutomaticRetries, _) | (_, None) => &[],
+            (_, Some(Item::Message(message))) => {
+                let lane = self.lane_led_by(message.row.message_id);
+                match lane.and_then(|lane| lane.remedies.first()) {
+                    Some(best) if best.name == "retry" => &[Run, Promote],
+                    _ if message.row.tries() == 0 && lane.is_none() => &[],
+                    None if is_transient => &[Run, Promote],
+                    _ => &[Promote],
+                }
+            }
+            (_, Some(Item::DeadLetter(_) | Item::Group(_))) => match self.verdict() {
+                Some(Verdict::Retry) => &[Run, Pause],
+                Some(_) => &[Pause],
+                None => &[],
+            },
+            (_, Some(Item::Saga(_))) if self.is_saga_finished() => &[],
+            (_, Some(Item::Saga(_))) => &[Compensate],
+            (_, Some(Item::Operation(_))) => &[Approve, Run],
+            (_, Some(Item::Finding(_) | Item::Change(_))) => &[],
+        }
+    }
+}

@@ -1,0 +1,242 @@
+//! Reads what the details show about a selection. It writes nothing, reads no payload and runs no
+//! probe.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::{lists, outlook};
+use crate::base::ids::IdSpace;
+use crate::commands::operation::show::fetch_operation;
+use crate::commands::saga::sources::SagaWithDefinition;
+use crate::commands::stream::blocked::explain;
+use crate::commands::watch::triage::model::facts::{SelectionBackground, SelectionFacts};
+use crate::commands::watch::triage::model::item::{
+    Item, ListedGroup, ListedLetter, ListedSaga, QueuedMessage,
+};
+use crate::commands::watch::triage::model::problem::ProblemId;
+use crate::commands::watch::triage::model::selection::Selection;
+use crate::commands::{finding, operation, saga};
+use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::filter::MessageFilter;
+use crate::domain::judgement::Verdict;
+use crate::error::Result;
+use crate::flags::filters::judge_for;
+use crate::reporting::verdicts::{judge_dead_letters, judge_rows};
+use crate::session::context::Context;
+use crate::store::service::dead_letters::incarnations;
+use crate::store::{DecodedRow, ReadTx};
+
+/// Reads as many facts as it can. An error ends the reading, and is reported with them.
+pub async fn fetch(context: &mut Context<'_>, selection: &Selection) -> SelectionFacts {
+    let mut facts = SelectionFacts::default();
+    if let Err(error) = add_facts(context, selection, &mut facts).await {
+        facts.error = Some(error.message_with_causes());
+    }
+
+    facts.ids = context.console.layout().ids.declared().collect();
+    facts
+}
+
+async fn add_facts(
+    context: &mut Context<'_>,
+    selection: &Selection,
+    facts: &mut SelectionFacts,
+) -> Result<()> {
+    if let Some(messages) = selection.all(Item::as_message) {
+        return add_message_facts(context, &messages, facts).await;
+    }
+    if let Some(letters) = selection.all(Item::as_dead_letter) {
+        return add_dead_letter_facts(context, &letters, facts).await;
+    }
+    if let Some(groups) = selection.all(Item::as_group) {
+        return add_group_facts(context, &groups, facts).await;
+    }
+
+    match selection.single() {
+        Some(Item::Saga(saga)) => add_saga_facts(context, saga, facts).await?,
+        Some(Item::Finding(finding)) => {
+            context
+                .console
+                .abbreviate(IdSpace::Findings, [finding.finding_id]);
+            let (screen, remedy) = finding::show::explain(context, finding.finding_id).await?;
+            facts.background = SelectionBackground::Screen(screen);
+            facts.outlooks.extend(outlook::for_finding(remedy.as_ref()));
+        }
+        Some(Item::Operation(open)) => {
+            let progress = fetch_operation(context, open.operation_id).await?;
+            let screen = operation::screen::draw_operation(&progress, context.console.layout());
+            facts.background = SelectionBackground::Screen(screen);
+            facts.outlooks = outlook::for_operation(context, &progress).await?;
+        }
+        _ if selection.problem.id == ProblemId::QUEUE_DELAY => {
+            let screen = explain::draw_oldest(context).await?;
+            facts.background = SelectionBackground::Screen(screen.unwrap_or_default());
+        }
+        _ => {
+            let sagas = selection.all(Item::as_saga);
+            facts
+                .outlooks
+                .extend(sagas.map(|sagas| outlook::for_sagas(&sagas)));
+        }
+    }
+    Ok(())
+}
+
+fn verdict_rules(context: &Context<'_>) -> Result<MessageFilter> {
+    Ok(MessageFilter {
+        judge: judge_for(&[], &context.settings)?,
+        ..MessageFilter::default()
+    })
+}
+
+/// Adds up counts by verdict, the most frequent first.
+fn tally(verdicts: impl Iterator<Item = (Verdict, i64)>) -> Vec<(Verdict, i64)> {
+    let mut counts = BTreeMap::new();
+    for (verdict, count) in verdicts {
+        *counts.entry(verdict).or_default() += count;
+    }
+
+    let mut counts = Vec::from_iter(counts);
+    counts.sort_by_key(|(_, count)| Reverse(*count));
+    counts
+}
+
+async fn add_message_facts(
+    context: &mut Context<'_>,
+    messages: &[&QueuedMessage],
+    facts: &mut SelectionFacts,
+) -> Result<()> {
+    let rules = verdict_rules(context)?;
+    let rows = Vec::from_iter(messages.iter().map(|message| &message.row));
+    let settings = &context.settings;
+
+    let read = async |tx: &mut ReadTx<'_>| {
+        let needs_verdicts = true;
+        let judged = judge_rows(tx, &rules, needs_verdicts, &rows).await?;
+        let [row] = rows[..] else {
+            return Ok((judged, None));
+        };
+
+        let lanes = explain::fetch_blocked_lanes(tx, row.message_id, row.table, settings).await?;
+        let mut lanes = lanes.into_iter();
+        Ok((judged, lanes.find(|lane| lane.is_about(row.message_id))))
+    };
+    let (judged, lane) = context.store.read(read).await?;
+
+    let verdicts = judged.into_iter().filter_map(|row| row.judgement);
+    facts.verdicts = tally(verdicts.map(|judgement| (judgement.verdict, 1)));
+    if let Some(lane) = lane {
+        let followers = lane.first_followers.iter().map(|(row, _)| row);
+        let rows = lane.subject_row().into_iter().chain(followers);
+        context
+            .console
+            .abbreviate(IdSpace::Messages, rows.map(|row| row.message_id));
+        facts.background = SelectionBackground::Lane(Box::new(lane));
+    }
+    if let [message] = messages {
+        context
+            .console
+            .abbreviate(IdSpace::Messages, message.row.stream_id);
+    }
+
+    facts.outlooks = outlook::for_messages(context, messages).await?;
+    Ok(())
+}
+
+async fn add_dead_letter_facts(
+    context: &mut Context<'_>,
+    letters: &[&ListedLetter],
+    facts: &mut SelectionFacts,
+) -> Result<()> {
+    let rules = verdict_rules(context)?;
+    let rows: Vec<_> = letters
+        .iter()
+        .map(|listed| DecodedRow::Read(listed.letter.clone()))
+        .collect();
+    let needs_verdicts = true;
+    let judge =
+        async |tx: &mut ReadTx<'_>| judge_dead_letters(tx, &rules, needs_verdicts, &rows).await;
+
+    let verdicts = context.store.read(judge).await?.into_iter().flatten();
+    facts.verdicts = tally(verdicts.map(|judgement| (judgement.verdict, 1)));
+    if let [only] = letters {
+        facts.hold_note = fetch_hold_note(context, only).await?;
+    }
+    facts.outlooks = outlook::for_dead_letters(context, letters, letters.len() as u64).await?;
+    Ok(())
+}
+
+async fn fetch_hold_note(
+    context: &mut Context<'_>,
+    listed: &ListedLetter,
+) -> Result<Option<String>> {
+    if !matches!(listed.state, DeadLetterState::OnHold) {
+        return Ok(None);
+    }
+
+    let id = listed.letter.dead_letter_id;
+    let whole_errors = false;
+    let read =
+        async |tx: &mut ReadTx<'_>| incarnations::fetch_for_messages(tx, &[id], whole_errors).await;
+    let rows = context.store.read(read).await?.into_iter();
+
+    let notes = rows
+        .filter_map(DecodedRow::into_read)
+        .find(|incarnation| incarnation.letter.dead_letter_id == id)
+        .and_then(|incarnation| incarnation.operator_notes);
+    Ok(notes.and_then(|notes| notes.lines().last().map(str::to_owned)))
+}
+
+async fn add_group_facts(
+    context: &mut Context<'_>,
+    groups: &[&ListedGroup],
+    facts: &mut SelectionFacts,
+) -> Result<()> {
+    facts.verdicts = tally(groups.iter().flat_map(|group| group.group.verdicts.clone()));
+
+    let total: i64 = groups.iter().map(|group| group.group.count).sum();
+    let mut members: Vec<ListedLetter> = groups
+        .iter()
+        .flat_map(|group| group.members.clone())
+        .collect();
+
+    // An old group may have none among the newest dead letters that were read with the list.
+    if let [group] = groups
+        && members.len() < outlook::MAX_PREDICTED.min(total.unsigned_abs() as usize)
+    {
+        members = lists::group_members(context, group.id()).await?.lines;
+        members.retain(|member| member.letter.dead_lettered_at <= group.counted_at);
+    }
+
+    if let [only] = &members[..]
+        && total == 1
+    {
+        facts.hold_note = fetch_hold_note(context, only).await?;
+    }
+
+    let outlooks =
+        outlook::for_dead_letters(context, &Vec::from_iter(&members), total.unsigned_abs()).await;
+    facts.background = SelectionBackground::Members(members);
+    facts.outlooks = outlooks?;
+    Ok(())
+}
+
+async fn add_saga_facts(
+    context: &mut Context<'_>,
+    listed: &ListedSaga,
+    facts: &mut SelectionFacts,
+) -> Result<()> {
+    let saga = SagaWithDefinition {
+        definition: (*listed.definition).clone(),
+        saga: listed.stuck.saga.clone(),
+    };
+    let details = saga::show::fetch_details(context, saga).await?;
+    facts.background = SelectionBackground::Saga(Box::new(details));
+
+    if !listed.definition.is_library_saga() {
+        facts
+            .outlooks
+            .extend([outlook::for_saga(context, listed).await?]);
+    }
+    Ok(())
+}

@@ -1,0 +1,110 @@
+//! Says what each key would do to the selection.
+
+use super::DetailsInput;
+use crate::commands::watch::triage::board::KeyAvailability;
+use crate::commands::watch::triage::model::action::ActionKey;
+use crate::commands::watch::triage::model::facts::{KeyOutlook, SelectionFacts};
+use crate::domain::judgement::Verdict;
+use crate::output::format::{Entry, Text, Tone};
+
+/// An entry for each key whose result is known: the recommended one, those that work, and then
+/// those that don't.
+pub(super) fn key_entries(input: &DetailsInput<'_>) -> Vec<Entry> {
+    let DetailsInput {
+        board, selection, ..
+    } = input;
+    let Some(facts) = input.facts else {
+        return Vec::new();
+    };
+
+    let recommended = board.recommended_key(selection);
+    let would_fail_again = matches!(
+        facts.verdict(),
+        Some(Verdict::Quarantine | Verdict::Compensate)
+    );
+    let mut outlooks = Vec::from_iter(&facts.outlooks);
+    outlooks.sort_by_key(|(key, outlook)| (Some(**key) != recommended, !outlook.works()));
+
+    let entry = |(key, outlook): (&ActionKey, &KeyOutlook)| {
+        let label = board.key_command(*key, selection).ok()?.label;
+        let is_offered = matches!(
+            board.availability(*key, selection),
+            KeyAvailability::Offered(_)
+        );
+        let tone = if Some(*key) == recommended {
+            Tone::Good
+        } else {
+            Tone::Command
+        };
+
+        let explanation = outlook.explanation();
+        let effect = if !outlook.works() {
+            Text::muted(format!("Not possible. {explanation}"))
+        } else if *key == ActionKey::Run && would_fail_again {
+            format!("Do this only after a fix. {explanation}").into()
+        } else {
+            explanation.into()
+        };
+
+        // A key that this role or this screen can't use is still explained, because the reader may
+        // ask someone who can.
+        let label = if is_offered {
+            Text::from(format!("{} {label}", key.to_char())).toned(tone)
+        } else {
+            Text::muted(format!("  {label}"))
+        };
+        Some(Entry::new(label).cell(effect))
+    };
+    outlooks.into_iter().filter_map(entry).collect()
+}
+
+/// Says why the role can't use the key that would deal with the selection.
+pub(super) fn describe_lack_of_access(input: &DetailsInput<'_>) -> Option<Text> {
+    let DetailsInput {
+        board, selection, ..
+    } = input;
+    if board.recommended_key(selection).is_some() || board.settings.is_read_only {
+        return None;
+    }
+
+    let mut keys = input.facts?.preferred_keys(selection).iter();
+    let command = keys.find_map(|key| board.key_command(*key, selection).ok())?;
+    let refusal = board.access.refusal(&command.command.outline()?)?;
+    Some(Text::from(refusal).toned(Tone::Warning))
+}
+
+/// The causes of the selected errors with their counts, as in `needs a fix 18, transient 5`.
+pub(super) fn describe_causes(facts: Option<&SelectionFacts>) -> Option<Text> {
+    let counts = facts?.verdicts.iter();
+    let counts: Vec<String> = counts
+        .map(|(verdict, count)| format!("{} {count}", verdict.cause()))
+        .collect();
+    (!counts.is_empty()).then(|| counts.join(", ").into())
+}
+
+/// The advice for the selected errors, if they have been judged.
+pub(super) fn on_errors(input: &DetailsInput<'_>) -> Option<String> {
+    let facts = input.facts?;
+    let mut items = input.selection.items.iter();
+    let has_error = items.any(|item| item.error().is_some_and(|error| !error.trim().is_empty()));
+
+    let is_run_refused = facts
+        .outlooks
+        .get(&ActionKey::Run)
+        .is_some_and(|run| !run.works());
+
+    match facts.verdict() {
+        _ if facts.are_sagas_closed() => Some(
+            "A replay would redo work that the saga no longer expects. Give it up instead."
+                .to_owned(),
+        ),
+        // This verdict's advice is to try again.
+        Some(Verdict::Retry) if is_run_refused => None,
+        Some(Verdict::Page) if !has_error => {
+            Some("Look for the cause in the service's log before another attempt.".to_owned())
+        }
+        Some(verdict) => Some(verdict.advice().to_owned()),
+        None if facts.verdicts.is_empty() => None,
+        None => Some("The causes differ. Press Enter, and decide about each one.".to_owned()),
+    }
+}

@@ -1,0 +1,252 @@
+//! The columns of each kind of item. Those with a lower priority appear only on a wider terminal.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use crate::commands::dlq::groups::table::cause;
+use crate::commands::invariant::details::describe_amount;
+use crate::commands::saga::columns::{AMOUNT, id_cell};
+use crate::commands::saga::stuck::screen::why_cell;
+use crate::commands::watch::triage::model::change::ChangeSummary;
+use crate::commands::watch::triage::model::figures::QueueFigures;
+use crate::commands::watch::triage::model::item::{Item, ListSource, ListedGroup, ListedSaga};
+use crate::commands::{finding, overview};
+use crate::domain::finding::InvariantFinding;
+use crate::domain::judgement::Verdict;
+use crate::domain::operation::OperationState;
+use crate::domain::work_row::WorkState;
+use crate::output::format::{Cell, Column, Field, NestedRows, Tone, short_type};
+use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell, queue_name};
+use crate::reporting::error_cells::short_headline;
+use crate::store::operator::activity::OpenOperation;
+
+pub fn of_items(items: &[Rc<Item>], source: Option<ListSource>, width: usize) -> NestedRows {
+    let first = items.first().map(|item| &**item);
+    let items = items.iter().map(|item| &**item);
+
+    match (first, source) {
+        (Some(Item::Group(_)), _) if width >= WIDE_TABLE => {
+            NestedRows::new(WIDE_GROUPS, items.filter_map(Item::as_group))
+        }
+        (Some(Item::Group(_)), _) => NestedRows::new(GROUPS, items.filter_map(Item::as_group)),
+        (Some(Item::Saga(_)), _) => NestedRows::new(SAGAS, items.filter_map(Item::as_saga)),
+        (Some(Item::Finding(_)), _) => {
+            NestedRows::new(FINDINGS, items.filter_map(Item::as_finding))
+        }
+        (Some(Item::Operation(_)), _) => {
+            NestedRows::new(OPERATIONS, items.filter_map(Item::as_operation))
+        }
+        (Some(Item::Change(_)), _) => NestedRows::new(CHANGES, items.filter_map(Item::as_change)),
+        (_, Some(ListSource::FailingMessages)) => NestedRows::new(FAILING_MESSAGES, items),
+        (_, Some(ListSource::GroupMembers(_))) => NestedRows::new(GROUP_MEMBERS, items),
+        _ => NestedRows::new(WAITING_MESSAGES, items),
+    }
+}
+
+const ID: Column = Column::titled("ID").low_priority();
+const AGE: Column = Column::titled("Age").align_right();
+
+/// From this width on, a group's tenant leaves its error enough room.
+const WIDE_TABLE: usize = 110;
+
+const COUNT: Field<ListedGroup> = Column::titled("Count")
+    .align_right()
+    .with_cell(|group| group.group.count.into());
+const CAUSE: Field<ListedGroup> = Column::titled("Cause").with_cell(cause_cell);
+const LAST: Field<ListedGroup> = Column::titled("Last")
+    .align_right()
+    .with_cell(|group| Cell::Age(group.group.newest));
+const TYPES: Field<ListedGroup> = MESSAGE.low_priority().with_cell(|group| {
+    let names = group
+        .members
+        .iter()
+        .map(|member| member.letter.subject_name());
+    common_value(names.map(short_type), "types")
+});
+const TENANTS: Field<ListedGroup> = Column::titled("Tenant").low_priority().with_cell(|group| {
+    let tenants = group
+        .members
+        .iter()
+        .filter_map(|member| member.tenant.as_deref());
+    common_value(tenants, "tenants")
+});
+const GROUP_ERROR: Field<ListedGroup> =
+    ERROR.with_cell(|group| error_cell(group.group.error.as_deref()));
+
+const GROUPS: &[Field<ListedGroup>] = &[COUNT, CAUSE, LAST, TYPES, GROUP_ERROR];
+const WIDE_GROUPS: &[Field<ListedGroup>] = &[COUNT, CAUSE, LAST, TYPES, TENANTS, GROUP_ERROR];
+
+fn cause_cell(group: &ListedGroup) -> Cell {
+    let is_transient = matches!(group.group.verdicts[..], [(Verdict::Retry, _)]);
+    Cell::from(cause(&group.group)).toned(is_transient.then_some(Tone::Good))
+}
+
+/// The value that all members have, or else the number of different ones.
+fn common_value<'v>(values: impl Iterator<Item = &'v str>, plural: &str) -> Cell {
+    let values = BTreeSet::from_iter(values);
+    match values.len() {
+        0 | 1 => values.first().copied().into(),
+        count => Cell::text(format!("{count} {plural}")).toned(Tone::Muted),
+    }
+}
+
+fn error_cell(error: Option<&str>) -> Cell {
+    match short_headline(error.unwrap_or_default()) {
+        headline if headline.is_empty() => Cell::Absent("(no error text)"),
+        headline => headline.into(),
+    }
+}
+
+const MESSAGE_ID: Field<Item> = ID.with_cell(|item| item.uuid().map(|(_, id)| id).into());
+const MESSAGE_NAME: Field<Item> = MESSAGE.with_cell(|item| item.message_name().into());
+const QUEUE: Field<Item> = Column::titled("Queue")
+    .low_priority()
+    .with_cell(|item| match item {
+        Item::Message(message) => queue_name(message.row.table.wh_name()).into(),
+        _ => "dead letter".into(),
+    });
+
+const FAILING_MESSAGES: &[Field<Item>] = &[
+    MESSAGE_ID,
+    QUEUE,
+    MESSAGE_NAME,
+    Column::titled("Attempts")
+        .align_right()
+        .medium_priority()
+        .with_cell(|item| item.as_message().map(|message| message.row.tries()).into()),
+    Column::titled("Status")
+        .low_priority()
+        .with_cell(status_cell),
+    ERROR.with_cell(|item| error_cell(item.error())),
+];
+
+const WAITING_MESSAGES: &[Field<Item>] = &[
+    MESSAGE_ID,
+    QUEUE,
+    MESSAGE_NAME,
+    Column::titled("Blocks")
+        .align_right()
+        .medium_priority()
+        .with_cell(|item| {
+            item.as_message()
+                .and_then(|message| message.followers)
+                .into()
+        }),
+    AGE.medium_priority().with_cell(age_cell),
+    Column::titled("Status").with_cell(status_cell),
+    ERROR
+        .low_priority()
+        .with_cell(|item| item.error().map(short_headline).into()),
+];
+
+const GROUP_MEMBERS: &[Field<Item>] = &[
+    MESSAGE_ID,
+    AGE.with_cell(age_cell),
+    MESSAGE_NAME,
+    Column::titled("Tenant")
+        .medium_priority()
+        .with_cell(|item| {
+            item.as_dead_letter()
+                .and_then(|listed| listed.tenant.as_deref())
+                .into()
+        }),
+    ERROR
+        .low_priority()
+        .with_cell(|item| error_cell(item.error())),
+];
+
+fn age_cell(item: &Item) -> Cell {
+    match item {
+        Item::Message(message) => Cell::Age(message.row.created_at),
+        Item::DeadLetter(listed) => Cell::Age(listed.letter.dead_lettered_at),
+        _ => Cell::None,
+    }
+}
+
+fn status_cell(item: &Item) -> Cell {
+    match item {
+        Item::Message(message) => message.status.clone(),
+        Item::DeadLetter(listed) => dead_letter_state_cell(listed.state),
+        _ => Cell::None,
+    }
+}
+
+const SAGAS: &[Field<ListedSaga>] = &[
+    ID.with_cell(|saga| id_cell(&saga.stuck.saga)),
+    Column::titled("Saga")
+        .medium_priority()
+        .with_cell(|saga| saga.stuck.kind.clone().into()),
+    AMOUNT.with_cell(|saga| saga.stuck.saga.money().into()),
+    Column::titled("Stuck")
+        .align_right()
+        .with_cell(|saga| saga.stuck.judgement.stuck_since().map(Cell::Age).into()),
+    Column::titled("Why").with_cell(|saga| why_cell(&saga.stuck)),
+];
+
+const FINDINGS: &[Field<InvariantFinding>] = &[
+    ID.with_cell(|finding| finding.finding_id.into()),
+    AGE.low_priority()
+        .with_cell(|finding| Cell::Age(finding.first_seen_at)),
+    Column::titled("Status").with_cell(finding::list::status_cell),
+    Column::titled("Invariant")
+        .strip_namespace()
+        .with_cell(|finding| finding.invariant.clone().into()),
+    AMOUNT
+        .medium_priority()
+        .with_cell(|finding| describe_amount(&finding.details).into()),
+    Column::titled("About")
+        .low_priority()
+        .with_cell(|finding| finding.key.clone().into()),
+];
+
+const OPERATIONS: &[Field<OpenOperation>] = &[
+    ID.with_cell(|operation| operation.operation_id.into()),
+    AGE.medium_priority()
+        .with_cell(|operation| Cell::Age(operation.started_at)),
+    Column::titled("Change")
+        .with_cell(|operation| format!("{} {}", operation.action, operation.matched).into()),
+    Column::titled("Left")
+        .align_right()
+        .low_priority()
+        .with_cell(|operation| operation.pending.into()),
+    Column::titled("Status").with_cell(|operation| match &operation.state {
+        // An operation stays in this state when it is stopped.
+        OperationState::Running => "unfinished".into(),
+        state => state.name().replace('-', " ").into(),
+    }),
+    Column::titled("Who")
+        .medium_priority()
+        .with_cell(|operation| operation.actor.clone().into()),
+];
+
+const CHANGES: &[Field<ChangeSummary>] = &[
+    Column::titled("Result").with_cell(|change| change.sentence.clone().into()),
+    AGE.with_cell(|change| Cell::Age(change.at)),
+];
+
+pub const QUEUES: &[Field<QueueFigures>] = &[
+    Column::titled("Queue").with_cell(|queue| overview::table_label(queue.table).into()),
+    Column::titled("Waiting")
+        .align_right()
+        .with_cell(|queue| count_cell(queue, WorkState::Waiting)),
+    Column::titled("Running")
+        .align_right()
+        .low_priority()
+        .with_cell(|queue| count_cell(queue, WorkState::Leased)),
+    Column::titled("Retrying")
+        .align_right()
+        .low_priority()
+        .with_cell(|queue| count_cell(queue, WorkState::Retrying)),
+    Column::titled("Parked")
+        .align_right()
+        .low_priority()
+        .with_cell(|queue| count_cell(queue, WorkState::Parked)),
+    Column::titled("Oldest")
+        .align_right()
+        .with_cell(|queue| queue.counts.oldest_waiting.map(Cell::Age).into()),
+];
+
+fn count_cell(queue: &QueueFigures, state: WorkState) -> Cell {
+    let at_least = if queue.is_partial { "+" } else { "" };
+    format!("{}{at_least}", queue.counts.count_in(state)).into()
+}
