@@ -206,10 +206,6 @@ impl ServiceVitals {
         })
     }
 
-    pub fn poison_count(&self, table: WorkTable) -> Option<i64> {
-        Some(self.table_counts(table)?.poison)
-    }
-
     /// When the table's oldest claimable row was stored.
     pub fn oldest_waiting(&self, table: WorkTable) -> Option<Instant> {
         self.table_counts(table)?.oldest_waiting

@@ -4,7 +4,7 @@ use super::error_cells::short_headline;
 use crate::domain::error_text::{StackFrame, application_frames};
 use crate::output::format::{Screen, Text, Tone};
 
-const MAX_FRAMES: usize = 3;
+pub const MAX_FRAMES: usize = 3;
 
 /// Draws an error's type and message, followed by its first frames in the application.
 pub fn draw(error: Option<&str>) -> Screen {
@@ -14,6 +14,11 @@ pub fn draw(error: Option<&str>) -> Screen {
 /// Like [`draw`]. `stack` has the frames that the service stored separately, innermost first, which
 /// are shown if the text has none.
 pub fn draw_with_stack(error: Option<&str>, stack: &[String]) -> Screen {
+    draw_frames(error, stack, MAX_FRAMES)
+}
+
+/// Like [`draw_with_stack`], with at most `max_frames` frames.
+pub fn draw_frames(error: Option<&str>, stack: &[String], max_frames: usize) -> Screen {
     let error = error.unwrap_or_default();
     let headline = short_headline(error);
 
@@ -23,9 +28,9 @@ pub fn draw_with_stack(error: Option<&str>, stack: &[String]) -> Screen {
         return screen;
     }
 
-    let frames = application_frames(error, MAX_FRAMES);
+    let frames = application_frames(error, max_frames);
     let lines: Vec<String> = if frames.is_empty() {
-        stack.iter().take(MAX_FRAMES).cloned().collect()
+        stack.iter().take(max_frames).cloned().collect()
     } else {
         frames.iter().map(format_frame).collect()
     };

@@ -9,7 +9,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::output::format::NextStep;
 use crate::output::format::{
-    Cell, Column, ColumnSelection, InService, PageInfo, ReportKind, Summary,
+    Cell, Column, ColumnSelection, InService, Layout, PageInfo, ReportKind, Summary,
 };
 use crate::output::terminal::output_error;
 use crate::session::context::{Context, add_omissions};
@@ -349,6 +349,56 @@ pub async fn for_each<L: PagedList>(
                 pager.advance(list.key(row), service);
             }
             _ => return Ok(()),
+        }
+    }
+}
+
+/// The beginning of a list, as values.
+pub struct FirstLines<T> {
+    pub lines: Vec<T>,
+    /// Whether rows are missing, because they are beyond the limit or can't be read.
+    pub is_incomplete: bool,
+}
+
+/// Fetches the first `limit` lines of a list, with the data that its table for people needs.
+pub async fn fetch_first<L: PagedList>(
+    store: &mut Store,
+    list: &mut L,
+    limit: usize,
+) -> Result<FirstLines<L::Line>> {
+    let mut pager = Pager {
+        after: None,
+        columns: Layout::default().select_columns(list.kind())?,
+        service_prefix: String::new(),
+        chunk_size: limit as u64,
+    };
+    let mut first = FirstLines {
+        lines: Vec::new(),
+        is_incomplete: false,
+    };
+
+    loop {
+        let rows = pager.fetch(store, list).await?;
+        let is_last_chunk = rows.len() <= limit;
+
+        for (service, row) in rows {
+            pager.advance(list.key(&row), &service);
+            if !list.matches_filter(&row) {
+                continue;
+            }
+            if first.lines.len() == limit {
+                first.is_incomplete = true;
+                return Ok(first);
+            }
+
+            match list.to_line(row) {
+                DecodedRow::Read(line) => first.lines.push(line),
+                DecodedRow::Unreadable(_) => first.is_incomplete = true,
+            }
+        }
+
+        if is_last_chunk {
+            return Ok(first);
         }
     }
 }

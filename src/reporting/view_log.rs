@@ -32,7 +32,7 @@ pub struct ViewReasonArgs {
 
 impl ViewReasonArgs {
     /// Returns the reason and the ticket to record, from the flags or else from the settings.
-    pub fn action_reason(&self, settings: &Settings) -> ActionReason {
+    pub fn action_reason(&self, settings: &Settings) -> Result<ActionReason> {
         let ticket = self
             .ticket
             .as_ref()
@@ -42,12 +42,14 @@ impl ViewReasonArgs {
             .as_ref()
             .or(settings.reason.as_ref().map(|setting| &setting.value));
 
-        ActionReason {
+        let action_reason = ActionReason {
             reason: reason
                 .and_then(|text| to_single_line(text))
                 .unwrap_or_else(|| "not given".to_owned()),
             ticket: ticket.and_then(|text| to_single_line(text)),
-        }
+        };
+        action_reason.check_length()?;
+        Ok(action_reason)
     }
 }
 

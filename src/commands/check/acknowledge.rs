@@ -3,6 +3,8 @@
 //! An acknowledgement exists only as its audit record, so nothing can be silenced without leaving
 //! one.
 
+use std::time::Duration;
+
 use clap::{ArgGroup, Args};
 use serde_json::{Value, json};
 
@@ -12,16 +14,18 @@ use crate::changes::{OneStepChange, PromptPolicy};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::check::{AcknowledgedCheck, AcknowledgedProblem, CheckState};
 use crate::domain::conclusion::Conclusion;
-use crate::error::{Error, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::flags::time::FutureTime;
 use crate::health::acknowledgements;
 use crate::health::evaluate::CheckResult;
 use crate::invocation::suggest::command;
-use crate::session::context::Context;
+use crate::session::context::{ChangeRoute, Context};
 use crate::store::ReadTx;
 use crate::store::operator::checks;
 use crate::store::service::causes::{self, CauseDetail};
+
+const LONGEST_REQUESTED_SILENCE: Duration = Duration::from_secs(7 * 24 * 3600);
 
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Acknowledge", group = ArgGroup::new("acknowledgement"))]
@@ -126,11 +130,24 @@ impl AckRequest {
                 let until = until
                     .resolve(now)?
                     .ok_or_else(|| Error::bug("the acknowledgement has no end time"))?;
+                require_allowed_end(context, now, until)?;
                 acknowledge(context, change, result, now, until).await
             }
             Self::End(change) => end_early(context, change, result, now).await,
         }
     }
+}
+
+/// Keeps a requester from silencing a check indefinitely, because no approval rule covers that.
+fn require_allowed_end(context: &Context<'_>, now: Instant, until: Instant) -> Result<()> {
+    let has_direct_access = matches!(context.route, ChangeRoute::Direct);
+    if has_direct_access || until <= now.saturating_add(LONGEST_REQUESTED_SILENCE) {
+        return Ok(());
+    }
+
+    let message = "a requester can silence a check for at most 7 days";
+    Err(Error::new(ExitStatus::Forbidden, message)
+        .hint("use `--until +7d` or less, or a role with direct access"))
 }
 
 async fn acknowledge(

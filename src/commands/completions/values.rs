@@ -14,6 +14,7 @@ use crate::domain::diagnosis::diagnose_row;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::invariant::BuiltInInvariant;
+use crate::domain::operation::OperationState;
 use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
@@ -268,9 +269,7 @@ async fn read_operation_candidates(
     kind: ValueKind,
 ) -> Result<Vec<CompletionCandidate>> {
     let open_filter = OperationFilter {
-        states: ["awaiting-approval", "planned", "running"]
-            .map(str::to_owned)
-            .to_vec(),
+        states: OperationState::OPEN.to_vec(),
         ..OperationFilter::default()
     };
     let mut operations =

@@ -20,6 +20,7 @@ use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, ColumnSelection, Field, InService, NextStep, ReportKind, ReportShape, Tone,
 };
+use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::session::context::Context;
 use crate::store::operator::findings::{self, FindingFilter};
@@ -92,6 +93,23 @@ impl FindingListArgs {
         };
         listing::run(context, &mut findings, &self.page).await
     }
+}
+
+/// Fetches the newest open findings.
+pub async fn fetch_open(
+    context: &mut Context<'_>,
+    limit: usize,
+) -> Result<FirstLines<InvariantFinding>> {
+    let mut findings = FindingListing {
+        filter: FindingFilter {
+            services: selected_services(context),
+            states: vec!["open".to_owned()],
+            ..FindingFilter::default()
+        },
+        order: TimeOrder::Newest,
+        shown: FindingTotals::default(),
+    };
+    listing::fetch_first(&mut context.store, &mut findings, limit).await
 }
 
 /// Returns the services to filter by. An empty list matches every service.
@@ -202,7 +220,7 @@ impl listing::PagedList for FindingListing {
 }
 
 /// An open finding shows its severity, which no longer matters once it is closed or resolved.
-fn status_cell(finding: &InvariantFinding) -> Cell {
+pub fn status_cell(finding: &InvariantFinding) -> Cell {
     if !finding.is_open() {
         return Cell::text(&finding.state).toned(Tone::Muted);
     }

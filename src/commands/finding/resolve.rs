@@ -2,7 +2,6 @@
 
 use clap::Args;
 
-use crate::base::text::contains_control;
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::selection::check_unquoted_reason;
 use crate::changes::verbs::resolve_finding::ResolveFindingVerb;
@@ -11,6 +10,7 @@ use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
 use crate::flags::ids::IdArgs;
 use crate::flags::reason::ChangeArgs;
+use crate::input::audit_text::AuditText;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
@@ -34,10 +34,7 @@ impl FindingResolveArgs {
             return Err(Error::usage("the evidence is empty")
                 .hint("describe how it was resolved: `--evidence 'refund 4711 booked'`"));
         }
-        if contains_control(&evidence) {
-            return Err(Error::usage("the evidence contains control characters")
-                .hint("use a single line of plain text"));
-        }
+        AuditText::Evidence.validate(&evidence)?;
 
         check_unquoted_reason(context, &self.ids.ids)?;
         let items = SelectedItems::from_ids(self.ids.read(context.console)?);

@@ -87,7 +87,7 @@ impl MessageReportArgs {
         }
 
         viewed
-            .record(context, &self.view_reason.action_reason(&context.settings))
+            .record(context, &self.view_reason.action_reason(&context.settings)?)
             .await;
         context.console.print(&reports.join("\n---\n\n"))?;
         for warning in &warnings {

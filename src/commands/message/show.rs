@@ -101,7 +101,7 @@ impl MessageShowArgs {
         viewed
             .record(
                 context,
-                &self.payload.view_reason.action_reason(&context.settings),
+                &self.payload.view_reason.action_reason(&context.settings)?,
             )
             .await;
         let status = show_answer(context, &KIND, &rows, &Summary::new(), steps, |layout| {

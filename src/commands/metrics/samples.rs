@@ -7,6 +7,7 @@ use crate::base::instant::Instant;
 use crate::domain::change::ChangeAction;
 use crate::domain::check::CheckState;
 use crate::domain::failure_reason::FailureReason;
+use crate::domain::operation::OperationState;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
@@ -19,7 +20,12 @@ use crate::store::operator::findings::LastCheck;
 /// The label value that groups everything without a label of its own.
 pub(super) const OTHER_LABEL: &str = "other";
 
-const ENDED_STATES: [&str; 4] = ["settled", "refused", "failed", "cancelled"];
+static ENDED_STATES: [OperationState; 4] = [
+    OperationState::Settled,
+    OperationState::Refused,
+    OperationState::Failed,
+    OperationState::Cancelled,
+];
 
 const ITEM_RESULTS: [&str; 3] = ["done", "skipped", "failed"];
 
@@ -250,20 +256,20 @@ fn expose_operations(
     // Initialize every series to 0, because Prometheus sees no increase in a counter that first
     // appears with a higher value.
     for action in actions().chain([OTHER_LABEL]) {
-        ended.extend(ENDED_STATES.map(|state| ((action, state), 0)));
+        ended.extend(ENDED_STATES.iter().map(|state| ((action, state.name()), 0)));
         items.extend(ITEM_RESULTS.map(|result| ((action, result), 0)));
     }
 
     for group in operations {
-        let Some(state) = ENDED_STATES.into_iter().find(|state| *state == group.state) else {
+        if !ENDED_STATES.contains(&group.state) {
             open_count += group.operations;
             continue;
-        };
+        }
 
         let action = actions()
             .find(|name| *name == group.action)
             .unwrap_or(OTHER_LABEL);
-        *ended.entry((action, state)).or_default() += group.operations;
+        *ended.entry((action, group.state.name())).or_default() += group.operations;
         let counts = [group.done, group.skipped, group.failed];
         for (result, count) in ITEM_RESULTS.into_iter().zip(counts) {
             *items.entry((action, result)).or_default() += count;

@@ -5,7 +5,7 @@ mod figures;
 mod report;
 mod screen;
 
-pub(super) use figures::{describe_live_instances, render_work_table};
+pub(super) use figures::{describe_live_instances, table_label};
 pub use report::KIND;
 
 use clap::Args;

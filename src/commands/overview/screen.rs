@@ -13,7 +13,6 @@ use crate::health::CheckResult;
 use crate::health::attention::{self, AttentionItem};
 use crate::health::vitals::ServiceVitals;
 use crate::invocation::suggest::{SuggestedCommand, command};
-use crate::output::format::sparkline::{ascii_sparkline, sparkline};
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
 use crate::store::service::partial_reads::TablePart;
 
@@ -267,11 +266,7 @@ fn describe_new_dead_letters(service: &ServiceVitals, layout: &Layout) -> Option
         return Some(format!("At least {dead_letters} in 24h."));
     }
 
-    let bars = if layout.is_ascii {
-        ascii_sparkline(&hours)
-    } else {
-        sparkline(&hours)
-    };
+    let bars = layout.sparkline(&hours);
     let latest = layout.format_past(totals.newest_at()?);
     Some(format!("{dead_letters} in 24h  {bars}  latest {latest}"))
 }

@@ -7,6 +7,7 @@ use crate::base::instant::Instant;
 use crate::base::time_window::{PeriodCounts, TimeWindow};
 use crate::domain::change::ChangeAction;
 use crate::domain::dead_letter_state::DeadLetterTotals;
+use crate::domain::operation::OperationState;
 use crate::domain::redact::Redactor;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::SuggestedCommand;
@@ -92,7 +93,7 @@ pub struct ReportedChange {
     pub started_at: Instant,
     pub actor: String,
     pub action: String,
-    pub state: String,
+    pub state: OperationState,
     /// A summary of its items, such as `5 replayed, 3 skipped`.
     pub result: String,
     pub done: i64,

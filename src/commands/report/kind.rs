@@ -195,7 +195,7 @@ const CHANGE_COLUMNS: &[Field<ReportedChange>] = &[
     Column::new("started_at", "when it started").with_cell(|row| row.started_at.into()),
     Column::new("actor", "who did it").with_cell(|row| row.actor.clone().into()),
     Column::new("action", "what was done").with_cell(|row| row.action.clone().into()),
-    Column::new("state", "its state, as in `audit list`").with_cell(|row| row.state.clone().into()),
+    Column::new("state", "its state, as in `audit list`").with_cell(|row| row.state.name().into()),
     Column::new("result", "the results for its items").with_cell(|row| row.result.clone().into()),
     Column::new("done", "how many items were changed").with_cell(|row| row.done.into()),
     Column::new(

@@ -3,6 +3,7 @@
 use super::incident::{ErrorGroup, Incident, ReportPart, ReportedChange, ReportedHold};
 use super::summary::{self, format_number};
 use super::time_format::ReportZone;
+use crate::domain::operation::OperationState;
 use crate::output::format::markdown::{code, table, text};
 
 pub(super) fn render(incidents: &[Incident], unreachable: &[String], zone: ReportZone) -> String {
@@ -132,8 +133,8 @@ fn render_changes(incident: &Incident, zone: ReportZone) -> String {
 
 fn change_row(change: &ReportedChange, zone: ReportZone) -> Vec<String> {
     let mut remarks = vec![change.result.clone()];
-    if change.state != "settled" {
-        remarks.push(change.state.clone());
+    if change.state != OperationState::Settled {
+        remarks.push(change.state.to_string());
     }
     if change.approval_skipped {
         remarks.push("approval skipped".to_owned());

@@ -9,6 +9,7 @@ use super::incident::{
 use super::summary::{self, Figure, ReportVerdict, UNKNOWN, format_count};
 use super::time_format::ReportZone;
 use crate::base::duration::format_exact;
+use crate::domain::operation::OperationState;
 use crate::domain::tables::WorkTable;
 use crate::store::service::health::incident::AffectedCustomer;
 
@@ -517,8 +518,8 @@ fn render_changes(incident: &Incident, zone: ReportZone) -> Html {
 fn change_row(change: &ReportedChange, zone: ReportZone) -> Html {
     let tag = |class: &str, text: &str| html!(" <span class='tag {}'>{}</span>", class, text);
     let mut tags = Vec::new();
-    if change.state != "settled" {
-        tags.push(tag("warning", &change.state));
+    if change.state != OperationState::Settled {
+        tags.push(tag("warning", change.state.name()));
     }
     if change.approval_skipped {
         tags.push(tag("critical", "approval skipped"));

@@ -7,11 +7,12 @@ use clap::Args;
 use super::file;
 use super::process::StepLauncher;
 use super::steps::RunbookRun;
-use crate::base::text::{contains_control, counted};
+use crate::base::text::counted;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::Runbook;
 use crate::error::{Error, ExitStatus, Result};
+use crate::input::audit_text::AuditText;
 use crate::invocation::shell::quote_argument;
 use crate::output::terminal::Console;
 use crate::session::child_process;
@@ -149,14 +150,11 @@ impl RunbookArgs {
         runbook.reason = self.reason.clone().or(runbook.reason).or(env_reason);
         runbook.ticket = self.ticket.clone().or(runbook.ticket).or(env_ticket);
 
-        for (name, text) in [("reason", &runbook.reason), ("ticket", &runbook.ticket)] {
-            if let Some(text) = text
-                && (text.trim().is_empty() || contains_control(text))
-            {
-                return Err(Error::usage(format!(
-                    "the {name} is empty or contains control characters"
-                )));
-            }
+        if let Some(reason) = &runbook.reason {
+            AuditText::Reason.validate(reason)?;
+        }
+        if let Some(ticket) = &runbook.ticket {
+            AuditText::Ticket.validate(ticket)?;
         }
 
         Ok(runbook)

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
-use clap::{ArgMatches, FromArgMatches};
+use clap::FromArgMatches;
 use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 
@@ -13,10 +13,10 @@ use crate::domain::runbook::{
     ConditionComparison, Runbook, RunbookStep, StepAccess, StepCondition,
 };
 use crate::error::{Error, Result};
-use crate::flags::global::{GlobalArgs, innermost_command};
+use crate::flags::global::GlobalArgs;
 use crate::input::limits::{MAX_REPORTED_ERRORS, MAX_SETTINGS_BYTES, read_file};
-use crate::invocation::catalog::is_change;
 use crate::invocation::suggest::command;
+use crate::invocation::{CommandId, Flag, Invocation};
 use crate::output::format::Format;
 
 /// The format description that `help runbook` shows, one key per line.
@@ -24,7 +24,7 @@ const FORMAT_HELP: &str = include_str!("format.txt");
 
 /// Commands that a step may not run, because they need a terminal or would take the runbook's own
 /// lock.
-const FORBIDDEN_COMMANDS: [&str; 3] = ["runbook", "watch", "demo"];
+const FORBIDDEN_COMMANDS: [CommandId; 3] = [CommandId::Runbook, CommandId::Watch, CommandId::Demo];
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -364,22 +364,20 @@ fn parse_command(
     let argv = ["whizbang"]
         .into_iter()
         .chain(run.iter().map(String::as_str));
-    let matches = program
-        .clone()
-        .try_get_matches_from(argv)
+    let (invocation, matches) = Invocation::parse(&mut program.clone(), argv)
         .map_err(|error| describe_clap_error(&error))?;
-    match matches.subcommand_name() {
-        None => return Err("has an invalid command: no subcommand was given".to_owned()),
-        Some(name) if FORBIDDEN_COMMANDS.contains(&name) => {
-            return Err(format!("runs `{name}`, which is not allowed in a runbook"));
-        }
-        Some(_) => {}
+    if matches.subcommand().is_none() {
+        return Err("has an invalid command: no subcommand was given".to_owned());
+    }
+    if FORBIDDEN_COMMANDS.contains(&invocation.command) {
+        let name = invocation.command.path();
+        return Err(format!("runs `{name}`, which is not allowed in a runbook"));
     }
 
     let globals = GlobalArgs::from_arg_matches(&matches).map_err(|error| error.to_string())?;
     validate_globals(&globals)?;
 
-    Ok(step_access(&matches))
+    Ok(step_access(&invocation))
 }
 
 /// Reduces a clap error to its first line and its tip.
@@ -422,25 +420,21 @@ fn validate_globals(globals: &GlobalArgs) -> std::result::Result<(), &'static st
     Ok(())
 }
 
-fn step_access(matches: &ArgMatches) -> StepAccess {
-    let (path, arguments) = innermost_command(matches);
-    // Returns `None` if the command has no such flag.
-    let flag = |id| arguments.try_get_one::<bool>(id).ok().flatten().copied();
-
-    let makes_changes = is_change(&path);
-    let acknowledges = arguments
-        .try_contains_id("acknowledgement")
-        .unwrap_or(false);
-    let dry_run_flag = if makes_changes || acknowledges {
-        (flag("dry_run") != Some(true)).then_some("--dry-run")
+fn step_access(invocation: &Invocation) -> StepAccess {
+    let dry_run_flag = if invocation.is_change() {
+        Some(Flag::DryRun)
+    } else if invocation.command == CommandId::InvariantCheck && !invocation.has(Flag::NoRecord) {
+        Some(Flag::NoRecord)
     } else {
-        (flag("no_record") == Some(false)).then_some("--no-record")
+        None
     };
 
     StepAccess {
-        makes_change: makes_changes,
-        dry_run_flag,
-        lacks_yes: makes_changes && flag("yes") != Some(true),
+        // This ignores the options, because existing runbooks rely on when they need a reason and
+        // get an operation.
+        makes_change: invocation.command.spec().effect.is_change(),
+        dry_run_flag: dry_run_flag.map(Flag::name),
+        lacks_yes: invocation.is_change() && !invocation.has(Flag::Yes),
     }
 }
 

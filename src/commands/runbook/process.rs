@@ -3,7 +3,6 @@
 //! Each step therefore has its own connection and runtime and handles Ctrl-C as usual, and a panic
 //! or hang fails only that step.
 
-use std::ffi::OsString;
 use std::io;
 use std::path::PathBuf;
 use std::process::{self, Stdio};
@@ -34,11 +33,11 @@ pub struct StepLauncher {
     program: PathBuf,
     /// Output flags, such as `--quiet`.
     flags: Vec<&'static str>,
-    environment: Vec<(OsString, OsString)>,
+    environment: Env,
 }
 
 impl StepLauncher {
-    pub fn new(flags: Vec<&'static str>, environment: Vec<(OsString, OsString)>) -> Result<Self> {
+    pub fn new(flags: Vec<&'static str>, environment: Env) -> Result<Self> {
         let program = std::env::current_exe().map_err(|cause| {
             Error::new(
                 ExitStatus::Failed,
@@ -111,9 +110,7 @@ impl StepLauncher {
         }
         command.args(values);
 
-        command
-            .env_clear()
-            .envs(self.environment.iter().map(|(name, value)| (name, value)));
+        command.env_clear().envs(self.environment.variables());
         // Standard input is not passed on, because it is unclear which step should get it.
         command.stdin(Stdio::null()).stdout(Stdio::piped());
         command

@@ -23,6 +23,7 @@ use crate::domain::runbook::{
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::shell::quote_argument;
 use crate::invocation::suggest::{SuggestedCommand, command};
+use crate::invocation::{Flag, TypedCommand};
 use crate::output::format::{NextStep, Summary};
 use crate::session::context::Context;
 use crate::store::OperationSpec;
@@ -333,7 +334,7 @@ impl RunbookRun<'_> {
             extra_flags.extend(step.access.dry_run_flag);
         }
         if self.yes && step.access.lacks_yes {
-            extra_flags.push("--yes");
+            extra_flags.push(Flag::Yes.name());
         }
 
         if self.dry_run {
@@ -413,21 +414,11 @@ fn explain_failure(output: &StepOutput) -> Option<&'static str> {
 
 /// Replaces `--fail-if-new` with `--fail-if-found`, which doesn't record its matches as reported.
 fn without_fail_if_new(step: &RunbookStep) -> RunbookStep {
-    let mut run = Vec::with_capacity(step.args.len());
-    let mut args = step.args.iter();
-    while let Some(arg) = args.next() {
-        if arg == "--fail-if-new" {
-            args.next(); // Skip the flag's file name.
-        }
-        if arg == "--fail-if-new" || arg.starts_with("--fail-if-new=") {
-            run.push("--fail-if-found".to_owned());
-        } else {
-            run.push(arg.clone());
-        }
-    }
+    let mut command = TypedCommand::new(&step.args);
+    command.replace(Flag::FailIfNew, Flag::FailIfFound);
 
     RunbookStep {
-        args: run,
+        args: command.into_words(),
         ..step.clone()
     }
 }

@@ -27,9 +27,11 @@ use crate::output::format::{
 };
 use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell, queue_name};
 use crate::reporting::error_cells::{error_cell, first_line_cell};
+use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::other_ids;
 use crate::session::context::Context;
+use crate::store::Store;
 use crate::store::service::streams::{
     self, DiagnosisSubject, EntryContent, EntryKey, StreamTimelineEntry,
 };
@@ -63,12 +65,7 @@ impl StreamShowArgs {
         let mut list = StreamRows {
             id: self.id,
             conditions: with_tenant(self.conditions, self.tenant),
-            notes: BTreeSet::new(),
-            is_id_known: false,
-            first_blocked_stream: None,
-            waiting_count: 0,
-            dead_letters: DeadLetterTotals::default(),
-            is_any_unknown: false,
+            ..StreamRows::default()
         };
         let status = listing::run(context, &mut list, &self.page).await?;
 
@@ -95,6 +92,20 @@ impl StreamShowArgs {
     }
 }
 
+/// Fetches the first entries of the stream that `id` belongs to.
+pub async fn fetch_entries(
+    store: &mut Store,
+    id: Uuid,
+    limit: usize,
+) -> Result<FirstLines<ExplainedEntry>> {
+    let mut list = StreamRows {
+        id: Some(id),
+        ..StreamRows::default()
+    };
+    listing::fetch_first(store, &mut list, limit).await
+}
+
+#[derive(Default)]
 struct StreamRows {
     id: Option<Uuid>,
     conditions: Vec<WhereClause>,
@@ -293,7 +304,7 @@ impl EntryProgress {
 }
 
 impl ExplainedEntry {
-    fn progress_cell(&self) -> Cell {
+    pub fn progress_cell(&self) -> Cell {
         match (&self.progress, self.content()) {
             (Some(EntryProgress::Done), _) => Cell::text("done").toned(Tone::Muted),
             (Some(EntryProgress::Refused), _) => {
@@ -318,8 +329,15 @@ impl ExplainedEntry {
 
     /// The entry's work row or dead letter. This is `None` if it was deleted between two
     /// statements, in which case only its stream is shown.
-    fn content(&self) -> Option<&EntryContent> {
+    pub fn content(&self) -> Option<&EntryContent> {
         self.entry.content.as_ref()?.as_read()
+    }
+
+    pub fn dead_letter_state(&self) -> Option<DeadLetterState> {
+        match self.progress {
+            Some(EntryProgress::DeadLetter(state)) => Some(state),
+            _ => None,
+        }
     }
 
     fn work_row(&self) -> Option<&WorkRow> {

@@ -130,6 +130,11 @@ pub struct InvariantGaps {
 }
 
 impl InvariantGaps {
+    /// The number of invariants that have no result at all.
+    pub fn unchecked_count(self) -> usize {
+        self.never_checked_count + self.unknown_count
+    }
+
     /// Describes each gap in a phrase.
     pub fn describe(self) -> Vec<String> {
         let mut phrases = Vec::new();

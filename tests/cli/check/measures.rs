@@ -282,7 +282,6 @@ async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
 
 #[tokio::test]
 async fn the_end_of_the_audit_is_verified_in_bounded_time() {
-    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     Whizbang::new(&db)
@@ -305,11 +304,11 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
     let last: i64 = db
         .scalar("SELECT max(sequence) FROM whizbang_operator.audit")
         .await;
-    assert!(
-        intact.status_line.contains(&(last - 199).to_string()),
-        "only the last 200: {intact:#?}"
-    );
-    screens.add_part(&intact.output, "status line", &intact.status_line);
+
+    // The rest of the line depends on whether the comparison with the data took more than half a
+    // second, which it can on a busy machine.
+    let last_200 = format!("entries {} to {last} of {last} are intact", last - 199);
+    assert!(intact.status_line.contains(&last_200), "{intact:#?}");
 
     for tampering in [
         format!(

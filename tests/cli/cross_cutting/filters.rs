@@ -309,11 +309,9 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
             "{filter:?}"
         );
 
-        let plan = change_command(
-            &db,
-            &[&["dlq", "give-up", "--all"], filter, &["--dry-run"]].concat(),
-        )
-        .run();
+        // With this flag, a hold ignores none of these dead letters.
+        let hold = ["dlq", "hold", "--all", "--override-disposition"];
+        let plan = change_command(&db, &[&hold[..], filter, &["--dry-run"]].concat()).run();
         assert_eq!(
             matched_count(&plan.expect_status(0)),
             expected as u64,

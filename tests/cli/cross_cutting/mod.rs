@@ -1,6 +1,7 @@
 //! Rules that hold for many commands.
 
 mod alert_causes;
+mod audit_text;
 mod change_report;
 mod connections;
 mod conventions;
@@ -12,8 +13,10 @@ mod filter_values;
 mod filters;
 mod fleet;
 mod inputs;
+mod interference;
 mod json_reports;
 mod large_tables;
+mod lock_holders;
 mod markdown;
 mod mixed_schemas;
 mod newer_schema;

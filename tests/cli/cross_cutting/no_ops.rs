@@ -88,6 +88,24 @@ async fn rows_that_a_flag_or_a_status_includes_still_count() {
     Screens::new().add(&ignored.expect_status(0));
 }
 
+#[tokio::test]
+async fn give_up_ignores_what_the_service_gave_up_unless_the_status_asks_for_it() {
+    let db = TestDatabase::new(Era::C).await;
+    db.insert(DeadLetter::outbox()).await;
+    db.insert(DeadLetter::outbox().status(4)).await;
+
+    let preview = Whizbang::new(&db)
+        .args(["dlq", "give-up", "--all", "--dry-run"])
+        .run();
+    Screens::new().add(&preview.expect_status(0));
+
+    let by_filter = run_change(&db, &["dlq", "give-up", "--all", "--max-items", "1"]);
+    assert_eq!(matched_and_done(by_filter), json!([1, 1]));
+
+    let by_status = run_change(&db, &["dlq", "give-up", "--status", "given-up"]);
+    assert_eq!(matched_and_done(by_status), json!([1, 1]));
+}
+
 async fn every_change_by_filter_succeeds_a_second_time(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     db.insert(Row::outbox().leased_by(gone, "-1m")).await;

@@ -152,8 +152,12 @@ async fn an_empty_reason_changes_nothing() {
         .spawn_on_terminal();
     terminal.expect("Reason");
     terminal.send_line("");
+    terminal.expect("required");
+    terminal.send_line("waiting for the fix");
+    terminal.expect("Continue?");
+    terminal.send_line("n");
 
-    terminal.finish().expect_status(2);
+    terminal.finish().expect_status(5);
 
     assert!(fetch_held_ids(&db).await.is_empty());
 }

@@ -174,10 +174,12 @@ fn fill_placeholders(command: &str) -> String {
             None => "",
             Some("check" | "--ack" | "--unack") => "poison",
             Some("--in") => "work",
-            Some("--max-repairs") => "3",
+            Some("--max-repairs" | "--over") => "3",
+            Some("set") => "unhold",
             Some("--signature") => "f330e5307ef2f8c2",
             Some("--since" | "--within") => "30s",
             Some("--table") => "inbox",
+            Some(_) if name == "id_flags" => "--id=x",
             Some(_) if name == "filter" => "--type x",
             Some(_) => "0198c9a4-0000-7000-8000-000000000001",
         };

@@ -542,3 +542,27 @@ fn a_campaign_has_passed_and_what_it_holds_can_be_released() {
     run(&[&release[..], &["--reason", "it passed", "--yes"]].concat());
     assert_eq!(latest()["held"], 0);
 }
+
+#[test]
+fn undoing_a_replay_leaves_the_same_dead_letters_replayable() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    let run = |args: &[&str]| {
+        demo.run(
+            &[
+                args,
+                &["--profile", "demo", "--reason", "r", "--yes", "-o", "json"],
+            ]
+            .concat(),
+        )
+    };
+    let replay_inbox = || {
+        let filter = ["replay", "--status", "needs-decision", "--table", "inbox"];
+        run(&filter).json()["summary"]["done"].as_u64().unwrap()
+    };
+
+    let count = replay_inbox();
+    assert!(count > 0);
+    run(&["undo"]).expect_status(0);
+    assert_eq!(replay_inbox(), count);
+}

@@ -22,11 +22,11 @@ use crate::support::redact::{for_comparison, is_short_id, number_ids};
 const COMMANDS: &str = include_str!("../../../docs/reference/commands.md");
 const ERRORS: &str = include_str!("../../../docs/reference/errors.md");
 
-fn root() -> &'static Path {
+pub(super) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-fn is_blessing() -> bool {
+pub(super) fn is_blessing() -> bool {
     std::env::var_os("WHIZBANG_BLESS").is_some()
 }
 
@@ -365,56 +365,6 @@ fn every_page_with_examples_is_tested() {
             tested,
             "{}",
             path.display()
-        );
-    }
-}
-
-/// The words in the picture, without those that depend on the clock: numbers, ids and "just now".
-fn svg_words(svg: &str) -> Vec<String> {
-    let parts = svg
-        .split('<')
-        .skip(1)
-        .filter(|part| part.starts_with("tspan") || part.starts_with("/tspan"));
-    let text: String = parts
-        .filter_map(|part| part.split_once('>'))
-        .map(|(_, text)| text)
-        .collect();
-    let is_word = |word: &&str| {
-        word.len() > 3 && *word != "just" && word.chars().all(|c| c.is_ascii_alphabetic())
-    };
-    let words: std::collections::BTreeSet<&str> = text.split_whitespace().filter(is_word).collect();
-
-    words.into_iter().map(str::to_owned).collect()
-}
-
-#[test]
-fn the_picture_shows_what_the_program_prints() {
-    let demo = Demo::new();
-    demo.run(&["demo", "start"]).expect_status(0);
-    let program = Whizbang::without_database()
-        .env("WHIZBANG_DEMO_DIR", demo.0.path())
-        .env("WHIZBANG_PROFILE", "demo");
-    let mut terminal = program
-        .args(["watch", "--every", "1h"])
-        .spawn_on_terminal_with_size(30, 100);
-    terminal.wait_for("all lists", |screen| {
-        screen.contains("PayOutSellers") && !screen.contains("loading")
-    });
-    terminal.send("jjjjj");
-    terminal.wait_for("the remedies of the first stuck stream", |screen| {
-        screen.contains(">   PayOutSellers") && screen.contains("retry --break-at-most-once")
-    });
-
-    let svg = anstyle_svg::Term::new().render_svg(&terminal.render_styled());
-    let picture = root().join("docs/reference/triage.svg");
-    if is_blessing() {
-        std::fs::write(picture, svg).unwrap();
-    } else {
-        let stored = std::fs::read_to_string(picture).unwrap();
-        assert_eq!(
-            svg_words(&stored),
-            svg_words(&svg),
-            "run `WHIZBANG_BLESS=1 cargo test --test cli manual`"
         );
     }
 }

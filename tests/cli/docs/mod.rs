@@ -2,3 +2,4 @@
 
 pub mod generated;
 mod manual;
+mod pictures;

@@ -6,7 +6,7 @@
 mod table;
 
 use clap::Args;
-use clap::builder::PossibleValuesParser;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use uuid::Uuid;
 
 use crate::base::glob::Glob;
@@ -14,6 +14,7 @@ use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::base::text::first_line;
 use crate::domain::change::ChangeAction;
+use crate::domain::operation::{OperationState, OperationWait};
 use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::{TimeOrder, TimePosition};
 use crate::error::{Error, ExitStatus, Result};
@@ -78,11 +79,12 @@ struct AuditFilterArgs {
     #[arg(
         long = "state",
         value_name = "STATE",
-        value_parser = [
+        value_parser = PossibleValuesParser::new([
             "awaiting-approval", "planned", "running", "settled", "refused", "failed", "cancelled",
-        ]
+        ])
+        .try_map(|name| name.parse::<OperationState>())
     )]
-    states: Vec<String>,
+    states: Vec<OperationState>,
     /// Include unattended runs that changed nothing (hidden in table output)
     #[arg(long)]
     all: bool,
@@ -145,7 +147,7 @@ impl AuditListArgs {
 /// Lists the operations in these states, newest first.
 pub async fn list_operations_in_states(
     context: &mut Context<'_>,
-    states: Vec<String>,
+    states: Vec<OperationState>,
     page: &PageArgs,
 ) -> Result<ExitStatus> {
     let hides_ended = !states.is_empty();
@@ -157,9 +159,16 @@ pub async fn list_operations_in_states(
     let mut operations = OperationListing::new(context, filter, TimeOrder::Newest);
     let status = listing::run(context, &mut operations, page).await?;
 
-    if let Some((id, state)) = operations.unfinished {
+    if let Some(unfinished) = operations.unfinished {
+        let id = unfinished.operation_id;
+        let is_active = unfinished.wait.is_some();
         context.suggest(&command!("operation show {id}"), "review it");
-        context.console.suggest(steps_to_finish(id, &state));
+
+        // The list doesn't know whether a repair that has begun can still be cancelled.
+        let is_repair = unfinished.action.parse().is_ok_and(ChangeAction::is_repair);
+        let can_cancel = !(is_repair && unfinished.state == OperationState::Running);
+        let steps = steps_to_finish(id, &unfinished.state, is_active, can_cancel);
+        context.console.suggest(steps);
     } else if let Some(id) = operations.first_shown {
         context.suggest(&command!("operation show {id}"), "see its results");
     } else if hides_ended {
@@ -179,22 +188,24 @@ fn selected_services(context: &Context<'_>) -> Vec<String> {
 }
 
 /// Suggests how to continue or cancel an unfinished operation.
-pub(in crate::commands) fn steps_to_finish(id: Uuid, state: &str) -> [NextStep; 2] {
+///
+/// `is_active` means that a process is known to be working on it.
+pub(in crate::commands) fn steps_to_finish(
+    id: Uuid,
+    state: &OperationState,
+    is_active: bool,
+    can_cancel: bool,
+) -> Vec<NextStep> {
+    let go_on = match state {
+        _ if is_active => NextStep::new(&command!("operation watch {id}"), "follow it"),
+        OperationState::Running => NextStep::new(&command!("operation resume {id}"), "resume it"),
+        OperationState::Planned => NextStep::new(&command!("operation apply {id}"), "apply it"),
+        _ => NextStep::new(&command!("operation approve {id}"), "approve it"),
+    };
     let cancel = NextStep::new(&command!("operation cancel {id}"), "cancel it");
-    match state {
-        "running" => [
-            NextStep::new(&command!("operation resume {id}"), "resume it"),
-            cancel,
-        ],
-        "planned" => [
-            NextStep::new(&command!("operation apply {id}"), "apply it"),
-            cancel,
-        ],
-        _ => [
-            NextStep::new(&command!("operation approve {id}"), "approve it"),
-            cancel,
-        ],
-    }
+    std::iter::once(go_on)
+        .chain(can_cancel.then_some(cancel))
+        .collect()
 }
 
 struct OperationListing {
@@ -208,7 +219,7 @@ struct OperationListing {
     can_undo_own_change: Option<bool>,
     /// The id and state of the operation to suggest next steps for: the first one shown that has
     /// pending items, with preference for a running one.
-    unfinished: Option<(Uuid, String)>,
+    unfinished: Option<AuditedOperation>,
     first_shown: Option<Uuid>,
 }
 
@@ -228,10 +239,10 @@ impl OperationListing {
 
 /// Formats the item counts of a settled operation, or the state of an unsettled one.
 fn format_result(row: &AuditedOperation) -> String {
-    if row.state == "settled" {
+    if row.state == OperationState::Settled {
         format_item_counts(row)
     } else {
-        row.state.clone()
+        row.state.to_string()
     }
 }
 
@@ -273,7 +284,7 @@ fn detail_lines(row: &AuditedOperation) -> Vec<String> {
     {
         lines.push(format!("repair: {repair}"));
     }
-    if row.state != "settled" && row.matched > 0 {
+    if row.state != OperationState::Settled && row.matched > 0 {
         lines.push(format_item_counts(row));
     }
     if let Some(error) = &row.error {
@@ -342,16 +353,14 @@ impl listing::PagedList for OperationListing {
             self.can_undo_own_change.get_or_insert(can_be_undone);
         }
 
+        let is_running = |operation: &AuditedOperation| operation.state == OperationState::Running;
         let replaces_unfinished = self
             .unfinished
             .as_ref()
-            .is_none_or(|(_, state)| row.state == "running" && state != "running");
-        let is_open = matches!(
-            row.state.as_str(),
-            "awaiting-approval" | "planned" | "running"
-        );
-        if replaces_unfinished && is_open && row.pending > 0 {
-            self.unfinished = Some((row.operation_id, row.state.clone()));
+            .is_none_or(|unfinished| is_running(row) && !is_running(unfinished));
+        let has_work_left = row.pending > 0 || action.is_some_and(ChangeAction::is_repair);
+        if replaces_unfinished && row.state.is_open() && has_work_left {
+            self.unfinished = Some(row.clone());
         }
     }
 
@@ -419,7 +428,13 @@ pub static KIND: ReportKind<InService<OperationLine>> = ReportKind {
             "awaiting-approval, planned, running, settled (finished), refused (nothing was \
              changed), failed or cancelled",
         )
-        .with_cell(|line| line.operation.state.clone().into()),
+        .with_cell(|line| line.operation.state.name().into()),
+        Column::new(
+            "waits_for",
+            "why an operation that is being applied has paused: backlog or canary",
+        )
+        .wide_only()
+        .with_cell(|line| line.operation.wait.map(OperationWait::name).into()),
         Column::new(
             "matched",
             "total number of items: done + skipped + failed + pending",

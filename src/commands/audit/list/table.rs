@@ -3,6 +3,7 @@
 use super::{OperationLine, differing_role};
 use crate::base::ids::IdSpace;
 use crate::commands::operation::describe::OperationFacts;
+use crate::domain::operation::OperationState;
 use crate::output::format::{Cell, Column, Field, InService, Tone};
 use crate::store::operator::audit::AuditedOperation;
 
@@ -28,20 +29,30 @@ pub(super) const TABLE: &[Field<InService<OperationLine>>] = &[
 fn status_cell(operation: &AuditedOperation) -> Cell {
     let warning = |text: String| Cell::Text(text).toned(Tone::Warning);
 
-    match (operation.state.as_str(), operation.undone) {
-        ("awaiting-approval", _) => warning("needs approval".to_owned()),
-        ("running", _) if operation.pending > 0 => warning(format!("{} left", operation.pending)),
-        ("running", _) => warning("running".to_owned()),
-        ("failed", _) => Cell::text("failed").toned(Tone::Urgent),
+    if let Some(wait) = operation.wait {
+        return warning(format!("{}, {} left", wait.label(), operation.pending));
+    }
+
+    match (&operation.state, operation.undone) {
+        (OperationState::AwaitingApproval, _) => warning("needs approval".to_owned()),
+        (OperationState::Running, _) if operation.pending > 0 => {
+            warning(format!("{} left", operation.pending))
+        }
+        (OperationState::Running, _) => warning("running".to_owned()),
+        (OperationState::Failed, _) => Cell::text("failed").toned(Tone::Urgent),
         _ if operation.glass_broken_at.is_some() => warning("approval skipped".to_owned()),
         (_, Some(undone)) if undone >= operation.done => Cell::text("undone"),
         (_, Some(undone)) => Cell::Text(format!("{undone} undone")),
-        ("settled", _) if operation.failed > 0 => {
+        (OperationState::Settled, _) if operation.failed > 0 => {
             Cell::Text(format!("{} failed", operation.failed)).toned(Tone::Urgent)
         }
-        ("settled", _) if operation.skipped > 0 => format!("{} skipped", operation.skipped).into(),
-        ("settled", _) if operation.pending > 0 => format!("{} not done", operation.pending).into(),
-        ("settled", _) => Cell::None,
-        (state, _) => Cell::text(state),
+        (OperationState::Settled, _) if operation.skipped > 0 => {
+            format!("{} skipped", operation.skipped).into()
+        }
+        (OperationState::Settled, _) if operation.pending > 0 => {
+            format!("{} not done", operation.pending).into()
+        }
+        (OperationState::Settled, _) => Cell::None,
+        (state, _) => Cell::text(state.name()),
     }
 }

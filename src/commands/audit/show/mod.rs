@@ -11,7 +11,9 @@ use uuid::Uuid;
 use super::row_changes::describe_changes;
 use crate::base::ids::IdSpace;
 use crate::base::text::counted;
-use crate::commands::operation::describe::{describe_approval, describe_pruning};
+use crate::commands::operation::describe::{
+    describe_approval, describe_changed_pace, describe_pruning,
+};
 use crate::domain::change::ChangeAction;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::{ExitStatus, Result};
@@ -100,7 +102,7 @@ impl AuditShowArgs {
         let payload = PayloadFormatter::for_audit_log(&context.settings, self.raw);
         if self.raw {
             Self::exposed_messages(&operations)
-                .record(context, &self.view_reason.action_reason(&context.settings))
+                .record(context, &self.view_reason.action_reason(&context.settings)?)
                 .await;
         }
 
@@ -150,6 +152,11 @@ impl AuditShowArgs {
                 ));
             }
 
+            let parameters = &row.operation.parameters;
+            for pace in &row.changed_paces {
+                notes.push(describe_changed_pace(id, parameters, pace));
+            }
+
             let hidden_count = self.count_matching(&row.operation) - row.items.len() as i64;
             if hidden_count > 0 {
                 let hidden = counted(hidden_count, "more item", "more items");
@@ -192,6 +199,7 @@ impl AuditShowArgs {
                     items: audit::fetch_items(tx, id, item_limit, self.raw, &self.results).await?,
                     pruned: retention::fetch_prune_summary(tx, id).await?,
                     progress: fetch_progress(tx, id).await?,
+                    changed_paces: bulk::fetch_changed_paces(tx, id).await?,
                 });
             }
             Ok(recorded_operations)
@@ -237,6 +245,7 @@ struct RecordedOperation {
     pruned: Option<PruneSummary>,
     /// Has the approver's decision. `None` if the schema predates approvals.
     progress: Option<OperationProgress>,
+    changed_paces: Vec<Value>,
 }
 
 impl RecordedOperation {
@@ -250,6 +259,7 @@ impl RecordedOperation {
                 .collect(),
             pruned: self.pruned,
             progress: self.progress,
+            changed_paces: self.changed_paces,
         }
     }
 }
@@ -259,6 +269,7 @@ pub struct OperationRow {
     items: Vec<AuditItemRow>,
     pruned: Option<PruneSummary>,
     progress: Option<OperationProgress>,
+    changed_paces: Vec<Value>,
 }
 
 /// An item prepared for display, with its saved rows redacted unless `--raw` was given.
@@ -421,7 +432,7 @@ pub static KIND: ReportKind<OperationRow> = ReportKind {
             "state",
             "settled (finished), refused (nothing was changed), failed or running",
         )
-        .with_cell(|row| row.operation.state.clone().into()),
+        .with_cell(|row| row.operation.state.name().into()),
         Column::new("service", "service schema")
             .with_cell(|row| row.operation.service.clone().into()),
         Column::new("reason", "reason for the change")

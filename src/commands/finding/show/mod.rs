@@ -5,6 +5,7 @@ mod screen;
 use std::collections::BTreeMap;
 
 use clap::Args;
+use uuid::Uuid;
 
 use super::list::selected_services;
 use crate::base::ids::{IdSpace, parse_uuid};
@@ -15,6 +16,7 @@ use crate::domain::saga::SagaDefinition;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::{command, quote};
+use crate::output::format::Screen;
 use crate::output::format::{
     Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary,
 };
@@ -68,6 +70,21 @@ impl FindingShowArgs {
             !unmatched.is_empty(),
         ))
     }
+}
+
+/// Draws the screen of one finding, and returns it with the command that fixes the finding.
+pub async fn explain(
+    context: &mut Context<'_>,
+    id: Uuid,
+) -> Result<(Screen, Option<ViolationRemedy>)> {
+    let sagas = &context.settings.sagas.or_default().value;
+    let mut rows = context
+        .store
+        .read_without_service(async |tx| read_findings(tx, &[], &[id.to_string()], sagas).await)
+        .await?;
+
+    let screen = screen::draw(&rows, context.console.layout());
+    Ok((screen, rows.pop().and_then(|row| row.remedy)))
 }
 
 async fn read_findings(

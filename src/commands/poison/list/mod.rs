@@ -27,12 +27,14 @@ use crate::output::format::{
     Cell, Column, ColumnLookup, ColumnSelection, InService, NextStep, ReportKind, ReportShape,
 };
 use crate::reporting::error_cells::{error_cell, signature_cell};
+use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::verdicts::{
     ATTEMPTS_USED_UP, RULE, RowJudgement, VERDICT, attempts_used_up_cell, judge_rows, rule_cell,
     verdict_cell,
 };
 use crate::session::context::Context;
+use crate::store::Store;
 use crate::store::service::streams;
 use crate::store::service::work_rows::RowKey;
 use crate::store::service::work_rows::poison::{
@@ -108,6 +110,26 @@ impl PoisonListArgs {
     }
 }
 
+/// Fetches the messages with the most attempts, of those that have at least `min_attempts`.
+pub async fn fetch_candidates(
+    store: &mut Store,
+    min_attempts: i32,
+    limit: usize,
+) -> Result<FirstLines<PoisonRow>> {
+    let mut filter = WorkFilter::default();
+    filter.messages.attempts.min = Some(min_attempts);
+
+    let mut list = PoisonListing {
+        promote_flags: None,
+        filter,
+        max_attempts: DEFAULT_MAX_ATTEMPTS,
+        by_signature: false,
+        order: CandidateOrder::Attempts,
+        shown: PoisonTotals::default(),
+    };
+    listing::fetch_first(store, &mut list, limit).await
+}
+
 struct PoisonListing {
     /// The flags that make `promote` select the same messages, if it is safe to suggest that.
     promote_flags: Option<String>,
@@ -121,12 +143,12 @@ struct PoisonListing {
 
 /// A poison candidate, as of the transaction's snapshot.
 pub struct PoisonRow {
-    work: WorkRow,
+    pub work: WorkRow,
     state: WorkState,
     /// Whether it is due, but no instance will claim or finish it.
     is_stuck: bool,
     has_attempts_left: bool,
-    dead_lettered_in: Option<Duration>,
+    pub dead_lettered_in: Option<Duration>,
     judged: RowJudgement,
 }
 

@@ -38,7 +38,7 @@ pub(super) const TABLE: &[Field<InService<PoisonRow>>] = &[
 
 impl PoisonRow {
     /// What sets the message apart from one that just waits for its next attempt.
-    fn status_cell(&self) -> Cell {
+    pub fn status_cell(&self) -> Cell {
         match self.state {
             _ if self.is_stuck => Cell::text("stuck").toned(Tone::Urgent),
             WorkState::Parked => Cell::text("parked").toned(Tone::Warning),
@@ -50,7 +50,8 @@ impl PoisonRow {
         }
     }
 
-    fn fails_silently(&self) -> bool {
+    /// Whether it has had several attempts, and none of them reported an error.
+    pub fn fails_silently(&self) -> bool {
         self.work.error.is_none()
             && !self.work.status.is_failed()
             && self.work.tries() >= MIN_SILENT_ATTEMPTS

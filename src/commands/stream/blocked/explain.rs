@@ -31,8 +31,13 @@ use crate::store::service::streams::{
 
 /// Default timeout for an unindexed search.
 const DEFAULT_SCAN_LIMIT: Duration = Duration::from_secs(2);
+const DEFAULT_SEARCH: StreamScanLimit = StreamScanLimit {
+    scan_limit: DEFAULT_SCAN_LIMIT,
+    is_explicit: false,
+};
 
 /// Selects lanes of the stream. An empty list allows any value.
+#[derive(Default)]
 pub struct LaneFilter {
     pub tables: Vec<WorkTable>,
     /// Matched against the verdict on the lane's subject row.
@@ -255,6 +260,35 @@ async fn examine(
     })
 }
 
+/// Draws the screen of `stream blocked --oldest`. Returns `None` if no message is waiting.
+pub async fn draw_oldest(context: &mut Context<'_>) -> Result<Option<Screen>> {
+    let verdict_filter = MessageFilter {
+        judge: judge_for(&[], &context.settings)?,
+        ..MessageFilter::default()
+    };
+    let read = async |tx: &mut ReadTx<'_>| {
+        let Some(oldest) = streams::find_oldest(tx, &[]).await? else {
+            return Ok(None);
+        };
+
+        let id = oldest.message_id;
+        let needs_verdicts = true;
+        let diagnosis =
+            examine(tx, id, DEFAULT_SEARCH, &[], &verdict_filter, needs_verdicts).await?;
+        Ok(Some((id, diagnosis)))
+    };
+    let Some((id, diagnosis)) = context.store.read(read).await? else {
+        return Ok(None);
+    };
+
+    let console = &mut *context.console;
+    console.abbreviate(IdSpace::Messages, diagnosis.queued_ids(id));
+    let filter = LaneFilter::default();
+    Ok(Some(
+        StreamScreen::new(id, &filter, &diagnosis).draw(console.layout()),
+    ))
+}
+
 /// Diagnoses the lanes of this table in which a stream is blocked.
 ///
 /// If `id` is a message, its lane is included even if it blocks no other message.
@@ -268,12 +302,16 @@ pub async fn fetch_blocked_lanes(
         judge: judge_for(&[], settings)?,
         ..MessageFilter::default()
     };
-    let search = StreamScanLimit {
-        scan_limit: DEFAULT_SCAN_LIMIT,
-        is_explicit: false,
-    };
     let needs_verdicts = true;
-    let diagnosis = examine(tx, id, search, &[table], &verdict_filter, needs_verdicts).await?;
+    let diagnosis = examine(
+        tx,
+        id,
+        DEFAULT_SEARCH,
+        &[table],
+        &verdict_filter,
+        needs_verdicts,
+    )
+    .await?;
 
     let lanes = diagnosis.lanes.into_iter().map(|(lane, _)| lane);
     Ok(lanes

@@ -36,9 +36,11 @@ use crate::output::format::{
     Summary,
 };
 use crate::reporting::error_cells::first_line_cell;
+use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::verdicts::{RULE, VERDICT, judge_rows, rule_cell, verdict_cell};
 use crate::session::context::Context;
+use crate::store::Store;
 use crate::store::service::health::{self, CheckupExtent};
 use crate::store::service::streams::{self, LanePosition};
 use crate::store::{DecodedRow, ReadTx};
@@ -138,9 +140,7 @@ impl StreamBlockedArgs {
             filter,
             conditions,
             verdict_filter,
-            is_truncated: false,
-            by_service: BTreeMap::new(),
-            worst_shown: None,
+            ..BlockedStreams::default()
         };
 
         let status = listing::run(context, &mut list, &self.page).await?;
@@ -149,6 +149,20 @@ impl StreamBlockedArgs {
     }
 }
 
+/// Fetches the heads of the streams that have been blocked the longest.
+pub async fn fetch_heads(
+    store: &mut Store,
+    filter: streams::BlockedFilter,
+    limit: usize,
+) -> Result<FirstLines<BlockedHead>> {
+    let mut list = BlockedStreams {
+        filter,
+        ..BlockedStreams::default()
+    };
+    listing::fetch_first(store, &mut list, limit).await
+}
+
+#[derive(Default)]
 struct BlockedStreams {
     filter: streams::BlockedFilter,
     conditions: Vec<WhereClause>,
@@ -237,9 +251,9 @@ struct BlockedLane {
 pub struct BlockedHead {
     stream_id: Option<Uuid>,
     since: Instant,
-    followers: Option<i64>,
-    facts: RowFacts,
-    cause: WaitCause,
+    pub followers: Option<i64>,
+    pub facts: RowFacts,
+    pub cause: WaitCause,
     label: WaitLabel,
     judgement: Option<Judgement>,
 }

@@ -60,7 +60,7 @@ pub fn describe_backlog(lane: &LaneDiagnosis, layout: &Layout) -> Option<String>
 }
 
 /// Draws the lane's messages, followed by the sentences that explain them.
-pub(super) fn draw_lane(lane: &LaneDiagnosis, verdict: Option<Verdict>, layout: &Layout) -> Screen {
+pub fn draw_lane(lane: &LaneDiagnosis, verdict: Option<Verdict>, layout: &Layout) -> Screen {
     let mut screen = Screen::default();
     let Some((facts, cause)) = &lane.subject else {
         return screen;

@@ -34,13 +34,18 @@ pub(super) const COLUMNS: &[Field<InService<BlockedHead>>] = &[
         .with_cell(|head| Cell::Age(head.since)),
     Column::titled("Why")
         .showing("error")
-        .with_cell(|head| head.mute_unless_stuck(wait_cell(&head.facts, &head.cause, head.label))),
+        .with_cell(|head| head.mute_unless_stuck(head.wait_cell())),
     Column::titled("Error")
         .low_priority()
         .with_cell(|head| head.mute_unless_stuck(error_cell(head.facts.row.error.as_deref()))),
 ];
 
 impl BlockedHead {
+    /// Says why the message doesn't run.
+    pub fn wait_cell(&self) -> Cell {
+        wait_cell(&self.facts, &self.cause, self.label)
+    }
+
     /// The message type, or the name of the projection.
     fn subject_name(&self) -> Option<&str> {
         let row = &self.facts.row;

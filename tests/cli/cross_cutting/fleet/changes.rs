@@ -43,8 +43,15 @@ async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_
         screens.add_stderr(&output);
     }
 
-    shop.run(&format!("replay --fleet shop --reason r --yes -- {letter}"))
-        .expect_status(2);
+    let output = shop
+        .run(&format!(
+            "--utc replay --fleet shop --reason=r --yes -- {letter}"
+        ))
+        .expect_status(5);
+    assert_eq!(
+        output.stdout.lines().last().unwrap(),
+        format!("whizbang replay --profile orders --reason=r --yes --utc -- {letter}")
+    );
     shop.run(&format!(
         "replay {} --fleet shop --reason r --yes",
         Uuid::now_v7()

@@ -2,6 +2,7 @@
 
 mod configured;
 mod released;
+mod write_access;
 
 use serde_json::Value;
 

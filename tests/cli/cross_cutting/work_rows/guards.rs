@@ -463,3 +463,26 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
         }
     }
 }
+
+#[tokio::test]
+async fn an_operation_records_only_the_table_that_the_operator_named() {
+    let db = TestDatabase::new(Era::C).await;
+    db.insert(Row::outbox()).await;
+    db.insert(Row::perspective_event()).await;
+
+    for words in [&["park"][..], &["unpark", "--table", "outbox"]] {
+        Whizbang::new(&db)
+            .args(words)
+            .args(["--all", "--reason", "test", "--yes"])
+            .run()
+            .expect_status(0);
+    }
+
+    let tables: Vec<Option<String>> = db
+        .scalar(
+            "SELECT array_agg(parameters ->> 'table' ORDER BY action) \
+             FROM whizbang_operator.operations WHERE action IN ('park', 'unpark')",
+        )
+        .await;
+    assert_eq!(tables, [None, Some("outbox".to_owned())]);
+}

@@ -8,6 +8,7 @@ use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::{SCHEMA, TestDatabase};
+use crate::support::operator::only_grants;
 use crate::support::row::{Row, time};
 
 on_every_era!(
@@ -112,7 +113,7 @@ async fn liveness_is_not_guessed_if_the_function_fails(db: TestDatabase) {
     let execute = format!(
         "GRANT EXECUTE ON FUNCTION {SCHEMA}.wh_instance_is_live(p_instance_id uuid) TO \"{role}\""
     );
-    let others = grants.stdout.replace(&execute, "--");
+    let others = only_grants(&grants.stdout).replace(&execute, "--");
     let grants = grants.stdout;
     assert!(grants.contains(&execute), "{grants}");
 

@@ -1,0 +1,88 @@
+//! The pictures of the triage screen, which are taken from a real run on the demo.
+
+use std::collections::BTreeSet;
+
+use regex_lite::Regex;
+
+use super::manual::{is_blessing, root};
+use crate::demo::Demo;
+use crate::support::picture::{Scene, render_svg};
+use crate::support::triage::TriageScreen;
+
+/// The words in a picture, without those that depend on the clock.
+fn words(svg: &str) -> BTreeSet<&str> {
+    let texts = Regex::new("<text [^>]*>([^<]*)").unwrap();
+    let is_word = |word: &&str| word.len() > 3 && word.chars().all(|c| c.is_ascii_alphabetic());
+
+    let texts = texts
+        .captures_iter(svg)
+        .map(|found| found.get(1).unwrap().as_str());
+    texts
+        .flat_map(str::split_whitespace)
+        .filter(is_word)
+        .collect()
+}
+
+/// Replays the demo's throttled payments and frees a stuck stream.
+fn film_incident(screen: &mut TriageScreen) -> Vec<Scene> {
+    let mut scenes = Vec::new();
+    let mut film = |screen: &TriageScreen, seconds| {
+        scenes.push(Scene {
+            screen: screen.capture(),
+            seconds,
+        });
+    };
+
+    screen.expect_number("Stuck sagas", Some(10));
+    screen.expect_screen("0 a minute");
+    screen.select_problem("Dead letters");
+    screen.press("l", "1 of 14");
+    screen.expect_screen("x give up  Enter messages");
+    film(screen, 4.0);
+
+    screen.press("jj", "3 of 14");
+    screen.expect_screen("r replay  p hold");
+    film(screen, 3.5);
+    screen.press("r", "Enter confirm");
+    film(screen, 3.0);
+    screen.press("\u{1b}[C", "(•) all 3");
+    screen.press("the payment provider is back", "provider is back");
+    film(screen, 2.5);
+    screen.press("\r", "Replayed 3");
+    screen.expect_number("Dead letters", Some(25));
+    screen.expect_screen("x give up  Enter messages");
+    film(screen, 3.0);
+
+    screen.select_problem("Stuck streams");
+    screen.press("l", "d promote  m report");
+    film(screen, 4.0);
+    screen.press("d", "Enter confirm");
+    screen.press("the bank confirmed the payout", "confirmed the payout");
+    film(screen, 3.0);
+    screen.press("\r", "Moved message");
+    screen.expect_number("Stuck streams", Some(1));
+    screen.select_problem("Your changes");
+    screen.press("l", "1 of 2");
+    screen.expect_screen("u undo");
+    film(screen, 4.0);
+    scenes
+}
+
+#[test]
+fn the_pictures_show_what_the_program_prints() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    let program = demo.command(&[]).env("WHIZBANG_PROFILE", "demo");
+    let scenes = film_incident(&mut TriageScreen::open_with_size(program, 31, 116));
+
+    let still = render_svg(&scenes[..1]);
+    let still_path = root().join("docs/reference/triage.svg");
+    if is_blessing() {
+        std::fs::write(still_path, still).unwrap();
+        std::fs::write(root().join("docs/incident.svg"), render_svg(&scenes)).unwrap();
+    } else {
+        let stored = std::fs::read_to_string(still_path).unwrap();
+        let hint = "run `WHIZBANG_BLESS=1 cargo test --test cli pictures`";
+        assert_eq!(words(&stored), words(&still), "{hint}");
+    }
+}
