@@ -108,7 +108,7 @@ impl ConnectArgs {
         // Validate `--columns` before prompting.
         console.layout().select_columns(&KIND)?;
 
-        let overrides = ParameterOverrides::from_iter(self.overrides.clone());
+        let overrides = ParameterOverrides::from_flags(&self.overrides, env)?;
         let connection = self.choose_connection(console, &overrides, env)?;
         let mut profile = NewProfile {
             name: self

@@ -1,12 +1,14 @@
 //! A profile's `parameters`, which replace those of a connection string that the user can't edit.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use serde::Deserialize;
 
-use super::ConnectionString;
 use super::drivers::{self, DriverParameter};
+use super::{ConnectionString, FILE_PARAMETERS};
 use crate::error::{Error, Result};
+use crate::settings::env::Env;
 use crate::settings::mask::Secret;
 use crate::settings::origin::Origin;
 use crate::settings::parameters;
@@ -21,6 +23,30 @@ impl ParameterOverrides {
         "to override a parameter, pass `--set 'NAME=VALUE'`; an empty value removes it";
     pub(in crate::settings) const PROFILE_HINT: &str =
         "to override a parameter, set it in the profile's `parameters`; an empty value removes it";
+
+    /// Prepares the values of `--set` for a profile, which must hold no password and must work in
+    /// every folder.
+    pub fn from_flags(pairs: &[(String, String)], env: &Env) -> Result<Self> {
+        let prepare = |(name, value): &(String, String)| {
+            let parameter = canonical_name(name);
+            let value = match parameter.as_str() {
+                _ if value.is_empty() => String::new(),
+                "password" | "sslpassword" => {
+                    let message = format!("`--set` would save `{name}` in plain text");
+                    return Err(Error::usage(message).hint(
+                        "use `--password-command`, or remove the password with `--set Password=` \
+                         and supply it in PGPASSWORD or the password file",
+                    ));
+                }
+                parameter if FILE_PARAMETERS.contains(&parameter) && value != "system" => {
+                    env.absolute_path(Path::new(value)).display().to_string()
+                }
+                _ => value.clone(),
+            };
+            Ok((name.clone(), value))
+        };
+        pairs.iter().map(prepare).collect()
+    }
 
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         let pairs = self.0.iter();

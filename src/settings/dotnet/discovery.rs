@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use super::DEVELOPMENT;
 use super::connection::{DiscoveredConnection, ResolvedString};
 use super::project::{LAUNCH_FILE, ProjectKind};
 use super::resolve::ProjectResolver;
@@ -139,9 +140,15 @@ impl DotnetDiscovery<'_> {
         let is_allowed =
             |string: &&ResolvedString| string.is_in_scope || self.search.environment.is_none();
         let mut relevant: Vec<_> = self.relevant().filter(is_allowed).collect();
-        if relevant.is_empty() {
-            relevant.extend(self.unidentified().filter(is_allowed));
-        }
+
+        // An empty string or a placeholder may be for PostgreSQL too, especially if another service
+        // uses the same name for its database.
+        let names = Vec::from_iter(relevant.iter().filter_map(|string| string.name()));
+        let has_no_other = relevant.is_empty();
+        let is_likely = |string: &&ResolvedString| {
+            has_no_other || names.iter().any(|name| string.has_name(name))
+        };
+        relevant.extend(self.unidentified().filter(is_allowed).filter(is_likely));
 
         match distinct(relevant) {
             choices if choices.is_empty() => Err(self.nothing_found_error()),
@@ -180,26 +187,57 @@ impl DotnetDiscovery<'_> {
         let is_remote = string.database().is_some_and(|address| !address.is_local());
         let production = self.find_in_production(string);
 
-        if let Some(requested) = self.search.environment
-            && !is_production(requested)
-            && let Some(production) = production
-        {
-            let message = format!(
-                "{} uses the same database as {}: {}",
-                string.environment,
-                production.environment,
-                production.label()
-            );
-            return Err(Error::usage(message)
-                .hint("use `--environment production`, so that changes need extra confirmation")
-                .hint(format!(
-                    "if it isn't production, pass {} instead of the folder",
-                    describe_narrower_source(string)
-                )));
+        if let Some(requested) = self.search.environment {
+            let wants_production = is_production(requested);
+            if !wants_production && let Some(production) = production {
+                return Err(same_as_production_error(string, production));
+            }
+
+            // Many services keep the string for development, or that for production, in the base
+            // file.
+            let may_inherit =
+                requested.eq_ignore_ascii_case(DEVELOPMENT) || (wants_production && is_remote);
+            if !may_inherit {
+                self.reject_if_inherited(string)?;
+            }
         }
 
         let connection = string.require_usable(is_remote || production.is_some());
         connection.map_err(|error| self.add_aspire_hint(error))
+    }
+
+    /// Fails if a string is only the base file's default, which other deployed environments
+    /// replace. The name of the environment is then probably misspelled.
+    fn reject_if_inherited(&self, string: &ResolvedString) -> Result<()> {
+        let Some(effective) = string.effective() else {
+            return Ok(());
+        };
+        let is_from_file = matches!(effective.definition.source, UrlSource::File { .. });
+        if effective.is_specific || !is_from_file || string.database().is_none() {
+            return Ok(());
+        }
+
+        let replacements = distinct(self.strings.iter().filter(|other| {
+            other.project_dir == string.project_dir
+                && other.has_name(&effective.definition.name)
+                && other.effective().is_some_and(|other| other.is_specific)
+                && !other.environment.eq_ignore_ascii_case(DEVELOPMENT)
+        }));
+        if replacements.is_empty() {
+            return Ok(());
+        }
+
+        let message = format!(
+            "{} has no connection string of its own, so it would use {}",
+            string.environment,
+            string.label()
+        );
+        let hints = replacements.into_iter().map(describe_environment);
+        let error = hints.fold(Error::usage(message), Error::hint);
+        Err(error.hint(format!(
+            "to use that string anyway, pass {} instead of the folder",
+            string.location()
+        )))
     }
 
     /// Remarks on what may make `connection` the wrong one.
@@ -291,7 +329,7 @@ impl DotnetDiscovery<'_> {
         );
 
         let others = distinct(self.relevant()).into_iter();
-        let hints = others.map(|other| format!("{} has {}", other.environment, other.label()));
+        let hints = others.map(describe_environment);
         let error = hints.fold(Error::new(ExitStatus::Empty, message), Error::hint);
         self.add_aspire_hint(error.hint(
             "pass the folder with appsettings.json, a .env file or a mounted Secret, or set \
@@ -306,6 +344,25 @@ impl DotnetDiscovery<'_> {
             error
         }
     }
+}
+
+fn describe_environment(string: &ResolvedString) -> String {
+    format!("{} has {}", string.environment, string.label())
+}
+
+fn same_as_production_error(string: &ResolvedString, production: &ResolvedString) -> Error {
+    let message = format!(
+        "{} uses the same database as {}: {}",
+        string.environment,
+        production.environment,
+        production.label()
+    );
+    Error::usage(message)
+        .hint("use `--environment production`, so that changes need extra confirmation")
+        .hint(format!(
+            "if it isn't production, pass {} instead of the folder",
+            describe_narrower_source(string)
+        ))
 }
 
 /// Names what to pass to `connect` so that it reads nothing but this string.

@@ -18,5 +18,6 @@ mod value;
 pub use connection::DiscoveredConnection;
 pub use discovery::{ConnectionChoice, ConnectionSearch};
 
+const STAGING: &str = "Staging";
 const PRODUCTION: &str = "Production";
 const DEVELOPMENT: &str = "Development";

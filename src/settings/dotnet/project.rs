@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use super::launch::{self, LaunchProfile};
 use super::layer::{ConfigLayer, SourceFile, UnreadableSource, connection_name};
 use super::settings_file::{self, SettingsFormat};
-use super::user_secrets;
+use super::{DEVELOPMENT, STAGING, user_secrets};
 use crate::settings::env::Env;
+use crate::settings::resolve::is_production;
 
 const BASE_FILE: &str = "appsettings.json";
 pub const LAUNCH_FILE: &str = "launchSettings.json";
@@ -115,7 +116,9 @@ impl ProjectReader<'_> {
 
             let entries = settings_file::parse_variables(&text);
             let variables = LaunchProfile::from_entries(file, &entries, "");
-            environment = variables.environment;
+            environment = variables
+                .environment
+                .or_else(|| environment_of_dotenv(name).map(str::to_owned));
             if !variables.definitions.is_empty() || is_dotenv(name) {
                 return Ok(variables.definitions);
             }
@@ -202,6 +205,20 @@ fn is_app_settings(path: &Path) -> bool {
 
 fn is_dotenv(name: &str) -> bool {
     name.split('.').skip(1).any(|part| part == "env")
+}
+
+/// Finds the environment in a name such as `.env.production` or `staging.env`. Other words, such as
+/// `local`, are not environments.
+fn environment_of_dotenv(name: &str) -> Option<&str> {
+    let is_environment = |word: &&str| {
+        is_production(word)
+            || [STAGING, DEVELOPMENT]
+                .iter()
+                .any(|known| known.eq_ignore_ascii_case(word))
+    };
+    name.split('.')
+        .find(is_environment)
+        .filter(|_| is_dotenv(name))
 }
 
 /// Extracts the environment from a file name: `Staging` for `appsettings.Staging.json`.

@@ -240,6 +240,77 @@ fn a_named_env_file_or_mounted_secret_is_read_again_for_each_command() {
 }
 
 #[test]
+fn a_service_without_a_string_does_not_get_that_of_another_service() {
+    let home = tempfile::tempdir().unwrap();
+    let write =
+        |file: &str, string: &str| write_file(&home.path().join(file), settings_with(string));
+    write("Orders/appsettings.json", "");
+    write("Billing/appsettings.json", "Host=db;Database=billing");
+
+    let error = choose(home.path(), None, &env_with_home(home.path())).unwrap_err();
+    assert!(error_text(&error).contains("found several connection strings"));
+}
+
+#[test]
+fn a_misspelled_environment_does_not_get_the_base_string() {
+    let home = tempfile::tempdir().unwrap();
+    let env = env_with_home(home.path());
+    let base = home.path().join("appsettings.json");
+    let overlay = home.path().join("appsettings.Production-EU.json");
+    write_file(&base, settings_with("Host=localhost;Database=dev"));
+    write_file(&overlay, settings_with("Host=db;Database=eu"));
+
+    for environment in ["production", "production-ue"] {
+        let error = choose(home.path(), Some(environment), &env).unwrap_err();
+        assert!(error_text(&error).contains("Production-EU has"));
+        assert!(choose(&base, Some(environment), &env).is_ok());
+    }
+    assert!(choose(home.path(), Some("development"), &env).is_ok());
+}
+
+#[test]
+fn an_env_file_belongs_to_the_environment_in_its_name() {
+    let home = tempfile::tempdir().unwrap();
+    let env = env_with_home(home.path());
+
+    for (name, is_production) in [
+        (".env.production", true),
+        ("prod.env", true),
+        (".env.local", false),
+    ] {
+        let path = home.path().join(name);
+        write_file(&path, "ConnectionStrings__orders=Host=localhost;Database=a");
+
+        let connection = choose(&path, None, &env).unwrap();
+        assert_eq!(connection.looks_like_production, is_production, "{name}");
+        assert_eq!(
+            choose(&path, Some("development"), &env).is_err(),
+            is_production,
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn overrides_from_flags_have_no_password_and_no_relative_path() {
+    let home = tempfile::tempdir().unwrap();
+    let env = env_with_home(home.path());
+    let saved_value = |name: &str, value: &str| {
+        let overrides = ParameterOverrides::from_flags(&[(name.into(), value.into())], &env);
+        Some(overrides.ok()?.iter().next()?.1.to_owned())
+    };
+
+    assert_eq!(saved_value("Password", "hunter2"), None);
+    assert_eq!(saved_value("pwd", "hunter2"), None);
+    assert_eq!(saved_value("Password", "").unwrap(), "");
+    assert_eq!(saved_value("sslrootcert", "system").unwrap(), "system");
+    assert_eq!(
+        Path::new(&saved_value("Root Certificate", "ca.pem").unwrap()),
+        env.absolute_path(Path::new("ca.pem"))
+    );
+}
+
+#[test]
 fn under_aspire_the_error_says_where_the_string_is() {
     let home = tempfile::tempdir().unwrap();
     let app_host = r#"<Project Sdk="Aspire.AppHost.Sdk/13.0.0"/>"#;
