@@ -8,7 +8,7 @@ use crate::base::text::counted;
 use crate::changes::consent::prompt::{self, ConfirmationQuestion};
 use crate::changes::{reason_before_preview, resolve_reason};
 use crate::domain::change::ChangeAction;
-use crate::domain::saga::repair::RepairProposal;
+use crate::domain::saga::repair::{RepairProposal, SagaRepair};
 use crate::error::Result;
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::format::{Entry, Screen, Text, Tone};
@@ -96,6 +96,10 @@ impl RepairPreview<'_> {
         }
         for warning in &self.warnings {
             screen.line(Text::from(as_sentence(warning)).toned(Tone::Warning));
+        }
+        let compensation = Some(RepairProposal::Make(SagaRepair::Compensate));
+        if self.due.iter().any(|case| case.proposal == compensation) {
+            screen.line("A compensation first puts the saga's pending messages on hold.");
         }
         screen.line("Repairs can't be undone.");
         screen

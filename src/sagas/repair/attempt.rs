@@ -16,7 +16,7 @@ use crate::domain::change::ItemResult;
 use crate::domain::saga::SagaStatus;
 use crate::domain::saga::repair::{
     NextRepairStep, ParticipantAnswer, RecordedRepair, RepairEffect, RepairKey, RepairProposal,
-    RepairResult, RepairState, SagaRepair, is_late, judge,
+    RepairResult, RepairState, SagaRepair, is_late, judge, steps_done,
 };
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
@@ -243,7 +243,7 @@ impl RepairSession<'_> {
         if task.proposal(&result.before) == Some(RepairProposal::NotUndone) {
             return self.record_not_undone(context, attempt, result).await;
         }
-        if let Some(refusal) = task.check_answers(&result.before) {
+        if let Some(refusal) = self.check_answers(&result.before) {
             return Ok(Err(refusal));
         }
         let pending = match hold::find_pending(context, task).await? {
@@ -269,7 +269,7 @@ impl RepairSession<'_> {
 
             // Messages that were in flight during the first probe have arrived by now, or are held.
             result.before = self.probe(context, prober).await?;
-            if let Some(refusal) = task.check_answers(&result.before) {
+            if let Some(refusal) = self.check_answers(&result.before) {
                 return Ok(Err(refusal));
             }
         }
@@ -279,6 +279,20 @@ impl RepairSession<'_> {
             result.parked_ids = pending.parked_ids;
         }
         Ok(effect.map(|effect| CarriedOut::Effect(effect, started_at)))
+    }
+
+    /// Checks the participants' answers against the rules of the repair, and against its plan. A
+    /// step can take effect without changing the saga, and nobody has agreed to undo it then.
+    fn check_answers(&self, answers: &[ParticipantAnswer]) -> Option<RepairRefusal> {
+        if let Some(refusal) = self.task.check_answers(answers) {
+            return Some(refusal);
+        }
+
+        let planned = self.operation.options.undoes.as_ref()?;
+        let mut done = steps_done(answers).into_iter();
+        let late = done.find(|step| planned.iter().all(|planned| planned != step))?;
+        let why = format!("the step {late} has taken effect since the repair was planned");
+        Some(RepairRefusal::new("moved", why))
     }
 
     /// Checks the plan and the saga's other repairs for a reason to refuse.

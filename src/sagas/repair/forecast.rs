@@ -12,7 +12,7 @@ use crate::changes::new_operation_spec;
 use crate::domain::saga::SagaStatus;
 use crate::domain::saga::repair::{
     NextRepairStep, ParticipantAnswer, RecordedRepair, RepairForecast, SagaRepair,
-    first_unproved_answer,
+    first_unproved_answer, steps_done,
 };
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
@@ -102,6 +102,10 @@ async fn forecast_from_answers(
         Ok(holds) => {
             forecast.description = describe_effect(task, history, holds.len(), answers);
             forecast.holds = holds;
+            if task.repair == SagaRepair::Compensate {
+                let steps = steps_done(answers).into_iter();
+                forecast.undoes = Some(steps.map(str::to_owned).collect());
+            }
             forecast.warnings = find_warnings(task, history, answers);
         }
         Err(refusal) => {

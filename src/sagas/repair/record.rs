@@ -39,6 +39,9 @@ pub struct RepairOptions {
     /// versions didn't record them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) follows: Option<Vec<Uuid>>,
+    /// The steps that a compensation may undo. Earlier versions didn't record them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) undoes: Option<Vec<String>>,
     /// What the planner was shown, and an approver is.
     #[serde(default)]
     preview: String,
@@ -78,6 +81,7 @@ impl RepairTask<'_> {
             revision: Some(forecast.revision.clone()),
             again: self.is_repeat(),
             follows: forecast.follows.clone(),
+            undoes: forecast.undoes.clone(),
             preview: match forecast.refusal_code {
                 Some(_) => String::new(),
                 None => forecast.description.clone(),

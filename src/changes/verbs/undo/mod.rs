@@ -128,7 +128,7 @@ fn explain_missing_undo(action: ChangeAction) -> &'static str {
         ChangeAction::Restore => "only a purge can remove the finished dead letters it restored",
         ChangeAction::Undo => "only the original command can repeat the change",
         ChangeAction::Compensate | ChangeAction::Complete | ChangeAction::Reconcile => {
-            "the service made the changes, and whizbang can't reverse them"
+            "whizbang can't reverse what a repair's statement or command did"
         }
         ChangeAction::Policy => "a rule stays in effect until it is changed",
         ChangeAction::Look => "it changed nothing",

@@ -283,6 +283,8 @@ pub struct RepairForecast {
     pub revision: String,
     /// The messages that it would hold first.
     pub holds: Vec<Uuid>,
+    /// For a compensation, the steps that it would undo.
+    pub undoes: Option<Vec<String>>,
     /// For a repetition, the operations whose attempts it would follow.
     pub follows: Option<Vec<Uuid>>,
     pub needs_approval: bool,
@@ -293,7 +295,9 @@ impl RepairForecast {
     /// saga's revision shows it.
     pub fn fingerprint(&self) -> String {
         let attempts = self.follows.iter().flatten();
-        attempts.fold(self.revision.clone(), |text, id| format!("{text} {id}"))
+        let steps = self.undoes.iter().flatten().cloned();
+        let facts = attempts.map(Uuid::to_string).chain(steps);
+        facts.fold(self.revision.clone(), |text, fact| format!("{text} {fact}"))
     }
 }
 
