@@ -343,6 +343,7 @@ async fn a_saga_has_ended_once_it_is_rolled_back_or_its_completion_is_dispatched
             "CompletionDispatched",
         ),
         (json!({}), &["outcome"], "OutcomeSignalled"),
+        (json!({}), &["completed"], "CompletionDispatched"),
     ] {
         let saga = insert_variant(&db, fields).await;
         for kind in claims {
@@ -366,7 +367,7 @@ async fn a_saga_has_ended_once_it_is_rolled_back_or_its_completion_is_dispatched
 
     assert_eq!(rows(run(&db, "", &["saga", "stuck"])), Vec::<Value>::new());
     let unknown_outcome = run(&db, "", &["saga", "list", "--standing", "ended"]);
-    assert_eq!(rows(unknown_outcome).len(), 2);
+    assert_eq!(rows(unknown_outcome).len(), 3);
 }
 
 #[tokio::test]

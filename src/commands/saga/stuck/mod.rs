@@ -232,6 +232,12 @@ impl StuckCounts {
 
     /// Explains what could not be determined, and why.
     fn notes(&self, definitions: &[SagaDefinition]) -> Vec<String> {
+        let find_definition = |name: &str| {
+            definitions
+                .iter()
+                .find(|definition| definition.name == name)
+        };
+
         let mut notes = Vec::new();
         if self.slow > 0 {
             notes.push(format!(
@@ -245,18 +251,23 @@ impl StuckCounts {
         }
 
         for (name, count) in &self.unknown_status {
-            notes.push(format!(
-                "Can't tell whether {} ended. List the final states in `terminal` of \
-                 [saga.{name}], or return a `terminal` column from its query.",
-                counted(*count, "saga has", "sagas have")
-            ));
+            let sagas = counted(*count, "saga has", "sagas have");
+            let is_library_saga =
+                find_definition(name).is_some_and(SagaDefinition::is_library_saga);
+            notes.push(if is_library_saga {
+                format!(
+                    "Can't tell whether {sagas} ended, because {name} documents lack a `Status`."
+                )
+            } else {
+                format!(
+                    "Can't tell whether {sagas} ended. List the final states in `terminal` of \
+                     [saga.{name}], or return a `terminal` column from its query."
+                )
+            });
         }
 
         for ((test, name), count) in &self.untested {
-            let definition = definitions
-                .iter()
-                .find(|definition| definition.name == *name);
-            let why = why_untested(*test, definition);
+            let why = why_untested(*test, find_definition(name));
             notes.push(format!(
                 "The {} test could not run on {} of [saga.{name}], because {why}.",
                 test.name(),

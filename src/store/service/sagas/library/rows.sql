@@ -21,7 +21,13 @@ WITH saga_documents AS NOT MATERIALIZED (
                      WHERE c.claim_key = 'saga-outcome:' || (s.data ->> 'SagaName') || ':' || s.id) IS NOT NULL
                ELSE s.id::text IN (SELECT right(c.claim_key, 36) FROM emission_claims AS c
                                    WHERE starts_with(c.claim_key, 'saga-outcome:'))
-           END AS has_outcome_claim
+           END AS has_outcome_claim,
+           CASE WHEN s.data ->> 'SagaName' <> ''
+               THEN (SELECT true FROM emission_claims AS c
+                     WHERE c.claim_key = 'saga-completed:' || (s.data ->> 'SagaName') || ':' || s.id) IS NOT NULL
+               ELSE s.id::text IN (SELECT right(c.claim_key, 36) FROM emission_claims AS c
+                                   WHERE starts_with(c.claim_key, 'saga-completed:'))
+           END AS has_completion_claim
     FROM saga_documents AS s
 ), saga AS NOT MATERIALIZED (
     SELECT s.*, coalesce(nullif(s.data ->> 'SagaName', ''), s.table_name) AS name,
@@ -35,6 +41,7 @@ WITH saga_documents AS NOT MATERIALIZED (
                -- The only outcome of an abandoned saga is a rollback.
                WHEN s.status IN ('6', 'abandoned') OR s.has_abandonment_claim
                    THEN CASE WHEN s.has_outcome_claim THEN 'RolledBack' ELSE 'Abandoned' END
+               WHEN s.has_completion_claim THEN 'CompletionDispatched'
                WHEN s.has_outcome_claim THEN 'OutcomeSignalled'
                WHEN s.status = '0' THEN 'Pending'
                WHEN s.status = '1' THEN 'Running'
