@@ -87,7 +87,8 @@ impl PreviewReport<'_> {
         abbreviate_ids(console, self.action, &self.assessment.items);
         let screen = ChangePreview::dry_run(self.action).draw(self.assessment, console.layout());
         console.show(&screen)?;
-        print_warnings(console, self.assessment);
+        let show_all = false;
+        print_warnings(console, self.assessment, show_all);
 
         if needs_totals_line(console.layout()) {
             console.note(&self.format_totals());

@@ -30,7 +30,10 @@ pub fn show_before_prompt(console: &mut Console, action: ChangeAction, assessmen
     abbreviate_ids(console, action, &assessment.items);
     let screen = ChangePreview::before_prompt(action).draw(assessment, console.layout());
     console.show_before_prompt(&screen);
-    print_warnings(console, assessment);
+
+    // The rarest warning may matter most, and this is the last chance to read it.
+    let show_all = true;
+    print_warnings(console, assessment, show_all);
 }
 
 /// Shows why a change has nothing to ask about.
@@ -44,12 +47,12 @@ pub fn show_refusal(
     console.show(&screen)
 }
 
-pub(super) fn print_warnings(console: &mut Console, assessment: &Assessment) {
+pub(super) fn print_warnings(console: &mut Console, assessment: &Assessment, show_all: bool) {
     let wide = console.layout().wide;
     if should_list_items(assessment, wide) {
         print_item_warnings(console, &assessment.items, ReportStage::Preview);
     } else {
-        for line in assessment.warning_lines(wide) {
+        for line in assessment.warning_lines(show_all || wide) {
             console.warn(&line);
         }
     }
