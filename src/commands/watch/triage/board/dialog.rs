@@ -62,6 +62,8 @@ impl Board {
         let code = press.key.code;
         let is_deliberate = !press.is_in_burst && self.accepts_confirmation(&dialog);
         let has_form = matches!(dialog.content, DialogContent::Job(_, Some(_)));
+        let is_ready =
+            matches!(&dialog.content, DialogContent::Job(_, Some(form)) if form.is_complete());
 
         // Letters, Home and End belong to the form's fields.
         let is_scroll_key = !has_form
@@ -72,7 +74,7 @@ impl Board {
         let last_offset = view::dialog_overflow(self, &dialog);
         let movement = match code {
             // The hidden part of a preview may have a warning, so it is shown before Enter confirms.
-            KeyCode::Enter if has_form && dialog.offset < last_offset => Some(Movement::PAGE_DOWN),
+            KeyCode::Enter if is_ready && dialog.offset < last_offset => Some(Movement::PAGE_DOWN),
             _ => Movement::of_key(press.key).filter(|_| is_scroll_key),
         };
         if let Some(movement) = movement {

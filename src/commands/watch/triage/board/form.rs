@@ -134,6 +134,11 @@ impl FormState {
         None
     }
 
+    pub fn is_complete(&self) -> bool {
+        let mut fields = self.fields().into_iter();
+        fields.all(|field| self.find_error(field).is_none())
+    }
+
     fn find_error(&self, field: FormField) -> Option<String> {
         match field {
             FormField::Options => self
