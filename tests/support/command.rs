@@ -147,14 +147,13 @@ impl Whizbang {
     /// Runs the command to completion and writes its standard output to `path`, such as /dev/full,
     /// instead of capturing it.
     pub fn run_with_stdout(&self, path: &Path) -> Output {
-        self.spawn_with_stdout(
-            std::fs::OpenOptions::new()
-                .write(true)
-                .open(path)
-                .unwrap()
-                .into(),
-        )
-        .wait()
+        self.spawn_writing_to(path).wait()
+    }
+
+    /// Starts the command with its standard output in `path`, which a test can read meanwhile.
+    pub fn spawn_writing_to(&self, path: &Path) -> Running {
+        let file = std::fs::OpenOptions::new().write(true).open(path).unwrap();
+        self.spawn_with_stdout(file.into())
     }
 
     /// Starts the command. Its output is read in the background, so that a full pipe never blocks

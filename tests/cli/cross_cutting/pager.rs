@@ -2,7 +2,6 @@
 
 use std::io::Read;
 use std::process::{Command, Stdio};
-use std::time::Duration;
 
 use crate::on_every_era;
 use crate::support::database::TestDatabase;
@@ -33,21 +32,19 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
     let mut output = list.stdout.take().unwrap();
     let mut first = [0; 1];
     output.read_exact(&mut first).unwrap();
-    tokio::time::sleep(Duration::from_millis(300)).await;
+
+    // No transaction may stay open while nobody reads.
+    db.wait_until(
+        "SELECT count(*) = 0 FROM pg_stat_activity
+         WHERE datname = current_database() AND pid <> pg_backend_pid()
+           AND (xact_start IS NOT NULL OR backend_xmin IS NOT NULL)
+           AND backend_type = 'client backend'",
+    )
+    .await;
     assert!(
         list.try_wait().unwrap().is_none(),
         "it should be waiting for its reader"
     );
-
-    let open: i64 = db
-        .scalar(
-            "SELECT count(*) FROM pg_stat_activity
-             WHERE datname = current_database() AND pid <> pg_backend_pid()
-               AND (xact_start IS NOT NULL OR backend_xmin IS NOT NULL)
-                 AND backend_type = 'client backend'",
-        )
-        .await;
-    assert_eq!(open, 0, "a transaction is open while nobody reads");
 
     db.execute(&format!(
         "SET lock_timeout = '2s'; ALTER TABLE {schema}.wh_dead_letters ADD COLUMN \

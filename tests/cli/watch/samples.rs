@@ -14,10 +14,14 @@ on_every_era!(samples_show_totals_arrivals_and_departures);
 
 async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
     let stream = insert_blocked_stream(&db).await;
-    let watch = Whizbang::new(&db)
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let printed = || std::fs::read_to_string(file.path()).unwrap();
+    let mut watch = Whizbang::new(&db)
         .args(["watch", "-o", "ndjson", "--every", "4s", "--samples", "2"])
-        .spawn();
-    tokio::time::sleep(std::time::Duration::from_secs(2)).await;
+        .spawn_writing_to(file.path());
+    while watch.is_running() && printed().is_empty() {
+        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+    }
 
     for _ in 0..3 {
         db.insert(Row::outbox()).await;
@@ -26,13 +30,12 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
     db.close_idle_connection();
 
     let output = watch.wait().expect_status(0);
-    let samples: Vec<Value> = output
-        .stdout
+    let samples: Vec<Value> = printed()
         .lines()
         .map(|line| serde_json::from_str(line).unwrap())
         .collect();
     let [first, second] = samples.as_slice() else {
-        panic!("{output:?}")
+        panic!("{samples:?} {output:?}")
     };
 
     assert_eq!(first["since"], Value::Null);

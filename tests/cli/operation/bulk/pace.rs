@@ -36,12 +36,10 @@ async fn the_next_chunk_waits_while_the_backlog_is_too_large(db: TestDatabase) {
     let mut run = replay_command(&db, &["--yes", "--chunk", "6", "--max-waiting", "10"]).spawn();
 
     // The replay applies two chunks, and then pauses until the backlog shrinks.
-    while count_requeued(&db).await.0 < 12 {
-        assert!(run.is_running());
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-
-    tokio::time::sleep(Duration::from_millis(1_200)).await;
+    db.wait_until(
+        "SELECT EXISTS (SELECT FROM whizbang_operator.operations WHERE waits_for = 'backlog')",
+    )
+    .await;
     assert_eq!(count_requeued(&db).await, (12, 12));
 
     while run.is_running() {
