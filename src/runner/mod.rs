@@ -46,7 +46,9 @@ pub fn run<D: CommandDispatch>(
         runner.insert(registered).serve::<D>(context).await
     });
 
-    if let (Err(_), Some(runner)) = (&result, runner) {
+    if result.is_err()
+        && let Some(runner) = runner
+    {
         runner.shut_down(console);
     }
 

@@ -210,15 +210,17 @@ fn is_dotenv(name: &str) -> bool {
 /// Finds the environment in a name such as `.env.production` or `staging.env`. Other words, such as
 /// `local`, are not environments.
 fn environment_of_dotenv(name: &str) -> Option<&str> {
+    if !is_dotenv(name) {
+        return None;
+    }
+
     let is_environment = |word: &&str| {
         is_production(word)
             || [STAGING, DEVELOPMENT]
                 .iter()
                 .any(|known| known.eq_ignore_ascii_case(word))
     };
-    name.split('.')
-        .find(is_environment)
-        .filter(|_| is_dotenv(name))
+    name.split('.').find(is_environment)
 }
 
 /// Extracts the environment from a file name: `Staging` for `appsettings.Staging.json`.

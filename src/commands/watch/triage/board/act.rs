@@ -71,9 +71,8 @@ impl Board {
         if self.has_selection_just_moved() {
             return self.refuse("The selection has just moved. Check it, and press the key again.");
         }
-        if let Some(id) = self
-            .stoppable_change()
-            .filter(|_| key == ActionKey::Abandon)
+        if key == ActionKey::Abandon
+            && let Some(id) = self.stoppable_change()
         {
             let question = format!("Stop this change? {}", self.describe_stopping());
             self.open_dialog(DialogContent::Question(question, PendingAction::Stop(id)));
@@ -111,7 +110,10 @@ impl Board {
     /// The text that the `:` prompt begins with. That is the command of the first key that applies,
     /// so that an override can be added to it.
     pub(super) fn suggest_command(&self) -> TextField {
-        let Some(selection) = self.selection().filter(|_| !self.settings.is_read_only) else {
+        if self.settings.is_read_only {
+            return TextField::default();
+        }
+        let Some(selection) = self.selection() else {
             return TextField::default();
         };
 

@@ -264,9 +264,7 @@ impl Board {
 
     /// Marks or unmarks the item under the cursor. On a problem, marks its items of one kind.
     fn toggle_mark(&mut self) -> Option<BoardEffect> {
-        let index = self
-            .item_index()
-            .filter(|_| self.cursor.pane == Pane::Items);
+        let index = self.focused_item_index();
         let toggled = index.map_or(&self.items[..], |index| &self.items[index..=index]);
         let Some(first) = toggled.first().filter(|item| item.combines_with(item)) else {
             return self

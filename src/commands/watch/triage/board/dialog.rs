@@ -75,7 +75,8 @@ impl Board {
         let movement = match code {
             // The hidden part of a preview may have a warning, so it is shown before Enter confirms.
             KeyCode::Enter if is_ready && dialog.offset < last_offset => Some(Movement::PAGE_DOWN),
-            _ => Movement::of_key(press.key).filter(|_| is_scroll_key),
+            _ if is_scroll_key => Movement::of_key(press.key),
+            _ => None,
         };
         if let Some(movement) = movement {
             dialog.offset = movement.apply(dialog.offset, last_offset);

@@ -67,7 +67,7 @@ impl Inventory {
             let stored = problem
                 .list_source()
                 .and_then(|source| self.lists.get_mut(&source));
-            if let Some(stored) = stored.filter(|_| !is_unchanged) {
+            if !is_unchanged && let Some(stored) = stored {
                 stored.freshness = stored.freshness.max(ListFreshness::CountChanged);
             }
         }

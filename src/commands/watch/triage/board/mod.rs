@@ -222,6 +222,15 @@ impl Board {
         self.items.iter().position(|item| item.key() == *key)
     }
 
+    /// The index of the item under the cursor, if the cursor is in the pane of the items.
+    pub fn focused_item_index(&self) -> Option<usize> {
+        if self.cursor.pane == Pane::Items {
+            self.item_index()
+        } else {
+            None
+        }
+    }
+
     /// The marked items, or else the item under the cursor, or else the whole problem.
     pub fn selection(&self) -> Option<Selection> {
         let row = self.selected_problem()?;

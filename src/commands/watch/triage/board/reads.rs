@@ -185,8 +185,11 @@ impl Board {
     pub(super) fn arrange_after_refresh(&mut self) {
         let position = |board: &Self| {
             let selection = board.selection()?;
-            let items = selection.items.iter().filter(|_| !selection.is_problem());
-            let keys: Vec<_> = items.map(|item| item.key()).collect();
+            let keys = if selection.is_problem() {
+                Vec::new()
+            } else {
+                selection.items.iter().map(|item| item.key()).collect()
+            };
             Some((selection.problem.id, keys))
         };
 

@@ -130,7 +130,10 @@ impl Job {
 
     /// The operation to look for in the audit log, once the command has ended.
     pub fn operation_to_read(&self) -> Option<Uuid> {
-        let unfinished = self.begun_operation.filter(|_| self.has_ended_early());
-        self.reported_operation().or(unfinished)
+        if self.has_ended_early() {
+            self.begun_operation
+        } else {
+            self.reported_operation()
+        }
     }
 }

@@ -382,8 +382,7 @@ fn unconfirmed_repairs(repairs: Vec<OpenOperation>) -> Option<Problem> {
     (count > 0).then(|| Problem {
         figure: ProblemFigure::Count(count as u64),
         explanation: vec![
-            "They may have taken effect only in part. Resume each one to ask its participants again."
-                .to_owned(),
+            "They may be incomplete. Resume each one to run its probes again.".to_owned(),
         ],
         source: ItemSource::Operations(repairs),
         ..Problem::new(

@@ -42,7 +42,11 @@ pub async fn fetch(context: &mut Context<'_>, id: Uuid) -> Result<RecordStatus> 
         state: OperationFacts::from(&operation).state.clone(),
         tally,
         undo_refusal: find_undo_refusal(id, &operation, &fates),
-        undoes: undone_operation(&operation.parameters).filter(|_| tally.done > 0),
+        undoes: if tally.done > 0 {
+            undone_operation(&operation.parameters)
+        } else {
+            None
+        },
         outcomes: (!fates.is_empty()).then(|| summarize(id, &fates)),
     })))
 }

@@ -156,7 +156,10 @@ fn describe(assessment: &Assessment, action: ChangeAction, total: u64) -> Option
         items.find(|item| matches!(item.result, ItemResult::Skipped | ItemResult::Failed));
     let refusal = refused.map(|item| as_sentence(&item.message));
     if possible == 0 {
-        let reason = refusal.filter(|_| judged >= total)?;
+        if judged < total {
+            return None;
+        }
+        let reason = refusal?;
         let reason = match total {
             1 => reason,
             _ => format!("All {total} would be skipped. For example: {reason}"),

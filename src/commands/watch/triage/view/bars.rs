@@ -234,7 +234,9 @@ fn navigation_hints(board: &Board, selection: Option<&Selection>) -> Vec<KeyHint
     hints.extend([hint("/", "filter"), hint("Tab", "details")]);
 
     let item = selection.and_then(|selection| selection.items.first());
-    if let Some(item) = item.filter(|_| cursor.pane == Pane::Items) {
+    if cursor.pane == Pane::Items
+        && let Some(item) = item
+    {
         hints.extend(item.combines_with(item).then(|| hint("Space", "mark")));
         hints.extend(item.id().map(|_| hint("y", "copy id")));
     }

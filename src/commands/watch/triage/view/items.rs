@@ -30,7 +30,7 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, board: &Board) {
         return;
     }
 
-    let selected = board.item_index().filter(|_| cursor.pane == Pane::Items);
+    let selected = board.focused_item_index();
     let count = board.items.len();
     let height = inner.height.saturating_sub(1).into();
     let window = pane::window(selected.unwrap_or(0), count, height, height * 2 / 3);
