@@ -141,13 +141,9 @@ impl DotnetDiscovery<'_> {
             |string: &&ResolvedString| string.is_in_scope || self.search.environment.is_none();
         let mut relevant: Vec<_> = self.relevant().filter(is_allowed).collect();
 
-        // An empty string or a placeholder may be for PostgreSQL too, especially if another service
-        // uses the same name for its database.
-        let names = Vec::from_iter(relevant.iter().filter_map(|string| string.name()));
-        let has_no_other = relevant.is_empty();
-        let is_likely = |string: &&ResolvedString| {
-            has_no_other || names.iter().any(|name| string.has_name(name))
-        };
+        // If a service has no other string, an empty one or a placeholder may be its database.
+        let projects = Vec::from_iter(relevant.iter().map(|string| &string.project_dir));
+        let is_likely = |string: &&ResolvedString| !projects.contains(&&string.project_dir);
         relevant.extend(self.unidentified().filter(is_allowed).filter(is_likely));
 
         match distinct(relevant) {
@@ -206,7 +202,7 @@ impl DotnetDiscovery<'_> {
         connection.map_err(|error| self.add_aspire_hint(error))
     }
 
-    /// Fails if a string is only the base file's default, which other deployed environments
+    /// Fails if a string is only the base file's default, which other environments
     /// replace. The name of the environment is then probably misspelled.
     fn reject_if_inherited(&self, string: &ResolvedString) -> Result<()> {
         let Some(effective) = string.effective() else {
@@ -217,11 +213,13 @@ impl DotnetDiscovery<'_> {
             return Ok(());
         }
 
+        // Production usually is the base file, if only Development replaces its string.
+        let wants_production = is_production(&string.environment);
         let replacements = distinct(self.strings.iter().filter(|other| {
             other.project_dir == string.project_dir
                 && other.has_name(&effective.definition.name)
                 && other.effective().is_some_and(|other| other.is_specific)
-                && !other.environment.eq_ignore_ascii_case(DEVELOPMENT)
+                && !(wants_production && other.environment.eq_ignore_ascii_case(DEVELOPMENT))
         }));
         if replacements.is_empty() {
             return Ok(());

@@ -249,6 +249,10 @@ fn a_service_without_a_string_does_not_get_that_of_another_service() {
 
     let error = choose(home.path(), None, &env_with_home(home.path())).unwrap_err();
     assert!(error_text(&error).contains("found several connection strings"));
+
+    let renamed = json!({"ConnectionStrings": {"other": ""}}).to_string();
+    write_file(&home.path().join("Orders/appsettings.json"), renamed);
+    assert!(choose(home.path(), None, &env_with_home(home.path())).is_err());
 }
 
 #[test]
@@ -266,6 +270,10 @@ fn a_misspelled_environment_does_not_get_the_base_string() {
         assert!(choose(&base, Some(environment), &env).is_ok());
     }
     assert!(choose(home.path(), Some("development"), &env).is_ok());
+
+    std::fs::rename(overlay, home.path().join("appsettings.Development.json")).unwrap();
+    assert!(choose(home.path(), Some("prodution"), &env).is_err());
+    assert!(choose(home.path(), Some("production"), &env).is_ok());
 }
 
 #[test]
