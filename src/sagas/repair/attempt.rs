@@ -16,7 +16,7 @@ use crate::domain::change::ItemResult;
 use crate::domain::saga::SagaStatus;
 use crate::domain::saga::repair::{
     NextRepairStep, ParticipantAnswer, RecordedRepair, RepairEffect, RepairKey, RepairProposal,
-    RepairResult, RepairState, SagaRepair, is_late, judge, steps_done,
+    RepairResult, RepairState, SagaRepair, is_late, judge, steps_done, steps_duplicated,
 };
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
@@ -288,9 +288,9 @@ impl RepairSession<'_> {
             return Some(refusal);
         }
 
-        let planned = self.operation.options.undoes.as_ref()?;
-        let mut done = steps_done(answers).into_iter();
-        let late = done.find(|step| planned.iter().all(|planned| planned != step))?;
+        let options = &self.operation.options;
+        let late = find_unplanned(steps_done(answers), options.undoes.as_ref()?)
+            .or_else(|| find_unplanned(steps_duplicated(answers), &options.duplicates))?;
         let why = format!("the step {late} has taken effect since the repair was planned");
         Some(RepairRefusal::new("moved", why))
     }
@@ -508,4 +508,10 @@ impl RepairSession<'_> {
             ..result.to_report(self.task, self.key, self.operation.id)
         }
     }
+}
+
+fn find_unplanned<'s>(steps: Vec<&'s str>, planned: &[String]) -> Option<&'s str> {
+    steps
+        .into_iter()
+        .find(|step| planned.iter().all(|planned| planned != step))
 }

@@ -12,7 +12,7 @@ use crate::changes::new_operation_spec;
 use crate::domain::saga::SagaStatus;
 use crate::domain::saga::repair::{
     NextRepairStep, ParticipantAnswer, RecordedRepair, RepairForecast, SagaRepair,
-    first_unproved_answer, steps_done,
+    first_unproved_answer, steps_done, steps_duplicated,
 };
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
@@ -105,6 +105,8 @@ async fn forecast_from_answers(
             if task.repair == SagaRepair::Compensate {
                 let steps = steps_done(answers).into_iter();
                 forecast.undoes = Some(steps.map(str::to_owned).collect());
+                let duplicates = steps_duplicated(answers).into_iter();
+                forecast.duplicates = duplicates.map(str::to_owned).collect();
             }
             forecast.warnings = find_warnings(task, history, answers);
         }

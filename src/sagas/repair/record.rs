@@ -42,6 +42,9 @@ pub struct RepairOptions {
     /// The steps that a compensation may undo. Earlier versions didn't record them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) undoes: Option<Vec<String>>,
+    /// Those of these steps that were known to be done more than once.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) duplicates: Vec<String>,
     /// What the planner was shown, and an approver is.
     #[serde(default)]
     preview: String,
@@ -82,6 +85,7 @@ impl RepairTask<'_> {
             again: self.is_repeat(),
             follows: forecast.follows.clone(),
             undoes: forecast.undoes.clone(),
+            duplicates: forecast.duplicates.clone(),
             preview: match forecast.refusal_code {
                 Some(_) => String::new(),
                 None => forecast.description.clone(),

@@ -268,6 +268,14 @@ pub fn steps_done(answers: &[ParticipantAnswer]) -> Vec<&str> {
     done.map(|reply| reply.probe.as_str()).collect()
 }
 
+/// The names of the probes that found their effect more than once.
+pub fn steps_duplicated(answers: &[ParticipantAnswer]) -> Vec<&str> {
+    let duplicated = answers
+        .iter()
+        .filter(|reply| reply.answer == ProbeAnswer::Repeated);
+    duplicated.map(|reply| reply.probe.as_str()).collect()
+}
+
 /// What a repair would do, which is all that its operator sees before the prompt.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub struct RepairForecast {
@@ -285,6 +293,9 @@ pub struct RepairForecast {
     pub holds: Vec<Uuid>,
     /// For a compensation, the steps that it would undo.
     pub undoes: Option<Vec<String>>,
+    /// Those of these steps that were done more than once.
+    #[serde(default)]
+    pub duplicates: Vec<String>,
     /// For a repetition, the operations whose attempts it would follow.
     pub follows: Option<Vec<Uuid>>,
     pub needs_approval: bool,
@@ -295,7 +306,12 @@ impl RepairForecast {
     /// saga's revision shows it.
     pub fn fingerprint(&self) -> String {
         let attempts = self.follows.iter().flatten();
-        let steps = self.undoes.iter().flatten().cloned();
+        let steps = self
+            .undoes
+            .iter()
+            .flatten()
+            .chain(&self.duplicates)
+            .cloned();
         let facts = attempts.map(Uuid::to_string).chain(steps);
         facts.fold(self.revision.clone(), |text, fact| format!("{text} {fact}"))
     }

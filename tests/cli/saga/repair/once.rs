@@ -170,25 +170,29 @@ async fn a_dry_run_probes_and_changes_nothing() {
 
 #[tokio::test]
 async fn a_compensation_undoes_no_step_that_took_effect_after_its_preview() {
-    let (db, id) = database_with_checkout("WAITING").await;
-    db.execute("DELETE FROM captures").await;
+    for is_first_capture in [true, false] {
+        let (db, id) = database_with_checkout("WAITING").await;
+        if is_first_capture {
+            db.execute("DELETE FROM captures").await;
+        }
 
-    let command = Whizbang::new(&db).config(&sql_compensation_config()).args([
-        "saga",
-        "compensate",
-        &id,
-        "--reason",
-        "r",
-    ]);
-    let mut terminal = command.spawn_on_terminal();
-    terminal.expect("[y/N]");
-    db.execute(&format!("INSERT INTO captures VALUES ('{id}', 12.50)"))
-        .await;
-    terminal.send_line("y");
+        let command = Whizbang::new(&db).config(&sql_compensation_config()).args([
+            "saga",
+            "compensate",
+            &id,
+            "--reason",
+            "r",
+        ]);
+        let mut terminal = command.spawn_on_terminal();
+        terminal.expect("[y/N]");
+        db.execute(&format!("INSERT INTO captures VALUES ('{id}', 12.50)"))
+            .await;
+        terminal.send_line("y");
 
-    terminal.finish().expect_status(6);
-    assert_eq!(count_rows(&db, "refunds").await, 0);
+        terminal.finish().expect_status(6);
+        assert_eq!(count_rows(&db, "refunds").await, 0);
 
-    compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(0);
-    assert_eq!(count_rows(&db, "refunds").await, 1);
+        compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(0);
+        assert_eq!(count_rows(&db, "refunds").await, 1);
+    }
 }
