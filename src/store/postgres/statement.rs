@@ -234,7 +234,7 @@ pub(super) fn strip_comments(sql: &str) -> String {
 pub(super) fn inline_literals(sql: &str, literals: &[String]) -> String {
     let mut text = String::with_capacity(sql.len());
     let mut rest = sql;
-    while let Some(start) = rest.find(['\'', '"', '-', '$']) {
+    while let Some(start) = find_delimiter(rest) {
         text.push_str(&rest[..start]);
         let (delimiter, tail) = rest[start..].split_at(1);
         // The delimiter starts a comment, a minus sign, a parameter or quoted text.
@@ -263,6 +263,19 @@ pub(super) fn inline_literals(sql: &str, literals: &[String]) -> String {
     }
 
     text + rest
+}
+
+/// Returns the offset of the first character that may start quoted text, a comment or a parameter.
+/// It matches bytes, which is many times faster than `str::find` in a debug build.
+fn find_delimiter(sql: &str) -> Option<usize> {
+    let mut rest = sql.as_bytes();
+    loop {
+        match rest {
+            [b'\'' | b'"' | b'-' | b'$', ..] => return Some(sql.len() - rest.len()),
+            [_, tail @ ..] => rest = tail,
+            [] => return None,
+        }
+    }
 }
 
 #[cfg(test)]

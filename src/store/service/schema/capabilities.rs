@@ -1,6 +1,9 @@
 //! The tables, columns and functions that a service's schema has. Code adapts to these; the era is
 //! only for display.
 
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
 use crate::domain::dead_letter::RecoveryRules;
 use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
@@ -315,14 +318,23 @@ pub(in crate::store) fn older_schema_error() -> Error {
 
 /// Catches names that the probe does not list, because they would always appear to be missing.
 fn assert_probed(table: &str) {
-    debug_assert!(
-        PROBE.query.text().contains(table),
-        "the probe does not ask for {table}"
-    );
+    static LISTED: LazyLock<BTreeSet<String>> = LazyLock::new(|| words(&PROBE.query.text()));
+
+    debug_assert!(LISTED.contains(table), "the probe does not ask for {table}");
 }
 
 fn has_probed_columns(table: &str) -> bool {
-    let sql = PROBE.query.text();
-    let (columns, _) = sql.split_once("AS columns").unwrap_or_default();
-    columns.contains(table)
+    static LISTED: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
+        let sql = PROBE.query.text();
+        let (columns, _) = sql.split_once("AS columns").unwrap_or_default();
+        words(columns)
+    });
+
+    LISTED.contains(table)
+}
+
+fn words(sql: &str) -> BTreeSet<String> {
+    sql.split_ascii_whitespace()
+        .map(|word| word.trim_end_matches(',').to_owned())
+        .collect()
 }

@@ -205,36 +205,81 @@ pub(in crate::store) fn rewrite(
 ) -> String {
     let statement = &expand_error_starts(statement);
     let mut rewritten = String::with_capacity(statement.len());
-    let mut expects_relation = false;
-    for piece in statement.split_inclusive([' ', '\n']) {
-        let word = piece.trim_end();
-        if expects_relation
-            && let Some(definition) = shape_definition(word, statement, schema, cutoff)
-        {
-            rewritten.push_str(&definition);
-            rewritten.push_str(&piece[word.len()..]);
-        } else {
-            rewritten.push_str(piece);
+
+    let mut rest = statement.as_str();
+    while let Some(start) = find_relation(rest) {
+        let (before, from_name) = rest.split_at(start);
+        let (name, after) =
+            from_name.split_at(from_name.find([' ', '\n']).unwrap_or(from_name.len()));
+
+        rewritten.push_str(before);
+        match shape_definition(name.trim_end(), statement, schema, cutoff) {
+            Some(definition) => rewritten.push_str(&definition),
+            None => rewritten.push_str(name),
         }
-        expects_relation = matches!(word, "FROM" | "JOIN");
+        rest = after;
     }
 
-    rewritten
+    rewritten + rest
+}
+
+/// Returns the offset of the first word that follows `FROM` or `JOIN`.
+///
+/// This matches bytes, because string patterns are so slow in a debug build that they would take
+/// most of the tests' time.
+fn find_relation(sql: &str) -> Option<usize> {
+    let mut rest = sql.as_bytes();
+    loop {
+        match rest {
+            [
+                b' ' | b'\n',
+                b'F',
+                b'R',
+                b'O',
+                b'M',
+                b' ' | b'\n',
+                name @ ..,
+            ]
+            | [
+                b' ' | b'\n',
+                b'J',
+                b'O',
+                b'I',
+                b'N',
+                b' ' | b'\n',
+                name @ ..,
+            ] => {
+                return Some(sql.len() - name.len());
+            }
+            [_, tail @ ..] => rest = tail,
+            [] => return None,
+        }
+    }
 }
 
 /// Replaces each `error_start(text)` by an expression for the part of an error that whizbang reads.
 fn expand_error_starts(statement: &str) -> String {
-    let mut pieces = statement.split("error_start(");
-    let mut expanded = pieces.next().unwrap_or_default().to_owned();
-    for piece in pieces {
-        let (text, rest) = piece.split_once(')').unwrap_or((piece, ""));
+    let mut expanded = String::with_capacity(statement.len());
+
+    let mut rest = statement;
+    while let Some((before, after)) = rest.split_once('(') {
+        rest = after;
+        let Some(before) = before.strip_suffix("error_start") else {
+            expanded.push_str(before);
+            expanded.push('(');
+            continue;
+        };
+
+        let text;
+        (text, rest) = after.split_once(')').unwrap_or((after, ""));
         // left() counts characters even in a text that is short enough, which is slow.
         expanded += &format!(
-            "CASE WHEN octet_length({text}) > {MAX_CHARS_READ} THEN left({text}, {MAX_CHARS_READ}) \
-             ELSE {text} END{rest}"
+            "{before}CASE WHEN octet_length({text}) > {MAX_CHARS_READ} \
+             THEN left({text}, {MAX_CHARS_READ}) ELSE {text} END"
         );
     }
-    expanded
+
+    expanded + rest
 }
 
 /// Returns a relation with all columns of `table` that the statement may read. This is the table
