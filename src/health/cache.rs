@@ -139,13 +139,7 @@ impl ServiceCache {
         // Reading a part of the outbox cannot show that the rest has no hidden rows, and counting
         // followers may scan all of it.
         let is_complete = !self.partial_tables.contains(&TablePart::Outbox);
-        let tables_with_hidden_rows = self
-            .states(tx)
-            .await?
-            .iter()
-            .filter(|(_, counts)| counts.hidden > 0)
-            .map(|(table, _)| *table)
-            .collect();
+        let tables_with_hidden_rows = overview::tables_with_hidden_rows(self.states(tx).await?);
         let filter = BlockedFilter {
             tables_with_unindexed_rows: is_complete.then_some(tables_with_hidden_rows),
             count_followers: self.options.count_followers && is_complete,

@@ -16,7 +16,7 @@ use crate::session::context::Context;
 use crate::store::service::dead_letters::totals::DeadLetterVitals;
 use crate::store::service::partial_reads::TablePart;
 use crate::store::service::streams::{BlockedLaneHead, BlockedLanes};
-use crate::store::service::work_rows::overview::{WorkCounts, WorkCountsByTable};
+use crate::store::service::work_rows::overview::{self, WorkCounts, WorkCountsByTable};
 use crate::store::{DecodedRow, ReadTx, Store};
 
 pub struct ServiceVitals {
@@ -153,6 +153,24 @@ impl ServiceVitals {
     ) -> Option<T> {
         let result = store.read_service(&self.service, query).await;
         result.map_err(|error| self.errors.push(error)).ok()
+    }
+
+    /// The tables that have rows which no index finds, or `None` if not all rows were counted.
+    pub fn tables_with_hidden_rows(&self) -> Option<Vec<WorkTable>> {
+        if self.partial_tables.contains(&TablePart::Outbox) {
+            return None;
+        }
+        self.work_counts
+            .as_ref()
+            .map(overview::tables_with_hidden_rows)
+    }
+
+    /// Whether a complete search found no stream that needs an operator.
+    pub fn has_no_stuck_streams(&self) -> bool {
+        self.streams.as_ref().is_some_and(|streams| {
+            let survey = streams.survey();
+            survey.stalled == 0 && !survey.is_incomplete
+        })
     }
 
     /// Whether everything was checked, so that a report without problems can be trusted.

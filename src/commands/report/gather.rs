@@ -149,7 +149,7 @@ impl ReportArgs {
             window: window.clone(),
             shared_dead_letters: reader.capabilities.dead_letters_in_public,
             dead_letter_series: dead_letters,
-            stuck_streams: reader.read_stuck_streams().await,
+            stuck_streams: reader.read_stuck_streams(current).await,
             backlog: reader.read_backlog().await,
             current_backlog: current
                 .filter(|vitals| !vitals.partial_tables.contains(&TablePart::Outbox))
@@ -292,10 +292,22 @@ impl IncidentReader<'_> {
         tables
     }
 
-    async fn read_stuck_streams(&mut self) -> Option<StuckStreamSeries> {
+    /// Charts the stuck streams. It doesn't scan again for what the checks have ruled out.
+    async fn read_stuck_streams(
+        &mut self,
+        vitals: Option<&ServiceVitals>,
+    ) -> Option<StuckStreamSeries> {
+        if vitals.is_some_and(ServiceVitals::has_no_stuck_streams) {
+            return Some(StuckStreamSeries {
+                count: 0,
+                series: self.window.sum_by_period([]),
+            });
+        }
+
         let filter = BlockedFilter {
             stalled_only: true,
             scan_limit: Some(self.timeout()),
+            tables_with_unindexed_rows: vitals.and_then(ServiceVitals::tables_with_hidden_rows),
             ..BlockedFilter::default()
         };
         let search = async |tx: &mut ReadTx<'_>| {

@@ -60,6 +60,15 @@ impl WorkCounts {
 
 pub type WorkCountsByTable = BTreeMap<WorkTable, WorkCounts>;
 
+/// The tables that have rows which may need an operator, but which no index finds.
+pub fn tables_with_hidden_rows(counts: &WorkCountsByTable) -> Vec<WorkTable> {
+    counts
+        .iter()
+        .filter(|(_, counts)| counts.hidden > 0)
+        .map(|(table, _)| *table)
+        .collect()
+}
+
 /// Counts the unprocessed rows of each work table. Rows with at least `min_attempts` count as
 /// poison candidates.
 pub async fn count_by_state(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<WorkCountsByTable> {
