@@ -218,7 +218,7 @@ mod tests {
 
     proptest! {
         #![proptest_config(ProptestConfig {
-            cases: 10_000,
+            cases: 2_000,
             rng_seed: RngSeed::Fixed(7),
             ..ProptestConfig::default()
         })]

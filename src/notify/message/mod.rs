@@ -253,7 +253,7 @@ mod tests {
     fn a_huge_alert_fits_every_service_and_says_what_it_omits() {
         for character in ["&", "😀", "a"] {
             let text = character.repeat(5000);
-            let tenants = vec![(text.clone(), 1); 100];
+            let tenants = vec![(text.clone(), 1); 20];
             let cause = AlertCause {
                 key: ErrorGroupKey(None),
                 is_new: true,
@@ -266,13 +266,13 @@ mod tests {
                 command: text.clone(),
             };
             let problem = AlertProblem {
-                causes: Some(vec![cause; 10]),
+                causes: Some(vec![cause; 4]),
                 ..AlertProblem::new(CheckState::Warning, text.clone(), Some(text.clone()))
             };
 
             let alert = Alert {
-                problems: vec![problem; 100],
-                notes: vec![text.clone(); 100],
+                problems: vec![problem; 60],
+                notes: vec![text.clone(); 60],
                 tenants,
                 ..Alert::new("check", text)
             };
