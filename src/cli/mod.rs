@@ -207,6 +207,10 @@ fn execute(
         runbook::stop_with_parent(env);
         init_logging(globals.output.verbose);
     }
+    // The log already says what the command does, and it would garble the line.
+    if globals.output.verbose == 0 {
+        console.show_waits();
+    }
 
     let notification = notify_options(&command.args).map(|options| (options, launch.clone()));
     let failure_mode = FailureMode::for_command(&command);

@@ -115,7 +115,7 @@ impl CheckRound {
         for check in &self.remaining {
             queries.extend((check.prefetch)(tx, &self.cache.options));
         }
-        tx.prefetch(queries).await;
+        tx.prefetch("run the checks", queries).await;
     }
 
     /// Runs the remaining checks, then applies acknowledgements. Returns early if a check aborts

@@ -5,7 +5,7 @@
 
 use std::io::Read;
 use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::{Mutex, PoisonError, mpsc};
+use std::sync::{Mutex, PoisonError, TryLockError, mpsc};
 use std::time::{Duration, Instant};
 
 use super::env::Env;
@@ -27,6 +27,11 @@ const MAX_OUTPUT_BYTES: u64 = 64 * 1024;
 
 /// Prevents the commands of a fleet's profiles from prompting at the same time.
 static TERMINAL_LOCK: Mutex<()> = Mutex::new(());
+
+/// Whether a command that may prompt is running, so that nothing else should draw on the terminal.
+pub fn may_be_prompting() -> bool {
+    matches!(TERMINAL_LOCK.try_lock(), Err(TryLockError::WouldBlock))
+}
 
 #[derive(Clone)]
 pub struct SecretCommand {

@@ -43,6 +43,7 @@ mod url_source;
 mod variables;
 mod webhook;
 
+pub use self::command::may_be_prompting;
 pub use check::{ConfigFinding, ConfigSeverity, check};
 pub use connection_string::ParameterOverrides;
 pub use demo::demo_config_path;

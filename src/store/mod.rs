@@ -36,7 +36,8 @@
 //! array makes it take two. Pass the service's name as `tx.service()`.
 //!
 //! Every method that runs a statement takes an error context, such as "look for purged streams"
-//! above. If the statement fails, the error message is "could not" followed by that context.
+//! above. If the statement fails, the error message is "could not" followed by that context. If it
+//! is slow, a terminal shows the context after "waiting for the database to".
 //!
 //! Write for the newest schema of the service. `service::schema::shapes` makes older schemas look
 //! like the newest, and is the only module that knows how the work tables differ between them. Read
@@ -119,3 +120,4 @@ pub use postgres::query::Query;
 pub use postgres::read::{DecodedRow, ReadTx, UnreadableRow};
 pub use postgres::session::{Store, StoreTimeouts};
 pub use postgres::statement::Statement;
+pub use postgres::waits::WaitEvent;

@@ -182,6 +182,7 @@ impl ExportSource {
         // A progress bar would garble an export that goes to the terminal.
         let shows_progress = file.is_some() || !context.console.is_on_terminal();
         let console = &mut *context.console;
+        console.hide_waits();
         let progress =
             shows_progress.then(|| console.start_progress("exporting dead letters", expected));
 

@@ -13,6 +13,7 @@ use super::host::{CommandHost, HostMessage};
 use super::progress::ProgressIndicator;
 use super::streams::StandardStreams;
 use super::transcript::{RemarkKind, Transcript};
+use super::waiting::WaitIndicator;
 use crate::base::ids::IdSpace;
 use crate::base::text::{counted, escape_lines, escape_terminal};
 use crate::error::{Error, ExitStatus, Result};
@@ -38,6 +39,7 @@ pub struct Console {
     colour_notes: bool,
     /// The progress bar below the notes.
     progress_bar: ProgressBar,
+    waits: WaitIndicator,
     /// If this is set, all output is kept here instead of being printed.
     transcript: Option<Transcript>,
     /// The previous remark, if it was a warning. A step that gives the same warning for each of its
@@ -73,6 +75,7 @@ impl Console {
             quiet,
             colour_notes,
             progress_bar: ProgressBar::hidden(),
+            waits: WaitIndicator::default(),
             transcript: None,
             last_warning: None,
             next_steps: Vec::new(),
@@ -168,14 +171,34 @@ impl Console {
     /// Shows progress until the result is dropped. Nothing is drawn unless standard error is a
     /// terminal.
     pub fn start_progress(&mut self, label: &str, total: Option<u64>) -> ProgressIndicator {
-        let is_drawn = self.stderr_is_terminal && !self.quiet && self.host.is_none();
-        let progress = ProgressIndicator::new(label, total, is_drawn);
+        let progress = ProgressIndicator::new(label, total, self.draws_progress());
         self.progress_bar = progress.bar();
+        self.waits.give_way_to(progress.bar());
 
         if let Some(host) = &self.host {
             host.send(HostMessage::Progress(progress.reader()));
         }
         progress
+    }
+
+    fn draws_progress(&self) -> bool {
+        self.stderr_is_terminal && !self.quiet && self.host.is_none()
+    }
+
+    /// Shows from now on what the command waits for, under the same conditions as progress.
+    pub fn show_waits(&mut self) {
+        if self.draws_progress() {
+            self.waits.enable();
+        }
+    }
+
+    /// Stops showing waits, because something else is about to draw on the terminal.
+    pub fn hide_waits(&mut self) {
+        self.waits.disable();
+    }
+
+    pub fn waits(&self) -> WaitIndicator {
+        self.waits.clone()
     }
 
     /// Begins a report on standard output.
@@ -185,6 +208,11 @@ impl Console {
 
     fn writer(&mut self, outline: ReportOutline) -> Result<ReportWriter<'_>> {
         let selection = self.layout.select_outline_columns(outline)?;
+        // Such a report may pause in the middle of a line, which a wait would overwrite.
+        if self.stdout_is_terminal && !self.layout.is_human_readable() {
+            self.hide_waits();
+        }
+
         let out: &mut dyn Write = if self.layout.is_human_readable() {
             self.last_printed = LastPrinted::Screen;
             self.stdout.unescaped()
@@ -480,6 +508,7 @@ impl Console {
     }
 
     fn write_line(&mut self, line: &str) {
+        self.waits.end();
         // There is nowhere to report a failure to write to standard error.
         let _ = self
             .progress_bar

@@ -12,6 +12,7 @@ mod screen;
 mod streams;
 mod styled;
 mod transcript;
+mod waiting;
 
 pub use console::{Console, is_closed_pipe, output_error};
 pub use destination::AtomicFile;
@@ -27,3 +28,4 @@ pub use screen::FullScreen;
 pub use streams::StandardStreams;
 pub use styled::{fold_line, parse_styles, strip_styles};
 pub use transcript::{RemarkKind, Transcript};
+pub use waiting::WaitIndicator;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use indicatif::{HumanDuration, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use tokio::task::JoinHandle;
 
-/// The delay before the bar appears, so that quick work shows none.
-const SHOW_AFTER: Duration = Duration::from_secs(1);
+/// The delay before progress appears, so that quick work shows none.
+pub(super) const SHOW_AFTER: Duration = Duration::from_millis(500);
 const REDRAW_INTERVAL: Duration = Duration::from_millis(250);
 
 /// A progress bar that is shown until it is dropped. Notes appear above it.

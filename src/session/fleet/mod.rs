@@ -5,8 +5,10 @@
 //! the answers of the others.
 
 mod change;
+mod pending;
 mod read;
 
+use std::sync::mpsc;
 use std::thread;
 
 use serde_json::{Value, json};
@@ -109,25 +111,35 @@ impl<'a> Fleet<'a> {
             .iter_mut()
             .filter(|member| member.failure.is_none())
             .collect();
-        let run = |profile: String| {
-            run_on_profile(
+        let profiles: Vec<String> = members
+            .iter()
+            .map(|member| member.profile.clone())
+            .collect();
+        let run = |profile: String, answered: mpsc::Sender<String>| {
+            let result = run_on_profile(
                 self.launch.clone(),
-                profile,
+                profile.clone(),
                 self.layout.clone(),
                 self.input.clone(),
                 &work,
-            )
+            );
+            // This only updates the display.
+            let _ = answered.send(profile);
+            result
         };
 
         let mut answers = Vec::new();
         let mut latest_now: Option<Instant> = None;
         thread::scope(|scope| {
+            let (sender, answered) = mpsc::channel();
             let mut threads = Vec::new();
-            for member in &members {
-                let profile = member.profile.clone();
+            for profile in profiles.iter().cloned() {
+                let sender = sender.clone();
                 let builder = thread::Builder::new().stack_size(STACK_SIZE);
-                threads.push(builder.spawn_scoped(scope, || run(profile)));
+                threads.push(builder.spawn_scoped(scope, || run(profile, sender)));
             }
+            drop(sender);
+            pending::show_until_answered(&self.console.waits(), profiles, &answered);
 
             for (member, thread) in members.into_iter().zip(threads) {
                 let joined = thread.ok().and_then(|thread| thread.join().ok());

@@ -17,7 +17,7 @@ use crate::flags::global::GlobalArgs;
 use crate::output::terminal::Console;
 use crate::session::context::{ChangeRoute, Context};
 use crate::settings::{Env, Settings, resolve};
-use crate::store::{Store, StoreTimeouts, cancel};
+use crate::store::{Store, StoreTimeouts, WaitEvent, cancel};
 
 /// The longest time to wait for a member of a fleet to disconnect.
 const FLEET_DISCONNECT_LIMIT: Duration = Duration::from_secs(1);
@@ -66,6 +66,11 @@ impl Launch {
             store_timeouts(&settings),
             settings.schemas.value.clone(),
         );
+        let waits = console.waits();
+        store.report_waits_to(move |event| match event {
+            WaitEvent::Task(task) => waits.describe(format!("waiting for the database to {task}")),
+            WaitEvent::End => waits.end(),
+        });
         if settings.partial_view.value {
             store.accept_partial_view();
             console.warn("results are partial: row-level security may hide rows from this role");

@@ -246,6 +246,7 @@ impl Store {
         }
 
         progress.mark_committing();
+        tx.read.wait.set_task("commit the change");
         let committed = sqlx::raw_sql("COMMIT")
             .execute(&mut *tx.read.connection)
             .await;

@@ -90,17 +90,13 @@ impl ReadTx<'_> {
             .map(|statement| self.to_wire(statement))
             .collect();
 
-        let started_at = Instant::now();
-        let (replies, failure) = self.send(wires).await;
+        let (replies, failure) = self.send(error_context, wires).await;
         if let Some(error) = failure {
             return Err(self.abort_with(
                 error_contexts.get(replies.len()).unwrap_or(&error_context),
                 error,
             ));
         }
-
-        let rows: u64 = replies.iter().map(|reply| reply.rows_affected).sum();
-        debug!(rows, elapsed = ?started_at.elapsed(), "{error_context}");
         Ok(replies)
     }
 
@@ -128,10 +124,20 @@ impl ReadTx<'_> {
     /// of the one that failed, if any.
     pub(super) async fn send(
         &mut self,
+        task: &str,
         wires: Vec<WireStatement>,
     ) -> (Vec<StatementReply>, Option<sqlx::Error>) {
+        self.wait.set_task(task);
+        let started_at = Instant::now();
+        let has_statements = !wires.is_empty();
+
         let mut replies = Vec::new();
         let failure = self.send_until_failure(wires, &mut replies).await.err();
+
+        if has_statements && failure.is_none() {
+            let rows: u64 = replies.iter().map(|reply| reply.rows_affected).sum();
+            debug!(rows, elapsed = ?started_at.elapsed(), "{task}");
+        }
         (replies, failure)
     }
 
@@ -225,7 +231,7 @@ impl ReadTx<'_> {
         error_context: &str,
         wires: Vec<WireStatement>,
     ) -> Result<()> {
-        let (_, failure) = self.send(wires).await;
+        let (_, failure) = self.send(error_context, wires).await;
         match failure {
             Some(error) => Err(self.abort_with(error_context, error)),
             None => Ok(()),

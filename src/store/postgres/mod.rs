@@ -20,3 +20,4 @@ pub mod quoting;
 pub(super) mod read;
 pub(super) mod session;
 pub(super) mod statement;
+pub(super) mod waits;

@@ -32,8 +32,8 @@ pub(in crate::store) struct PrefetchedResults(BTreeMap<String, StatementResult>)
 impl ReadTx<'_> {
     /// Prefetches the results of `statements`. A failure is reported when its result is requested,
     /// and does not abort the transaction. Statements with bound arguments are left for later,
-    /// because they can't share a round trip.
-    pub async fn prefetch(&mut self, statements: Vec<Statement>) {
+    /// because they can't share a round trip. `task` describes them all, as an error context would.
+    pub async fn prefetch(&mut self, task: &str, statements: Vec<Statement>) {
         let mut seen: BTreeSet<String> = self.prefetched.0.keys().cloned().collect();
         let mut to_send = Vec::new();
         let mut texts = Vec::new();
@@ -46,7 +46,7 @@ impl ReadTx<'_> {
             }
         }
 
-        let results = self.run_isolated(&to_send, None).await;
+        let results = self.run_isolated(task, &to_send, None).await;
         for ((statement, text), result) in to_send.iter().zip(texts).zip(results) {
             if statement.returns_result() {
                 self.prefetched.0.insert(text, result);
@@ -124,7 +124,8 @@ impl ReadTx<'_> {
         let results = match self.take_results(&statements) {
             Some(results) => results,
             None => {
-                self.run_isolated(&statements, Some(timeout.unwrap_or(OPTIONAL_QUERY_TIMEOUT)))
+                let timeout = timeout.unwrap_or(OPTIONAL_QUERY_TIMEOUT);
+                self.run_isolated(error_context, &statements, Some(timeout))
                     .await
             }
         };
@@ -146,6 +147,7 @@ impl ReadTx<'_> {
     /// aborted.
     async fn run_isolated(
         &mut self,
+        task: &str,
         statements: &[Statement],
         timeout: Option<Duration>,
     ) -> Vec<StatementResult> {
@@ -181,7 +183,7 @@ impl ReadTx<'_> {
             );
             message.push(WireStatement::Text(ROLL_BACK_SAVEPOINT.to_owned()));
 
-            let (replies, send_error) = self.send(message).await;
+            let (replies, send_error) = self.send(task, message).await;
             // A failure outside the statements aborts the transaction, and so does a lost
             // connection.
             let failed_in_statement =

@@ -17,6 +17,7 @@ use super::notes::SharedNotes;
 use super::prefetch::PrefetchedResults;
 use super::session::{SqlRewriter, StoreTimeouts, queue_settings};
 use super::statement::Statement;
+use super::waits::ServerWait;
 use crate::base::instant::Instant;
 use crate::error::{Error, Result};
 
@@ -50,6 +51,7 @@ pub struct ReadTx<'c> {
     pub(in crate::store) bounds: ScanBounds,
     /// The tables and functions that optional checks were not allowed to use.
     pub(in crate::store) denied_objects: SharedNotes,
+    pub(in crate::store) wait: ServerWait,
 }
 
 /// Implements `FromRow` for a domain type, so that the domain layer need not depend on the
@@ -277,6 +279,7 @@ impl ReadTx<'_> {
         T: for<'r> FromRow<'r, PgRow>,
     {
         self.flush(error_context).await?;
+        let started_at = std::time::Instant::now();
         let query = statement
             .into_bound(self.rewrite, &self.capabilities)
             .into_query()
@@ -293,6 +296,7 @@ impl ReadTx<'_> {
             on_row(T::from_row(&row).map_err(|error| convert_error(error_context, error))?);
         }
 
+        tracing::debug!(elapsed = ?started_at.elapsed(), "{error_context}");
         Ok(())
     }
 

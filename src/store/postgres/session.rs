@@ -12,6 +12,7 @@ use sqlx::{AssertSqlSafe, Connection, FromRow};
 use super::argument::quote_string;
 use super::batch::CommandQueue;
 use super::catalog::Capabilities;
+use super::connect::{self, OpenConnection};
 use super::depth::{ReadDepth, ScanBounds, ScanCutoff};
 use super::failure::convert_error;
 use super::notes::SharedNotes;
@@ -21,6 +22,7 @@ use super::query::Query;
 use super::quoting::quote_identifier;
 use super::read::ReadTx;
 use super::statement::{inline_literals, strip_comments};
+use super::waits::{ServerWait, WaitEvent, WaitListener};
 use crate::base::instant::Instant;
 use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
@@ -29,6 +31,8 @@ use crate::settings::ConnectTarget;
 queries! {
     SETTINGS = [include_str!("session/settings.sql")];
 }
+
+const BEGIN_TRANSACTION: &str = "begin a transaction";
 
 /// Timeouts of the connection and of each statement.
 #[derive(Clone, Copy, Debug)]
@@ -85,6 +89,7 @@ pub struct Store {
     scope: ServiceScope,
     probe: SchemaProbe,
     progress: ConnectionProgress,
+    wait_listener: Option<WaitListener>,
     connection: Option<PgConnection>,
     server_now: Option<Instant>,
     trust: SchemaTrust,
@@ -126,6 +131,7 @@ impl Store {
             scope,
             probe,
             progress: ConnectionProgress::default(),
+            wait_listener: None,
             connection: None,
             server_now: None,
             trust: SchemaTrust::default(),
@@ -152,6 +158,16 @@ impl Store {
                 self.probe,
             )
         }
+    }
+
+    /// Tells `listener` what this store waits for. A wait lasts while the store connects, or until
+    /// the end of a transaction.
+    pub fn report_waits_to(&mut self, listener: impl Fn(WaitEvent<'_>) + Send + Sync + 'static) {
+        self.wait_listener = Some(Arc::new(listener));
+    }
+
+    pub(in crate::store) fn begin_wait(&self, task: &str) -> ServerWait {
+        ServerWait::begin(self.wait_listener.clone(), task)
     }
 
     /// Keeps the `password_command` from prompting when this store reconnects.
@@ -302,7 +318,7 @@ impl Store {
         let connection = match self.connection.take() {
             Some(connection) => connection,
             None => {
-                let opened = super::connect::open(&self.target, self.timeouts.connect).await?;
+                let opened = self.connect_to(&self.target).await?;
                 self.progress.mark_connected(opened.target.clone());
                 self.server = Some(opened.target);
                 opened.connection
@@ -310,6 +326,14 @@ impl Store {
         };
 
         Ok(self.connection.insert(connection))
+    }
+
+    async fn connect_to(&self, target: &ConnectTarget) -> Result<OpenConnection> {
+        // The wait begins afterwards, because the password command may prompt.
+        let target = target.with_fresh_password().await?;
+
+        let _wait = self.begin_wait("accept the connection");
+        connect::open_with_known_password(&target, self.timeouts.connect).await
     }
 
     /// Begins a transaction and detects the schema's capabilities.
@@ -334,6 +358,7 @@ impl Store {
         let (now, backend, mut capabilities) = self.probe_or_reconnect(begin, schema).await?;
         capabilities.has_partial_view = self.partial_view && access == TxAccess::Read;
         self.on_standby = capabilities.is_standby;
+        let wait = self.begin_wait(BEGIN_TRANSACTION);
 
         let Self {
             connection: Some(connection),
@@ -364,9 +389,10 @@ impl Store {
             is_aborted: false,
             bounds,
             denied_objects: denied_objects.clone(),
+            wait,
         };
         if access == TxAccess::Write {
-            tx.flush("begin a transaction").await?;
+            tx.flush(BEGIN_TRANSACTION).await?;
         }
 
         progress.mark_opened(backend);
@@ -392,24 +418,37 @@ impl Store {
         begin: &str,
         schema: Option<&str>,
     ) -> Result<(Instant, Backend, Capabilities)> {
-        let probe = self.probe;
         let was_idle = self.connection.is_some();
+
+        match self.send_probe(begin, schema).await {
+            Err(error) if was_idle && error.status() == ExitStatus::Unavailable => {
+                tracing::debug!("reconnect: {}", error.message_with_causes());
+                self.connection = None;
+                let opened = self.connect_to(self.target()).await?;
+                self.connection = Some(opened.connection);
+                self.send_probe(begin, schema).await
+            }
+            result => result,
+        }
+    }
+
+    async fn send_probe(
+        &mut self,
+        begin: &str,
+        schema: Option<&str>,
+    ) -> Result<(Instant, Backend, Capabilities)> {
+        let probe = self.probe;
         let search_path = &self.target.search_path.clone();
         let wanted = WantedService {
             schema,
             search_path,
         };
 
-        match probe_schema(self.connection().await?, begin, probe, wanted).await {
-            Err(error) if was_idle && error.status() == ExitStatus::Unavailable => {
-                tracing::debug!("reconnect: {}", error.message_with_causes());
-                self.connection = None;
-                let opened = super::connect::open(self.target(), self.timeouts.connect).await?;
-                let connection = self.connection.insert(opened.connection);
-                probe_schema(connection, begin, probe, wanted).await
-            }
-            result => result,
-        }
+        // Connecting is a wait of its own. A pooler makes us wait here instead, until it has a free
+        // session.
+        self.connection().await?;
+        let _wait = self.begin_wait(BEGIN_TRANSACTION);
+        probe_schema(self.connection().await?, begin, probe, wanted).await
     }
 
     /// Rolls back, and drops the connection if that fails.
@@ -452,7 +491,7 @@ pub(in crate::store) async fn probe_schema(
     probe: SchemaProbe,
     wanted: WantedService<'_>,
 ) -> Result<(Instant, Backend, Capabilities)> {
-    let error_context = "begin a transaction";
+    let error_context = BEGIN_TRANSACTION;
     let sql = format!("{begin}{}", strip_comments(&probe.query.text()));
     let rows = sqlx::raw_sql(AssertSqlSafe(sql))
         .fetch_all(connection)

@@ -129,7 +129,7 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: TablePart, end: TimeO
     };
 
     // Prefetching keeps a failure from aborting the transaction.
-    tx.prefetch(vec![query.clone()]).await;
+    tx.prefetch(ERROR_CONTEXT, vec![query.clone()]).await;
     let mut edges: Vec<Uuid> = tx.fetch_ids(ERROR_CONTEXT, query).await.unwrap_or_default();
     let Some(edge) = edges.pop() else {
         return false;

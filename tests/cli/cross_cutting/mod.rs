@@ -41,5 +41,6 @@ mod stopped_instance;
 mod suggested_commands;
 mod view_log;
 mod visibility;
+mod waits;
 mod webhook_delivery;
 pub mod work_rows;

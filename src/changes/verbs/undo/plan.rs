@@ -58,7 +58,7 @@ pub async fn find(
     if !streams.is_empty() {
         queries.push(undo::requeued_since_query(settings.operation, &streams));
     }
-    tx.prefetch(queries).await;
+    tx.prefetch("look for later changes", queries).await;
 
     let requeued_since = undo::find_requeued_since(tx, settings.operation, &streams).await?;
     let drift = RowDrift::read(tx, chosen.iter().flatten(), settings).await?;
@@ -154,10 +154,10 @@ pub async fn plan(
         ids,
         settings.method.is_keyed_by_message(),
     );
-    tx.prefetch(vec![
-        done_query,
-        service_settings::inbox_retention_query(tx),
-    ])
+    tx.prefetch(
+        "read the operation's items",
+        vec![done_query, service_settings::inbox_retention_query(tx)],
+    )
     .await;
 
     let mut planned = find(tx, ids, settings).await?;
@@ -246,7 +246,7 @@ async fn check_rerun(
         let mut queries = dead_letters::history_queries(tx, &ids);
         queries.extend(dead_letters::state_queries(&ids));
         queries.extend([instances::list_query(tx), dead_letters_query(&ids)]);
-        tx.prefetch(queries).await;
+        tx.prefetch("read the dead letters", queries).await;
     }
 
     // Other undos only hand a dead letter back to the service, in the state in which the service
@@ -627,7 +627,11 @@ async fn object_to_second_run(
     }
 
     let mut checked = verbs::dead_letters::find_unrecovered(tx, &ids).await?;
-    tx.prefetch(dead_letters::history_queries(tx, &ids)).await;
+    tx.prefetch(
+        "read the dead letters",
+        dead_letters::history_queries(tx, &ids),
+    )
+    .await;
     handover::add_objections(tx, &mut checked, evidence).await?;
 
     let mut objections: BTreeMap<Uuid, Vec<Objection>> = checked

@@ -69,8 +69,11 @@ pub(super) async fn find(
     table: Option<WorkTable>,
     action: ChangeAction,
 ) -> Result<Vec<PlannedItem<WorkRow>>> {
-    tx.prefetch(vec![work_rows::by_id_query(ids), instances::list_query(tx)])
-        .await;
+    tx.prefetch(
+        "read the rows",
+        vec![work_rows::by_id_query(ids), instances::list_query(tx)],
+    )
+    .await;
     let mut rows_by_id = fetch_rows(tx, ids, table).await?;
 
     let missing: Vec<Uuid> = ids

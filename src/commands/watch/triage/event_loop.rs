@@ -146,6 +146,7 @@ struct TriageSession<'r, 'c> {
 impl TriageSession<'_, '_> {
     async fn run(&mut self) -> Result<ExitStatus> {
         let colour = self.open.console.layout().colour;
+        self.open.console.hide_waits();
         let mut screen = FullScreen::open(colour)?;
 
         while self.samples_left != Some(0) {

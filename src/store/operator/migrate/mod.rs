@@ -29,6 +29,7 @@ use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{self, Store, StoreTimeouts};
 use crate::store::postgres::statement::{statement, unrewritten_query};
+use crate::store::postgres::waits::ServerWait;
 use crate::store::service::read::PROBE;
 use crate::store::service::schema::whizbang_schema::{self, SchemaShape};
 
@@ -343,6 +344,10 @@ impl Store {
         let search_path = &self.target().search_path.clone();
         self.require_full_view()?;
 
+        // The connection may have timed out at the prompt. Beginning a transaction replaces it.
+        self.read_without_service(async |_| Ok(())).await?;
+        let _wait = self.begin_wait("run the migrations");
+
         let mut transaction = self.begin_migration().await?;
         let wanted = session::WantedService {
             schema: service,
@@ -404,9 +409,6 @@ impl Store {
     }
 
     async fn begin_migration(&mut self) -> Result<Transaction<'_, Postgres>> {
-        // The connection may have timed out at the prompt. Beginning a transaction replaces it.
-        self.read_without_service(async |_| Ok(())).await?;
-
         self.connection()
             .await?
             .begin_with("BEGIN ISOLATION LEVEL READ COMMITTED")
@@ -432,6 +434,8 @@ async fn to_read_tx(
         now,
         prefetched: PrefetchedResults::default(),
         is_aborted: false,
+        // The migration's own wait covers this.
+        wait: ServerWait::default(),
     };
     tx.flush("begin a transaction").await?;
     Ok(tx)

@@ -113,7 +113,14 @@ pub struct OpenConnection {
 /// Fails with unavailable (exit code 8), a cause and a hint, or with configuration (78) if
 /// certificate files are unusable. Messages never contain a password.
 pub async fn open(target: &ConnectTarget, timeout: Duration) -> Result<OpenConnection> {
-    let target = &target.with_fresh_password().await?;
+    open_with_known_password(&target.with_fresh_password().await?, timeout).await
+}
+
+/// Like [`open`], but doesn't run the target's password command.
+pub async fn open_with_known_password(
+    target: &ConnectTarget,
+    timeout: Duration,
+) -> Result<OpenConnection> {
     let mut servers: Vec<_> = target.servers().collect();
     if target.shuffle_servers.value {
         shuffle(&mut servers);

@@ -227,7 +227,11 @@ pub async fn find_blocked(
             },
         })
         .collect();
-    tx.prefetch(search_queries(&searches, &large, filter)).await;
+    tx.prefetch(
+        "look for blocked streams",
+        search_queries(&searches, &large, filter),
+    )
+    .await;
 
     let (mut result, mut positions) = run_searches(tx, &searches, &large).await?;
     positions.sort_unstable();
@@ -368,7 +372,10 @@ impl TableSearch<'_> {
             WorkTable::Perspective => false,
         };
         // Finding unindexed rows takes a full scan.
-        !large || self.filter.scan_limit.is_some() || self.has_unindexed_rows() == Some(true)
+        let should_scan = self
+            .has_unindexed_rows()
+            .unwrap_or(self.filter.scan_limit.is_some());
+        !large || should_scan
     }
 
     /// Whether the table has rows that no index finds, or `None` if that is unknown.
@@ -491,7 +498,7 @@ async fn fetch_heads(
                 queries.extend(followers_query(table, &positions));
             }
         }
-        tx.prefetch(queries).await;
+        tx.prefetch("read the blocked streams", queries).await;
     }
 
     let mut rows: BTreeMap<RowKey, DecodedRow<RowFacts>> = fetch_rows_with_context(tx, &ids, table)

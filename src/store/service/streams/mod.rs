@@ -131,7 +131,7 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> R
     let mut queries = Vec::from(first_batch_queries(tx, id));
     queries.extend(instance_queries(tx));
     queries.extend(health::checkup_queries(tx, CheckupExtent::Stream(id)));
-    tx.prefetch(queries).await;
+    tx.prefetch("read the stream", queries).await;
 
     let mut first_batch = FirstBatch::fetch(tx, id).await?;
     let [instances, idle, map] = tx.batch(STREAM_CONTEXT, instance_queries(tx)).await?;
@@ -149,7 +149,7 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> R
         extent = CheckupExtent::Stream(stream);
         let mut queries = Vec::from(first_batch_queries(tx, stream));
         queries.extend(health::checkup_queries(tx, extent));
-        tx.prefetch(queries).await;
+        tx.prefetch("read the stream", queries).await;
         first_batch = FirstBatch::fetch(tx, stream).await?;
     }
 
@@ -303,7 +303,7 @@ pub async fn fetch_circumstances_and_prefetch_health(
 ) -> Result<ServiceCircumstances> {
     let mut queries = Vec::from(circumstances_queries(tx));
     queries.extend(health::checkup_queries(tx, CheckupExtent::Quick));
-    tx.prefetch(queries).await;
+    tx.prefetch("check the service's health", queries).await;
     fetch_circumstances(tx).await
 }
 

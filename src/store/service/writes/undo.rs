@@ -196,11 +196,14 @@ pub async fn requeue_promoted(
 
     // The audit log doesn't change here, so its reads can share a round trip.
     let messages = items.iter().map(|(_, message, _)| *message).collect();
-    tx.prefetch(vec![
-        columns::image_columns_query(operation, &ordinals),
-        items_query(TOUCHED, operation, &ordinals),
-        settled_letters_query(operation, &ordinals, &messages),
-    ])
+    tx.prefetch(
+        "read the saved rows",
+        vec![
+            columns::image_columns_query(operation, &ordinals),
+            items_query(TOUCHED, operation, &ordinals),
+            settled_letters_query(operation, &ordinals, &messages),
+        ],
+    )
     .await;
 
     let columns =

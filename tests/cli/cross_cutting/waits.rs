@@ -1,0 +1,84 @@
+//! A terminal shows what a slow command waits for, and erases that before the result.
+
+use sqlx::PgConnection;
+
+use super::failures::hold_lock;
+use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+
+const WAITING: &str = "waiting for the database to list the dead letters";
+
+/// A database with one dead letter, and the session that keeps others from reading it.
+async fn locked_database() -> (TestDatabase, PgConnection) {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(DeadLetter::outbox()).await;
+    let holder = hold_lock(&db, "LOCK TABLE wh_dead_letters").await;
+    (db, holder)
+}
+
+#[tokio::test]
+async fn a_slow_read_says_what_it_waits_for_and_leaves_no_trace() {
+    let (db, holder) = locked_database().await;
+    let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "60s"]);
+
+    let terminal = list.spawn_on_terminal();
+    terminal.expect_screen(WAITING);
+    drop(holder);
+
+    let screen = terminal.wait_for("the list", |screen| screen.contains("Next:"));
+    assert!(!screen.contains(WAITING), "{screen}");
+    terminal.finish().expect_status(0);
+}
+
+#[tokio::test]
+async fn an_interrupted_wait_is_erased_before_the_error() {
+    let (db, _holder) = locked_database().await;
+    let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "60s"]);
+
+    let mut terminal = list.spawn_on_terminal();
+    terminal.expect_screen(WAITING);
+    terminal.send("\u{3}");
+
+    let screen = terminal.wait_for("the error", |screen| screen.contains("interrupted"));
+    assert!(!screen.contains(WAITING), "{screen}");
+    terminal.finish().expect_status(130);
+}
+
+#[tokio::test]
+async fn a_pipe_is_not_told_about_a_wait() {
+    let (db, _holder) = locked_database().await;
+    let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "1s"]);
+
+    let timed_out = list.run();
+
+    assert_ne!(timed_out.status, 0);
+    assert!(!timed_out.stderr.contains(WAITING), "{timed_out:#?}");
+}
+
+#[tokio::test]
+async fn a_fleet_names_the_profiles_that_have_not_answered() {
+    let (slow, holder) = locked_database().await;
+    let quick = TestDatabase::new(Era::EPlus).await;
+    let config = format!(
+        "[profile.quick]\nurl = '{}'\n[profile.slow]\nurl = '{}'\n\
+         [fleet.shop]\nprofiles = ['quick', 'slow']\n",
+        quick.operator_url(),
+        slow.operator_url(),
+    );
+    let list = Whizbang::without_database().config(&config).args([
+        "dlq",
+        "list",
+        "--fleet",
+        "shop",
+        "--lock-timeout",
+        "60s",
+    ]);
+
+    let terminal = list.spawn_on_terminal();
+    terminal.expect_screen("waiting for slow");
+    drop(holder);
+
+    terminal.finish().expect_status(0);
+}
