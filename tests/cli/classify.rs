@@ -3,17 +3,15 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
-    verdicts_are_the_same_in_lists_changes_and_explanations,
-    errors_that_repeat_are_found_by_type
-);
+on_every_era!(verdicts_are_the_same_in_lists_changes_and_explanations);
+on_two_eras!(errors_that_repeat_are_found_by_type);
 
 const CONFIG: &str = r#"
 [[classify]]

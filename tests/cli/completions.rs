@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
@@ -11,7 +11,7 @@ use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(database_values_are_offered_with_descriptions);
+on_two_eras!(database_values_are_offered_with_descriptions);
 
 /// Requests completions as the fish script does, with the cursor at the end of the line.
 fn complete(program: Whizbang, line: &str) -> Output {

@@ -3,7 +3,6 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
@@ -11,15 +10,18 @@ use crate::support::era::Era;
 use crate::support::pooler::Pooler;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
+use crate::{on_every_era, on_two_eras};
 
 on_every_era!(
     a_healthy_service_has_no_problem,
+    missing_indexes_come_with_a_statement_that_works
+);
+on_two_eras!(
     a_missing_operator_schema_names_migrate_run,
     a_stale_overload_is_found_with_the_statement_that_drops_it,
     a_service_without_a_live_instance_gets_a_warning,
     a_missing_privilege_stops_no_other_check,
 );
-on_every_era!(always: missing_indexes_come_with_a_statement_that_works);
 
 fn run_doctor(db: &TestDatabase, url: &str) -> Output {
     Whizbang::new(db)

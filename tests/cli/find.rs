@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -11,12 +11,12 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     matches_in_troubled_rows_come_first,
     every_kind_of_id_is_found,
     the_suggested_command_is_accepted,
     the_first_command_frees_an_order_that_is_stuck,
-    a_dead_letter_is_found_by_its_tenant
+    a_dead_letter_is_found_by_its_tenant,
 );
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {

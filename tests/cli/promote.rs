@@ -30,9 +30,6 @@ on_every_era_and_e!(
     a_dry_run_names_no_dead_letter,
     an_earlier_dead_letter_that_brings_it_back_is_reported,
     an_unreplayable_row_gets_a_warning_and_can_be_undone,
-);
-on_every_era_and_e!(
-    always:
     the_error_is_kept_however_the_service_function_treats_it,
     the_reason_is_that_of_the_row_unless_it_is_at_the_cap,
     without_a_generation_one_must_be_given,

@@ -11,15 +11,16 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era};
+use crate::{on_eras, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     steps_run_in_order_as_parts_of_one_operation,
     a_dry_run_runs_every_step_and_changes_nothing,
     a_failed_step_ends_the_runbook_with_its_exit_code,
 );
-on_eras!([era_c C, era_e_plus EPlus]
-    the_example_replays_transient_failures_and_pages_once_for_the_rest
+on_eras!(
+    [era_c C, era_e_plus EPlus]
+    the_example_replays_transient_failures_and_pages_once_for_the_rest,
 );
 
 const HOLD: &str = r#"

@@ -21,8 +21,8 @@ on_every_era_and_e!(
     a_change_shows_in_the_checksums,
     a_worker_fails_retries_and_gives_up,
     a_vanished_worker_keeps_its_leases,
+    rows_are_inserted_and_databases_are_isolated,
 );
-on_every_era_and_e!(always: rows_are_inserted_and_databases_are_isolated);
 
 async fn rows_are_inserted_and_databases_are_isolated(db: TestDatabase) {
     for table in WorkTable::ALL {

@@ -15,10 +15,9 @@ use crate::support::era::Era;
 on_every_era!(
     replay_and_undo_chunks_scan_no_whole_table,
     the_events_of_projection_items_are_only_read_if_a_filter_needs_them,
-    a_page_of_dead_letters_reads_only_its_own_rows_in_full,
 );
 on_every_era!(
-    always:
+    a_page_of_dead_letters_reads_only_its_own_rows_in_full,
     the_first_page_of_poison_candidates_uses_the_index_on_attempts,
     a_shape_adds_nothing_to_the_plan_of_a_lookup,
     failed_rows_are_counted_by_the_index_of_failed_rows,

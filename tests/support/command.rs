@@ -5,8 +5,9 @@ use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::Arc;
-use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::sync::mpsc::{self, Receiver};
+use std::thread;
+use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
@@ -176,17 +177,16 @@ impl Whizbang {
 
         let mut child = command.spawn().unwrap();
         let mut stdin = child.stdin.take().unwrap();
-        let text = self.stdin.clone().unwrap_or_default();
+        if let Some(text) = self.stdin.clone() {
+            // A program that does not read its input closes the pipe early.
+            thread::spawn(move || drop(stdin.write_all(&text)));
+        }
 
-        // A program that does not read its input closes the pipe early.
-        thread::spawn(move || drop(stdin.write_all(&text)));
-        let stdout = child.stdout.take().map(spawn_reader);
-        let stderr = child.stderr.take().map(spawn_reader);
         Running {
-            child,
             args: self.quoted_args(),
-            stdout,
-            stderr,
+            stdout: child.stdout.take().map(spawn_reader),
+            stderr: spawn_reader(child.stderr.take().unwrap()),
+            child,
         }
     }
 
@@ -196,7 +196,7 @@ impl Whizbang {
         // The command's home directory is deleted when `command` is dropped.
         let command = self.env("NO_COLOR", "1");
         let terminal = command.spawn_on_terminal_with_size(40, 80);
-        terminal.finish().without_progress()
+        terminal.finish()
     }
 
     /// Starts the command on a terminal of 40 rows and 100 columns.
@@ -219,11 +219,13 @@ impl Whizbang {
     }
 
     fn build_command(&self, program: &Path, leading_args: &[OsString]) -> Command {
-        match &self.database {
-            // The owner's command may change the schema.
-            Some(database) if database.as_owner => database.grants.expire(),
-            Some(database) => database.grants.ensure(&self.config),
-            None => (),
+        if let Some(database) = &self.database {
+            if !database.as_owner {
+                database.grants.ensure(&self.config);
+            } else if self.args.iter().any(|arg| arg == "migrate") {
+                // A migration creates objects, which need grants.
+                database.grants.expire();
+            }
         }
 
         let mut command = Command::new(program);
@@ -267,16 +269,6 @@ impl Output {
     /// Parses standard output as one JSON value.
     pub fn json(&self) -> serde_json::Value {
         serde_json::from_str(&self.stdout).unwrap_or_else(|error| panic!("{error} in {self:#?}"))
-    }
-
-    /// Removes the progress bars from the output of a terminal. They appear only on slow runs, and
-    /// are then erased.
-    pub fn without_progress(self) -> Self {
-        let lines = self.stdout.split_inclusive('\n');
-        let stdout = lines
-            .filter_map(|line| line.rsplit("\u{1b}[2K").next())
-            .collect();
-        Self { stdout, ..self }
     }
 
     /// Returns the arguments of the commands that were suggested last, without `--reason '..'`.
@@ -342,8 +334,9 @@ impl Output {
 pub struct Running {
     child: Child,
     args: String,
-    stdout: Option<JoinHandle<Vec<u8>>>,
-    stderr: Option<JoinHandle<Vec<u8>>>,
+    /// Each receives the whole text of its stream, once that is closed.
+    stdout: Option<Receiver<String>>,
+    stderr: Receiver<String>,
 }
 
 impl Running {
@@ -361,39 +354,23 @@ impl Running {
     }
 
     pub fn wait(mut self) -> Output {
-        let deadline = Instant::now() + COMMAND_TIMEOUT;
-        while self.is_running() {
-            if Instant::now() > deadline {
-                let _ = self.child.kill();
-                let (stdout, stderr) = self.join_output_readers();
-                panic!(
-                    "still running after {COMMAND_TIMEOUT:?}\n--- stdout\n{stdout}\n\
-                     --- stderr\n{stderr}"
-                );
-            }
-            thread::sleep(Duration::from_millis(2));
+        let stderr = self.stderr.recv_timeout(COMMAND_TIMEOUT);
+        let has_hung = stderr.is_err();
+        if has_hung {
+            let _ = self.child.kill();
         }
 
-        let status = exit_code(self.child.wait().unwrap());
-        let (stdout, stderr) = self.join_output_readers();
-        Output {
+        let output = Output {
             args: std::mem::take(&mut self.args),
-            status,
-            stdout,
-            stderr,
-        }
-    }
-
-    fn join_output_readers(&mut self) -> (String, String) {
-        let text = |stream: &mut Option<JoinHandle<Vec<u8>>>| {
-            let bytes = stream
-                .take()
-                .map(|reader| reader.join().unwrap())
-                .unwrap_or_default();
-            String::from_utf8_lossy(&bytes).into_owned()
+            status: exit_code(self.child.wait().unwrap()),
+            stdout: self.stdout.iter().flatten().collect(),
+            stderr: stderr.or_else(|_| self.stderr.recv()).unwrap(),
         };
-
-        (text(&mut self.stdout), text(&mut self.stderr))
+        assert!(
+            !has_hung,
+            "still running after {COMMAND_TIMEOUT:?}: {output:#?}"
+        );
+        output
     }
 }
 
@@ -413,10 +390,12 @@ pub(super) fn exit_code(status: ExitStatus) -> i32 {
         .unwrap_or_else(|| -status.signal().unwrap_or_default())
 }
 
-fn spawn_reader(mut stream: impl Read + Send + 'static) -> JoinHandle<Vec<u8>> {
+fn spawn_reader(mut stream: impl Read + Send + 'static) -> Receiver<String> {
+    let (sender, receiver) = mpsc::channel();
     thread::spawn(move || {
         let mut bytes = Vec::new();
         let _ = stream.read_to_end(&mut bytes);
-        bytes
-    })
+        let _ = sender.send(String::from_utf8_lossy(&bytes).into_owned());
+    });
+    receiver
 }

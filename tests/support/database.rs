@@ -205,15 +205,7 @@ impl TestDatabase {
     /// Runs statements as the owner. If they create or rename objects, the operator gets the
     /// printed grants again.
     pub async fn execute(&self, sql: &str) {
-        let ddl_keywords = [
-            "CREATE TABLE",
-            "CREATE VIEW",
-            "CREATE SCHEMA",
-            "FUNCTION",
-            "SEQUENCE",
-            "RENAME TO",
-        ];
-        if ddl_keywords.iter().any(|keyword| sql.contains(keyword)) {
+        if may_need_new_grants(sql) {
             self.grants.expire();
         }
 
@@ -269,19 +261,25 @@ impl TestDatabase {
         .await
         .unwrap();
 
-        let mut digests = BTreeMap::new();
-        for table in tables {
-            let sql = format!(
-                "SELECT count(*) || ':' || coalesce(md5(string_agg(r::text, E'\\n' \
-                 ORDER BY r::text)), '') FROM {table} r"
-            );
-            let digest = sqlx::query_scalar(sqlx::AssertSqlSafe(sql.as_str()))
-                .fetch_one(&mut connection)
+        let selects: Vec<String> = tables
+            .iter()
+            .enumerate()
+            .map(|(index, table)| {
+                format!(
+                    "SELECT {index}, count(*) || ':' || coalesce(md5(string_agg(r::text, E'\\n' \
+                     ORDER BY r::text)), '') FROM {table} r"
+                )
+            })
+            .collect();
+        let rows: Vec<(i32, String)> =
+            sqlx::query_as(sqlx::AssertSqlSafe(selects.join(" UNION ALL ")))
+                .fetch_all(&mut connection)
                 .await
                 .unwrap();
-
-            digests.insert(table, digest);
-        }
+        let digests = rows
+            .into_iter()
+            .map(|(index, digest)| (tables[index as usize].clone(), digest))
+            .collect();
 
         self.return_connection(connection);
         digests
@@ -324,6 +322,24 @@ impl Drop for TestDatabase {
         })
         .join();
     }
+}
+
+/// Whether statements create or rename an object that the operator could need. Trigger functions
+/// run without a grant.
+fn may_need_new_grants(sql: &str) -> bool {
+    let keywords = [
+        "CREATE TABLE",
+        "CREATE VIEW",
+        "CREATE SCHEMA",
+        "SEQUENCE",
+        "RENAME TO",
+    ];
+    let harmless_functions = sql.matches("RETURNS trigger").count()
+        + sql.matches("DROP FUNCTION").count()
+        + sql.matches("EXECUTE FUNCTION").count();
+
+    keywords.iter().any(|keyword| sql.contains(keyword))
+        || sql.matches("FUNCTION").count() > harmless_functions
 }
 
 /// Changes the role in a URL. Every role's password is its name.

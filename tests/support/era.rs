@@ -1,5 +1,6 @@
 //! The eras of the administered schema, and tests that run on each of them.
 
+use std::pin::Pin;
 use std::thread;
 
 use whizbang::testing::whizbang_schema::SchemaShape;
@@ -66,6 +67,9 @@ impl Era {
     }
 }
 
+/// The eras that most tests choose from. Era E is left out, because it is E+ without positions.
+const COMMON_ERAS: [Era; 4] = [Era::B, Era::C, Era::D, Era::EPlus];
+
 /// The era on which `cargo test` runs a test function.
 ///
 /// It depends only on the function's name, so adding or moving a test doesn't change the era of any
@@ -81,11 +85,37 @@ pub fn other_eras(function: &str, eras: &[Era]) -> Vec<Era> {
     eras.iter().copied().filter(|era| *era != default).collect()
 }
 
+/// The eras of a test function of [`on_two_eras!`], its default era first.
+///
+/// Each pair has one era with a single inbox table and one with a split inbox.
+pub fn two_eras(function: &str) -> [Era; 2] {
+    match default_era(function, &COMMON_ERAS) {
+        Era::B => [Era::B, Era::EPlus],
+        Era::C => [Era::C, Era::EPlus],
+        Era::D => [Era::D, Era::B],
+        _ => [Era::EPlus, Era::C],
+    }
+}
+
+/// The eras on which only the full suite runs a test function of [`on_two_eras!`]. That is the
+/// second of the two, unless `WHIZBANG_EVERY_ERA` is set.
+pub fn second_eras(function: &str) -> Vec<Era> {
+    if std::env::var_os("WHIZBANG_EVERY_ERA").is_some() {
+        other_eras(function, &COMMON_ERAS)
+    } else {
+        vec![two_eras(function)[1]]
+    }
+}
+
+/// A test function. It is boxed, so that the code that runs it is compiled once and not for each of
+/// hundreds of tests.
+pub type EraTest = fn(TestDatabase) -> Pin<Box<dyn Future<Output = ()>>>;
+
 /// Runs a test function on each era in turn, and fails if it failed on any.
 ///
 /// Each run gets a thread that is named like a test, such as `park::a_rule::era_d`. A panic
 /// therefore names its era, and each run has its own time limit.
-pub fn run_on(eras: &[Era], module_path: &str, test: impl AsyncFn(TestDatabase) + Sync) {
+pub fn run_on(eras: &[Era], module_path: &str, test: EraTest) {
     let (_, test_name) = module_path.split_once("::").unwrap();
 
     let mut failed = Vec::new();
@@ -108,10 +138,30 @@ pub fn run_on(eras: &[Era], module_path: &str, test: impl AsyncFn(TestDatabase) 
     assert!(failed.is_empty(), "the test failed on eras {failed:?}");
 }
 
-/// Turns each `async fn name(db: TestDatabase)` into tests for eras B, C, D and E+. See
-/// [`on_eras!`].
+/// Turns each `async fn name(db: TestDatabase)` into tests on two of the eras B, C, D and E+. See
+/// [`two_eras`]. Use it for rules that don't depend on the era, which is most of them.
 ///
-/// Era E is left out, because it is E+ without positions. See [`on_every_era_and_e!`].
+/// With the prefix `slow:`, only the full suite runs the tests.
+#[macro_export]
+macro_rules! on_two_eras {
+    (slow: $($name:ident),+ $(,)?) => {
+        $($crate::on_two_eras!(@tests $name is_slow: true);)+
+    };
+    ($($name:ident),+ $(,)?) => {
+        $($crate::on_two_eras!(@tests $name is_slow: false);)+
+    };
+    (@tests $name:ident is_slow: $is_slow:tt) => {
+        $crate::on_eras!(
+            @tests $name,
+            default: era::two_eras(stringify!($name))[0],
+            others: era::second_eras(stringify!($name)),
+            is_slow: $is_slow
+        );
+    };
+}
+
+/// Turns each `async fn name(db: TestDatabase)` into tests on eras B, C, D and E+. See
+/// [`on_eras!`]. Use it for rules that differ between eras.
 #[macro_export]
 macro_rules! on_every_era {
     ($($tests:tt)+) => {
@@ -148,23 +198,18 @@ macro_rules! on_era_e {
 ///
 /// - `on_eras!([era_d D, era_e E] one, two)` makes `one::default_era`, which `cargo test` runs, and
 ///   `one::other_eras`, which `cargo test -- --ignored` runs. See [`default_era`].
-/// - `on_eras!([era_d D, era_e E] always: one, two)` makes `one::era_d` and `one::era_e`, and
-///   `cargo test` runs both. Use it for quick tests whose assertions differ between eras.
-/// - `on_eras!([era_d D, era_e E] slow: one, two)` makes the same tests, but only
-///   `cargo test -- --ignored` runs them.
+/// - `on_eras!([era_d D, era_e E] slow: one, two)` makes `one::era_d` and `one::era_e`, which only
+///   `cargo test -- --ignored` runs.
 ///
 /// List the eras oldest first. The functions stay outside the macro, so that rustfmt and editors
 /// see them.
 #[macro_export]
 macro_rules! on_eras {
-    ($eras:tt always: $($name:ident),+ $(,)?) => {
-        $($crate::on_eras!(@test_per_era $eras $name is_slow: false);)+
-    };
     ($eras:tt slow: $($name:ident),+ $(,)?) => {
         $($crate::on_eras!(@test_per_era $eras $name is_slow: true);)+
     };
     ([$test:ident $era:ident] $($name:ident),+ $(,)?) => {
-        $crate::on_eras!([$test $era] always: $($name),+);
+        $($crate::on_eras!(@test_per_era [$test $era] $name is_slow: false);)+
     };
     ($eras:tt $($name:ident),+ $(,)?) => {
         $($crate::on_eras!(@default_and_others $eras $name);)+
@@ -172,35 +217,41 @@ macro_rules! on_eras {
 
     (@test_per_era [$($test:ident $era:ident),+] $name:ident is_slow: $is_slow:tt) => {
         mod $name {
-            use $crate::support::database::TestDatabase;
-            use $crate::support::era::Era;
+            use $crate::support::era::{self, Era};
 
             $(
-                #[tokio::test]
+                #[test]
                 #[cfg_attr($is_slow, ignore = "full suite")]
-                async fn $test() {
-                    super::$name(TestDatabase::new(Era::$era).await).await;
+                fn $test() {
+                    era::run_on(&[Era::$era], module_path!(), |db| Box::pin(super::$name(db)));
                 }
             )+
         }
     };
     (@default_and_others [$($test:ident $era:ident),+] $name:ident) => {
+        $crate::on_eras!(
+            @tests $name,
+            default: era::default_era(stringify!($name), &[$(era::Era::$era),+]),
+            others: era::other_eras(stringify!($name), &[$(era::Era::$era),+]),
+            is_slow: false
+        );
+    };
+    (@tests $name:ident, default: $default:expr, others: $others:expr, is_slow: $is_slow:tt) => {
         mod $name {
-            use $crate::support::era::{self, Era};
+            use $crate::support::era::{self, EraTest};
 
-            const ERAS: &[Era] = &[$(Era::$era),+];
+            const TEST: EraTest = |db| Box::pin(super::$name(db));
 
             #[test]
+            #[cfg_attr($is_slow, ignore = "full suite")]
             fn default_era() {
-                let default = era::default_era(stringify!($name), ERAS);
-                era::run_on(&[default], module_path!(), super::$name);
+                era::run_on(&[$default], module_path!(), TEST);
             }
 
             #[test]
             #[ignore = "full suite"]
             fn other_eras() {
-                let others = era::other_eras(stringify!($name), ERAS);
-                era::run_on(&others, module_path!(), super::$name);
+                era::run_on(&$others, module_path!(), TEST);
             }
         }
     };
@@ -208,7 +259,7 @@ macro_rules! on_eras {
 
 #[test]
 fn a_test_runs_on_each_of_its_eras_exactly_once() {
-    let eras = [Era::B, Era::C, Era::D, Era::EPlus];
+    let eras = COMMON_ERAS;
     let functions = ["rule_a", "rule_b", "rule_c", "rule_d"];
 
     for function in functions {
@@ -221,4 +272,14 @@ fn a_test_runs_on_each_of_its_eras_exactly_once() {
     let mut defaults = functions.map(|function| default_era(function, &eras));
     defaults.sort();
     assert_eq!(defaults, eras, "the defaults are spread over all eras");
+}
+
+#[test]
+fn two_eras_have_both_kinds_of_inbox() {
+    for function in ["rule_a", "rule_b", "rule_c", "rule_d"] {
+        let [first, second] = two_eras(function);
+
+        assert_eq!(first, default_era(function, &COMMON_ERAS));
+        assert_ne!(first >= Era::D, second >= Era::D, "{function}");
+    }
 }

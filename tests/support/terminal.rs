@@ -213,7 +213,7 @@ impl Terminal {
     }
 
     /// Waits for the program to exit. In the result, `stdout` is the whole transcript with `\r\n`
-    /// replaced by `\n`, and `stderr` is empty.
+    /// replaced by `\n` and without progress, and `stderr` is empty.
     #[track_caller]
     pub fn finish(mut self) -> Output {
         let deadline = Instant::now() + WAIT_TIMEOUT;
@@ -231,7 +231,8 @@ impl Terminal {
             screen = changed.wait_timeout(screen, remaining).unwrap().0;
         }
 
-        let stdout = String::from_utf8_lossy(&screen.bytes).replace("\r\n", "\n");
+        let transcript = String::from_utf8_lossy(&screen.bytes).replace("\r\n", "\n");
+        let stdout = without_progress(&transcript);
         drop(screen);
         Output {
             args: std::mem::take(&mut self.args),
@@ -240,6 +241,14 @@ impl Terminal {
             stderr: String::new(),
         }
     }
+}
+
+/// Removes progress, which appears only on slow runs and is erased again.
+fn without_progress(transcript: &str) -> String {
+    transcript
+        .split_inclusive('\n')
+        .filter_map(|line| line.rsplit("\u{1b}[2K").next())
+        .collect()
 }
 
 impl Drop for Terminal {

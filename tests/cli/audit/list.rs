@@ -4,16 +4,16 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{audit, change_dead_letter};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     operations_are_listed_newest_first_by_every_filter,
-    a_list_shows_what_was_undone,
+    a_list_shows_what_was_undone
 );
 
 fn list_ids(db: &TestDatabase, args: &[&str]) -> Vec<String> {

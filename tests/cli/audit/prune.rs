@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::migrate::psql;
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -11,7 +11,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     a_prune_removes_only_old_row_images,
     images_of_waiting_or_dead_messages_are_kept,
     a_dry_run_reports_and_changes_nothing,

@@ -9,10 +9,7 @@ use crate::support::screens::Screens;
 
 fn run_on_terminal(db: &TestDatabase, line: &str) -> Output {
     let command = Whizbang::new(db).args(line.split(' '));
-    command
-        .run_on_terminal()
-        .without_progress()
-        .expect_status(0)
+    command.run_on_terminal().expect_status(0)
 }
 
 #[tokio::test]

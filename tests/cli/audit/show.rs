@@ -6,18 +6,18 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{audit, change_dead_letter};
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     an_operation_shows_what_it_changed,
-    bodies_are_shown_only_with_raw,
+    bodies_are_shown_only_with_raw
 );
-on_every_era!(always: every_column_that_changed_is_shown_and_no_other);
+on_every_era!(every_column_that_changed_is_shown_and_no_other);
 
 async fn an_operation_shows_what_it_changed(db: TestDatabase) {
     let message = Uuid::now_v7();

@@ -3,13 +3,13 @@
 use serde_json::{Value, json};
 
 use super::{change_dead_letter, record_operations, verify_audit};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-on_every_era!(an_untouched_audit_verifies);
+on_two_eras!(an_untouched_audit_verifies);
 
 async fn an_untouched_audit_verifies(db: TestDatabase) {
     assert_eq!(verify_audit(&db)["records"], 0);

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::{json_report, run_check};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -11,7 +11,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(an_acknowledgement_silences_a_check_until_it_gets_worse);
+on_two_eras!(an_acknowledgement_silences_a_check_until_it_gets_worse);
 
 fn assert_acknowledgement_is_reported(db: &TestDatabase) {
     let report = json_report(db, &["poison", "instances", "-c", "instances=0:"]);

@@ -4,7 +4,6 @@ use uuid::Uuid;
 
 use super::plugin_output::parse_plugin_output;
 use super::{json_report, make_healthy, run_check};
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::{SCHEMA, TestDatabase};
@@ -12,12 +11,13 @@ use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     each_check_counts_its_rows_and_suggests_a_working_command,
     a_check_runs_only_the_queries_it_declared,
 );
-on_every_era!(always: parked_rows_past_their_time_are_found);
+on_every_era!(parked_rows_past_their_time_are_found);
 
 /// Inserts instances, dead letters and work rows for the checks to count.
 async fn insert_incident(db: &TestDatabase) {

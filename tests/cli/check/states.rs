@@ -1,7 +1,7 @@
 //! The states of `check`, their exit codes, and how they combine.
 
 use super::{json_report, make_healthy, run_check};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
@@ -9,9 +9,9 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 
-on_every_era!(
+on_two_eras!(
     each_state_has_its_exit_code,
-    every_check_is_ok_on_a_healthy_service,
+    every_check_is_ok_on_a_healthy_service
 );
 
 async fn each_state_has_its_exit_code(db: TestDatabase) {

@@ -5,20 +5,22 @@ use std::path::Path;
 use sqlx::Executor;
 use uuid::Uuid;
 
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_every_era, on_two_eras};
 
 on_every_era!(
     a_change_whose_report_cannot_be_written_says_that_it_was_made,
+    a_dry_run_says_what_would_refuse_the_real_run,
+);
+on_two_eras!(
     an_unknown_column_is_refused_before_the_change,
     a_change_prints_the_ids_it_applied_to,
     nothing_to_do_reports_an_empty_change,
-    a_dry_run_says_what_would_refuse_the_real_run,
 );
 
 async fn insert_waiting_row(db: &TestDatabase) -> String {

@@ -12,10 +12,10 @@ use crate::support::pooler::Pooler;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era};
+use crate::{on_eras, on_every_era, on_two_eras};
 
-on_every_era!(
-    a_role_without_privileges_is_refused,
+on_every_era!(a_role_without_privileges_is_refused);
+on_two_eras!(
     a_read_only_server_allows_only_reads_and_dry_runs,
     waiting_for_a_locked_table_times_out,
     waiting_for_a_locked_row_times_out,
@@ -30,7 +30,10 @@ on_every_era!(
 // Marked as slow because it needs PgBouncer.
 on_every_era!(slow: a_pooler_in_transaction_mode_serves_reads_and_changes);
 // This test is slow, so it runs on only two eras.
-on_eras!([era_c C, era_e_plus EPlus] a_server_that_goes_away_at_any_moment_leaves_all_or_nothing);
+on_eras!(
+    [era_c C, era_e_plus EPlus] slow:
+    a_server_that_goes_away_at_any_moment_leaves_all_or_nothing,
+);
 
 fn command_for_url(url: &str) -> Whizbang {
     Whizbang::without_database().env("WHIZBANG_DATABASE_URL", url)

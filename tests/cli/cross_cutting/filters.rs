@@ -11,19 +11,20 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era};
+use crate::{on_eras, on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     list_histogram_and_change_see_the_same_work_rows,
     list_histogram_and_change_see_the_same_dead_letters,
     a_plan_counts_each_error_however_often_it_comes_again,
-    every_verb_on_work_rows_takes_a_selection,
     a_table_alone_selects_nothing,
     a_note_is_added_to_all_that_a_filter_finds,
     an_invalid_regular_expression_is_named,
 );
-on_every_era!(always: an_id_in_two_tables_is_changed_only_where_the_filter_matches);
-
+on_every_era!(
+    every_verb_on_work_rows_takes_a_selection,
+    an_id_in_two_tables_is_changed_only_where_the_filter_matches,
+);
 on_eras!([era_d D, era_e E, era_e_plus EPlus] inbox_rows_without_their_state_are_found);
 
 const CAUSES: [&str; 2] = [

@@ -29,7 +29,7 @@ fn confirm_after(db: &TestDatabase, change: &str, interference: &str) -> Output 
     terminal.expect("Continue?");
     run_as_colleague(db, interference);
     terminal.send_line("y");
-    terminal.finish().without_progress()
+    terminal.finish()
 }
 
 async fn insert_letter(db: &TestDatabase) -> Uuid {

@@ -3,7 +3,7 @@
 
 use uuid::Uuid;
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -11,7 +11,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     a_report_says_once_what_it_left_out,
     a_search_stops_at_the_end_of_its_part
 );

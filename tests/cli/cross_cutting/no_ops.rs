@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -10,7 +10,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     dead_letters_that_were_given_up_do_not_stop_a_recurring_replay,
     every_change_by_filter_succeeds_a_second_time,
 );

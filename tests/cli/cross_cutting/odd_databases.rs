@@ -216,6 +216,7 @@ async fn an_answer_survives_the_idle_session_timeout() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn loops_outlast_a_restart_of_the_server() {
     let db = TestDatabase::on_private_server(Era::EPlus).await;
     let config =

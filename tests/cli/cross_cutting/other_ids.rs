@@ -2,23 +2,23 @@
 
 use uuid::Uuid;
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     a_stream_id_is_recognized_where_a_message_is_expected,
     an_operation_or_schedule_id_is_recognized_where_a_stream_is_expected,
-    every_command_explains_an_id_of_the_wrong_kind,
     an_unknown_id_is_no_match,
     what_the_service_deleted_is_known_from_the_record,
     a_verb_names_the_row_that_a_projection_has_of_an_event,
     ids_of_a_change_are_those_that_were_changed,
     a_time_that_has_passed_and_a_missing_generation_come_before_approval,
 );
+on_two_eras!(slow: every_command_explains_an_id_of_the_wrong_kind);
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).run()

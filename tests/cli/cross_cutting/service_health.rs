@@ -4,14 +4,14 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     an_overdue_rewind_is_reported,
     rows_that_maintenance_should_have_deleted_are_reported
 );

@@ -4,6 +4,7 @@ use crate::demo::Demo;
 
 /// Runs the commands of docs/reference/replay.md as they are written, between two demos.
 #[test]
+#[ignore = "full suite"]
 fn dead_letters_can_be_tried_on_staging() {
     let production = Demo::new();
     let staging = Demo::new();

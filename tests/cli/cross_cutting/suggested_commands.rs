@@ -9,14 +9,14 @@ use regex_lite::Regex;
 use uuid::Uuid;
 use whizbang::testing::{Cli, SuggestedCommand};
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 
-on_every_era!(a_command_in_a_refusal_works_when_pasted);
+on_two_eras!(a_command_in_a_refusal_works_when_pasted);
 
 /// The backquoted commands in a text.
 fn backquoted_commands(text: &str) -> Vec<&str> {

@@ -4,14 +4,14 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
 
-on_every_era!(whatever_shows_a_body_in_production_leaves_a_record);
+on_two_eras!(whatever_shows_a_body_in_production_leaves_a_record);
 
 /// The program with a profile for `environment`.
 fn command_in_environment(

@@ -116,6 +116,7 @@ async fn the_incident_is_realistic() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_payload_field_finds_a_message_in_every_list() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -143,6 +144,7 @@ fn a_payload_field_finds_a_message_in_every_list() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_instances_live_as_long_as_the_server_and_the_vanished_one_stays_gone() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -271,6 +273,7 @@ async fn claim_all(db: &mut PgConnection) -> Vec<Uuid> {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn four_streams_have_followers_that_cannot_be_claimed() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -375,6 +378,7 @@ const FAILURES: [(&str, &str); 9] = [
 ];
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn checkouts_fail_in_every_way_and_most_succeed() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -456,6 +460,7 @@ async fn checkouts_fail_in_every_way_and_most_succeed() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn every_list_fits_a_terminal_of_100_columns() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -498,6 +503,7 @@ fn every_list_fits_a_terminal_of_100_columns() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn the_newest_dead_letters_of_the_outbox_replay_without_a_flag() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -514,6 +520,7 @@ fn the_newest_dead_letters_of_the_outbox_replay_without_a_flag() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_campaign_has_passed_and_what_it_holds_can_be_released() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -544,6 +551,7 @@ fn a_campaign_has_passed_and_what_it_holds_can_be_released() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn undoing_a_replay_leaves_the_same_dead_letters_replayable() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);

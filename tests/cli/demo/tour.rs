@@ -34,6 +34,7 @@ fn every_step_of_the_tour_succeeds() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -54,6 +55,7 @@ fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn the_tour_waits_for_its_reader_on_a_terminal() {
     let demo = Demo::new();
     // Start the server first. If the tour started it, the server would keep the terminal open.
@@ -76,6 +78,7 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn ctrl_c_in_the_tour_leaves_an_intact_audit_log_and_a_running_server() {
     let demo = Demo::new();
     let program = demo.command(&["demo"]);

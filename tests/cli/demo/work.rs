@@ -5,6 +5,7 @@ use uuid::Uuid;
 use super::{Demo, query_count};
 
 #[test]
+#[ignore = "full suite"]
 fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);

@@ -4,23 +4,22 @@ use serde_json::{Value, json};
 
 use super::dispositions::is_due;
 use super::{data_rows, run};
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::time;
 use crate::support::screens::Screens;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     due_pages_by_time,
-    due_at_once_comes_before_due_never,
     due_continues_after_a_row_that_cannot_be_read,
     a_cursor_that_begins_with_a_minus_sign_is_accepted,
     a_dead_letter_without_a_time_of_its_own_is_due_now_at_the_latest,
 );
 on_every_era!(
-    always:
+    due_at_once_comes_before_due_never,
     due_lists_what_the_service_recovers_by_itself,
     due_takes_the_filters_of_the_list,
     due_does_not_promise_to_recover_into_an_unknown_table,

@@ -5,16 +5,20 @@ use std::os::unix::fs::PermissionsExt;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_every_era, on_two_eras};
 
 on_every_era!(
     an_edit_equals_a_replay_except_for_id_and_body,
+    an_invalid_body_is_refused,
+    a_dry_run_sends_nothing,
+);
+on_two_eras!(
     the_old_dead_letter_is_given_up_and_names_the_new_message,
     numbers_keep_every_digit,
     an_unchanged_body_changes_nothing,
@@ -25,7 +29,6 @@ on_every_era!(
     a_body_that_is_not_json_can_be_edited_again,
     sensitive_values_are_not_printed,
 );
-on_every_era!(always: an_invalid_body_is_refused, a_dry_run_sends_nothing);
 crate::on_eras!([era_d D, era_c C] a_brokers_message_can_be_edited);
 
 const OUT_OF_ORDER: &str = "--allow-out-of-order";

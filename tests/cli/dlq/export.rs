@@ -11,9 +11,9 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
-use crate::{on_eras, on_every_era};
+use crate::{on_eras, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     every_column_is_exported_as_the_server_writes_it,
     csv_has_every_column_and_distinguishes_null_from_empty,
     what_the_filter_leaves_out_is_not_exported,
@@ -23,7 +23,7 @@ on_every_era!(
     an_export_needs_one_service_and_a_lossless_format,
 );
 // This test is slow, so it runs on only two eras.
-on_eras!([era_c C, era_e_plus EPlus] an_export_takes_as_many_pages_as_it_needs);
+on_eras!([era_c C, era_e_plus EPlus] slow: an_export_takes_as_many_pages_as_it_needs);
 
 fn export(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(["dlq", "export"]).args(args).run()

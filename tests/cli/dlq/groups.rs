@@ -3,7 +3,6 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -11,8 +10,9 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     an_error_groups_alike_in_a_work_row_and_in_a_dead_letter,
     a_group_has_its_count_its_streams_and_its_times,
     the_signature_of_a_group_finds_its_dead_letters,
@@ -21,7 +21,7 @@ on_every_era!(
     empty_errors_are_a_group_without_a_signature,
     the_largest_groups_come_first_and_the_rest_is_counted,
 );
-on_every_era!(always: groups_of_several_services_stay_apart);
+on_every_era!(groups_of_several_services_stay_apart);
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)

@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{data_rows, run};
-use crate::on_every_era;
 use crate::support::command::Output;
 use crate::support::data::{DeadLetter, GENERATION, MESSAGE_TYPE};
 use crate::support::database::TestDatabase;
@@ -12,12 +11,13 @@ use crate::support::era::Era;
 use crate::support::row::time;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     histograms_count_what_the_list_shows,
-    lists_and_histograms_report_an_unmatched_where_alike,
-    a_histogram_by_signature_groups_similar_errors,
+    a_histogram_by_signature_groups_similar_errors
 );
+on_every_era!(lists_and_histograms_report_an_unmatched_where_alike);
 
 fn histogram(db: &TestDatabase, args: &[&str]) -> Output {
     run(db, &[&["dlq", "histogram"], args, &["-o", "json"]].concat()).expect_status(0)

@@ -5,16 +5,15 @@ use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     an_export_round_trips_exactly,
-    csv_round_trips_exactly,
     unsettled_dead_letters_are_imported_as_held,
     a_second_import_changes_nothing,
     what_would_be_overwritten_is_refused,
@@ -26,6 +25,7 @@ on_every_era!(
     an_import_that_was_killed_is_resumed_from_its_file,
     a_column_added_since_the_export_stays_empty,
 );
+on_every_era!(csv_round_trips_exactly);
 
 fn export(db: &TestDatabase) -> String {
     export_as(db, "ndjson")

@@ -2,14 +2,14 @@
 
 use uuid::Uuid;
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(every_change_of_a_dead_letter_adds_one_line_of_one_layout);
+on_two_eras!(every_change_of_a_dead_letter_adds_one_line_of_one_layout);
 
 async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatabase) {
     let mut screens = Screens::new();

@@ -3,14 +3,14 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::{Row, time};
 use crate::support::services::add_billing_service;
 
-on_every_era!(
+on_two_eras!(
     a_purge_takes_only_old_finished_dead_letters,
     a_purge_needs_a_bound_on_age,
     what_was_purged_comes_back_as_it_was,

@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{data_rows, run};
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -12,13 +11,13 @@ use crate::support::era::Era;
 use crate::support::row::time;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     bodies_are_shown_redacted_or_verbatim_on_request_only,
     show_says_which_ids_are_unknown_and_does_the_rest,
 );
 on_every_era!(
-    always:
     show_gives_all_incarnations_of_a_message_newest_first,
     show_names_what_the_recovery_policy_will_do,
     copies_in_other_schemas_are_named,

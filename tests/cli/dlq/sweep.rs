@@ -3,19 +3,19 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::time;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     a_sweep_takes_only_what_matches_the_filter,
     what_the_service_would_run_twice_is_not_swept,
     a_planned_sweep_is_applied_later,
 );
-on_every_era!(always: a_sweep_has_the_same_result_as_that_of_the_service);
+on_every_era!(a_sweep_has_the_same_result_as_that_of_the_service);
 
 const NEXT: &str = "2.0.0+next";
 

@@ -4,15 +4,15 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
-on_every_era!(
+on_two_eras!(
     a_new_dead_letter_comes_before_old_ones_with_random_ids,
-    the_newest_dead_letter_of_a_message_is_shown_first
+    the_newest_dead_letter_of_a_message_is_shown_first,
 );
 
 /// Inserts old dead letters whose ids sort after every UUIDv7 and grow with age. Returns the ids,

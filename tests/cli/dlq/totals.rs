@@ -9,7 +9,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::time;
 
-on_every_era!(always: every_command_agrees_on_the_state_of_each_dead_letter);
+on_every_era!(every_command_agrees_on_the_state_of_each_dead_letter);
 
 /// Inserts a dead letter for every status and disposition, with and without retries left.
 async fn insert_every_state(db: &TestDatabase) {

@@ -259,7 +259,7 @@ async fn run_example(demo: &Demo, command: &str) -> String {
         }
     }
 
-    output.await.unwrap().without_progress().stdout
+    output.await.unwrap().stdout
 }
 
 /// Removes everything that varies between runs: ids, durations, list positions and column widths.

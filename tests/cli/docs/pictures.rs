@@ -69,6 +69,7 @@ fn film_incident(screen: &mut TriageScreen) -> Vec<Scene> {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn the_pictures_show_what_the_program_prints() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -82,7 +83,7 @@ fn the_pictures_show_what_the_program_prints() {
         std::fs::write(root().join("docs/incident.svg"), render_svg(&scenes)).unwrap();
     } else {
         let stored = std::fs::read_to_string(still_path).unwrap();
-        let hint = "run `WHIZBANG_BLESS=1 cargo test --test cli pictures`";
+        let hint = "run `WHIZBANG_BLESS=1 cargo test --test cli -- --ignored pictures`";
         assert_eq!(words(&stored), words(&still), "{hint}");
     }
 }

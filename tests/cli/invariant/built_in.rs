@@ -3,14 +3,14 @@
 use uuid::Uuid;
 
 use super::invariant_row;
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     a_healthy_service_violates_nothing,
     a_recovered_projection_that_left_no_trace_is_found,
     a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found,
@@ -22,9 +22,8 @@ on_every_era!(
     an_inbox_row_that_is_about_to_be_deleted_is_found,
 );
 on_every_era!(
-    always:
     a_park_that_is_past_its_end_is_found,
-    built_in_invariants_know_their_eras,
+    built_in_invariants_know_their_eras
 );
 
 fn check(db: &TestDatabase, args: &[&str]) -> Output {

@@ -3,15 +3,15 @@
 use serde_json::{Value, json};
 
 use super::invariant_row;
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     shipped_without_paid_is_illegal_in_every_state,
-    a_bad_query_breaks_only_itself,
+    a_bad_query_breaks_only_itself
 );
 
 /// A command whose configuration has these invariants.

@@ -4,14 +4,14 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::show;
-use crate::on_every_era;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(a_body_is_fetched_only_on_request);
-on_every_era!(always: a_body_is_shown_verbatim_except_for_secrets);
+on_two_eras!(a_body_is_fetched_only_on_request);
+on_every_era!(a_body_is_shown_verbatim_except_for_secrets);
 
 async fn a_body_is_fetched_only_on_request(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;

@@ -12,18 +12,17 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 use crate::support::worker::Worker;
-use crate::{on_eras, on_every_era};
+use crate::{on_eras, on_every_era, on_two_eras};
 
 on_every_era!(
     a_waiting_message_shows_its_row_and_what_comes_next,
+    a_large_table_without_an_index_is_skipped_with_a_warning,
+    a_message_is_found_in_the_service_that_has_it,
+);
+on_two_eras!(
     unknown_ids_are_reported_and_the_rest_is_shown,
     odd_work_rows_are_shown,
     a_lease_without_an_expiry_is_reported_with_its_remedy,
-);
-on_every_era!(
-    always:
-    a_large_table_without_an_index_is_skipped_with_a_warning,
-    a_message_is_found_in_the_service_that_has_it,
 );
 on_eras!([era_d D, era_e_plus EPlus] an_inbox_row_without_state_can_never_be_claimed);
 

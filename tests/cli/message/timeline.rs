@@ -5,15 +5,15 @@ use sqlx::{Connection, Executor};
 use uuid::Uuid;
 
 use super::{fetch_message, message_in, show, show_json, timeline};
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, PERSPECTIVE};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     a_dead_letter_id_leads_to_its_message,
     an_operation_id_leads_to_its_messages,
     a_failed_operation_is_in_the_timeline,
@@ -21,7 +21,6 @@ on_every_era!(
     an_at_most_once_occurrence_shows_its_schedule,
 );
 on_every_era!(
-    always:
     the_rows_of_a_message_in_all_tables_form_one_timeline,
     an_event_shows_its_waiting_and_dead_lettered_projections,
     a_missing_event_body_is_distinguished_from_a_reaped_one,

@@ -8,7 +8,7 @@ use std::os::unix::fs::PermissionsExt;
 use uuid::Uuid;
 
 use self::exposition::{Metrics, parse};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
@@ -16,7 +16,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::services::{BILLING, add_billing_service};
 
-on_every_era!(metrics_count_the_same_as_the_overview);
+on_two_eras!(metrics_count_the_same_as_the_overview);
 
 #[track_caller]
 fn metrics(db: &TestDatabase, args: &[&str]) -> Metrics {

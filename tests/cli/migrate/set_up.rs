@@ -86,6 +86,7 @@ impl ManagedServer {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn the_documented_steps_need_no_superuser() {
     let server = ManagedServer::start();
     server

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -10,9 +10,9 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     a_stored_plan_keeps_its_warnings,
-    a_plan_with_an_unknown_action_is_left_alone,
+    a_plan_with_an_unknown_action_is_left_alone
 );
 
 fn run_as(db: &TestDatabase, actor: &str, args: &[&str]) -> Output {

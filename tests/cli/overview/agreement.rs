@@ -84,7 +84,7 @@ async fn the_worst_comes_first_and_unchecked_invariants_are_visible() {
             .env("NO_COLOR", "1")
             .args([command]);
         let terminal = program.spawn_on_terminal_with_size(40, 80);
-        terminal.finish().without_progress()
+        terminal.finish()
     };
 
     screens.add(&run("overview").expect_status(0));

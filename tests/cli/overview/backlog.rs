@@ -3,15 +3,15 @@
 use serde_json::{Value, json};
 
 use super::{first_json_record, nested_row};
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(the_backlog_explains_delays_by_the_back_off_rule);
-on_every_era!(always: the_backlog_keeps_parked_rows_apart);
+on_two_eras!(the_backlog_explains_delays_by_the_back_off_rule);
+on_every_era!(the_backlog_keeps_parked_rows_apart);
 
 async fn the_backlog_explains_delays_by_the_back_off_rule(db: TestDatabase) {
     for table in WorkTable::ALL {

@@ -4,21 +4,21 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{first_json_record, nested_row, run_overview};
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     a_lease_does_not_block_an_outbox_stream,
     an_inbox_stream_can_stall_but_is_never_blocked,
     a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instance,
     the_five_streams_blocked_longest_are_shown,
     a_stream_that_is_stuck_in_several_tables_counts_once,
 );
-on_every_era!(always: an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later);
+on_every_era!(an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later);
 
 async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: TestDatabase) {
     let row = |stream: Uuid, age: &str| Row::outbox().stream(stream).at(age);

@@ -4,20 +4,20 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{first_json_record, nested_row};
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     overview_and_poison_list_agree_about_every_state,
     dead_letters_and_instances_are_counted,
     overview_and_check_take_six_round_trips_at_most,
 );
-on_every_era!(always: each_table_is_counted_by_the_state_of_its_rows);
+on_every_era!(each_table_is_counted_by_the_state_of_its_rows);
 
 /// One row of each state that a work row can be in, failed or not.
 async fn insert_row_in_each_state(db: &TestDatabase, table: WorkTable) {

@@ -4,20 +4,20 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::{first_json_record, json_output, run_overview};
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     the_overview_begins_with_what_needs_attention,
     overview_watch_metrics_and_check_agree,
     automatic_recoveries_need_no_operator,
-    an_unreadable_table_is_named_and_the_rest_is_shown,
 );
+on_every_era!(an_unreadable_table_is_named_and_the_rest_is_shown);
 
 /// The sentence of a check, without its performance data.
 fn status_text(output: &str) -> &str {

@@ -86,6 +86,7 @@ fn each_count_equals_the_rows_of_its_command() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     let demo = started_demo();
 
@@ -132,6 +133,7 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_manual_repair_closes_the_findings_of_its_saga() {
     let demo = started_demo();
     run_suggestion(&demo, &run(&demo, "saga stuck"), "reconcile");
@@ -163,6 +165,7 @@ fn a_manual_repair_closes_the_findings_of_its_saga() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn the_overview_and_a_preview_fit_a_small_terminal() {
     let demo = started_demo();
     for (line, max_lines) in [("overview", 23), ("replay --all --dry-run", 23)] {

@@ -4,13 +4,13 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{fetch_histogram, list_ids, listed_row, poison};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-on_every_era!(
+on_two_eras!(
     ages_use_the_server_clock,
     failed_only_requires_the_failed_bit_and_a_schedule,
     every_filter_narrows_the_list,

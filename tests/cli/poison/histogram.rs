@@ -3,13 +3,13 @@
 use serde_json::json;
 
 use super::{fetch_histogram, list_ids, listed_row, poison};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     the_histogram_counts_failed_rows_only,
     the_histogram_groups_by_each_dimension,
     errors_that_differ_by_numbers_have_one_signature,

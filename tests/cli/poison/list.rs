@@ -4,13 +4,13 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{list_ids, listed_row, poison};
-use crate::on_every_era;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     most_attempts_come_first_then_the_oldest,
     both_first_page_statements_agree,
     candidates_can_be_sorted_by_time,
@@ -21,7 +21,6 @@ on_every_era!(
     hostile_text_never_reaches_the_terminal,
 );
 on_every_era!(
-    always:
     a_row_that_cannot_be_read_is_a_placeholder,
     projections_are_judged_by_failures_where_they_are_counted,
     a_row_that_no_claim_finishes_never_dies,

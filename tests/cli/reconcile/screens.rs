@@ -59,7 +59,7 @@ async fn the_prompt_follows_the_amounts_and_what_will_be_undone() {
     terminal.expect("[y/N]");
     terminal.send_line("n");
 
-    let declined = terminal.finish().without_progress().expect_status(5);
+    let declined = terminal.finish().expect_status(5);
     let preview = declined.stdout.split_inclusive("can't be undone.").next();
     screens.add_part(&declined, "preview", preview.unwrap());
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);

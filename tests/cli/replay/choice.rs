@@ -3,14 +3,14 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     the_operator_chooses_all_only_the_safe_ones_or_none,
     accepting_the_risk_does_not_include_what_is_known_to_be_out_of_order,
     the_choice_holds_for_a_plan_and_for_whole_streams,
@@ -46,7 +46,7 @@ fn replay_all(db: &TestDatabase, flags: &[&str], answer: &str) -> Output {
     terminal.expect("letters in brackets");
     terminal.expect("[n]one?");
     terminal.send_line(answer);
-    terminal.finish().without_progress()
+    terminal.finish()
 }
 
 async fn count_requeued(db: &TestDatabase) -> i64 {

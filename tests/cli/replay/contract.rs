@@ -19,17 +19,16 @@ pub const ENVELOPE_TYPE: &str = "Whizbang.Core.Observability.MessageEnvelope`1\
     [[Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts]], Whizbang.Core";
 
 on_every_era_and_e!(
-    always:
     an_outbox_row_equals_a_recovered_one,
-    a_projection_item_equals_a_recovered_one,
+    a_projection_item_equals_a_recovered_one
 );
-// From era E on, only the service requeues inbox messages.
-on_eras!([era_b B, era_c C, era_d D] always: an_inbox_row_equals_a_recovered_one);
 on_eras!(
-    [era_c C, era_d D] always:
+    [era_c C, era_d D]
     a_broker_message_equals_a_recovered_one,
     redeliveries_are_counted_where_recovery_counts_them,
 );
+// From era E on, only the service requeues inbox messages.
+on_eras!([era_b B, era_c C, era_d D]  an_inbox_row_equals_a_recovered_one);
 
 /// Inserts the same dead letter into `db` and a second database, so that a replay in the first can
 /// be compared with the service's recovery in the second.

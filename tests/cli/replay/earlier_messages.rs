@@ -11,11 +11,11 @@ use crate::support::era::Era;
 use crate::support::message::Message;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era, on_every_era_and_e};
+use crate::{on_eras, on_every_era_and_e, on_two_eras};
 
 on_every_era_and_e!(a_filter_that_misses_the_first_event_replays_none);
 on_eras!([era_e_plus EPlus] a_former_position_is_not_used_ahead_of_a_requeued_message);
-on_every_era!(
+on_two_eras!(
     a_whole_stream_is_replayed_in_any_order_and_in_chunks,
     a_dead_letter_that_was_given_up_holds_nothing_back,
     the_service_is_not_handed_a_later_message_alone,

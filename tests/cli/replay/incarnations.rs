@@ -21,9 +21,6 @@ on_every_era_and_e!(
     an_older_incarnation_is_not_replayed_past_a_newer_one,
     a_message_that_died_twice_and_then_ran_is_never_replayed,
     a_message_that_died_again_needs_the_again_flag,
-);
-on_every_era_and_e!(
-    always:
     only_an_incarnation_that_was_given_up_needs_no_flag,
     a_message_that_ran_since_needs_the_again_flag,
 );

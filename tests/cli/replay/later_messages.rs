@@ -21,8 +21,8 @@ on_every_era_and_e!(
     without_evidence_it_is_unknown_and_a_person_is_asked,
     a_cursor_past_the_event_rewinds,
     a_cursor_before_the_event_needs_no_flag,
+    a_lone_inbox_or_streamless_row_needs_no_order_flag,
 );
-on_every_era_and_e!(always: a_lone_inbox_or_streamless_row_needs_no_order_flag);
 
 /// Inserts a dead-lettered outbox event with version 1 of `stream`. Returns the dead letter's id.
 async fn insert_dead_lettered_event(db: &TestDatabase, id: Uuid, stream: Uuid) -> Uuid {

@@ -28,9 +28,6 @@ on_every_era_and_e!(
     at_most_once_needs_its_own_flag,
     a_refusal_changes_nothing_and_leaves_a_record,
     an_event_that_is_not_stamped_is_reported,
-);
-on_every_era_and_e!(
-    always:
     refusing_a_recovered_dead_letter_says_where_its_message_is,
     a_recovery_that_did_not_end_is_explained,
     what_does_not_fit_into_its_column_is_refused_by_name,

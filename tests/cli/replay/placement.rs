@@ -27,14 +27,11 @@ on_every_era_and_e!(
     an_all_zero_stream_counts_as_no_stream,
     extreme_timestamps_do_not_prevent_a_replay,
 );
-on_eras!(
-    [era_b B, era_c C, era_e_plus EPlus] always:
-    without_a_gap_it_goes_to_the_tail_and_says_so
-);
-on_eras!([era_d D, era_e E] always: without_a_gap_its_id_places_it_among_rows_of_the_same_time);
+on_eras!([era_b B, era_c C, era_e_plus EPlus] without_a_gap_it_goes_to_the_tail_and_says_so);
+on_eras!([era_d D, era_e E] without_a_gap_its_id_places_it_among_rows_of_the_same_time);
 on_eras!(
     [era_c C, era_d D, era_e E, era_e_plus EPlus]
-    rows_that_wait_for_coalescing_are_neighbours
+    rows_that_wait_for_coalescing_are_neighbours,
 );
 
 /// Generates ascending ids that are at least a millisecond apart.

@@ -21,22 +21,19 @@ on_every_era_and_e!(
     the_event_store_restores_scope_flags_and_a_missing_body,
     what_the_envelope_holds_is_restored,
     the_text_of_a_body_never_changes,
-);
-on_every_era_and_e!(
-    always:
     a_promoted_outbox_row_comes_back_as_it_was,
     a_promoted_projection_item_comes_back_as_it_was,
     a_schedule_and_a_coalesce_group_do_not_come_back,
     what_kept_a_promoted_row_from_running_is_reported_before_it_runs,
     a_lost_tenant_scope_needs_allow_lossy,
 );
-// From era E on, only the service requeues inbox messages.
-on_eras!([era_b B, era_c C, era_d D] the_type_decides_whether_an_inbox_message_is_an_event);
 on_eras!(
-    [era_b B, era_c C, era_d D] always:
+    [era_b B, era_c C, era_d D]
     a_promoted_inbox_row_comes_back_as_it_was,
     an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time,
 );
+// From era E on, only the service requeues inbox messages.
+on_eras!([era_b B, era_c C, era_d D] the_type_decides_whether_an_inbox_message_is_an_event);
 
 async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     let original = Row::outbox()

@@ -20,8 +20,8 @@ on_every_era_and_e!(
     a_retry_at_a_later_time_keeps_the_stream_waiting,
     a_row_at_the_cap_is_refused_and_would_die,
     reset_attempts_gives_a_row_at_the_cap_another_try,
+    what_keeps_a_due_row_from_being_claimed_is_reported,
 );
-on_every_era_and_e!(always: what_keeps_a_due_row_from_being_claimed_is_reported);
 
 async fn a_retried_row_is_claimable_at_once(db: TestDatabase) {
     let mut screens = Screens::new();

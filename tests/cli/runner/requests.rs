@@ -95,6 +95,7 @@ async fn the_audit_log_names_the_requesters_role_and_the_runner() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn every_kind_of_change_can_be_requested_and_undone() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;

@@ -5,13 +5,13 @@ use uuid::Uuid;
 
 use super::repair::{config, database_with_checkout, script};
 use super::{CONFIG, checkout, checkout_id, create_tables, database};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-on_every_era!(messages_of_closed_sagas_stay_dead);
+on_two_eras!(messages_of_closed_sagas_stay_dead);
 
 const INCLUDE: &str = "--include-closed-sagas";
 

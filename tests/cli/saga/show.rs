@@ -3,14 +3,14 @@
 use serde_json::{Value, json};
 
 use super::{CONFIG, checkout, checkout_id, create_tables, database, rows, saga, saga_with};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 
-on_every_era!(a_saga_and_its_messages_are_one_timeline);
+on_two_eras!(a_saga_and_its_messages_are_one_timeline);
 
 fn timeline(row: &Value) -> Vec<(String, String)> {
     let entries = row["timeline"].as_array().unwrap().iter();

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{fetch_lane, find_remedy, run};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -12,7 +12,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     any_id_leads_to_its_stream,
     an_unknown_id_is_not_reported_as_unblocked,
     a_table_in_which_the_stream_is_not_blocked_is_only_mentioned,

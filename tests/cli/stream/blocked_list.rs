@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{fetch_lane, find_remedy, insert_projection_rows, run, run_remedy};
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -12,14 +11,15 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     a_stalled_projection_is_listed,
     a_command_names_the_table_where_the_id_is_in_two,
     a_filtered_list_says_nothing_about_other_streams,
     streams_with_a_live_lease_are_listed_on_request,
 );
-on_every_era!(always: blocked_streams_come_longest_waiting_first);
+on_every_era!(blocked_streams_come_longest_waiting_first);
 
 async fn blocked_streams_come_longest_waiting_first(db: TestDatabase) {
     let streams: Vec<Uuid> = (0..3).map(|_| Uuid::now_v7()).collect();

@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use super::find_remedy;
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -11,7 +11,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-on_every_era!(
+on_two_eras!(
     ids_are_those_of_rows_that_block_or_stall,
     a_row_out_of_tries_is_not_promised_another_run,
     only_the_requested_tables_are_reported_as_empty,

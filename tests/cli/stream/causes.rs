@@ -4,22 +4,22 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{claim_all, fetch_lane, id_set, insert_projection_rows, lane_in, run_explain};
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     an_expired_lease_is_explained_by_its_instance,
     without_an_instance_nothing_is_claimed,
     a_row_that_no_rule_explains_shows_its_columns,
     a_parked_row_shows_who_parked_it_and_why,
     a_parked_occurrence_is_distinguished_from_a_failed_one,
-    causes_are_shown_to_a_role_that_may_not_read_our_records,
 );
+on_every_era!(causes_are_shown_to_a_role_that_may_not_read_our_records);
 
 async fn an_expired_lease_is_explained_by_its_instance(db: TestDatabase) {
     let live = db.insert(Row::live_instance()).await;

@@ -9,14 +9,14 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::run;
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 
-on_every_era!(the_list_the_explanation_the_overview_and_a_park_agree);
+on_two_eras!(the_list_the_explanation_the_overview_and_a_park_agree);
 
 /// The number of lanes in a run, and the maximum number of rows in each.
 const LANES: usize = 24;

@@ -12,7 +12,7 @@ use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era};
 
-on_every_era!(always: a_message_that_starves_the_inbox_is_named);
+on_every_era!(a_message_that_starves_the_inbox_is_named);
 on_eras!([era_c C, era_d D, era_e_plus EPlus] messages_that_are_late_to_be_grouped_are_named);
 
 async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {

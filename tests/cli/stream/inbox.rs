@@ -13,14 +13,15 @@ use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-use crate::{on_eras, on_every_era};
+use crate::{on_eras, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     an_inbox_runs_past_a_parked_row,
     each_cause_of_an_inbox_row_is_reported_in_words
 );
-on_eras!([era_d D, era_e E, era_e_plus EPlus]
-    a_message_that_starves_the_inbox_is_named_with_its_remedy
+on_eras!(
+    [era_d D, era_e E, era_e_plus EPlus]
+    a_message_that_starves_the_inbox_is_named_with_its_remedy,
 );
 
 /// The delivery guarantee of a schedule whose occurrences are delivered at most once.

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{fetch_lane, json_output, run};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -14,7 +14,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     the_where_flag_looks_into_metadata_scope_and_body_of_each_table,
     a_row_that_cannot_be_read_is_a_placeholder,
     paging_continues_after_any_name,

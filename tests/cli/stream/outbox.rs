@@ -14,9 +14,9 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-use crate::{on_eras, on_every_era};
+use crate::{on_eras, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     a_parked_outbox_row_blocks_its_followers,
     a_retrying_outbox_row_blocks_until_its_time,
     further_blockers_keep_blocking,
@@ -25,7 +25,7 @@ on_every_era!(
     an_at_most_once_occurrence_names_its_schedule,
     a_row_without_stream_is_never_blocked,
 );
-on_eras!([era_c C, era_d D] always: a_row_that_waits_to_be_grouped_blocks_in_era_c_alone);
+on_eras!([era_c C, era_d D] a_row_that_waits_to_be_grouped_blocks_in_era_c_alone);
 
 async fn a_parked_outbox_row_blocks_its_followers(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;

@@ -7,13 +7,13 @@ use uuid::Uuid;
 use super::{
     claim_all, explain, fetch_lane, find_remedy, id_set, insert_projection_rows, run_remedy,
 };
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 
-on_every_era!(
+on_two_eras!(
     a_projection_leased_by_a_vanished_instance_blocks,
     a_live_lease_blocks_a_projection,
     a_blocked_perspective_leaves_the_others_alone,

@@ -6,13 +6,13 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{claim_all, insert_projection_rows, run};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 
-on_every_era!(
+on_two_eras!(
     a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them,
     the_states_shown_are_what_a_claim_takes,
 );

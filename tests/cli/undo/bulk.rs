@@ -6,14 +6,14 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 use super::{OVERRIDES, change_command, run_change, totals};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 
-on_every_era!(
+on_two_eras!(
     an_undo_is_planned_and_applied_later,
-    a_killed_undo_resumes_where_it_stopped,
+    a_killed_undo_resumes_where_it_stopped
 );
 
 /// Replays `count` dead letters of 20 streams in one operation, and returns its id.

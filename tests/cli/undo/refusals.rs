@@ -7,7 +7,6 @@ use super::{
     BODY, OVERRIDES, export_and_delete, message_tables, run_change, run_change_with_stdin,
     skip_reason, totals, undo,
 };
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -15,15 +14,16 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     an_edit_or_import_that_changed_since_is_not_undone,
     rows_that_changed_since_are_skipped_and_reported,
-    a_row_that_a_worker_touched_stays_in_its_table,
     an_undo_that_would_run_a_message_twice_is_refused,
     an_operation_is_undone_once,
     what_cannot_be_undone_is_refused,
 );
+on_every_era!(a_row_that_a_worker_touched_stays_in_its_table);
 
 async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;

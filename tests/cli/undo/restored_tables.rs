@@ -20,13 +20,13 @@ on_every_era!(
     later_operations_ignore_an_undone_one,
 );
 on_every_era_and_e!(
-    an_undone_change_of_work_rows_leaves_every_table_as_it_was,
-    an_undone_promote_leaves_every_table_as_it_was,
     an_undone_decision_leaves_every_table_as_it_was,
     an_undone_import_leaves_every_table_as_it_was,
+    an_undone_sweep_leaves_every_table_as_it_was,
 );
-on_every_era!(always: an_undone_replay_leaves_every_table_as_it_was);
-on_every_era_and_e!(always: an_undone_sweep_leaves_every_table_as_it_was);
+on_every_era_and_e!(slow: an_undone_change_of_work_rows_leaves_every_table_as_it_was);
+on_every_era_and_e!(slow: an_undone_promote_leaves_every_table_as_it_was);
+on_every_era!(an_undone_replay_leaves_every_table_as_it_was);
 
 /// Asserts that a change has an effect, and that undoing it leaves no trace.
 async fn assert_undo_restores(db: &TestDatabase, args: &[&str]) {

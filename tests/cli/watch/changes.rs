@@ -1,7 +1,7 @@
 //! What the screen's keys do to the database.
 
 use super::{insert_blocked_stream, open_screen};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -9,7 +9,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::triage::TriageScreen;
 
-on_every_era!(browsing_changes_and_records_nothing);
+on_two_eras!(browsing_changes_and_records_nothing);
 
 const PARKED_COUNT_SQL: &str = "SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'";
 const OPERATION_COUNT_SQL: &str = "SELECT count(*) FROM whizbang_operator.operations";

@@ -3,14 +3,14 @@
 use serde_json::{Value, json};
 
 use super::insert_blocked_stream;
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(samples_show_totals_arrivals_and_departures);
+on_two_eras!(samples_show_totals_arrivals_and_departures);
 
 async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
     let stream = insert_blocked_stream(&db).await;

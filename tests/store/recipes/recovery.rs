@@ -11,7 +11,6 @@ use crate::support::row::Row;
 use crate::{on_eras, on_every_era_and_e};
 
 on_every_era_and_e!(
-    always:
     a_dead_letter_is_due_at_once_and_comes_back,
     a_message_that_is_already_queued_is_not_inserted_again,
     an_inbox_message_comes_back_through_its_function_until_d,

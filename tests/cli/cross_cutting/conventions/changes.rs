@@ -3,17 +3,16 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     usage_comes_before_approval_and_approval_before_refusals,
-    usage_errors_found_on_the_server_also_precede_approval,
     one_unknown_id_among_good_ones_is_partial_and_totals_add_up,
     a_row_outcome_fits_the_terminal_width,
     a_dry_run_changes_nothing_and_lists_the_flags_that_are_needed,
@@ -22,6 +21,7 @@ on_every_era!(
     reason_and_ticket_of_the_incident_come_from_the_environment,
     ids_of_a_list_feed_a_change,
 );
+on_every_era!(usage_errors_found_on_the_server_also_precede_approval);
 
 async fn insert_waiting_row(db: &TestDatabase) -> String {
     db.insert(

@@ -3,14 +3,14 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     every_format_carries_the_same_rows,
     an_empty_list_succeeds_without_fail_if_empty,
     pages_follow_each_other_without_gap_or_repetition,

@@ -106,6 +106,7 @@ const CHANGES: [&[&str]; 6] = [
 ];
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_operator_of_130171d_keeps_working() {
     // This release knew no era after D, so the service was upgraded after the grants were made.
     let db = TestDatabase::new(Era::D).await;
@@ -124,6 +125,7 @@ async fn an_operator_of_130171d_keeps_working() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_operator_of_1f0b279_keeps_working() {
     let db = TestDatabase::new(Era::EPlus).await;
     let role = role_with_release_grants(&db, Release::SECOND, "grants-operator.sql").await;
@@ -162,6 +164,7 @@ async fn an_operator_of_c641d06_keeps_working() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_reader_of_1f0b279_keeps_working() {
     let db = TestDatabase::new(Era::EPlus).await;
     let role = role_with_release_grants(&db, Release::SECOND, "grants-reader.sql").await;

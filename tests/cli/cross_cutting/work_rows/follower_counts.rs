@@ -7,9 +7,9 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era};
+use crate::{on_eras, on_two_eras};
 
-on_every_era!(a_count_that_is_too_large_is_unknown);
+on_two_eras!(a_count_that_is_too_large_is_unknown);
 // This test is slow, so it runs on only two eras.
 on_eras!([era_c C, era_e_plus EPlus] a_count_that_takes_over_half_a_second_is_unknown);
 

@@ -4,13 +4,13 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{first_item, item_codes, run_change, text};
-use crate::on_every_era;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(no_verb_silently_lets_a_row_wait_past_its_deletion);
-on_every_era!(always: a_row_that_is_allowed_to_run_is_not_deleted);
+on_two_eras!(no_verb_silently_lets_a_row_wait_past_its_deletion);
+on_every_era!(a_row_that_is_allowed_to_run_is_not_deleted);
 
 async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;

@@ -4,14 +4,14 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{item_codes, run_change, text};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::operator::only_grants;
 use crate::support::row::{Row, time};
 
-on_every_era!(
+on_two_eras!(
     a_row_of_an_instance_that_the_service_calls_alive_is_left_alone,
     without_the_function_the_window_of_the_instance_counts,
     liveness_is_not_guessed_if_the_function_fails,

@@ -12,11 +12,11 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era};
+use crate::{on_eras, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     the_owner_of_the_stream_is_notified,
-    promoting_a_row_that_blocks_nothing_notifies_no_worker
+    promoting_a_row_that_blocks_nothing_notifies_no_worker,
 );
 on_eras!([era_d D, era_e E, era_e_plus EPlus] what_the_service_queued_is_sent_after_the_commit);
 

@@ -3,13 +3,13 @@
 use serde_json::Value;
 
 use super::{fetch_status_and_disposition, run};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     a_given_up_dead_letter_needs_override_disposition,
     the_row_before_can_be_restored_from_the_record,
 );

@@ -4,14 +4,14 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::run;
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::services::add_billing_service;
 
-on_every_era!(
+on_two_eras!(
     an_occurrence_that_runs_at_most_once_is_kept_from_the_service,
     what_the_service_would_run_twice_is_not_handed_over,
     an_earlier_recovery_does_not_prevent_a_handover,

@@ -5,20 +5,19 @@ use sqlx::{Connection, Executor};
 use uuid::Uuid;
 
 use super::{count_audit_records, dlq, fetch_status_and_disposition, is_due, run};
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     a_hold_outlasts_deploys,
     only_one_of_two_concurrent_holds_succeeds,
     a_locked_dead_letter_is_a_conflict,
 );
 on_every_era!(
-    always:
     hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases,
     another_dead_letter_that_brings_the_message_back_is_reported,
 );

@@ -1,12 +1,12 @@
 //! `dlq note`.
 
 use super::{fetch_status_and_disposition, run};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
-on_every_era!(notes_are_appended_with_time_and_actor);
+on_two_eras!(notes_are_appended_with_time_and_actor);
 
 async fn notes_are_appended_with_time_and_actor(db: TestDatabase) {
     let mut screens = Screens::new();

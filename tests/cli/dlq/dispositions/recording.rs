@@ -2,19 +2,19 @@
 //! made.
 
 use super::{count_audit_records, dlq, run};
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     a_dry_run_changes_and_records_nothing,
     a_refusal_leaves_one_record_and_changes_nothing,
     usage_and_missing_approval_leave_no_record,
-    a_change_that_cannot_be_recorded_is_not_made,
     a_broken_audit_stops_every_change,
 );
+on_every_era!(a_change_that_cannot_be_recorded_is_not_made);
 
 async fn a_dry_run_changes_and_records_nothing(db: TestDatabase) {
     let open = db.insert(DeadLetter::outbox()).await.to_string();

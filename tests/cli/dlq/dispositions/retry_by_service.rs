@@ -5,13 +5,13 @@ use std::time::Duration;
 use sqlx::postgres::PgListener;
 
 use super::{fetch_status_and_disposition, is_due, run};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-on_every_era!(
+on_two_eras!(
     retry_by_service_notifies_the_live_instances,
     retry_by_service_at_a_time_leaves_it_until_then,
     retry_by_service_uses_the_server_clock,

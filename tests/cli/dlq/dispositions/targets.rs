@@ -7,9 +7,9 @@ use super::{dlq, fetch_status_and_disposition, run};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
-use crate::{on_every_era, on_newer_eras};
+use crate::{on_newer_eras, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     a_recovered_dead_letter_is_refused,
     the_same_dead_letter_by_two_ids_is_done_once,
     unknown_and_malformed_ids_are_named_and_the_rest_is_done,

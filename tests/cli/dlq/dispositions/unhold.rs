@@ -1,19 +1,18 @@
 //! `dlq unhold`.
 
 use super::{fetch_status_and_disposition, is_due, run};
-use crate::on_every_era;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     unhold_brings_back_the_recovery_time_from_before_the_hold,
     a_recovery_time_from_before_another_hold_is_not_brought_back,
 );
 on_every_era!(
-    always:
     unhold_warns_of_a_lossy_recovery_and_offers_replay,
     a_hold_by_another_service_is_ignored,
 );

@@ -68,6 +68,7 @@ fn a_flag_whose_values_are_known_offers_them() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn every_command_has_help_of_at_most_100_columns() {
     let root = Cli::full_command();
     let mut paths = Vec::new();

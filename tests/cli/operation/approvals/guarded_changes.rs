@@ -1,13 +1,13 @@
 //! Which changes wait for approval, and how they continue after it.
 
 use super::GuardedDatabase;
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
-on_every_era!(a_reservation_starts_only_after_approval);
+on_two_eras!(a_reservation_starts_only_after_approval);
 
 #[tokio::test]
 async fn a_small_change_needs_no_approval() {

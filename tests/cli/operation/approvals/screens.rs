@@ -63,7 +63,7 @@ async fn approve_at_prompt(guarded: &GuardedDatabase, id: &str, revoked: Option<
     terminal.send_line("agreed");
     terminal.expect("Continue?");
     terminal.send_line("y");
-    terminal.finish().without_progress().expect_status(0)
+    terminal.finish().expect_status(0)
 }
 
 fn before_reason_prompt(output: &Output) -> &str {

@@ -4,13 +4,13 @@ use super::{
     OVERRIDES, assert_audit_has_items, change_command, count_requeued, insert_dead_letters,
     lines_with, replay_command, run_with_worker, show_outcomes, summary, totals,
 };
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 use crate::support::worker::RowOutcome;
 
-on_every_era!(
+on_two_eras!(
     a_canary_that_fails_again_stops_the_rest,
     a_canary_that_settles_lets_the_rest_go,
     a_canary_that_nobody_runs_stops_the_rest,

@@ -13,18 +13,20 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_newer_eras};
+use crate::{on_newer_eras, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     chunks_are_larger_when_each_scans_the_whole_outbox,
     an_item_that_cannot_be_replayed_stops_no_other,
     what_a_chunk_recorded_cannot_be_changed_unnoticed,
     ids_beyond_a_chunk_are_one_operation,
-    every_decision_about_dead_letters_takes_a_selection,
     a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it,
 );
-on_newer_eras!(the_printed_command_undoes_a_selection);
-on_newer_eras!(always: a_selection_is_replayed_chunk_by_chunk);
+on_two_eras!(slow: every_decision_about_dead_letters_takes_a_selection);
+on_newer_eras!(
+    the_printed_command_undoes_a_selection,
+    a_selection_is_replayed_chunk_by_chunk
+);
 
 async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     insert_dead_letters(&db, 130).await;

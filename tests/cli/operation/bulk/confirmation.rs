@@ -7,20 +7,20 @@ use super::{
     OVERRIDES, change_command, count_requeued, insert_dead_letters, lines_with, replay_command,
     totals,
 };
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     an_unattended_selection_needs_an_expected_count,
     a_selection_that_finds_nothing_leaves_no_record,
     a_person_sees_the_plan_and_may_decline,
 );
-on_every_era!(always: a_plan_has_warnings_about_the_selection_as_a_whole);
+on_every_era!(a_plan_has_warnings_about_the_selection_as_a_whole);
 
 async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
     let mut screens = Screens::new();

@@ -10,12 +10,12 @@ use super::{
     resume_command, show_operation, totals,
 };
 use crate::cross_cutting::failures::{hold_lock, wait_for_sessions, wait_until_blocked};
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
-on_every_era!(
+on_two_eras!(
     a_cancel_waits_for_the_chunk_in_flight_and_for_no_other,
     ctrl_c_says_how_to_resume,
     ctrl_c_stops_both_connections_on_the_server,

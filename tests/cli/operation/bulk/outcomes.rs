@@ -14,13 +14,13 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, Worker};
-use crate::{on_every_era, on_newer_eras};
+use crate::{on_newer_eras, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     what_failed_again_is_reported_with_its_error_and_the_next_command,
     operation_watch_waits_until_the_messages_are_processed,
 );
-on_newer_eras!(always: message_outcomes_are_reported_with_evidence);
+on_newer_eras!(message_outcomes_are_reported_with_evidence);
 
 /// Gives each replayed outbox message another outcome; the sixth keeps waiting. Returns the ids of
 /// the messages.

@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 use super::{
     change_command, count_requeued, insert_dead_letters, plan_replay, replay_command, totals,
 };
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::support::database::TestDatabase;
 
-on_every_era!(
+on_two_eras!(
     the_rate_is_not_exceeded,
     the_next_chunk_waits_while_the_backlog_is_too_large,
     max_drift_stops_a_plan_whose_items_changed_since,

@@ -12,9 +12,9 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
-use crate::{on_every_era, on_newer_eras};
+use crate::{on_newer_eras, on_two_eras};
 
-on_every_era!(
+on_two_eras!(
     a_plan_is_applied_later_and_by_another_person,
     resuming_reuses_the_reason_of_the_operation,
     cancelled_items_are_not_applied,

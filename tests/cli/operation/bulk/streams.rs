@@ -12,14 +12,14 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::worker::{RowOutcome, Worker};
-use crate::{on_every_era, on_newer_eras};
+use crate::{on_newer_eras, on_two_eras};
 
 on_newer_eras!(
     nothing_behind_a_head_runs_while_its_promote_is_undone,
     messages_keep_their_order_however_they_are_selected,
     work_of_projections_goes_back_in_the_order_of_its_events,
 );
-on_every_era!(
+on_two_eras!(
     a_head_is_promoted_with_all_that_is_behind_it,
     nothing_behind_a_head_runs_while_its_tail_is_promoted,
     nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way,

@@ -6,7 +6,7 @@ use super::{
     compensate, count_rows, create_refunds_table, database_with_checkout, insert_captured_checkout,
     item_code, kill_while_holding_messages, sql_compensation_config, state_of_repair,
 };
-use crate::on_every_era;
+use crate::on_two_eras;
 use crate::saga::{checkout_id, create_tables, rows};
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -15,7 +15,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(the_pending_messages_of_a_saga_are_held_before_it_is_compensated);
+on_two_eras!(the_pending_messages_of_a_saga_are_held_before_it_is_compensated);
 
 #[tokio::test]
 async fn without_dead_letters_pending_messages_are_parked() {
