@@ -6,7 +6,7 @@
 use std::time::{Duration, Instant};
 
 use super::data::Bench;
-use super::measure::{median, runs};
+use super::measure::{self, median, runs};
 
 const TARGET: Duration = Duration::from_secs(1);
 
@@ -37,24 +37,52 @@ const COMMANDS: [&str; 24] = [
     "report --since 3d",
 ];
 
-/// Commands that read everything. Their time limits are long enough to never cut them short.
-const SCANS: [&str; 4] = [
-    "find SO-77 --within 10m",
-    "report --since 3d --within 10m",
-    "report --since 40d --within 10m",
-    "dlq groups -o json",
+/// One pass over the outbox that no index can answer.
+const OUTBOX_SCAN: &str = "SELECT count(*) FROM wh_outbox WHERE error IS NOT NULL";
+const BODY_SEARCH: &str = "SELECT count(*) FROM wh_outbox WHERE event_data::text LIKE '%SO-77x%'";
+
+/// Commands that read everything, each with the query that it is compared with. Their time limits
+/// are long enough to never cut them short.
+const SCANS: [(&str, &str); 6] = [
+    ("overview", OUTBOX_SCAN),
+    ("check", OUTBOX_SCAN),
+    ("report --since 3d --within 10m", OUTBOX_SCAN),
+    ("report --since 40d --within 10m", OUTBOX_SCAN),
+    ("dlq groups -o json", OUTBOX_SCAN),
+    ("find SO-77x --within 10m", BODY_SEARCH),
 ];
 
 pub fn scans() {
     let bench = Bench::start(false);
     let url = fill(&bench, 1_000_000);
-    println!("{:<36} {:>9}", "command", "median");
+    println!(
+        "{:<36} {:>9} {:>9} {:>7}",
+        "command", "whizbang", "psql", "ratio"
+    );
 
-    for line in SCANS {
+    for (line, query) in SCANS {
         let (_, left_out) = time(&bench, &url, line);
         assert!(!left_out, "{line} left something out");
-        let took = median((0..runs(9)).map(|_| time(&bench, &url, line).0).collect());
-        println!("{line:<36} {:>6} ms", took.as_millis());
+
+        let mut psql = bench.psql(&url);
+        psql.args(["-c", query]);
+        let (program_times, psql_times) = (0..runs(9))
+            .map(|_| {
+                (
+                    time(&bench, &url, line).0,
+                    measure::time(&mut psql).unwrap(),
+                )
+            })
+            .unzip();
+
+        let program = median(program_times);
+        let psql = median(psql_times);
+        println!(
+            "{line:<36} {:>6} ms {:>6} ms {:>7.1}",
+            program.as_millis(),
+            psql.as_millis(),
+            program.div_duration_f64(psql)
+        );
     }
 }
 
