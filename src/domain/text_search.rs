@@ -34,6 +34,12 @@ pub struct ContentSearch {
 }
 
 impl ContentSearch {
+    /// Whether a word begins or ends with a number, which doesn't match a part of a longer one.
+    pub fn has_number_at_an_end(&self) -> bool {
+        let mut words = self.words.iter().map(SearchText::text);
+        words.any(|word| starts_with_digit(word) || ends_with_digit(word))
+    }
+
     /// Creates a search for `words`, or for the tenant's name if there are none. Returns `None` if
     /// there is nothing to search for.
     pub fn new(words: &[String], tenant: Option<String>) -> Option<Self> {

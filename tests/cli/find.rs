@@ -413,3 +413,15 @@ async fn the_suggested_filter_selects_escaped_errors_too() {
         .expect_status(0);
     assert_eq!(listed.stdout.lines().count(), 2, "{command:?}");
 }
+
+#[tokio::test]
+async fn a_part_of_a_number_is_not_found_and_the_screen_says_why() {
+    let mut screens = Screens::new();
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(DeadLetter::outbox().body(json!({"order": "SO-104172"})))
+        .await;
+
+    assert_eq!(find_rows(&db, &["SO-104172"]).len(), 1);
+    assert!(find_rows(&db, &["SO-10417"]).is_empty());
+    screens.add(&run(&db, &["find", "SO-10417"]));
+}

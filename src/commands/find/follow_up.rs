@@ -136,11 +136,14 @@ impl HitGroup {
             [only] if only.is_replayable => FollowUp::Reassurance(only.describe()),
             [only] => FollowUp::Caveat(only.describe()),
             all if replayable_count == all.len() => return None,
-            [first, ..] if replayable_count == 0 => FollowUp::Caveat(format!(
-                "A replay would skip all of them. For example: {} {}",
-                first.explanation,
-                first.format_remedy()
-            )),
+            [first, ..] if replayable_count == 0 => {
+                // There may be no remedy.
+                let example = format!("{} {}", first.explanation, first.format_remedy());
+                FollowUp::Caveat(format!(
+                    "A replay would skip all of them. For example: {}",
+                    example.trim_end()
+                ))
+            }
             _ => FollowUp::Caveat(format!(
                 "A replay would requeue {replayable_count} of them and explain why it skips the \
                  rest."

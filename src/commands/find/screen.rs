@@ -29,6 +29,9 @@ pub(super) fn draw(
     let mut screen = Screen::with_headline(headline(query, lines, extents));
     if lines.is_empty() {
         screen.line(Text::muted(describe_extents(extents)));
+        if query.has_number_at_an_end() {
+            screen.line("Numbers only match whole, so a part of a longer number is not found.");
+        }
         return screen;
     }
 
