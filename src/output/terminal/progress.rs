@@ -95,9 +95,11 @@ fn bar_style(has_total: bool) -> ProgressStyle {
         .with_key("pace", write_pace)
 }
 
-/// Writes the rate, and the remaining time if the total is known.
+/// Writes the rate, and the remaining time if the total is known. Before the first item, it writes
+/// how long that has taken.
 fn write_pace(state: &ProgressState, text: &mut dyn Write) {
     if state.pos() == 0 {
+        let _ = write!(text, " after {}s", state.elapsed().as_secs());
         return;
     }
 

@@ -4,14 +4,19 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use dialoguer::console::Term;
+use indicatif::{ProgressBar, ProgressDrawTarget};
+use nix::unistd::{getpgrp, tcgetpgrp};
 
 use super::progress::SHOW_AFTER;
+use crate::base::text::{escape_terminal, truncate_width};
 
 const REDRAW_INTERVAL: Duration = Duration::from_millis(50);
 /// Waits that are at most this far apart count as one, so that many short transactions are shown
 /// too.
 const MAX_GAP: Duration = Duration::from_millis(100);
+/// The columns left free for the echo of Ctrl-C. If that wrapped, the wrong row would be erased.
+const ECHO_COLUMNS: usize = 3;
 
 /// Shows a wait once it has lasted long enough to be noticed. Clones share the line.
 #[derive(Clone, Default)]
@@ -21,8 +26,7 @@ pub struct WaitIndicator(Arc<Mutex<WaitState>>);
 struct WaitState {
     is_enabled: bool,
     wait: Option<CurrentWait>,
-    /// The line, while it is on the screen.
-    line: Option<ProgressBar>,
+    is_on_screen: bool,
     /// The latest progress bar. It says more, so it has the screen until it is finished.
     progress_bar: Option<ProgressBar>,
 }
@@ -36,6 +40,11 @@ struct CurrentWait {
 impl WaitIndicator {
     /// Starts to draw waits. It takes a thread, because a command may be too busy to redraw.
     pub(super) fn enable(&self) {
+        // This also tells whether the terminal is too dumb to erase a line.
+        if ProgressDrawTarget::stderr().is_hidden() {
+            return;
+        }
+
         let state = Arc::downgrade(&self.0);
         let spawned = thread::Builder::new().spawn(move || redraw_until_dropped(&state));
         self.state().is_enabled = spawned.is_ok();
@@ -65,7 +74,7 @@ impl WaitIndicator {
             started_at,
             ended_at: None,
         });
-        if state.line.is_none() {
+        if !state.is_on_screen {
             state.redraw();
         }
     }
@@ -76,8 +85,8 @@ impl WaitIndicator {
         if let Some(wait) = &mut state.wait {
             wait.ended_at.get_or_insert_with(Instant::now);
         }
-        if let Some(line) = state.line.take() {
-            line.finish_and_clear();
+        if std::mem::take(&mut state.is_on_screen) {
+            replace_line("");
         }
     }
 
@@ -95,18 +104,31 @@ impl WaitState {
         let is_noticeable = wait.ended_at.is_none() && elapsed >= SHOW_AFTER;
         let has_screen = self.progress_bar.iter().all(ProgressBar::is_finished);
 
-        if self.is_enabled && is_noticeable && has_screen {
-            let text = format!("{:.1}s {}", elapsed.as_secs_f64(), wait.text);
-            self.line.get_or_insert_with(new_line).set_message(text);
+        if self.is_enabled && is_noticeable && has_screen && !is_background_job() {
+            replace_line(&format!("{:.1}s {}", elapsed.as_secs_f64(), wait.text));
+            self.is_on_screen = true;
         }
     }
 }
 
-fn new_line() -> ProgressBar {
-    // A wide message is cut to the terminal's width.
-    let style = ProgressStyle::with_template("{wide_msg}")
-        .unwrap_or_else(|_| ProgressStyle::default_spinner());
-    ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr()).with_style(style)
+/// Replaces the cursor's line. indicatif would pad it to the full width, which leaves no room for
+/// an echo.
+fn replace_line(text: &str) {
+    let terminal = Term::buffered_stderr();
+    let (_rows, columns) = terminal.size();
+    let text = escape_terminal(text);
+    let text = truncate_width(&text, usize::from(columns).saturating_sub(ECHO_COLUMNS));
+
+    // A failure to draw progress is not worth reporting.
+    let _ = terminal
+        .clear_line()
+        .and_then(|()| terminal.write_str(&text))
+        .and_then(|()| terminal.flush());
+}
+
+/// Whether another job, such as the shell's prompt, has the terminal.
+fn is_background_job() -> bool {
+    tcgetpgrp(std::io::stderr()).is_ok_and(|foreground| foreground != getpgrp())
 }
 
 fn redraw_until_dropped(state: &Weak<Mutex<WaitState>>) {

@@ -47,6 +47,18 @@ async fn an_interrupted_wait_is_erased_before_the_error() {
 }
 
 #[tokio::test]
+async fn a_narrow_terminal_has_room_for_the_echo_of_ctrl_c() {
+    let (db, _holder) = locked_database().await;
+    let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "60s"]);
+
+    let terminal = list.spawn_on_terminal_with_size(10, 40);
+    terminal.expect_screen("waiting for the database to l");
+
+    let (row, column) = terminal.capture().cursor_position();
+    assert!(row == 0 && column <= 37, "the cursor is at {row}, {column}");
+}
+
+#[tokio::test]
 async fn a_pipe_is_not_told_about_a_wait() {
     let (db, _holder) = locked_database().await;
     let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "1s"]);
