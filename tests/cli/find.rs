@@ -415,7 +415,7 @@ async fn the_suggested_filter_selects_escaped_errors_too() {
 }
 
 #[tokio::test]
-async fn a_part_of_a_number_is_not_found_and_the_screen_says_why() {
+async fn an_empty_result_says_what_narrowed_the_search() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox().body(json!({"order": "SO-104172"})))
@@ -424,4 +424,6 @@ async fn a_part_of_a_number_is_not_found_and_the_screen_says_why() {
     assert_eq!(find_rows(&db, &["SO-104172"]).len(), 1);
     assert!(find_rows(&db, &["SO-10417"]).is_empty());
     screens.add(&run(&db, &["find", "SO-10417"]));
+    screens.add(&run(&db, &["find", "SO-104172", "--tenant", "other"]));
+    screens.add(&run(&db, &["find", "abcdefab"]));
 }

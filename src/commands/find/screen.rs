@@ -13,6 +13,7 @@ use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::text_search::ContentSearch;
 use crate::domain::work_row::WorkState;
+use crate::invocation::suggest::command;
 use crate::output::format::{Entry, InService, Layout, NextStep, Screen, Text, Tone};
 use crate::output::terminal::Console;
 use crate::reporting::answer::interleave_steps;
@@ -29,9 +30,7 @@ pub(super) fn draw(
     let mut screen = Screen::with_headline(headline(query, lines, extents));
     if lines.is_empty() {
         screen.line(Text::muted(describe_extents(extents)));
-        if query.has_number_at_an_end() {
-            screen.line("Numbers only match whole, so a part of a longer number is not found.");
-        }
+        screen.lines(explain_empty_result(query));
         return screen;
     }
 
@@ -74,6 +73,26 @@ pub(super) fn draw(
         });
     }
     screen
+}
+
+/// Names the rules that may have kept a message from matching.
+fn explain_empty_result(query: &ContentSearch) -> Vec<String> {
+    let mut rules = Vec::new();
+
+    let text = query.phrase.text();
+    let may_be_short_id = text.len() >= 8 && text.chars().all(|c| c.is_ascii_hexdigit());
+    if may_be_short_id {
+        rules.push(format!(
+            "If this is a short id, look it up with {}.",
+            command!("message show {text}")
+        ));
+    }
+    if query.has_number_at_an_end() {
+        rules.push(
+            "Numbers only match whole, so a part of a longer number is not found.".to_owned(),
+        );
+    }
+    rules
 }
 
 pub(super) fn next_steps(lines: &[Line]) -> Vec<NextStep> {
@@ -125,7 +144,12 @@ fn headline(query: &ContentSearch, lines: &[Line], extents: &[SearchExtent]) -> 
     let is_id = lines.iter().all(|line| line.group.found_in() == "id");
 
     match lines.first() {
-        None if is_complete => format!("No messages contain \"{text}\"."),
+        None if is_complete => match query.tenant.as_deref() {
+            Some(tenant) if tenant != text => {
+                format!("No messages of tenant {tenant} contain \"{text}\".")
+            }
+            _ => format!("No messages contain \"{text}\"."),
+        },
         None => format!("\"{text}\" was not found, but the search is incomplete."),
         Some(first) if count == 0 => format!("{text} is {}.", describe_object(&first.group)),
         Some(_) if is_id => format!("{text}{tenant} is the id of {messages}."),
