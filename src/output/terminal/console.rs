@@ -185,9 +185,10 @@ impl Console {
         self.stderr_is_terminal && !self.quiet && self.host.is_none()
     }
 
-    /// Shows from now on what the command waits for, under the same conditions as progress.
+    /// Shows from now on what the command waits for, if it has the terminal to itself. In a
+    /// pipeline, a pager or a prompt may be drawing there.
     pub fn show_waits(&mut self) {
-        if self.draws_progress() {
+        if self.draws_progress() && self.stdout_is_terminal {
             self.waits.enable();
         }
     }
@@ -209,7 +210,7 @@ impl Console {
     fn writer(&mut self, outline: ReportOutline) -> Result<ReportWriter<'_>> {
         let selection = self.layout.select_outline_columns(outline)?;
         // Such a report may pause in the middle of a line, which a wait would overwrite.
-        if self.stdout_is_terminal && !self.layout.is_human_readable() {
+        if !self.layout.is_human_readable() {
             self.hide_waits();
         }
 
