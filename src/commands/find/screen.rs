@@ -88,9 +88,7 @@ fn explain_empty_result(query: &ContentSearch) -> Vec<String> {
         ));
     }
     if query.has_number_at_an_end() {
-        rules.push(
-            "Numbers only match whole, so a part of a longer number is not found.".to_owned(),
-        );
+        rules.push("A number doesn't match if it is part of a longer number.".to_owned());
     }
     rules
 }

@@ -52,7 +52,8 @@ pub struct BlockedFilter {
     pub include_working: bool,
     /// Count the rows behind the heads even where no index finds them.
     pub count_followers: bool,
-    /// The timeout for each unindexed search. If set, large tables are scanned too.
+    /// The timeout for each unindexed search. If set, large tables are scanned too, unless
+    /// they are known to have no unindexed rows.
     pub scan_limit: Option<Duration>,
     /// The tables that have rows no index finds, if already known. A large table is then scanned
     /// only if it is listed.
