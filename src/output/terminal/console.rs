@@ -5,15 +5,14 @@ use std::io::{self, Read, Write};
 use std::time::SystemTime;
 
 use anstyle::{AnsiColor, Style};
-use indicatif::ProgressBar;
 use uuid::Uuid;
 
 use super::escape::EscapingWriter;
 use super::host::{CommandHost, HostMessage};
 use super::progress::ProgressIndicator;
+use super::status_line::StatusLine;
 use super::streams::StandardStreams;
 use super::transcript::{RemarkKind, Transcript};
-use super::waiting::WaitIndicator;
 use crate::base::ids::IdSpace;
 use crate::base::text::{counted, escape_lines, escape_terminal};
 use crate::error::{Error, ExitStatus, Result};
@@ -30,6 +29,7 @@ pub struct Console {
     stderr: Box<dyn Write>,
     stdin_is_terminal: bool,
     stdout_is_terminal: bool,
+    stdout_is_pipe: bool,
     stderr_is_terminal: bool,
     /// The wrap width for notes. Notes sent to a pipe are not wrapped.
     stderr_columns: Option<usize>,
@@ -37,9 +37,7 @@ pub struct Console {
     layout: Layout,
     quiet: bool,
     colour_notes: bool,
-    /// The progress bar below the notes.
-    progress_bar: ProgressBar,
-    waits: WaitIndicator,
+    status_line: StatusLine,
     /// If this is set, all output is kept here instead of being printed.
     transcript: Option<Transcript>,
     /// The previous remark, if it was a warning. A step that gives the same warning for each of its
@@ -68,14 +66,14 @@ impl Console {
             stderr: streams.stderr,
             stdin_is_terminal: streams.stdin_is_terminal,
             stdout_is_terminal: streams.stdout_is_terminal,
+            stdout_is_pipe: streams.stdout_is_pipe,
             stderr_is_terminal: streams.stderr_is_terminal,
             stderr_columns: streams.stderr_columns,
             host: streams.host,
             layout,
             quiet,
             colour_notes,
-            progress_bar: ProgressBar::hidden(),
-            waits: WaitIndicator::default(),
+            status_line: StatusLine::default(),
             transcript: None,
             last_warning: None,
             next_steps: Vec::new(),
@@ -92,6 +90,7 @@ impl Console {
             stderr: Box::new(io::sink()),
             stdin_is_terminal: false,
             stdout_is_terminal: false,
+            stdout_is_pipe: false,
             stdout_columns: None,
             stdout_rows: None,
             stderr_is_terminal: false,
@@ -171,9 +170,10 @@ impl Console {
     /// Shows progress until the result is dropped. Nothing is drawn unless standard error is a
     /// terminal.
     pub fn start_progress(&mut self, label: &str, total: Option<u64>) -> ProgressIndicator {
-        let progress = ProgressIndicator::new(label, total, self.draws_progress());
-        self.progress_bar = progress.bar();
-        self.waits.give_way_to(progress.bar());
+        let progress = ProgressIndicator::new(label, total, self.status_line.clone());
+        if self.draws_progress() {
+            self.status_line.show_progress(progress.reader());
+        }
 
         if let Some(host) = &self.host {
             host.send(HostMessage::Progress(progress.reader()));
@@ -188,18 +188,18 @@ impl Console {
     /// Shows from now on what the command waits for, if it has the terminal to itself. In a
     /// pipeline, a pager or a prompt may be drawing there.
     pub fn show_waits(&mut self) {
-        if self.draws_progress() && self.stdout_is_terminal {
-            self.waits.enable();
+        if self.draws_progress() && !self.stdout_is_pipe {
+            self.status_line.show_waits();
         }
     }
 
     /// Stops showing waits, because something else is about to draw on the terminal.
     pub fn hide_waits(&mut self) {
-        self.waits.disable();
+        self.status_line.hide_waits();
     }
 
-    pub fn waits(&self) -> WaitIndicator {
-        self.waits.clone()
+    pub fn status_line(&self) -> StatusLine {
+        self.status_line.clone()
     }
 
     /// Begins a report on standard output.
@@ -210,7 +210,7 @@ impl Console {
     fn writer(&mut self, outline: ReportOutline) -> Result<ReportWriter<'_>> {
         let selection = self.layout.select_outline_columns(outline)?;
         // Such a report may pause in the middle of a line, which a wait would overwrite.
-        if !self.layout.is_human_readable() {
+        if self.stdout_is_terminal && !self.layout.is_human_readable() {
             self.hide_waits();
         }
 
@@ -509,11 +509,10 @@ impl Console {
     }
 
     fn write_line(&mut self, line: &str) {
-        self.waits.end();
         // There is nowhere to report a failure to write to standard error.
         let _ = self
-            .progress_bar
-            .suspend(|| writeln!(self.stderr, "{line}"));
+            .status_line
+            .make_room_for(|| writeln!(self.stderr, "{line}"));
     }
 
     /// Standard input as a stream, because it may not fit in memory.

@@ -80,6 +80,7 @@ impl CommandHost {
             stderr: Box::new(writer(HostMessage::Remark)),
             stdin_is_terminal: true,
             stdout_is_terminal: true,
+            stdout_is_pipe: false,
             stdout_columns: Some(width),
             stdout_rows: None,
             stderr_is_terminal: true,

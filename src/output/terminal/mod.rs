@@ -9,10 +9,10 @@ mod keyboard;
 mod progress;
 mod prompt;
 mod screen;
+mod status_line;
 mod streams;
 mod styled;
 mod transcript;
-mod waiting;
 
 pub use console::{Console, is_closed_pipe, output_error};
 pub use destination::AtomicFile;
@@ -25,7 +25,7 @@ pub use prompt::{
     is_declined, prompt_line, type_to_confirm, wait_for_enter,
 };
 pub use screen::FullScreen;
+pub use status_line::StatusLine;
 pub use streams::StandardStreams;
 pub use styled::{fold_line, parse_styles, strip_styles};
 pub use transcript::{RemarkKind, Transcript};
-pub use waiting::WaitIndicator;

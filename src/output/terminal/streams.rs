@@ -1,7 +1,10 @@
 //! The standard streams, and whether they are terminals. A recording console replaces them with
 //! streams in memory.
 
+use std::fs::File;
 use std::io::{self, IsTerminal, Read, Write};
+use std::os::fd::AsFd;
+use std::os::unix::fs::FileTypeExt;
 
 use terminal_size::terminal_size_of;
 
@@ -15,6 +18,8 @@ pub struct StandardStreams {
     pub stderr: Box<dyn Write>,
     pub stdin_is_terminal: bool,
     pub stdout_is_terminal: bool,
+    /// Whether another program reads standard output, and so may be drawing on the terminal.
+    pub stdout_is_pipe: bool,
     pub stdout_columns: Option<usize>,
     pub stdout_rows: Option<usize>,
     pub stderr_is_terminal: bool,
@@ -31,6 +36,7 @@ impl StandardStreams {
             stderr: Box::new(io::stderr()),
             stdin_is_terminal: io::stdin().is_terminal(),
             stdout_is_terminal: io::stdout().is_terminal(),
+            stdout_is_pipe: stdout_is_pipe(),
             stdout_columns: terminal_size_of(io::stdout()).map(|(width, _)| width.0.into()),
             stdout_rows: terminal_size_of(io::stdout()).map(|(_, height)| height.0.into()),
             stderr_is_terminal: io::stderr().is_terminal(),
@@ -38,4 +44,11 @@ impl StandardStreams {
             host: None,
         }
     }
+}
+
+/// Some shells connect the commands of a pipeline with sockets.
+fn stdout_is_pipe() -> bool {
+    let stdout = io::stdout().as_fd().try_clone_to_owned().map(File::from);
+    let kind = stdout.and_then(|file| Ok(file.metadata()?.file_type()));
+    kind.is_ok_and(|kind| kind.is_fifo() || kind.is_socket())
 }

@@ -139,7 +139,7 @@ impl<'a> Fleet<'a> {
                 threads.push(builder.spawn_scoped(scope, || run(profile, sender)));
             }
             drop(sender);
-            pending::show_until_answered(&self.console.waits(), profiles, &answered);
+            pending::show_until_answered(&self.console.status_line(), profiles, &answered);
 
             for (member, thread) in members.into_iter().zip(threads) {
                 let joined = thread.ok().and_then(|thread| thread.join().ok());

@@ -3,22 +3,22 @@
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
 
-use crate::output::terminal::WaitIndicator;
+use crate::output::terminal::StatusLine;
 use crate::settings::may_be_prompting;
 
 const PROMPT_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Names the `pending` profiles until each has arrived on `answered`, or its sender is gone.
 pub(super) fn show_until_answered(
-    waits: &WaitIndicator,
+    status_line: &StatusLine,
     mut pending: Vec<String>,
     answered: &Receiver<String>,
 ) {
     while !pending.is_empty() {
         if may_be_prompting() {
-            waits.end();
+            status_line.end_wait();
         } else {
-            waits.describe(format!("waiting for {}", pending.join(", ")));
+            status_line.describe_wait(format!("waiting for {}", pending.join(", ")));
         }
 
         match answered.recv_timeout(PROMPT_CHECK_INTERVAL) {
@@ -27,5 +27,5 @@ pub(super) fn show_until_answered(
             Err(RecvTimeoutError::Disconnected) => break,
         }
     }
-    waits.end();
+    status_line.end_wait();
 }

@@ -66,10 +66,12 @@ impl Launch {
             store_timeouts(&settings),
             settings.schemas.value.clone(),
         );
-        let waits = console.waits();
+        let status_line = console.status_line();
         store.report_waits_to(move |event| match event {
-            WaitEvent::Task(task) => waits.describe(format!("waiting for the database to {task}")),
-            WaitEvent::End => waits.end(),
+            WaitEvent::Task(task) => {
+                status_line.describe_wait(format!("waiting for the database to {task}"))
+            }
+            WaitEvent::End => status_line.end_wait(),
         });
         if settings.partial_view.value {
             store.accept_partial_view();

@@ -59,6 +59,54 @@ async fn a_narrow_terminal_has_room_for_the_echo_of_ctrl_c() {
 }
 
 #[tokio::test]
+async fn a_wait_is_shown_while_the_result_goes_to_a_file() {
+    let (db, holder) = locked_database().await;
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let list = Whizbang::new(&db)
+        .args(["dlq", "list", "-o", "json", "--lock-timeout", "60s"])
+        .env("RESULT", file.path())
+        .with_wrapper(["sh", "-c", r#""$0" "$@" >"$RESULT""#]);
+
+    let terminal = list.spawn_on_terminal();
+    terminal.expect_screen(WAITING);
+    drop(holder);
+
+    terminal.finish().expect_status(0);
+    let saved = std::fs::read_to_string(file.path()).unwrap();
+    assert!(serde_json::from_str::<serde_json::Value>(&saved).is_ok());
+}
+
+#[tokio::test]
+async fn a_pipeline_and_a_background_job_leave_the_terminal_alone() {
+    let (db, _holder) = locked_database().await;
+
+    for script in [r#""$0" "$@" | cat"#, r#"set -m; "$0" "$@" & wait"#] {
+        let timed_out = Whizbang::new(&db)
+            .args(["dlq", "list", "--lock-timeout", "1s"])
+            .with_wrapper(["sh", "-c", script])
+            .run_on_terminal();
+
+        assert!(timed_out.stdout.contains("error:"), "{timed_out:#?}");
+        assert!(!timed_out.stdout.contains(WAITING), "{timed_out:#?}");
+    }
+}
+
+#[tokio::test]
+async fn an_interrupted_count_is_erased_before_the_error() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let _holder = hold_lock(&db, "LOCK TABLE whizbang_operator.operations").await;
+    let verify = Whizbang::new(&db).args(["audit", "verify", "--lock-timeout", "60s"]);
+
+    let mut terminal = verify.spawn_on_terminal();
+    terminal.expect_screen("verifying audit log");
+    terminal.send("\u{3}");
+
+    let screen = terminal.wait_for("the error", |screen| screen.contains("interrupted"));
+    assert!(!screen.contains("verifying audit log"), "{screen}");
+    terminal.finish().expect_status(130);
+}
+
+#[tokio::test]
 async fn a_pipe_is_not_told_about_a_wait() {
     let (db, _holder) = locked_database().await;
     let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "1s"]);
