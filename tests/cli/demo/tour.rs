@@ -82,16 +82,17 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
 fn ctrl_c_in_the_tour_leaves_an_intact_audit_log_and_a_running_server() {
     let demo = Demo::new();
     let program = demo.command(&["demo"]);
+    let output = tempfile::NamedTempFile::new().unwrap();
+    let has_begun =
+        || std::fs::read_to_string(output.path()).is_ok_and(|text| text.contains("[1/"));
 
     // A shell makes its background jobs ignore Ctrl-C, and the test suite may be one.
     let mut tour = program
         .with_wrapper(["env", "--default-signal=INT"])
-        .spawn();
-    while tour.is_running() && !demo.0.path().join("config.toml").is_file() {
+        .spawn_writing_to(output.path());
+    while tour.is_running() && !has_begun() {
         std::thread::sleep(Duration::from_millis(2));
     }
-
-    std::thread::sleep(Duration::from_millis(30));
 
     // The process id may be reused once the tour has exited.
     if !tour.is_running() {
@@ -99,10 +100,7 @@ fn ctrl_c_in_the_tour_leaves_an_intact_audit_log_and_a_running_server() {
     }
 
     tour.signal(Signal::SIGINT);
-    let output = tour.wait();
-
-    // If SIGINT arrives before the first step, it kills the process instead of being handled.
-    assert!([130, -2].contains(&output.status), "{output:?}");
+    tour.wait().expect_status(130);
     assert_eq!(demo.state(), "running");
 
     demo.run(&["--profile", "demo", "audit", "verify"])

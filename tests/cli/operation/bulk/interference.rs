@@ -132,7 +132,6 @@ async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDa
         .spawn();
     wait_until_blocked(&db).await;
     applying.signal(Signal::SIGINT);
-    tokio::time::sleep(Duration::from_millis(100)).await;
     drop(holder);
 
     let stopped = applying.wait().expect_status(130);
