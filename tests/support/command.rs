@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::io::{Read, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver};
@@ -164,12 +164,7 @@ impl Whizbang {
     }
 
     fn spawn_with_stdout(&self, stdout: Stdio) -> Running {
-        let words = [
-            self.wrapper.as_slice(),
-            &[env!("CARGO_BIN_EXE_whizbang").into()],
-        ]
-        .concat();
-        let mut command = self.build_command(Path::new(&words[0]), &words[1..]);
+        let mut command = self.build_command(&self.leading_words());
         command
             .stdin(Stdio::piped())
             .stdout(stdout)
@@ -205,20 +200,27 @@ impl Whizbang {
     }
 
     pub fn spawn_on_terminal_with_size(&self, rows: u16, columns: u16) -> Terminal {
-        let program = PathBuf::from(env!("CARGO_BIN_EXE_whizbang"));
+        let mut words = self.leading_words();
         // Make it the controlling terminal, because the password prompt opens /dev/tty.
         let setsid = Path::new("/usr/bin/setsid");
-        let mut command = if setsid.is_file() {
-            self.build_command(setsid, &["--ctty".into(), program.into_os_string()])
-        } else {
-            self.build_command(&program, &[])
-        };
+        if setsid.is_file() {
+            words.splice(..0, [setsid.into(), "--ctty".into()]);
+        }
+
+        let mut command = self.build_command(&words);
         command.env("TERM", "xterm-256color");
 
         Terminal::spawn(command, self.quoted_args(), (rows, columns))
     }
 
-    fn build_command(&self, program: &Path, leading_args: &[OsString]) -> Command {
+    /// The wrapper, if any, and the path of the program.
+    fn leading_words(&self) -> Vec<OsString> {
+        let mut words = self.wrapper.clone();
+        words.push(env!("CARGO_BIN_EXE_whizbang").into());
+        words
+    }
+
+    fn build_command(&self, leading_words: &[OsString]) -> Command {
         if let Some(database) = &self.database {
             if !database.as_owner {
                 database.grants.ensure(&self.config);
@@ -228,9 +230,9 @@ impl Whizbang {
             }
         }
 
-        let mut command = Command::new(program);
+        let mut command = Command::new(&leading_words[0]);
         command
-            .args(leading_args)
+            .args(&leading_words[1..])
             .args(&self.args)
             .env_clear()
             .current_dir(self.home.path());

@@ -203,6 +203,12 @@ impl Terminal {
         self.screen.0.lock().unwrap().emulator.screen().clone()
     }
 
+    /// Whether `text` has been printed so far, even if it was erased again.
+    pub fn has_printed(&self, text: &str) -> bool {
+        let screen = self.screen.0.lock().unwrap();
+        String::from_utf8_lossy(&screen.bytes).contains(text)
+    }
+
     /// Types keys: `\r` is the return key, `\u{3}` Ctrl-C, `\u{4}` Ctrl-D.
     pub fn send(&mut self, keys: &str) {
         self.keyboard.write_all(keys.as_bytes()).unwrap();

@@ -81,13 +81,13 @@ async fn a_pipeline_and_a_background_job_leave_the_terminal_alone() {
     let (db, _holder) = locked_database().await;
 
     for script in [r#""$0" "$@" | cat"#, r#"set -m; "$0" "$@" & wait"#] {
-        let timed_out = Whizbang::new(&db)
+        let list = Whizbang::new(&db)
             .args(["dlq", "list", "--lock-timeout", "1s"])
-            .with_wrapper(["sh", "-c", script])
-            .run_on_terminal();
+            .with_wrapper(["sh", "-c", script]);
 
-        assert!(timed_out.stdout.contains("error:"), "{timed_out:#?}");
-        assert!(!timed_out.stdout.contains(WAITING), "{timed_out:#?}");
+        let terminal = list.spawn_on_terminal();
+        terminal.expect_screen("error:");
+        assert!(!terminal.has_printed(WAITING), "{script}");
     }
 }
 
