@@ -167,8 +167,7 @@ impl Console {
         }
     }
 
-    /// Shows progress until the result is dropped. Nothing is drawn unless standard error is a
-    /// terminal.
+    /// Shows progress until the result is dropped, if the command has the terminal to itself.
     pub fn start_progress(&mut self, label: &str, total: Option<u64>) -> ProgressIndicator {
         let progress = ProgressIndicator::new(label, total, self.status_line.clone());
         if self.draws_progress() {
@@ -181,14 +180,14 @@ impl Console {
         progress
     }
 
+    /// In a pipeline, a pager or the next command may be drawing on the terminal.
     fn draws_progress(&self) -> bool {
-        self.stderr_is_terminal && !self.quiet && self.host.is_none()
+        self.stderr_is_terminal && !self.stdout_is_pipe && !self.quiet && self.host.is_none()
     }
 
-    /// Shows from now on what the command waits for, if it has the terminal to itself. In a
-    /// pipeline, a pager or a prompt may be drawing there.
+    /// Shows from now on what the command waits for, if it has the terminal to itself.
     pub fn show_waits(&mut self) {
-        if self.draws_progress() && !self.stdout_is_pipe {
+        if self.draws_progress() {
             self.status_line.show_waits();
         }
     }

@@ -30,11 +30,17 @@ impl ProgressIndicator {
     }
 
     pub fn set_position(&self, count: u64) {
+        let is_first_batch = self.bar.position() == 0;
         self.bar.set_position(count);
+
+        // A rate limit lets the first batch through at once, which would inflate the pace.
+        if is_first_batch {
+            self.bar.reset_eta();
+        }
     }
 
     pub fn advance(&self, count: u64) {
-        self.bar.inc(count);
+        self.set_position(self.bar.position() + count);
     }
 
     /// Shows extra detail next to the count.
@@ -60,18 +66,15 @@ impl ProgressReader {
         self.describe_with("")
     }
 
-    /// Adds the rate, and the remaining time if the total is known. Before the first item, it adds
-    /// how long that has taken.
+    /// Adds the rate, and the remaining time if the total is known. Until the rate is known, it
+    /// adds how long the step has taken.
     pub(super) fn describe_with_pace(&self) -> Option<String> {
         let bar = &self.0;
-        let pace = match (bar.position(), bar.length()) {
-            (0, _) => format!(", {}s so far", bar.elapsed().as_secs()),
-            (_, None) => format!(", {:.0}/s", bar.per_sec()),
-            (_, Some(_)) => format!(
-                ", {:.0}/s, {} left",
-                bar.per_sec(),
-                HumanDuration(bar.eta())
-            ),
+        let rate = Some(bar.per_sec()).filter(|rate| *rate > 0.0);
+        let pace = match (rate, bar.length()) {
+            (None, _) => format!(", {}s so far", bar.elapsed().as_secs()),
+            (Some(rate), None) => format!(", {rate:.0}/s"),
+            (Some(rate), Some(_)) => format!(", {rate:.0}/s, {} left", HumanDuration(bar.eta())),
         };
         self.describe_with(&pace)
     }
@@ -90,5 +93,20 @@ impl ProgressReader {
             (position, None) => format!(": {}", HumanCount(position)),
         };
         Some(format!("{}{count}{pace}{}", bar.prefix(), bar.message()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_batch_has_no_rate() {
+        let progress = ProgressIndicator::new("replay", Some(2000), StatusLine::default());
+        progress.advance(500);
+
+        let text = progress.reader().describe_with_pace().unwrap();
+        assert!(text.starts_with("replay: 500 of 2,000, "), "{text}");
+        assert!(text.ends_with("s so far"), "{text}");
     }
 }

@@ -9,6 +9,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 const WAITING: &str = "waiting for the database to list the dead letters";
+const COUNTING: &str = "verifying audit log";
 
 /// A database with one dead letter, and the session that keeps others from reading it.
 async fn locked_database() -> (TestDatabase, PgConnection) {
@@ -78,16 +79,23 @@ async fn a_wait_is_shown_while_the_result_goes_to_a_file() {
 
 #[tokio::test]
 async fn a_pipeline_and_a_background_job_leave_the_terminal_alone() {
-    let (db, _holder) = locked_database().await;
+    let db = TestDatabase::new(Era::EPlus).await;
+    let tables = "LOCK TABLE wh_dead_letters, whizbang_operator.operations";
+    let _holder = hold_lock(&db, tables).await;
 
-    for script in [r#""$0" "$@" | cat"#, r#"set -m; "$0" "$@" & wait"#] {
-        let list = Whizbang::new(&db)
-            .args(["dlq", "list", "--lock-timeout", "1s"])
-            .with_wrapper(["sh", "-c", script]);
+    let scripts = [r#""$0" "$@" | cat"#, r#"set -m; "$0" "$@" & wait"#];
+    let commands = [(["dlq", "list"], WAITING), (["audit", "verify"], COUNTING)];
+    for script in scripts {
+        for (args, progress) in commands {
+            let command = Whizbang::new(&db)
+                .args(args)
+                .args(["--lock-timeout", "1s"])
+                .with_wrapper(["sh", "-c", script]);
 
-        let terminal = list.spawn_on_terminal();
-        terminal.expect_screen("error:");
-        assert!(!terminal.has_printed(WAITING), "{script}");
+            let terminal = command.spawn_on_terminal();
+            terminal.expect_screen("error:");
+            assert!(!terminal.has_printed(progress), "{script} {args:?}");
+        }
     }
 }
 
@@ -98,11 +106,11 @@ async fn an_interrupted_count_is_erased_before_the_error() {
     let verify = Whizbang::new(&db).args(["audit", "verify", "--lock-timeout", "60s"]);
 
     let mut terminal = verify.spawn_on_terminal();
-    terminal.expect_screen("verifying audit log");
+    terminal.expect_screen(COUNTING);
     terminal.send("\u{3}");
 
     let screen = terminal.wait_for("the error", |screen| screen.contains("interrupted"));
-    assert!(!screen.contains("verifying audit log"), "{screen}");
+    assert!(!screen.contains(COUNTING), "{screen}");
     terminal.finish().expect_status(130);
 }
 
