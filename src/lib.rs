@@ -23,6 +23,7 @@ mod input;
 mod invocation;
 mod notify;
 mod output;
+mod platform;
 mod reporting;
 mod runner;
 mod sagas;
@@ -32,6 +33,7 @@ mod store;
 
 pub use cli::run;
 pub use output::terminal::StandardStreams;
+pub use platform::process::run_main;
 pub use settings::Env;
 
 /// The few internals that this repository's tests and benchmarks use. They may change at any time.
@@ -43,7 +45,9 @@ pub mod testing {
     pub use crate::cli::args::Cli;
     pub use crate::cli::help::{examples, with_flag_headings, with_pages};
     pub use crate::cli::report_kinds::all_report_kinds;
-    pub use crate::demo::{packages, server, worker};
+    pub use crate::demo::worker;
+    #[cfg(unix)]
+    pub use crate::demo::{packages, server};
     pub use crate::domain::change::{Actor, ChangeAction, ItemOutcome, ItemResult};
     pub use crate::domain::operation::ApprovalDecision;
     pub use crate::domain::recovery_policy::{PolicyStep, next_step};

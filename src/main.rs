@@ -3,7 +3,10 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    let env = whizbang::Env::from_process();
-    let streams = whizbang::StandardStreams::from_process();
-    ExitCode::from(whizbang::run(std::env::args_os().collect(), env, streams) as u8)
+    let status = whizbang::run_main(|| {
+        let env = whizbang::Env::from_process();
+        let streams = whizbang::StandardStreams::from_process();
+        whizbang::run(std::env::args_os().collect(), env, streams)
+    });
+    ExitCode::from(status as u8)
 }

@@ -34,6 +34,7 @@ use crate::invocation::{CommandId, Invocation, unquoted_reason};
 use crate::notify;
 use crate::output::format::{Format, Layout};
 use crate::output::terminal::{Console, StandardStreams, is_closed_pipe};
+use crate::platform::terminal::{IS_UNICODE_BY_DEFAULT, enable_escape_sequences};
 use crate::runner::{self, CommandDispatch};
 use crate::session::context::Context;
 use crate::session::hosted::HostedCommand;
@@ -467,6 +468,7 @@ fn build_layout(
         && !output.wide
         && output.columns.is_none()
         && globals.connection.fleet.is_none();
+    let is_unicode_by_default = IS_UNICODE_BY_DEFAULT && streams.stdout_is_terminal;
 
     Layout {
         format: output.format,
@@ -486,7 +488,7 @@ fn build_layout(
         has_several_services: globals.connection.all_schemas
             || globals.connection.schemas.len() > 1,
         now,
-        is_ascii: !is_utf8_locale(env),
+        is_ascii: !is_utf8_locale(env).unwrap_or(is_unicode_by_default),
         ids: if abbreviates_ids {
             IdAbbreviations::enabled()
         } else {
@@ -495,12 +497,13 @@ fn build_layout(
     }
 }
 
-/// Whether the locale uses UTF-8. As in the C library, the first variable that is set decides.
-fn is_utf8_locale(env: &Env) -> bool {
+/// Whether the locale uses UTF-8, or `None` if no locale is set. As in the C library, the first
+/// variable that is set decides.
+fn is_utf8_locale(env: &Env) -> Option<bool> {
     ["LC_ALL", "LC_CTYPE", "LANG"]
         .into_iter()
-        .find_map(|name| env.var(name).filter(|locale| !locale.is_empty()))
-        .is_some_and(|locale| locale.to_lowercase().replace('-', "").contains("utf8"))
+        .find_map(|name| env.var(name))
+        .map(|locale| locale.to_lowercase().replace('-', "").contains("utf8"))
 }
 
 /// Decides whether to colour a stream. `NO_COLOR` and `--no-color` override `CLICOLOR_FORCE`, which
@@ -508,7 +511,8 @@ fn is_utf8_locale(env: &Env) -> bool {
 fn should_use_colour(no_color: bool, env: &Env, is_terminal: bool) -> bool {
     let is_set = |name: &str| env.var(name).is_some_and(|value| !value.is_empty());
     let is_forced = is_set("CLICOLOR_FORCE") && env.var("CLICOLOR_FORCE") != Some("0");
-    !no_color && !is_set("NO_COLOR") && (is_forced || is_terminal)
+    let has_colour = is_terminal && enable_escape_sequences();
+    !no_color && !is_set("NO_COLOR") && (is_forced || has_colour)
 }
 
 #[cfg(test)]

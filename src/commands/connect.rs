@@ -11,6 +11,7 @@ use crate::flags::global::GlobalArgs;
 use crate::invocation::suggest::command;
 use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Screen, Summary, Text};
 use crate::output::terminal::{self, AtomicFile, Console};
+use crate::platform::FileAccess;
 use crate::settings::{
     ConnectTarget, ConnectionChoice, ConnectionSearch, DiscoveredConnection, Env, NewProfile,
     ParameterOverrides,
@@ -317,11 +318,13 @@ fn save_profile(profile: &NewProfile, env: &Env) -> Result<ProfileLocation> {
     // If this fails, creating the file reports why.
     let _ = path.parent().map(std::fs::create_dir_all);
     let overwrite = true;
-    let mut file = AtomicFile::create(path, overwrite)?;
-    if let Ok(existing) = path.metadata() {
-        file.set_permissions(existing.permissions())?;
-    }
+    let access = if path.exists() {
+        FileAccess::SameAs(path)
+    } else {
+        FileAccess::Private
+    };
 
+    let mut file = AtomicFile::create_with_access(path, overwrite, access)?;
     file.write(&configuration.text)?;
     file.finish()?;
     Ok(ProfileLocation {

@@ -4,17 +4,18 @@
 //! Once a command is running, the runtime handles signals. It can't do that while a read blocks its
 //! only thread.
 
-use std::ffi::c_int;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock};
+
+use crate::platform::StopSignal;
+use crate::platform::signals::exit_on_signal_while;
 
 static IS_READING: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
 /// Gives `signal` its default action during [`interruptible`]. Call this after installing a handler
 /// for it.
-pub fn interrupt_reads_on(signal: c_int) {
-    // If this fails, the handler still sees the signal after the read.
-    let _ = signal_hook::flag::register_conditional_default(signal, Arc::clone(&IS_READING));
+pub fn interrupt_reads_on(signal: StopSignal) {
+    exit_on_signal_while(signal, Arc::clone(&IS_READING));
 }
 
 /// Runs a read that may block. A signal during the read ends the process without cleanup, so don't

@@ -10,6 +10,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::process::Command;
 
 use crate::base::text::{escape_terminal, first_line};
+use crate::platform::process::ProcessTree;
 use crate::settings::Env;
 
 const MAX_STDOUT_BYTES: u64 = 64 * 1024;
@@ -82,10 +83,8 @@ async fn run_to_end(command: &[String], env: &Env) -> CommandResult {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
 
-    // A separate process group makes it possible to kill its children too.
-    process.process_group(0).kill_on_drop(true);
-    let mut child = match process.spawn() {
-        Ok(child) => child,
+    let (mut child, tree) = match ProcessTree::spawn_async(process.kill_on_drop(true)) {
+        Ok(spawned) => spawned,
         Err(error) => {
             return CommandResult::failure(
                 Termination::NotStarted,
@@ -94,7 +93,7 @@ async fn run_to_end(command: &[String], env: &Env) -> CommandResult {
         }
     };
 
-    let group = ProcessGroup(child.id());
+    let tree = KillOnDrop(tree);
     let stdout = child.stdout.take();
     let stderr = child.stderr.take();
 
@@ -104,7 +103,7 @@ async fn run_to_end(command: &[String], env: &Env) -> CommandResult {
         capture_output(stderr, MAX_STDERR_BYTES),
         child.wait()
     );
-    drop(group);
+    drop(tree);
 
     let termination = match status.as_ref().ok().and_then(|status| status.code()) {
         Some(0) => Termination::Succeeded,
@@ -153,18 +152,11 @@ async fn capture_output(pipe: Option<impl AsyncRead + Unpin>, max_bytes: u64) ->
     captured
 }
 
-/// Kills a command's process group when dropped.
-struct ProcessGroup(Option<u32>);
+struct KillOnDrop(ProcessTree);
 
-impl Drop for ProcessGroup {
+impl Drop for KillOnDrop {
     fn drop(&mut self) {
-        if let Some(id) = self.0.and_then(|id| i32::try_from(id).ok()) {
-            // The error is ignored, because the processes may have ended already.
-            let _ = nix::sys::signal::killpg(
-                nix::unistd::Pid::from_raw(id),
-                nix::sys::signal::Signal::SIGKILL,
-            );
-        }
+        self.0.kill();
     }
 }
 

@@ -2,11 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
 use tokio::process::Child;
 
 use crate::base::duration;
+use crate::platform::process::ask_to_stop;
 use crate::session::context::Context;
 use crate::settings::{Env, PARENT_SERVER};
 
@@ -75,7 +74,7 @@ pub struct ChildGuard(pub Child);
 
 impl Drop for ChildGuard {
     fn drop(&mut self) {
-        let Some(id) = self.0.id().and_then(|id| i32::try_from(id).ok()) else {
+        let Some(id) = self.0.id() else {
             return;
         };
         // `Ok(None)` means that the child is still running.
@@ -83,8 +82,8 @@ impl Drop for ChildGuard {
             return;
         }
 
-        // SIGTERM lets the child roll back. It may have exited in the meantime.
-        let _ = kill(Pid::from_raw(id), Signal::SIGTERM);
+        // This lets the child roll back.
+        ask_to_stop(id);
         let started_at = Instant::now();
         while started_at.elapsed() < GRACE_PERIOD {
             if !matches!(self.0.try_wait(), Ok(None)) {

@@ -15,6 +15,7 @@ use crate::invocation::Invocation;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{Layout, NextStep, ReportKind, Screen, Summary};
 use crate::output::terminal::Console;
+use crate::platform::environment::host_name;
 use crate::settings::{Env, PARENT_OPERATION, Settings};
 use crate::store::Store;
 use crate::store::service::messages::short_ids;
@@ -196,10 +197,7 @@ impl Context<'_> {
     /// Identifies the operator for the audit record.
     pub fn actor(&self) -> Result<Actor> {
         let os_user = self.env.os_user().unwrap_or("unknown").to_owned();
-        let host = nix::unistd::gethostname()
-            .ok()
-            .and_then(|name| name.into_string().ok())
-            .unwrap_or_default();
+        let host = host_name().unwrap_or_default();
         let name = match &self.settings.actor {
             Some(actor) => AuditText::Actor.validate(&actor.value)?.to_owned(),
             None => format!("{os_user}@{host}"),

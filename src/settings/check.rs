@@ -10,12 +10,12 @@ use super::file::{self, Configuration, ProfileFile, config_path};
 use super::flags::ConnectionArgs;
 use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
-use super::passfile::is_open_to_others;
 use super::problems::ConfigProblems;
 use super::resolve::{Settings, resolve_collecting_problems, resolve_connect_timeout};
 use super::{input, target};
 use crate::error::Error;
 use crate::input::limits::{MAX_SETTINGS_BYTES, read_file};
+use crate::platform::files::is_open_to_others;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ConfigSeverity {

@@ -4,7 +4,7 @@
 //! shown only if it fails, with passwords masked.
 
 use std::io::Read;
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Child, ExitStatus, Stdio};
 use std::sync::{Mutex, PoisonError, TryLockError, mpsc};
 use std::time::{Duration, Instant};
 
@@ -13,6 +13,8 @@ use super::mask::{Secret, sanitize};
 use super::origin::Origin;
 use super::variables::COMPLETION_VARIABLE;
 use crate::error::{Error, Result};
+use crate::platform::process::{ProcessTree, shell_command};
+use crate::platform::terminal::open_keyboard;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// Long enough to log in with a browser.
@@ -50,7 +52,7 @@ impl std::fmt::Debug for SecretCommand {
 }
 
 impl SecretCommand {
-    /// Runs `sh -c command` and returns its trimmed standard output.
+    /// Runs the command in a shell, and returns its trimmed standard output.
     pub(super) fn run(&self) -> Result<Secret> {
         // Never run during shell completion, where a prompt would be unexpected.
         if self.env.var(COMPLETION_VARIABLE).is_some() {
@@ -68,38 +70,41 @@ impl SecretCommand {
         self.run_with_timeout(TIMEOUT_ON_TERMINAL)
     }
 
-    fn spawn(&self) -> std::io::Result<Child> {
-        let mut process = Command::new("sh");
+    fn spawn(&self) -> std::io::Result<RunningShell> {
+        let mut process = shell_command(&self.command);
         process
-            .arg("-c")
-            .arg(&self.command)
             .stdout(Stdio::piped())
             .env_clear()
             .envs(self.env.variables());
 
         // The command must not consume our standard input, which may contain message ids.
         if self.env.has_terminal()
-            && let Ok(terminal) = std::fs::File::open("/dev/tty")
+            && let Ok(terminal) = open_keyboard()
         {
-            return process.stdin(terminal).spawn();
+            let child = process.stdin(terminal).spawn()?;
+            return Ok(RunningShell { child, tree: None });
         }
 
-        set_process_group(&mut process);
-        process.stdin(Stdio::null()).stderr(Stdio::piped()).spawn()
+        process.stdin(Stdio::null()).stderr(Stdio::piped());
+        let (child, tree) = ProcessTree::spawn(&mut process)?;
+        Ok(RunningShell {
+            child,
+            tree: Some(tree),
+        })
     }
 
     fn run_with_timeout(&self, timeout: Duration) -> Result<Secret> {
-        let mut child = self
+        let mut shell = self
             .spawn()
             .map_err(|cause| self.error("could not be started").because(cause))?;
-        let stdout = read_in_thread(child.stdout.take());
-        let stderr = read_in_thread(child.stderr.take());
+        let stdout = read_in_thread(shell.child.stdout.take());
+        let stderr = read_in_thread(shell.child.stderr.take());
 
         let deadline = Instant::now() + timeout;
-        let status = wait_until(&mut child, deadline)
+        let status = wait_until(&mut shell.child, deadline)
             .map_err(|cause| self.error("could not be monitored").because(cause))?;
         let Some(status) = status else {
-            kill_process_group(&mut child);
+            shell.kill();
             let timeout = humantime::format_duration(timeout);
             let error = self.error(&format!("timed out after {timeout}"));
             let stderr = stderr.recv_timeout(POLL_INTERVAL).unwrap_or_default();
@@ -123,7 +128,7 @@ impl SecretCommand {
         }
 
         let Ok(stdout) = stdout.recv_timeout(time_left()) else {
-            kill_process_group(&mut child);
+            shell.kill();
             return Err(self.error("left a background process that is holding its output open"));
         };
         self.parse_output(&stdout, &stderr)
@@ -145,6 +150,24 @@ impl SecretCommand {
 
     fn error(&self, problem: &str) -> Error {
         Error::config(format!("{self:?} {problem}"))
+    }
+}
+
+struct RunningShell {
+    child: Child,
+    /// `None` if the shell may prompt, because it then has to share the terminal and Ctrl-C with us.
+    tree: Option<ProcessTree>,
+}
+
+impl RunningShell {
+    fn kill(&mut self) {
+        if let Some(tree) = &mut self.tree {
+            tree.kill();
+        }
+
+        // The process may have exited already.
+        let _ = self.child.kill();
+        let _ = self.child.wait();
     }
 }
 
@@ -188,30 +211,6 @@ fn read_in_thread(pipe: Option<impl Read + Send + 'static>) -> mpsc::Receiver<Ve
         let _ = sender.send(output);
     });
     receiver
-}
-
-/// Uses a new process group, so that the shell's children can be killed with it.
-#[cfg(unix)]
-fn set_process_group(command: &mut Command) {
-    use std::os::unix::process::CommandExt;
-    command.process_group(0);
-}
-
-#[cfg(not(unix))]
-fn set_process_group(_: &mut Command) {}
-
-fn kill_process_group(child: &mut Child) {
-    #[cfg(unix)]
-    if let Ok(id) = i32::try_from(child.id()) {
-        // The process may have exited already.
-        let _ = nix::sys::signal::killpg(
-            nix::unistd::Pid::from_raw(id),
-            nix::sys::signal::Signal::SIGKILL,
-        );
-    }
-
-    let _ = child.kill();
-    let _ = child.wait();
 }
 
 #[cfg(test)]

@@ -3,8 +3,15 @@
 
 use std::path::PathBuf;
 
+use super::connection_string::ConnectionString;
 use super::env::Env;
 use super::flags::ConnectionArgs;
+use super::lookup::ParameterLookup;
+use super::origin::{Origin, Sourced};
+use super::problems::ConfigProblems;
+use super::target::{self, ConnectTarget};
+use crate::error::{Error, Result};
+use crate::platform::environment::STATE_DIR;
 
 /// The demo's operator and approver. The user's configuration may not use these names.
 pub(super) const DEMO_PROFILES: [&str; 2] = ["demo", "demo-approver"];
@@ -14,12 +21,12 @@ pub(super) fn is_demo(profile: &str) -> bool {
 }
 
 /// Returns `$WHIZBANG_DEMO_DIR/config.toml`, or else `$XDG_STATE_HOME/whizbang/demo/config.toml`
-/// (by default under `~/.local/state`). Returns `None` if there is no home directory either.
+/// with the platform's default for that variable. Returns `None` if there is no default either.
 pub fn demo_config_path(env: &Env) -> Option<PathBuf> {
     let dir = match env.var("WHIZBANG_DEMO_DIR") {
         Some(dir) => env.absolute_path(dir),
         None => env
-            .xdg_dir("XDG_STATE_HOME", ".local/state")?
+            .xdg_dir("XDG_STATE_HOME", STATE_DIR)?
             .join("whizbang")
             .join("demo"),
     };
@@ -42,4 +49,25 @@ pub(super) fn is_selected(flags: &ConnectionArgs, env: &Env) -> bool {
 /// Whether a variable configures a server, database or service. The demo ignores these.
 pub(super) fn configures_another_database(variable: &str) -> bool {
     variable.starts_with("PG") || ["DATABASE_URL", "WHIZBANG_SCHEMA"].contains(&variable)
+}
+
+/// Resolves the connection string of the demo's database, which must name the database itself.
+pub fn resolve_demo_target(url: &str, env: &Env) -> Result<ConnectTarget> {
+    let origin = Origin::Flag("--into");
+    let url = Sourced::new(ConnectionString::parse(url, &origin)?, origin.clone());
+    let env = env.clone().without_vars(configures_another_database);
+
+    let mut problems = ConfigProblems::default();
+    let lookup = ParameterLookup::open(Some(&url), &env)?;
+    let target = target::resolve(&lookup, &env, &mut problems);
+    if let Some(problem) = problems.into_first() {
+        return Err(problem);
+    }
+
+    target
+        .filter(|target| target.database.origin == origin)
+        .ok_or_else(|| {
+            Error::usage("the URL of --into doesn't name a database")
+                .hint("add its name, as in `postgresql://USER:PASSWORD@localhost/demo`")
+        })
 }

@@ -5,6 +5,8 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
 use super::origin::{Origin, Sourced};
+use crate::platform::UserPath;
+use crate::platform::environment::{self, canonical_variable_name};
 
 #[derive(Clone, Debug, Default)]
 pub struct Env {
@@ -18,8 +20,10 @@ pub struct Env {
 
 impl Env {
     pub fn from_process() -> Self {
-        let variables: BTreeMap<_, _> = std::env::vars_os().collect();
-        let account = os_account();
+        let variables: BTreeMap<_, _> = std::env::vars_os()
+            .map(|(name, value)| (canonical_variable_name(&name), value))
+            .collect();
+        let account = environment::account();
         let home = variables
             .get(OsStr::new("HOME"))
             .filter(|home| !home.is_empty())
@@ -32,8 +36,7 @@ impl Env {
             home,
             os_user: account.map(|account| account.name),
             cwd: std::env::current_dir().unwrap_or_default(),
-            // Where distributions (Debian, Fedora) and PostgreSQL itself put the socket.
-            socket_dirs: vec![PathBuf::from("/var/run/postgresql"), PathBuf::from("/tmp")],
+            socket_dirs: environment::SOCKET_DIRS.iter().map(PathBuf::from).collect(),
             has_terminal: false,
         }
     }
@@ -44,7 +47,8 @@ impl Env {
 
     #[must_use]
     pub fn with_var(mut self, name: &str, value: impl Into<OsString>) -> Self {
-        self.variables.insert(name.into(), value.into());
+        self.variables
+            .insert(canonical_variable_name(name.as_ref()), value.into());
         self
     }
 
@@ -104,8 +108,7 @@ impl Env {
     /// Returns a variable's value. As in libpq, an empty variable counts as unset. So does invalid
     /// UTF-8, but [`super::resolve()`] rejects that earlier for all documented variables.
     pub fn var(&self, name: &str) -> Option<&str> {
-        self.variables
-            .get(OsStr::new(name))
+        self.raw_var(name)
             .and_then(|value| value.to_str())
             .filter(|value| !value.is_empty())
     }
@@ -117,9 +120,12 @@ impl Env {
     }
 
     pub(super) fn is_invalid_utf8(&self, name: &str) -> bool {
-        self.variables
-            .get(OsStr::new(name))
+        self.raw_var(name)
             .is_some_and(|value| value.to_str().is_none())
+    }
+
+    fn raw_var(&self, name: &str) -> Option<&OsString> {
+        self.variables.get(&canonical_variable_name(name.as_ref()))
     }
 
     /// All variables, for a child process.
@@ -149,47 +155,33 @@ impl Env {
         self.cwd.join(path)
     }
 
-    /// Formats a path for display, with `~` for the home directory.
+    /// Formats a path for display, which may abbreviate the home directory.
     pub fn display_path(&self, path: &Path) -> String {
-        let home = self.home.as_deref();
-        match home.and_then(|home| path.strip_prefix(home).ok()) {
-            Some(rest) => format!("~/{}", rest.display()),
-            None => path.display().to_string(),
-        }
+        environment::display_path(path, self.home())
     }
 
-    /// Returns an XDG base directory: the variable's value, or else `fallback` under the home
-    /// directory. The specification says to ignore relative paths.
-    pub(super) fn xdg_dir(&self, variable: &str, fallback: &str) -> Option<PathBuf> {
+    /// Returns `None` if the path's base directory is unknown.
+    pub(super) fn user_path(&self, path: UserPath) -> Option<PathBuf> {
+        let mut resolved = match path.base_variable {
+            Some(variable) => PathBuf::from(self.var(variable)?),
+            None => self.home.clone()?,
+        };
+        resolved.extend(path.components);
+        Some(resolved)
+    }
+
+    /// Returns an XDG base directory: the variable's value, or else `fallback`. The specification
+    /// says to ignore relative paths.
+    pub(super) fn xdg_dir(&self, variable: &str, fallback: UserPath) -> Option<PathBuf> {
         self.var(variable)
             .map(PathBuf::from)
             .filter(|path| path.is_absolute())
-            .or_else(|| self.home.as_ref().map(|home| home.join(fallback)))
+            .or_else(|| self.user_path(fallback))
     }
-}
 
-/// The operating system account of the effective user.
-struct OsAccount {
-    name: String,
-    home: PathBuf,
-}
-
-#[cfg(unix)]
-fn os_account() -> Option<OsAccount> {
-    let user = nix::unistd::User::from_uid(nix::unistd::geteuid())
-        .ok()
-        .flatten()?;
-    Some(OsAccount {
-        name: user.name,
-        home: user.dir,
-    })
-}
-
-#[cfg(not(unix))]
-fn os_account() -> Option<OsAccount> {
-    let name = std::env::var("USERNAME").ok()?;
-    Some(OsAccount {
-        name,
-        home: std::env::home_dir()?,
-    })
+    /// The directory for temporary files.
+    pub fn temp_dir(&self) -> PathBuf {
+        self.var("TMPDIR")
+            .map_or_else(environment::default_temp_dir, PathBuf::from)
+    }
 }

@@ -2,7 +2,7 @@
 //!
 //! A file that other users can read is ignored, with a note.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::env::Env;
 use super::lookup::ParameterLookup;
@@ -10,6 +10,8 @@ use super::mask::Secret;
 use super::origin::{Origin, Sourced};
 use super::servers::Host;
 use crate::input::limits::{MAX_SETTINGS_BYTES, read_bytes};
+use crate::platform::environment::{PASSWORD_FILE, SOCKET_DIRS};
+use crate::platform::files::is_open_to_others;
 
 /// The connection details that a line of the file must match.
 pub(super) struct Login<'a> {
@@ -28,7 +30,7 @@ pub(super) fn find(
 ) -> Option<Sourced<Secret>> {
     let path = match lookup.value("passfile") {
         Some(path) => env.absolute_path(path.value),
-        None => default_path(env)?,
+        None => env.user_path(PASSWORD_FILE)?,
     };
     let display_path = env.display_path(&path);
     let metadata = std::fs::metadata(&path).ok()?;
@@ -69,31 +71,6 @@ pub(super) fn find(
     ))
 }
 
-#[cfg(unix)]
-fn default_path(env: &Env) -> Option<PathBuf> {
-    Some(env.home()?.join(".pgpass"))
-}
-
-#[cfg(not(unix))]
-fn default_path(env: &Env) -> Option<PathBuf> {
-    Some(
-        Path::new(env.var("APPDATA")?)
-            .join("postgresql")
-            .join("pgpass.conf"),
-    )
-}
-
-#[cfg(unix)]
-pub(super) fn is_open_to_others(metadata: &std::fs::Metadata) -> bool {
-    use std::os::unix::fs::PermissionsExt;
-    metadata.permissions().mode() & 0o077 != 0
-}
-
-#[cfg(not(unix))]
-pub(super) fn is_open_to_others(_: &std::fs::Metadata) -> bool {
-    false
-}
-
 /// Returns the password of a `host:port:database:user:password` line if the line matches `login`.
 /// `*` matches anything, and a backslash escapes the next character.
 fn matching_password(line: &str, login: &Login<'_>) -> Option<String> {
@@ -123,8 +100,7 @@ fn matching_password(line: &str, login: &Login<'_>) -> Option<String> {
 /// Returns the host as the file spells it. A socket in a default directory is `localhost`. Upstream
 /// and the distributions use different defaults.
 fn host_field(host: &Host) -> String {
-    let is_default_dir =
-        |dir: &Path| dir == Path::new("/tmp") || dir == Path::new("/var/run/postgresql");
+    let is_default_dir = |dir: &Path| SOCKET_DIRS.iter().any(|default| dir == Path::new(default));
     match host {
         Host::Tcp(name) => name.clone(),
         Host::Socket(dir) if is_default_dir(dir) => "localhost".to_owned(),

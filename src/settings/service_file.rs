@@ -8,14 +8,7 @@ use super::origin::{Origin, Sourced};
 use super::parameters;
 use crate::error::{Error, Result};
 use crate::input::limits::{MAX_SETTINGS_BYTES, read_file};
-
-/// The default locations of the system-wide file, for Debian packages, PGDG packages and source
-/// builds. `PGSYSCONFDIR` overrides them.
-const SYSTEM_DIRS: [&str; 3] = [
-    "/etc/postgresql-common",
-    "/etc/sysconfig/pgsql",
-    "/usr/local/pgsql/etc",
-];
+use crate::platform::environment::{SERVICE_FILE, SYSTEM_SERVICE_DIRS};
 
 /// Reads a service from the user's file, falling back to the system-wide file.
 pub(super) fn read(
@@ -62,11 +55,11 @@ pub(super) fn read(
 fn candidate_files(file: Option<&str>, env: &Env) -> Vec<PathBuf> {
     let user_file = match file {
         Some(path) => Some(env.absolute_path(path)),
-        None => default_user_file(env),
+        None => env.user_path(SERVICE_FILE),
     };
     let system_dirs = match env.var("PGSYSCONFDIR") {
         Some(dir) => vec![env.absolute_path(dir)],
-        None => SYSTEM_DIRS.map(PathBuf::from).to_vec(),
+        None => SYSTEM_SERVICE_DIRS.iter().map(PathBuf::from).collect(),
     };
 
     let mut files = Vec::from_iter(user_file);
@@ -74,20 +67,6 @@ fn candidate_files(file: Option<&str>, env: &Env) -> Vec<PathBuf> {
         files.push(dir.join("pg_service.conf"));
     }
     files
-}
-
-#[cfg(unix)]
-fn default_user_file(env: &Env) -> Option<PathBuf> {
-    Some(env.home()?.join(".pg_service.conf"))
-}
-
-#[cfg(not(unix))]
-fn default_user_file(env: &Env) -> Option<PathBuf> {
-    Some(
-        PathBuf::from(env.var("APPDATA")?)
-            .join("postgresql")
-            .join(".pg_service.conf"),
-    )
 }
 
 /// Parses the first `[name]` section. Errors never quote a line, because it may contain a password.

@@ -2,13 +2,15 @@
 //! the setting.
 
 use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use super::env::Env;
 use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
 use crate::error::{Error, Result};
 use crate::input::limits::{MAX_CERTIFICATE_BYTES, read_bytes};
+use crate::platform::environment::CERTIFICATE_DIR;
+use crate::platform::files::is_key_open_to_others;
 
 /// `sslmode`, with libpq's meanings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
@@ -286,18 +288,9 @@ fn require_pem(file: &Sourced<PathBuf>, description: &str, marker: &str) -> Resu
     Ok(())
 }
 
-/// Rejects a key that other users can access. As in libpq, the only exception is that the group may
-/// read a key that root owns.
-#[cfg(unix)]
+/// Rejects a key that other users can access, as libpq does.
 fn check_key_permissions(key: &Sourced<PathBuf>) -> Result<()> {
-    use std::os::unix::fs::MetadataExt;
-
-    let Ok(metadata) = std::fs::metadata(&key.value) else {
-        return Ok(());
-    };
-
-    let forbidden_mode_bits = if metadata.uid() == 0 { 0o037 } else { 0o077 };
-    if metadata.mode() & forbidden_mode_bits == 0 {
+    if !std::fs::metadata(&key.value).is_ok_and(|metadata| is_key_open_to_others(&metadata)) {
         return Ok(());
     }
 
@@ -307,11 +300,6 @@ fn check_key_permissions(key: &Sourced<PathBuf>) -> Result<()> {
         key.origin
     ))
     .hint(format!("run `chmod 600 {path}`")))
-}
-
-#[cfg(not(unix))]
-fn check_key_permissions(_: &Sourced<PathBuf>) -> Result<()> {
-    Ok(())
 }
 
 fn require_readable_file(name: &str, path: Sourced<String>, env: &Env) -> Result<Sourced<PathBuf>> {
@@ -328,7 +316,7 @@ fn require_readable_file(name: &str, path: Sourced<String>, env: &Env) -> Result
 }
 
 fn find_default_file(env: &Env, name: &str) -> Option<Sourced<PathBuf>> {
-    let path = env.home()?.join(".postgresql").join(name);
+    let path = env.user_path(CERTIFICATE_DIR)?.join(name);
     let origin = Origin::File(env.display_path(&path));
     path.is_file().then(|| Sourced::new(path, origin))
 }
@@ -368,12 +356,11 @@ fn collect_notes(
         ));
     }
 
-    if env.home().is_some_and(has_revocation_list) {
-        notes.push("the revocation list ~/.postgresql/root.crl is not checked".to_owned());
+    if let Some(list) = find_default_file(env, "root.crl") {
+        notes.push(format!(
+            "the revocation list {} is not checked",
+            list.origin
+        ));
     }
     notes
-}
-
-fn has_revocation_list(home: &Path) -> bool {
-    home.join(".postgresql/root.crl").is_file()
 }

@@ -1,7 +1,6 @@
 //! `whizbang dlq edit`: supersedes a dead letter with a new message that has a corrected body.
 
 use std::ops::ControlFlow;
-use std::path::Path;
 
 use clap::Args;
 use serde_json::Value;
@@ -232,8 +231,7 @@ impl DlqEditArgs {
                 .hint("set VISUAL or EDITOR, or pass the new body with `--body FILE`"));
         };
 
-        let temp_dir = Path::new(context.env.var("TMPDIR").unwrap_or("/tmp"));
-        let draft = draft.insert(EditorDraft::new(temp_dir, old_body)?);
+        let draft = draft.insert(EditorDraft::new(&context.env.temp_dir(), old_body)?);
 
         loop {
             let edited = draft.edit(&editor);

@@ -19,6 +19,7 @@ use crate::health::CheckOptions;
 use crate::health::vitals::ServiceVitals;
 use crate::output::format::{Exposition, Format};
 use crate::output::terminal::{AtomicFile, Console};
+use crate::platform::FileAccess;
 use crate::reporting::partial_reads;
 use crate::session::context::Context;
 use crate::session::fleet::{Fleet, FleetAnswer};
@@ -136,7 +137,8 @@ impl MetricsArgs {
             return Ok(None);
         };
         let overwrite = true;
-        let file = AtomicFile::create(path, overwrite)?;
+        // The collector runs as another user.
+        let file = AtomicFile::create_with_access(path, overwrite, FileAccess::Public)?;
         if path.extension().is_none_or(|extension| extension != "prom") {
             console.warn("the textfile collector only reads files ending in .prom");
         }
@@ -240,7 +242,6 @@ fn write_exposition(
     let Some(mut file) = file else {
         return console.print(&exposition.render());
     };
-    file.make_world_readable()?;
     file.write(&exposition.render())?;
     file.finish()
 }

@@ -166,7 +166,7 @@ pub fn create_launcher(
     context: &Context<'_>,
     runbook: &Runbook,
     parent: Option<uuid::Uuid>,
-) -> Result<StepLauncher> {
+) -> StepLauncher {
     let variables = [
         ("WHIZBANG_REASON", runbook.reason.clone()),
         ("WHIZBANG_TICKET", runbook.ticket.clone()),

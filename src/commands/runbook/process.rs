@@ -4,7 +4,6 @@
 //! or hang fails only that step.
 
 use std::io;
-use std::path::PathBuf;
 use std::process::{self, Stdio};
 
 use serde_json::Value;
@@ -15,6 +14,8 @@ use crate::base::duration;
 use crate::domain::runbook::{RunbookStep, StepOutput};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::program_name;
+use crate::platform;
+use crate::platform::process::own_command;
 use crate::session::child_process::{ChildGuard, GRACE_PERIOD};
 use crate::settings::{Env, PARENT_OPERATION};
 
@@ -30,27 +31,14 @@ pub struct FinishedStep {
 
 /// Starts steps with the flags and environment that they share.
 pub struct StepLauncher {
-    program: PathBuf,
     /// Output flags, such as `--quiet`.
     flags: Vec<&'static str>,
     environment: Env,
 }
 
 impl StepLauncher {
-    pub fn new(flags: Vec<&'static str>, environment: Env) -> Result<Self> {
-        let program = std::env::current_exe().map_err(|cause| {
-            Error::new(
-                ExitStatus::Failed,
-                "could not locate the whizbang executable",
-            )
-            .because(cause)
-        })?;
-
-        Ok(Self {
-            program,
-            flags,
-            environment,
-        })
+    pub fn new(flags: Vec<&'static str>, environment: Env) -> Self {
+        Self { flags, environment }
     }
 
     /// Runs a step with extra flags until it ends or times out.
@@ -61,7 +49,7 @@ impl StepLauncher {
         };
         let child = self
             .build_command(step, extra_flags)
-            .spawn()
+            .and_then(|mut command| command.spawn())
             .map_err(spawn_error)?;
         let mut guard = ChildGuard(child);
 
@@ -85,7 +73,7 @@ impl StepLauncher {
         Ok(parse_output(step, status, &stdout))
     }
 
-    fn build_command(&self, step: &RunbookStep, extra_flags: &[&str]) -> Command {
+    fn build_command(&self, step: &RunbookStep, extra_flags: &[&str]) -> io::Result<Command> {
         // The added flags must precede any `--`, or they would be parsed as values.
         let end_of_flags = step
             .args
@@ -94,12 +82,8 @@ impl StepLauncher {
             .unwrap_or(step.args.len());
         let (args, values) = step.args.split_at(end_of_flags);
 
-        let mut command = Command::new(&self.program);
-        command
-            .arg0(program_name())
-            .args(args)
-            .args(extra_flags)
-            .args(&self.flags);
+        let mut command = Command::from(own_command(program_name())?);
+        command.args(args).args(extra_flags).args(&self.flags);
         if step.has_json_report {
             command.args(["-o", "json"]);
         }
@@ -113,7 +97,7 @@ impl StepLauncher {
         command.env_clear().envs(self.environment.variables());
         // Standard input is not passed on, because it is unclear which step should get it.
         command.stdin(Stdio::null()).stdout(Stdio::piped());
-        command
+        Ok(command)
     }
 }
 
@@ -166,11 +150,8 @@ fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) 
 /// Otherwise a step of a killed runbook could overlap with the next run.
 ///
 /// This works only on Linux. Elsewhere the step runs to completion.
-#[cfg_attr(not(target_os = "linux"), allow(unused_variables))]
 pub fn stop_with_parent(env: &Env) {
-    #[cfg(target_os = "linux")]
     if env.var(PARENT_OPERATION).is_some() {
-        // If this fails, the step can outlive the runbook but otherwise works.
-        let _ = nix::sys::prctl::set_pdeathsig(nix::sys::signal::Signal::SIGTERM);
+        platform::process::stop_with_parent();
     }
 }

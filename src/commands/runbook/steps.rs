@@ -75,7 +75,7 @@ impl RunbookRun<'_> {
         }
 
         let operation_id = spec.as_ref().map(|spec| spec.operation_id);
-        let launcher = create_launcher(context, self.runbook, operation_id)?;
+        let launcher = create_launcher(context, self.runbook, operation_id);
         let (reports, status) = self.run_steps(context, &launcher).await;
 
         // Print the report even if the result can't be recorded.

@@ -16,6 +16,7 @@ use crate::health::CheckOptions;
 use crate::invocation::suggest::command;
 use crate::output::format::Format;
 use crate::output::terminal::output_error;
+use crate::platform::terminal::can_move_cursor;
 use crate::reporting::partial_reads;
 use crate::session::context::Context;
 use crate::session::hosted::RunHosted;
@@ -156,9 +157,7 @@ impl WatchArgs {
         context: &mut Context<'_>,
         run_command: RunHosted,
     ) -> Result<ExitStatus> {
-        if !context.console.is_on_terminal()
-            || context.env.var("TERM").is_none_or(|term| term == "dumb")
-        {
+        if !context.console.is_on_terminal() || !can_move_cursor(context.env.var("TERM")) {
             let hint = format!(
                 "use `-o ndjson` for one line per sample, or {} for a single snapshot",
                 command!("overview")

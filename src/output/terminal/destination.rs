@@ -3,11 +3,12 @@
 //! Symbolic links are followed. Pipes, devices and directories are refused, because they can't be
 //! replaced atomically.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use crate::error::{Error, ExitStatus, Result};
+use crate::platform::{FileAccess, files};
 
 /// A temporary file next to its final path. It is removed if dropped unfinished.
 pub struct AtomicFile {
@@ -22,6 +23,10 @@ impl AtomicFile {
     /// Creates a file that only its owner can read. Without `force`, an existing file fails with
     /// [`ExitStatus::Conflict`].
     pub fn create(path: &Path, force: bool) -> Result<Self> {
+        Self::create_with_access(path, force, FileAccess::Private)
+    }
+
+    pub fn create_with_access(path: &Path, force: bool, access: FileAccess<'_>) -> Result<Self> {
         if !force && path.symlink_metadata().is_ok() {
             return Err(already_exists_error(path));
         }
@@ -31,12 +36,7 @@ impl AtomicFile {
         name.push(format!(".{}.partial", std::process::id()));
         let temporary_path = path.with_file_name(name);
 
-        let mut options = OpenOptions::new();
-        options.write(true).create_new(true);
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let file = options
-            .open(&temporary_path)
+        let file = files::create_new(&temporary_path, access)
             .map_err(|error| write_error(&path, error))?;
 
         Ok(Self {
@@ -46,20 +46,6 @@ impl AtomicFile {
             force,
             is_renamed: false,
         })
-    }
-
-    /// Makes the file world-readable regardless of the umask, for a collector that runs as another
-    /// user.
-    #[cfg(unix)]
-    pub fn make_world_readable(&mut self) -> Result<()> {
-        self.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o644))
-    }
-
-    pub fn set_permissions(&mut self, permissions: fs::Permissions) -> Result<()> {
-        self.file
-            .get_ref()
-            .set_permissions(permissions)
-            .map_err(|error| write_error(&self.path, error))
     }
 
     pub fn write(&mut self, text: &str) -> Result<()> {

@@ -1,14 +1,14 @@
 //! Lets the user edit text in their editor. Callers must check that the session is interactive.
 
-use std::fs::{self, DirBuilder, OpenOptions};
+use std::fs;
 use std::io::Write;
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use uuid::Uuid;
 
 use crate::error::{Error, ExitStatus, Result};
+use crate::platform::process::editor_command;
+use crate::platform::{FileAccess, files};
 
 /// A private temporary file that is deleted on drop, unless it is kept.
 pub struct EditorDraft {
@@ -26,18 +26,11 @@ impl EditorDraft {
             Error::new(ExitStatus::Failed, message).because(error)
         };
 
-        DirBuilder::new()
-            .mode(0o700)
-            .create(&dir)
-            .map_err(write_error)?;
+        files::create_private_dir(&dir).map_err(write_error)?;
 
         let draft = Self { dir, keep: false };
-        let mut file = OpenOptions::new()
-            .write(true)
-            .create_new(true)
-            .mode(0o600)
-            .open(draft.path())
-            .map_err(write_error)?;
+        let mut file =
+            files::create_new(&draft.path(), FileAccess::Private).map_err(write_error)?;
         file.write_all(text.as_bytes()).map_err(write_error)?;
         Ok(draft)
     }
@@ -45,11 +38,7 @@ impl EditorDraft {
     /// Runs the shell command `editor` and returns the edited text. If the editor fails, the error
     /// is [`ExitStatus::Declined`].
     pub fn edit(&self, editor: &str) -> Result<String> {
-        let status = Command::new("sh")
-            .arg("-c")
-            .arg(format!("{editor} \"$1\""))
-            .arg("sh")
-            .arg(self.path())
+        let status = editor_command(editor, &self.path())
             .status()
             .map_err(|error| {
                 Error::new(ExitStatus::Failed, "cannot start a shell").because(error)

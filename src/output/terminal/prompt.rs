@@ -6,11 +6,11 @@ use std::fmt;
 use dialoguer::console::{Key, Term};
 use dialoguer::theme::Theme;
 use dialoguer::{Confirm, Input, Select};
-use nix::sys::termios::{FlushArg, tcflush};
 
 use crate::base::text::{escape_terminal, truncate_width};
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::format::wrap;
+use crate::platform::terminal::discard_typeahead;
 
 /// The number of columns reserved for the answer.
 const ANSWER_WIDTH: usize = 12;
@@ -61,7 +61,7 @@ fn terminal_width() -> usize {
 /// only one line.
 fn print_all_but_last_line(question: &str) -> dialoguer::Result<String> {
     if std::env::var_os(DISCARD_TYPEAHEAD).is_some() {
-        tcflush(std::io::stdin(), FlushArg::TCIFLUSH).map_err(std::io::Error::from)?;
+        discard_typeahead()?;
     }
 
     let mut lines = wrap(question, terminal_width().saturating_sub(ANSWER_WIDTH));

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use dialoguer::console::Term;
 use indicatif::ProgressDrawTarget;
-use nix::unistd::{getpgrp, tcgetpgrp};
 
 use super::progress::ProgressReader;
 use crate::base::text::{escape_terminal, truncate_width};
+use crate::platform::terminal::is_background_job;
 
 /// The delay before the line appears, so that quick work shows none.
 const SHOW_AFTER: Duration = Duration::from_millis(500);
@@ -141,7 +141,7 @@ impl StatusState {
     fn redraw(&mut self) {
         if self.is_drawing
             && let Some(text) = self.text()
-            && !is_background_job()
+            && !is_background_job(std::io::stderr())
         {
             replace_line(&text);
             self.is_on_screen = true;
@@ -174,11 +174,6 @@ fn replace_line(text: &str) {
         .clear_line()
         .and_then(|()| terminal.write_str(&text))
         .and_then(|()| terminal.flush());
-}
-
-/// Whether another job, such as the shell's prompt, has the terminal.
-fn is_background_job() -> bool {
-    tcgetpgrp(std::io::stderr()).is_ok_and(|foreground| foreground != getpgrp())
 }
 
 fn redraw_until_dropped(state: &Weak<Mutex<StatusState>>) {

@@ -1,14 +1,12 @@
 //! The standard streams, and whether they are terminals. A recording console replaces them with
 //! streams in memory.
 
-use std::fs::File;
 use std::io::{self, IsTerminal, Read, Write};
-use std::os::fd::AsFd;
-use std::os::unix::fs::FileTypeExt;
 
 use terminal_size::terminal_size_of;
 
 use super::host::CommandHost;
+use crate::platform::terminal::is_pipe;
 
 pub struct StandardStreams {
     pub stdin: Box<dyn Read>,
@@ -36,7 +34,7 @@ impl StandardStreams {
             stderr: Box::new(io::stderr()),
             stdin_is_terminal: io::stdin().is_terminal(),
             stdout_is_terminal: io::stdout().is_terminal(),
-            stdout_is_pipe: stdout_is_pipe(),
+            stdout_is_pipe: is_pipe(io::stdout()),
             stdout_columns: terminal_size_of(io::stdout()).map(|(width, _)| width.0.into()),
             stdout_rows: terminal_size_of(io::stdout()).map(|(_, height)| height.0.into()),
             stderr_is_terminal: io::stderr().is_terminal(),
@@ -44,11 +42,4 @@ impl StandardStreams {
             host: None,
         }
     }
-}
-
-/// Some shells connect the commands of a pipeline with sockets.
-fn stdout_is_pipe() -> bool {
-    let stdout = io::stdout().as_fd().try_clone_to_owned().map(File::from);
-    let kind = stdout.and_then(|file| Ok(file.metadata()?.file_type()));
-    kind.is_ok_and(|kind| kind.is_fifo() || kind.is_socket())
 }

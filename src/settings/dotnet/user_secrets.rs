@@ -19,7 +19,7 @@ pub fn find_file(project_file: &Path, env: &Env) -> Result<Option<PathBuf>, Stri
     }
 
     let dir = match env.var("APPDATA") {
-        Some(app_data) => Some(Path::new(app_data).join("Microsoft/UserSecrets")),
+        Some(app_data) => Some(Path::new(app_data).join("Microsoft").join("UserSecrets")),
         None => env.home().map(|home| home.join(".microsoft/usersecrets")),
     };
     let file = dir.map(|dir| dir.join(id).join("secrets.json"));

@@ -34,16 +34,17 @@ use crate::domain::correlation::Correlation;
 use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
 use crate::input::limits::{MAX_REPORTED_ERRORS, MAX_SETTINGS_BYTES, read_file};
+use crate::platform::environment::CONFIG_DIR;
 
 /// Returns the path of the configuration file: `WHIZBANG_CONFIG`, or else
-/// `$XDG_CONFIG_HOME/whizbang/config.toml` (by default in `~/.config`). Returns `None` if there is
-/// no home directory either.
+/// `$XDG_CONFIG_HOME/whizbang/config.toml` with the platform's default for that variable. Returns
+/// `None` if there is no default either.
 pub fn config_path(env: &Env) -> Option<PathBuf> {
     if let Some(path) = env.var("WHIZBANG_CONFIG") {
         return Some(env.absolute_path(path));
     }
 
-    let dir = env.xdg_dir("XDG_CONFIG_HOME", ".config")?;
+    let dir = env.xdg_dir("XDG_CONFIG_HOME", CONFIG_DIR)?;
     Some(dir.join("whizbang").join("config.toml"))
 }
 

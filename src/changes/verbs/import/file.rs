@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 
@@ -24,6 +24,7 @@ use crate::input::records::{RecordReader, read_error};
 use crate::input::times;
 use crate::input::unicode::{Encoding, utf8_reader};
 use crate::output::terminal::{Console, ProgressIndicator};
+use crate::platform::{FileAccess, files};
 use crate::store::service::dead_letters::copies::DeadLetterColumn;
 
 const BUFFER_BYTES: usize = 256 * 1024;
@@ -173,12 +174,7 @@ pub fn display_name(name: &str) -> &str {
 /// Copies the input to an unlinked file, which disappears when the process ends.
 fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
     let path = std::env::temp_dir().join(format!("whizbang-import-{}", Uuid::now_v7()));
-    let mut options = OpenOptions::new();
-    options.read(true).write(true).create_new(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-
-    let mut file = options.open(&path)?;
+    let mut file = files::create_new(&path, FileAccess::Private)?;
     fs::remove_file(&path)?;
 
     // Input without line ends must not fill the disk. UTF-16 takes twice the space.

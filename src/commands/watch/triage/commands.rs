@@ -21,6 +21,7 @@ use crate::invocation::suggest::program_name;
 use crate::output::terminal::{
     CommandHost, DISCARD_TYPEAHEAD, FormAnswers, HostMessage, ProgressReader,
 };
+use crate::platform::process::own_command;
 use crate::session::child_process::{self, ChildGuard};
 use crate::session::context::Context;
 use crate::session::fleet::STACK_SIZE;
@@ -207,9 +208,9 @@ impl ScreenCommands {
         &self,
         args: &[String],
     ) -> impl Future<Output = Result<Conclusion>> + use<> {
-        let command = std::env::current_exe().map(|program| {
-            let mut command = Command::new(program);
-            command.arg0(program_name()).args(args);
+        let command = own_command(program_name()).map(|command| {
+            let mut command = Command::from(command);
+            command.args(args);
             command.env_clear().envs(self.env.variables());
             command
         });
