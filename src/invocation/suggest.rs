@@ -30,9 +30,16 @@ pub fn set_program_name(program: Option<&OsString>) {
 
 fn canonical_name(program: Option<&OsString>) -> &'static str {
     let file_name = program.and_then(|program| Path::new(program).file_name());
+    let is_called = |name: &&str| {
+        file_name.is_some_and(|file_name| {
+            file_name.eq_ignore_ascii_case(name)
+                || file_name.eq_ignore_ascii_case(format!("{name}.exe"))
+        })
+    };
+
     PROGRAM_NAMES
         .into_iter()
-        .find(|name| file_name.is_some_and(|file_name| file_name == *name))
+        .find(is_called)
         .unwrap_or(PROGRAM_NAMES[0])
 }
 
@@ -267,6 +274,8 @@ mod tests {
     fn an_unknown_program_name_becomes_whizbang() {
         let name = |path: &str| canonical_name(Some(&OsString::from(path)));
         assert_eq!(name("/usr/bin/whizbang-ops"), "whizbang-ops");
+        assert_eq!(name("tools/whizbang-ops.exe"), "whizbang-ops");
+        assert_eq!(name("WHIZBANG-OPS.EXE"), "whizbang-ops");
         assert_eq!(name("whizbang"), "whizbang");
         assert_eq!(name("/tmp/whizbang-0.1"), "whizbang");
         assert_eq!(canonical_name(None), "whizbang");

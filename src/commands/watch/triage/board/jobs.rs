@@ -12,7 +12,7 @@ use crate::commands::watch::triage::model::action::{ActionKey, KeyCommand};
 use crate::commands::watch::triage::model::change::ChangeSummary;
 use crate::commands::watch::triage::model::job::{Job, JobId, JobOrigin};
 use crate::commands::watch::triage::model::problem::ProblemId;
-use crate::invocation::shell::quote_argument;
+use crate::invocation::shell::{parse_arguments, quote_argument};
 use crate::invocation::suggest::{PROGRAM_NAMES, SuggestedCommand};
 use crate::invocation::{CommandId, Flag, Invocation, TypedCommand};
 use crate::output::format::{Mark, Tone};
@@ -96,7 +96,7 @@ impl Board {
 
     /// Starts a command line, which may begin with the program's name.
     pub(super) fn run_line(&mut self, line: &str) -> Option<BoardEffect> {
-        let Some(mut args) = shlex::split(line) else {
+        let Some(mut args) = parse_arguments(line) else {
             return self.refuse("The closing quote is missing.");
         };
         if args

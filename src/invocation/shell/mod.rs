@@ -1,6 +1,9 @@
 //! Quotes words for a shell, and arranges a command line so that no value is mistaken for a flag.
 
-use crate::base::text::escape_terminal;
+mod posix;
+mod powershell;
+
+use crate::platform::ShellSyntax;
 
 fn is_plain(c: char) -> bool {
     c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.' | '/')
@@ -13,23 +16,12 @@ fn is_plain(c: char) -> bool {
 pub fn quote(value: &str) -> String {
     let looks_like_flag = value.starts_with('-') && value != "-";
     if !value.is_empty() && !looks_like_flag && value.chars().all(is_plain) {
-        value.to_owned()
-    } else if escape_terminal(value) == value {
-        format!("'{}'", value.replace('\'', r"'\''"))
-    } else {
-        // Control characters are never printed literally, and only `$'..'` makes the shell decode
-        // their escapes.
-        format!("$'{}'", value.bytes().map(escape_byte).collect::<String>())
+        return value.to_owned();
     }
-}
 
-fn escape_byte(byte: u8) -> String {
-    match byte {
-        b'\t' => r"\t".to_owned(),
-        b'\n' => r"\n".to_owned(),
-        b'\\' => r"\\".to_owned(),
-        b' '..=b'~' if byte != b'\'' => char::from(byte).to_string(),
-        _ => format!("\\{byte:03o}"),
+    match ShellSyntax::NATIVE {
+        ShellSyntax::Posix => posix::quote(value),
+        ShellSyntax::PowerShell => powershell::quote(value),
     }
 }
 
@@ -66,7 +58,9 @@ impl CommandLine {
     pub fn push(&mut self, text: &str) {
         let mut words = split_words(text).into_iter();
         while let Some(word) = words.next() {
-            let begins_with_dash = word.starts_with("'-") || word.starts_with("$'-");
+            let begins_with_dash = ["'-", "$'-", "\"-"]
+                .iter()
+                .any(|start| word.starts_with(start));
             if word == "--" {
                 self.trailing_operands
                     .extend(words.by_ref().map(str::to_owned));
@@ -111,22 +105,21 @@ impl CommandLine {
     }
 }
 
-/// Splits at spaces outside quotes, and keeps the quotes. This relies on [`quote`] never putting a
-/// `'` inside a quoted string.
+/// Splits a line that we printed at the spaces outside quotes, and keeps the quotes.
 pub fn split_words(text: &str) -> Vec<&str> {
-    let mut in_quotes = false;
-    let mut is_escaped = false;
-    let is_separator = |c: char| {
-        if c == '\'' && !is_escaped {
-            in_quotes = !in_quotes;
-        }
-        is_escaped = c == '\\' && !in_quotes;
-        c == ' ' && !in_quotes
-    };
+    match ShellSyntax::NATIVE {
+        ShellSyntax::Posix => posix::split_words(text),
+        ShellSyntax::PowerShell => powershell::split_words(text),
+    }
+}
 
-    text.split(is_separator)
-        .filter(|word| !word.is_empty())
-        .collect()
+/// Returns the arguments that the shell would pass for a line, without expanding anything. Returns
+/// `None` if a quote is not closed.
+pub fn parse_arguments(line: &str) -> Option<Vec<String>> {
+    match ShellSyntax::NATIVE {
+        ShellSyntax::Posix => shlex::split(line),
+        ShellSyntax::PowerShell => powershell::parse_arguments(line),
+    }
 }
 
 #[cfg(test)]
@@ -172,10 +165,5 @@ mod tests {
             rearrange(&arguments),
             "hold --yes --tenant='-1' --type='a b' --schema s"
         );
-    }
-
-    #[test]
-    fn control_characters_are_escaped() {
-        assert_eq!(quote("a\tb\n'\\\u{1b}1"), r"$'a\tb\n\047\\\0331'");
     }
 }
