@@ -1,22 +1,20 @@
-//! Builds the demo incident from SQL files. Never use this on a real service, because it writes
-//! without an audit record.
+//! Builds the demo incident from SQL files. It writes without an audit record, so it accepts only an
+//! empty database.
 
 use std::time::Duration;
 
-use sqlx::postgres::{PgConnectOptions, PgConnection, PgSslMode};
-use sqlx::{ConnectOptions, Connection, Executor, FromRow};
+use sqlx::postgres::PgConnection;
+use sqlx::{Connection, Executor, FromRow};
 use uuid::Uuid;
 
-use super::server::LocalServer;
+use super::database::DemoDatabase;
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
 use crate::store::operator::migrate;
 use crate::store::service::schema::whizbang_schema::SchemaShape;
 
-pub const DATABASE: &str = "shop";
 /// The name of both the service and its schema.
 pub const SCHEMA: &str = "orders";
-/// The role that gives approvals.
-pub const APPROVER: &str = "hana";
 
 /// The scripts that create the incident. They run in order in one transaction, so `now()` is
 /// constant.
@@ -44,71 +42,100 @@ pub struct TourIds {
     pub parked_stream: Uuid,
 }
 
-/// Creates a fresh incident. An existing incident is replaced, with all its changes, only once the
-/// new one is complete.
-pub async fn create(server: &LocalServer) -> Result<()> {
-    let mut maintenance = connect(server, "postgres").await?;
-    execute(
-        &mut maintenance,
-        "DROP DATABASE IF EXISTS shop_building WITH (FORCE)",
-    )
-    .await?;
-    execute(
-        &mut maintenance,
-        "CREATE DATABASE shop_building TEMPLATE template0",
-    )
-    .await?;
-
-    populate(connect(server, "shop_building").await?).await?;
-
-    // Dropping or renaming a database waits only five seconds for sessions to end, which is too
-    // short on a busy machine.
-    let end_sessions = "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity \
-                        WHERE datname IN ('shop', 'shop_building')";
-    execute(&mut maintenance, end_sessions).await?;
-    execute(
-        &mut maintenance,
-        "DROP DATABASE IF EXISTS shop WITH (FORCE)",
-    )
-    .await?;
-    execute(
-        &mut maintenance,
-        "ALTER DATABASE shop_building RENAME TO shop",
-    )
-    .await
+/// What a database holds.
+#[derive(FromRow)]
+struct DatabaseContents {
+    /// A few of its objects, such as `table customers`.
+    examples: Vec<String>,
+    is_template: bool,
+    has_demo: bool,
 }
 
-/// Creates the schemas and the incident's rows, and closes the connection.
-async fn populate(mut connection: PgConnection) -> Result<()> {
-    execute(
-        &mut connection,
-        "CREATE SCHEMA orders; SET search_path = orders",
-    )
-    .await?;
-    migrate::apply_whizbang(&mut connection, SchemaShape::NEWEST).await?;
-    migrate::apply(&mut connection).await?;
+/// How long the simulated instances stay alive.
+#[derive(Clone, Copy)]
+pub enum InstanceLifetime {
+    UntilServerStops,
+    /// For a server that is not ours, where a forgotten session must not stay forever.
+    OneDay,
+}
 
-    execute(&mut connection, "SET search_path = orders; BEGIN").await?;
+/// Loads the incident in one transaction, so that a failure leaves the database empty. Refuses a
+/// database that has anything in it.
+pub async fn load(database: &DemoDatabase) -> Result<()> {
+    let mut connection = database.connect().await?;
+    let mut transaction = connection.begin().await.map_err(setup_error)?;
+    require_empty(database, &fetch_contents(&mut transaction).await?)?;
+
+    execute(&mut transaction, include_str!("sql/00_schema.sql")).await?;
+    migrate::apply_whizbang(&mut transaction, SchemaShape::NEWEST).await?;
+    migrate::apply(&mut transaction).await?;
+
+    execute(&mut transaction, "SET search_path = orders").await?;
     for script in INCIDENT_SCRIPTS {
-        execute(&mut connection, script).await?;
+        execute(&mut transaction, script).await?;
     }
-    execute(&mut connection, "COMMIT; ANALYZE").await?;
+    transaction.commit().await.map_err(setup_error)?;
 
+    execute(&mut connection, "ANALYZE").await?;
     connection.close().await.map_err(setup_error)
+}
+
+fn require_empty(database: &DemoDatabase, contents: &DatabaseContents) -> Result<()> {
+    let problem = if contents.has_demo {
+        "already holds the demo".to_owned()
+    } else if !contents.examples.is_empty() {
+        format!("is not empty (it has {})", contents.examples.join(", "))
+    } else if contents.is_template {
+        "is a template for new databases".to_owned()
+    } else {
+        return Ok(());
+    };
+
+    let mut error = Error::conflict(format!("{database} {problem}; nothing was changed"));
+    if contents.has_demo {
+        let resume = command!("demo start --into URL");
+        error = error.hint(format!("to continue with it as it is, run {resume}"));
+    }
+    Err(error.hint("create a new database with `CREATE DATABASE demo`, and name that in the URL"))
+}
+
+/// Whether the incident was loaded into this database.
+pub async fn is_loaded(database: &DemoDatabase) -> Result<bool> {
+    let contents = fetch_contents(&mut database.connect().await?).await?;
+    Ok(contents.has_demo)
+}
+
+async fn fetch_contents(connection: &mut PgConnection) -> Result<DatabaseContents> {
+    sqlx::query_as(include_str!("sql/contents.sql"))
+        .fetch_one(connection)
+        .await
+        .map_err(setup_error)
 }
 
 /// Keeps renewing the instances' heartbeats, which would otherwise expire in half a minute.
 ///
 /// The loop runs in an abandoned session. The loop sends nothing to the client, so the server never
-/// notices that the client is gone. It ends when the server stops or the database is dropped.
-pub async fn keep_alive(server: &LocalServer) -> Result<()> {
-    let mut observer = connect(server, DATABASE).await?;
+/// notices that the client is gone. It ends with [`stop_instances`], with its `lifetime`, or when
+/// the server stops.
+pub async fn keep_alive(database: &DemoDatabase, lifetime: InstanceLifetime) -> Result<()> {
+    let mut observer = database.connect().await?;
     if has_heartbeats(&mut observer).await? {
         return Ok(());
     }
 
-    let mut heartbeats = connect(server, DATABASE).await?;
-    execute(&mut heartbeats, "SET application_name = 'heartbeats'").await?;
+    let mut heartbeats = database.connect().await?;
+    let time_limit = match lifetime {
+        InstanceLifetime::UntilServerStops => "SET statement_timeout = 0",
+        InstanceLifetime::OneDay => "SET statement_timeout = '1d'",
+    };
+    for setting in [
+        time_limit,
+        "SET client_connection_check_interval = 0",
+        "SET application_name = 'heartbeats'",
+    ] {
+        execute(&mut heartbeats, setting).await?;
+    }
+
     let started = async {
         while !has_heartbeats(&mut observer).await? {
             tokio::time::sleep(Duration::from_millis(5)).await;
@@ -122,6 +149,16 @@ pub async fn keep_alive(server: &LocalServer) -> Result<()> {
     }
 }
 
+pub async fn are_instances_alive(database: &DemoDatabase) -> Result<bool> {
+    has_heartbeats(&mut database.connect().await?).await
+}
+
+/// Ends the session that [`keep_alive`] left behind.
+pub async fn stop_instances(database: &DemoDatabase) -> Result<()> {
+    let mut connection = database.connect().await?;
+    execute(&mut connection, include_str!("sql/stop_heartbeats.sql")).await
+}
+
 /// Whether a session renews the heartbeats.
 async fn has_heartbeats(connection: &mut PgConnection) -> Result<bool> {
     sqlx::query_scalar(include_str!("sql/beats.sql"))
@@ -130,40 +167,16 @@ async fn has_heartbeats(connection: &mut PgConnection) -> Result<bool> {
         .map_err(setup_error)
 }
 
-/// Whether a complete incident exists.
-pub async fn exists(server: &LocalServer) -> Result<bool> {
-    let mut maintenance = connect(server, "postgres").await?;
-    sqlx::query_scalar("SELECT EXISTS (SELECT FROM pg_database WHERE datname = $1)")
-        .bind(DATABASE)
-        .fetch_one(&mut maintenance)
-        .await
-        .map_err(setup_error)
-}
-
 /// Looks up the ids that the tour uses. The incident must not have been changed yet.
-pub async fn fetch_tour_ids(server: &LocalServer) -> Result<TourIds> {
-    let mut connection = connect(server, DATABASE).await?;
+pub async fn fetch_tour_ids(database: &DemoDatabase) -> Result<TourIds> {
+    let mut connection = database.connect().await?;
     sqlx::query_as(include_str!("sql/tour_ids.sql"))
         .fetch_one(&mut connection)
         .await
         .map_err(setup_error)
 }
 
-pub(super) async fn connect(server: &LocalServer, database: &str) -> Result<PgConnection> {
-    PgConnectOptions::new_without_pgpass()
-        .host("localhost")
-        .socket(server.socket_dir())
-        .port(server.port())
-        .username(super::server::SUPERUSER)
-        .database(database)
-        .ssl_mode(PgSslMode::Disable)
-        .disable_statement_logging()
-        .connect()
-        .await
-        .map_err(setup_error)
-}
-
-async fn execute(connection: &mut PgConnection, sql: &'static str) -> Result<()> {
+pub(super) async fn execute(connection: &mut PgConnection, sql: &'static str) -> Result<()> {
     connection
         .execute(sqlx::raw_sql(sql))
         .await
@@ -171,6 +184,6 @@ async fn execute(connection: &mut PgConnection, sql: &'static str) -> Result<()>
         .map_err(setup_error)
 }
 
-fn setup_error(error: sqlx::Error) -> Error {
-    Error::new(ExitStatus::Failed, "cannot create the demo database").because(error)
+pub(super) fn setup_error(error: sqlx::Error) -> Error {
+    Error::new(ExitStatus::Failed, "cannot set up the demo's database").because(error)
 }

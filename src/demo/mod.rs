@@ -1,10 +1,19 @@
-//! A private PostgreSQL server, and the demo incident on it.
+//! The demo incident, on a private PostgreSQL server or in an empty database that the user provides.
 //!
-//! This module may use `error`, `settings`, `domain` and the migrations of `store`, but no command.
+//! This module may use `error`, `settings`, `domain` and the connections and migrations of `store`,
+//! but no command.
 
-pub mod files;
+pub mod config;
+pub mod database;
+#[cfg_attr(windows, expect(dead_code, reason = "there is no private server"))]
 pub mod incident;
-pub mod packages;
-pub mod server;
 pub mod work;
 pub mod worker;
+
+// The private server depends on Unix accounts, signals and sockets throughout.
+#[cfg(unix)]
+pub mod packages;
+#[cfg(unix)]
+pub mod private;
+#[cfg(unix)]
+pub mod server;

@@ -10,8 +10,8 @@ use sqlx::postgres::PgConnection;
 use tokio::time::{sleep, timeout};
 use uuid::Uuid;
 
-use super::incident::{self, DATABASE, SCHEMA};
-use super::server::LocalServer;
+use super::database::DemoDatabase;
+use super::incident::SCHEMA;
 use super::worker::Worker;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::tables::WorkTable;
@@ -89,14 +89,14 @@ impl WorkDuration {
 /// Processes messages as each registered instance, until the time is up or `is_interrupted` returns
 /// true. Fails if another version of whizbang created the incident.
 pub async fn work(
-    server: &LocalServer,
+    database: &DemoDatabase,
     duration: WorkDuration,
     is_interrupted: impl Fn() -> bool,
 ) -> Result<WorkerTally> {
     let started_at = Instant::now();
     let should_stop = || is_interrupted() || started_at.elapsed() >= duration.max_duration();
 
-    let rounds = run_rounds(server, duration, should_stop);
+    let rounds = run_rounds(database, duration, should_stop);
     match timeout(duration.max_duration() + GRACE_PERIOD, rounds).await {
         Ok(result) => result,
         Err(_) => Err(Error::new(
@@ -107,11 +107,11 @@ pub async fn work(
 }
 
 async fn run_rounds(
-    server: &LocalServer,
+    database: &DemoDatabase,
     duration: WorkDuration,
     should_stop: impl Fn() -> bool,
 ) -> Result<WorkerTally> {
-    let mut workers = connect_workers(server).await?;
+    let mut workers = connect_workers(database).await?;
     let mut tally = WorkerTally::default();
 
     while !should_stop() {
@@ -137,8 +137,8 @@ async fn run_rounds(
 }
 
 /// Connects one worker for each registered instance.
-async fn connect_workers(server: &LocalServer) -> Result<Vec<Worker>> {
-    let mut connection = connect(server).await?;
+async fn connect_workers(database: &DemoDatabase) -> Result<Vec<Worker>> {
+    let mut connection = connect(database).await?;
     let instance_ids: Vec<Uuid> =
         sqlx::query_scalar("SELECT instance_id FROM wh_service_instances ORDER BY 1")
             .fetch_all(&mut connection)
@@ -148,7 +148,7 @@ async fn connect_workers(server: &LocalServer) -> Result<Vec<Worker>> {
     let mut workers = Vec::new();
     for instance in instance_ids {
         let mut worker = Worker::new(
-            connect(server).await?,
+            connect(database).await?,
             instance,
             SchemaShape::NEWEST,
             "orders-1.42.0+8c1f2e7",
@@ -162,8 +162,8 @@ async fn connect_workers(server: &LocalServer) -> Result<Vec<Worker>> {
     Ok(workers)
 }
 
-async fn connect(server: &LocalServer) -> Result<PgConnection> {
-    let mut connection = incident::connect(server, DATABASE).await?;
+async fn connect(database: &DemoDatabase) -> Result<PgConnection> {
+    let mut connection = database.connect().await?;
     debug_assert!(SESSION_SETTINGS.contains(SCHEMA));
     sqlx::raw_sql(SESSION_SETTINGS)
         .execute(&mut connection)

@@ -46,7 +46,7 @@ mod webhook;
 pub use self::command::may_be_prompting;
 pub use check::{ConfigFinding, ConfigSeverity, check};
 pub use connection_string::ParameterOverrides;
-pub use demo::demo_config_path;
+pub use demo::{demo_config_path, resolve_demo_target};
 pub use describe::SettingRow;
 pub use dotnet::{ConnectionChoice, ConnectionSearch, DiscoveredConnection};
 pub use env::Env;

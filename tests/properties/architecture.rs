@@ -8,7 +8,7 @@ use regex_lite::Regex;
 use whizbang::testing::Query;
 
 /// The lowest layers. Each may use those before it, and every other module may use all of them.
-const FOUNDATIONS: [&str; 3] = ["error", "base", "invocation"];
+const FOUNDATIONS: [&str; 4] = ["error", "base", "platform", "invocation"];
 
 /// The other modules that each module may use, lowest layer first.
 #[rustfmt::skip]
@@ -144,6 +144,28 @@ fn a_module_with_submodules_is_a_mod_rs() {
             .collect::<Vec<_>>(),
         Vec::<PathBuf>::new()
     );
+}
+
+#[test]
+fn only_the_platform_module_depends_on_the_operating_system() {
+    // The demo's private server exists only on Unix, and these modules leave it out elsewhere.
+    let private_server = ["demo/packages", "demo/private", "demo/server"];
+    let its_parents = ["commands/demo", "demo", "lib"];
+    let specific = Regex::new(r"\bos::|\bnix::|cfg.*\b(unix|windows|target_os)\b").unwrap();
+
+    let offenders: Vec<String> = sources()
+        .into_iter()
+        .filter(|source| source.module() != "platform")
+        .filter(|source| !its_parents.contains(&source.name.as_str()))
+        .filter(|source| {
+            !private_server
+                .iter()
+                .any(|name| source.name.starts_with(name))
+        })
+        .filter(|source| specific.is_match(source.without_tests()))
+        .map(|source| source.name)
+        .collect();
+    assert_eq!(offenders, Vec::<String>::new());
 }
 
 /// The other modules that `module` may use, or `None` if it is in no layer.

@@ -1,11 +1,15 @@
-//! `whizbang demo`: runs a private PostgreSQL server with a sample incident to try commands on.
+//! `whizbang demo`: sets up a sample incident to try commands on.
 
+mod provided;
 mod run;
+#[cfg_attr(windows, path = "no_server.rs")]
 mod server;
+#[cfg_attr(windows, expect(dead_code, reason = "there is no private server"))]
+mod status;
 mod steps;
 mod tour;
 mod work;
 
 pub use run::DemoArgs;
-pub use server::KIND;
+pub use status::KIND;
 pub use work::KIND as WORK;

@@ -5,9 +5,11 @@ use std::time::Duration;
 use anyhow::Context;
 use clap::{Args, Subcommand};
 
-use super::{server, tour, work};
+use super::{provided, server, status, tour, work};
 use crate::base::time_input::parse_duration;
-use crate::demo::files::DemoPaths;
+use crate::demo::config::DemoConfig;
+use crate::demo::database::DemoDatabase;
+use crate::demo::incident;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::Format;
@@ -19,6 +21,10 @@ pub struct DemoArgs {
     /// Without a subcommand, starts the server with a new incident and runs the tour
     #[command(subcommand)]
     command: Option<DemoCommand>,
+
+    /// Use this empty database instead of starting a server
+    #[arg(long, value_name = "URL")]
+    into: Option<String>,
 }
 
 #[derive(Clone, Debug, Subcommand)]
@@ -28,6 +34,13 @@ enum DemoCommand {
         /// Reset the incident if the server is already running
         #[arg(long)]
         fresh: bool,
+
+        /// Use this empty database instead of starting a server
+        ///
+        /// A database that already holds the demo is used as it is. Any other database with
+        /// something in it is refused.
+        #[arg(long, value_name = "URL", conflicts_with = "fresh")]
+        into: Option<String>,
     },
     /// Process the demo's waiting messages, as its service would
     ///
@@ -41,7 +54,7 @@ enum DemoCommand {
     },
     /// Stop the demo server
     Stop {
-        /// Also delete its data
+        /// Also delete its data, unless that is in a database given with --into
         #[arg(long)]
         delete: bool,
     },
@@ -60,27 +73,110 @@ impl DemoArgs {
             );
         }
 
-        if matches!(self.command, None | Some(DemoCommand::Start { .. })) {
-            server::ensure_installed(console)?;
+        if self.command.is_some() && self.into.is_some() {
+            return Err(
+                Error::usage("--into cannot come before a subcommand").hint(format!(
+                    "run {} once; the other subcommands then use that database",
+                    command!("demo start --into URL")
+                )),
+            );
         }
 
-        let paths = DemoPaths::from_env(env)?;
-        match &self.command {
-            Some(DemoCommand::Status) => server::print_status(console, &paths),
-            Some(DemoCommand::Stop { delete }) => server::stop(console, &paths, *delete),
-            Some(DemoCommand::Start { fresh }) => {
-                build_runtime()?.block_on(server::start(console, &paths, *fresh))?;
-                server::print_status(console, &paths)
+        let mut demo = Demo {
+            console,
+            config: DemoConfig::from_env(env)?,
+            env,
+        };
+        build_runtime()?.block_on(async {
+            match &self.command {
+                None => demo.tour(self.into.as_deref()).await,
+                Some(DemoCommand::Start { fresh, into }) => {
+                    demo.start(into.as_deref(), *fresh).await
+                }
+                Some(DemoCommand::Work { time }) => demo.work(*time).await,
+                Some(DemoCommand::Stop { delete }) => demo.stop(*delete).await,
+                Some(DemoCommand::Status) => demo.print_status().await,
             }
-            Some(DemoCommand::Work { time }) => {
-                build_runtime()?.block_on(work::run(console, &paths, *time))
-            }
-            None => build_runtime()?.block_on(async {
-                let fresh = true;
-                let server = server::start(console, &paths, fresh).await?;
-                tour::run(console, &server).await
-            }),
+        })
+    }
+}
+
+/// Directs each subcommand to the private server or to the provided database.
+struct Demo<'d> {
+    console: &'d mut Console,
+    config: DemoConfig,
+    env: &'d Env,
+}
+
+impl Demo<'_> {
+    /// The tour needs an incident that nobody has changed.
+    async fn tour(&mut self, into: Option<&str>) -> Result<ExitStatus> {
+        let database = if let Some(url) = into {
+            let database = DemoDatabase::from_url(url, self.env)?;
+            provided::load(self.console, &self.config, &database).await?;
+            database
+        } else {
+            let fresh = true;
+            server::start(self.console, &self.config, self.env, fresh).await?
+        };
+
+        tour::run(self.console, &database).await
+    }
+
+    async fn start(&mut self, into: Option<&str>, fresh: bool) -> Result<ExitStatus> {
+        if let Some(url) = into {
+            let database = DemoDatabase::from_url(url, self.env)?;
+            provided::load_or_resume(self.console, &self.config, &database).await?;
+        } else {
+            server::start(self.console, &self.config, self.env, fresh).await?;
         }
+
+        self.print_status().await
+    }
+
+    async fn work(&mut self, time: Option<Duration>) -> Result<ExitStatus> {
+        let Some(database) = self.config.provided_database(self.env)? else {
+            let database = server::find_database(&self.config, self.env)?.ok_or_else(|| {
+                Error::new(ExitStatus::Unavailable, "the demo server is not running")
+                    .hint(format!("start it with {}", command!("demo start")))
+            })?;
+            return work::run(self.console, &database, time).await;
+        };
+
+        // The worker discards messages, and the address may lead to a real service by now.
+        if !incident::is_loaded(&database).await? {
+            let message = format!("{database} no longer holds the demo; nothing was changed");
+            let start = command!("demo start --into URL");
+            return Err(Error::conflict(message).hint(format!("load it again with {start}")));
+        }
+        work::run(self.console, &database, time).await
+    }
+
+    async fn stop(&mut self, delete: bool) -> Result<ExitStatus> {
+        let provided = self.config.provided_database(self.env)?;
+        if let Some(database) = &provided {
+            provided::stop(self.console, database).await;
+        }
+
+        if server::stop(&self.config, self.env)? {
+            self.console.note("Stopped the demo server.");
+        } else if provided.is_none() {
+            self.console.note("The demo server is not running.");
+        }
+
+        self.config.remove()?;
+        if delete {
+            server::delete(&self.config, self.env)?;
+        }
+        Ok(ExitStatus::Ok)
+    }
+
+    async fn print_status(&mut self) -> Result<ExitStatus> {
+        let current = match self.config.provided_database(self.env)? {
+            Some(database) => provided::status(database).await?,
+            None => server::status(&self.config, self.env)?,
+        };
+        status::print(self.console, current)
     }
 }
 

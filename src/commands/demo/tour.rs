@@ -5,15 +5,18 @@ use std::process::Stdio;
 
 use anyhow::Context;
 use tokio::process::{Child, Command};
-use tokio::signal::unix::{SignalKind, signal};
 
 use super::steps::STEPS;
+use crate::demo::database::DemoDatabase;
 use crate::demo::incident;
-use crate::demo::server::LocalServer;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{command, program_name};
 use crate::output::format::{NextStep, Screen, Text};
 use crate::output::terminal::{Console, confirm, wait_for_enter};
+use crate::platform::StopSignal;
+use crate::platform::environment::canonical_variable_name;
+use crate::platform::process::own_command;
+use crate::platform::signals::SignalListener;
 
 /// The only configuration variables that a step inherits. Others could point it at a different
 /// database.
@@ -25,12 +28,12 @@ const WATCH: &str = "--profile demo watch";
 ///
 /// On Ctrl-C it waits for the running step to end, so that the user sees whether the step's change
 /// was made.
-pub(super) async fn run(console: &mut Console, server: &LocalServer) -> Result<ExitStatus> {
-    let ids = incident::fetch_tour_ids(server).await?;
+pub(super) async fn run(console: &mut Console, database: &DemoDatabase) -> Result<ExitStatus> {
+    let ids = incident::fetch_tour_ids(database).await?;
 
     // Listen before the loop, or a signal between two steps would be lost.
-    let mut interrupt =
-        signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
+    let mut interrupt = SignalListener::new(StopSignal::Interrupt)
+        .context("could not install the Ctrl-C handler")?;
     let mut failed_steps = Vec::new();
     let mut has_quit = false;
     for (number, step) in (1..).zip(STEPS) {
@@ -76,17 +79,16 @@ pub(super) async fn run(console: &mut Console, server: &LocalServer) -> Result<E
 }
 
 fn spawn(console: &Console, args: &[impl AsRef<str>]) -> Result<Child> {
-    let program = env::current_exe().context("could not find the whizbang executable")?;
-    let mut command = Command::new(program);
-    command
-        .arg0(program_name())
-        .args(args.iter().map(AsRef::as_ref));
+    let command = own_command(program_name()).context("could not find the whizbang executable")?;
+    let mut command = Command::from(command);
+    command.args(args.iter().map(AsRef::as_ref));
     if !console.is_interactive() {
         command.stdin(Stdio::null());
     }
 
     for (name, _) in env::vars_os() {
-        let text = name.to_string_lossy();
+        let canonical_name = canonical_variable_name(&name);
+        let text = canonical_name.to_string_lossy();
         let is_setting = text.starts_with("WHIZBANG_") || text.starts_with("PG");
         if is_setting && !INHERITED_VARIABLES.contains(&text.as_ref()) {
             command.env_remove(&name);
@@ -121,10 +123,10 @@ fn suggest_more(console: &mut Console) {
     let steps = [
         (WATCH, "handle the rest from one screen"),
         ("demo work", "let a worker process the messages"),
-        ("demo stop", "stop the server"),
+        ("demo stop", "stop the demo"),
     ];
 
-    console.note("The demo server is still running. Any command works with --profile demo.");
+    console.note("The demo is still running. Any command works with --profile demo.");
     console.suggest(steps.map(|(args, purpose)| NextStep {
         line: format!("{program} {args}"),
         purpose: purpose.to_owned(),
@@ -133,7 +135,7 @@ fn suggest_more(console: &mut Console) {
 
 fn interrupted_error() -> Error {
     Error::new(ExitStatus::Interrupted, "interrupted").hint(format!(
-        "the demo server is still running; stop it with {}",
+        "the demo is still running; stop it with {}",
         command!("demo stop")
     ))
 }

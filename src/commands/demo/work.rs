@@ -5,17 +5,17 @@ use std::time::Duration;
 
 use anyhow::Context;
 use serde_json::Map;
-use tokio::signal::unix::{SignalKind, signal};
 
 use crate::base::duration::format_exact;
 use crate::base::text::counted;
-use crate::demo::files::DemoPaths;
-use crate::demo::server::LocalServer;
+use crate::demo::database::DemoDatabase;
 use crate::demo::work::{self, WorkDuration, WorkerTally};
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::{Column, Entry, NextStep, ReportKind, ReportShape, Screen};
 use crate::output::terminal::Console;
+use crate::platform::StopSignal;
+use crate::platform::signals::SignalListener;
 
 pub static KIND: ReportKind<WorkerTally> = ReportKind {
     name: "demo-work",
@@ -51,15 +51,11 @@ const TIME_LIMIT: Duration = Duration::from_secs(300);
 /// Ctrl-C stops the worker early, and the report is still printed.
 pub(super) async fn run(
     console: &mut Console,
-    paths: &DemoPaths,
+    database: &DemoDatabase,
     time: Option<Duration>,
 ) -> Result<ExitStatus> {
-    let server = LocalServer::attach(&paths.server_dir)?.ok_or_else(|| {
-        Error::new(ExitStatus::Unavailable, "the demo server is not running")
-            .hint(format!("start it with {}", command!("demo start")))
-    })?;
-    let mut interrupt =
-        signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
+    let mut interrupt = SignalListener::new(StopSignal::Interrupt)
+        .context("could not install the Ctrl-C handler")?;
 
     let (duration, duration_text) = match time {
         Some(time) => (
@@ -76,7 +72,7 @@ pub(super) async fn run(
     ));
 
     let interrupted = Cell::new(false);
-    let worker = work::work(&server, duration, || interrupted.get());
+    let worker = work::work(database, duration, || interrupted.get());
     tokio::pin!(worker);
 
     let tally = loop {

@@ -1,8 +1,4 @@
--- Before the tour begins, an operator parked the invoice and left the usual record. A colleague has the same rights.
-DO $$ BEGIN
-    IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'hana') THEN CREATE ROLE hana LOGIN IN ROLE postgres; END IF;
-END $$;
-
+-- Before the tour begins, an operator parked the invoice and left the usual record.
 CREATE TEMP TABLE operation ON COMMIT DROP AS
 SELECT pg_temp.id_at(now() - interval '22 minutes', 'park') AS operation_id, now() - interval '22 minutes' AS at, event_id, stream_id FROM parked;
 

@@ -1,5 +1,5 @@
--- Renews the heartbeats and advances the schedules, as the service's instances would. One session runs this until the
--- server stops. It skips locked rows until the next round, so that it never waits for another session.
+-- Renews the heartbeats and advances the schedules, as the service's instances would. One session runs this until it
+-- is ended. It skips locked rows until the next round, so that it never waits for another session.
 DO $$ BEGIN
     LOOP
         UPDATE orders.wh_service_instances SET last_heartbeat_at = clock_timestamp()

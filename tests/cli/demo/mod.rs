@@ -1,6 +1,7 @@
 //! `demo`: the life cycle of its server, and the fixture for tests that use the demo.
 
 mod incident;
+mod provided;
 mod tour;
 mod work;
 

@@ -1,0 +1,129 @@
+//! Reports whether the demo runs, and where.
+
+use std::path::PathBuf;
+
+use serde_json::Map;
+
+use crate::demo::database::DemoDatabase;
+use crate::demo::incident;
+use crate::error::{ExitStatus, Result};
+use crate::invocation::suggest::program_name;
+use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Screen, Text};
+use crate::output::terminal::Console;
+
+pub struct DemoStatus {
+    pub(super) state: DemoState,
+    /// The database, if it can be reached.
+    pub(super) database: Option<DemoDatabase>,
+    /// `None` if the demo uses a database that the user provides.
+    pub(super) private_server: Option<PrivateServer>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
+pub(super) enum DemoState {
+    Absent,
+    Stopped,
+    Busy,
+    Running,
+}
+
+pub(super) struct PrivateServer {
+    pub dir: PathBuf,
+    /// These are known while the server runs.
+    pub log: Option<PathBuf>,
+    pub pid: Option<i64>,
+}
+
+impl DemoStatus {
+    fn next_command(&self) -> String {
+        let arguments = match (self.state, &self.private_server) {
+            (DemoState::Running, _) => "--profile demo overview",
+            (_, Some(_)) => "demo start",
+            (_, None) => "demo start --into URL",
+        };
+        format!("{} {arguments}", program_name())
+    }
+
+    fn dir(&self) -> Option<String> {
+        Some(self.private_server.as_ref()?.dir.display().to_string())
+    }
+
+    fn log_path(&self) -> Option<String> {
+        let log = self.private_server.as_ref()?.log.as_ref()?;
+        Some(log.display().to_string())
+    }
+
+    fn pid(&self) -> Option<i64> {
+        self.private_server.as_ref()?.pid
+    }
+
+    fn url(&self) -> Option<String> {
+        self.database.as_ref().map(DemoDatabase::redacted_url)
+    }
+
+    fn headline(&self) -> &'static str {
+        match (self.state, self.private_server.is_some()) {
+            (DemoState::Absent, true) => "The demo server has not been created.",
+            (DemoState::Absent, false) => "The demo has not been loaded into a database.",
+            (DemoState::Stopped, true) => "The demo server is stopped.",
+            (DemoState::Stopped, false) => "The demo is loaded, but its instances have stopped.",
+            (DemoState::Busy, _) => "The demo server is starting or stopping.",
+            (DemoState::Running, true) => "The demo server is running.",
+            (DemoState::Running, false) => "The demo is running.",
+        }
+    }
+}
+
+pub static KIND: ReportKind<DemoStatus> = ReportKind {
+    name: "demo",
+    version: 1,
+    doc: "The demo server.",
+    columns: &[
+        Column::new(
+            "state",
+            "absent, stopped, busy (starting or stopping) or running",
+        )
+        .with_cell(|row| <&str>::from(row.state).into()),
+        Column::new("folder", "the private server's data directory")
+            .with_cell(|row| row.dir().into()),
+        Column::new("log", "path to the server log").with_cell(|row| row.log_path().into()),
+        Column::new("pid", "server process ID").with_cell(|row| row.pid().into()),
+        Column::new("database", "name of the demo database")
+            .with_cell(|row| row.database.as_ref().map(DemoDatabase::name).into()),
+        Column::new("schema", "service schema")
+            .with_cell(|row| row.database.as_ref().map(|_| incident::SCHEMA).into()),
+        Column::new("url", "database URL, without its password").with_cell(|row| row.url().into()),
+        Column::new("use", "command to run next").with_cell(|row| row.next_command().into()),
+    ],
+    id: "state",
+    shape: ReportShape::Record,
+    summary: &[],
+};
+
+pub(super) fn print(console: &mut Console, status: DemoStatus) -> Result<ExitStatus> {
+    if !console.layout().shows_screen() {
+        console.emit(&KIND, &[status], None, &Map::new())?;
+        return Ok(ExitStatus::Ok);
+    }
+
+    let mut screen = Screen::with_headline(status.headline());
+    screen.indented(|details| {
+        details.fields([
+            ("Folder", status.dir().map(Text::data)),
+            ("URL", status.url().map(Text::data)),
+        ]);
+    });
+    console.show(&screen)?;
+
+    let purpose = match (status.state, &status.private_server) {
+        (DemoState::Running, _) => "see what needs attention",
+        (DemoState::Stopped, None) => "start them again",
+        _ => "start it with a new incident",
+    };
+    console.suggest([NextStep {
+        line: status.next_command(),
+        purpose: purpose.to_owned(),
+    }]);
+    Ok(ExitStatus::Ok)
+}
