@@ -19,17 +19,21 @@ jobs:
     strategy:
       matrix:
         # A program needs the glibc that it was linked against, or a newer one. Building in Ubuntu 22.04 keeps that
-        # at 2.35 whatever the runner has. macOS builds run without a container.
+        # at 2.35 whatever the runner has. The other builds run without a container.
         include:
           - { runner: ubuntu-24.04, container: "ubuntu:22.04" }
           - { runner: ubuntu-24.04-arm, container: "ubuntu:22.04" }
           - { runner: macos-15, container: "" }
           - { runner: macos-15-intel, container: "" }
+          - { runner: windows-2025, container: "" }
     runs-on: ${{ matrix.runner }}
     container: ${{ matrix.container }}
     timeout-minutes: 60
     permissions:
       contents: read
+    defaults:
+      run:
+        shell: bash
     steps:
       - name: Install the build tools, rustup and PostgreSQL
         if: runner.os == 'Linux'
@@ -37,7 +41,7 @@ jobs:
           DEBIAN_FRONTEND: noninteractive
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends build-essential ca-certificates curl git postgresql
+          apt-get install -y --no-install-recommends build-essential ca-certificates curl git libicu70 postgresql zip
           curl --proto '=https' --tlsv1.2 -sSf -o rustup-init.sh https://sh.rustup.rs
           sh rustup-init.sh -y --default-toolchain none --no-modify-path
           rm rustup-init.sh
@@ -57,10 +61,25 @@ jobs:
       - name: Install cargo-deb
         if: runner.os == 'Linux'
         run: cargo install cargo-deb --version 3.8.0 --locked
+      - name: Link the C runtime statically, so that users need no redistributable
+        if: runner.os == 'Windows'
+        run: echo 'RUSTFLAGS=-C target-feature=+crt-static' >>"$GITHUB_ENV"
+      - name: Install the .NET 10 SDK
+        run: |
+          if [ "$RUNNER_OS" = Windows ]; then
+            dotnet --list-sdks | grep '^10\.'
+          else
+            curl --proto '=https' --tlsv1.2 -sSfL -o "$RUNNER_TEMP/dotnet-install.sh" https://dot.net/v1/dotnet-install.sh
+            bash "$RUNNER_TEMP/dotnet-install.sh" --channel 10.0 --install-dir "$RUNNER_TEMP/dotnet"
+            echo "$RUNNER_TEMP/dotnet" >>"$GITHUB_PATH"
+          fi
       - name: Build the packages
         run: packaging/build
       - name: Try the packages
         run: packaging/check
+      - name: Leave the package that lists the platforms to one job
+        if: matrix.runner != 'ubuntu-24.04'
+        run: rm target/packages/whizbang-ops.[0-9]*
       - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with:
           name: ${{ matrix.runner }}
