@@ -43,3 +43,30 @@ jobs:
         env:
           WHIZBANG_PG_BIN: /usr/lib/postgresql/16/bin
           WHIZBANG_PG_BINS: /usr/lib/postgresql/14/bin:/usr/lib/postgresql/18/bin
+
+  windows:
+    runs-on: windows-2025
+    timeout-minutes: 45
+    permissions:
+      contents: read
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+      - name: Install Rust
+        run: rustup toolchain install stable --profile minimal --component clippy
+      - name: Run Clippy
+        run: cargo clippy --locked -- -D warnings
+      - name: Build
+        run: cargo build --locked
+      - name: Start PostgreSQL
+        # The runner's image has the server programs in PGBIN.
+        run: |
+          echo smoke >"$RUNNER_TEMP/password"
+          "$PGBIN/initdb" -D "$RUNNER_TEMP/data" -U postgres -E UTF8 -A scram-sha-256 --pwfile "$RUNNER_TEMP/password"
+          "$PGBIN/pg_ctl" -D "$RUNNER_TEMP/data" -o '-p 5433' -l "$RUNNER_TEMP/server.log" start >/dev/null 2>&1
+      - name: Run the smoke test
+        run: tests/windows/smoke target/debug/whizbang.exe postgresql://postgres:smoke@localhost:5433/postgres
