@@ -69,7 +69,7 @@ impl Launch {
         let status_line = console.status_line();
         store.report_waits_to(move |event| match event {
             WaitEvent::Task(task) => {
-                status_line.describe_wait(format!("waiting for the database to {task}"))
+                status_line.describe_wait(format!("waiting for the database to {task}"));
             }
             WaitEvent::End => status_line.end_wait(),
         });
