@@ -39,7 +39,7 @@ use crate::runner::{self, CommandDispatch};
 use crate::session::context::Context;
 use crate::session::hosted::HostedCommand;
 use crate::session::launch::{Launch, StartClock, StopSwitch};
-use crate::settings::{COMPLETION_VARIABLE, ConnectTarget, Env, Origin};
+use crate::settings::{COMPLETION_VARIABLE, ConnectTarget, Env, Origin, PARENT_SHOWS_PROGRESS};
 
 /// Runs one command line. All state is passed in, except the connection flags of suggested commands
 /// (see `invocation::suggest`).
@@ -47,6 +47,9 @@ use crate::settings::{COMPLETION_VARIABLE, ConnectTarget, Env, Origin};
 /// `check` uses only monitoring plugin exit codes, so any failure, even a panic, becomes UNKNOWN.
 pub fn run(argv: Vec<OsString>, env: Env, mut streams: StandardStreams) -> ExitStatus {
     set_program_name(argv.first());
+    if env.var(PARENT_SHOWS_PROGRESS).is_some() {
+        streams.stdout_is_pipe = false;
+    }
 
     if let Some(shell) = env.var(COMPLETION_VARIABLE).map(str::to_owned) {
         let candidates = completions::render_completions(&shell, Cli::full_command(), &argv, env);

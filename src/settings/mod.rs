@@ -62,5 +62,7 @@ pub use retention::MIN_RETENTION;
 pub use servers::{Host, ServerEndpoint, WantedServer};
 pub use target::ConnectTarget;
 pub use tls::{HostNameCheck, SslMode};
-pub use variables::{COMPLETION_VARIABLE, PARENT_OPERATION, PARENT_SERVER, VARIABLES};
+pub use variables::{
+    COMPLETION_VARIABLE, PARENT_OPERATION, PARENT_SERVER, PARENT_SHOWS_PROGRESS, VARIABLES,
+};
 pub use webhook::{Webhook, WebhookEndpoint, WebhookFormat};

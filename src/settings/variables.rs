@@ -17,6 +17,8 @@ pub const PARENT_OPERATION: &str = "WHIZBANG_PARENT_OPERATION";
 
 /// Tells a runbook's steps which of several servers the runbook is connected to.
 pub const PARENT_SERVER: &str = "WHIZBANG_PARENT_SERVER";
+/// Tells a step that the pipe of its standard output leads to a runbook that shows progress.
+pub const PARENT_SHOWS_PROGRESS: &str = "WHIZBANG_PARENT_SHOWS_PROGRESS";
 
 /// Set by the shell's completion script to request completions.
 pub const COMPLETION_VARIABLE: &str = "WHIZBANG_COMPLETE";

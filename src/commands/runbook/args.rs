@@ -18,7 +18,7 @@ use crate::output::terminal::Console;
 use crate::session::child_process;
 use crate::session::context::Context;
 use crate::session::single_run::SingleRunArgs;
-use crate::settings::{Env, PARENT_OPERATION, load_redactor};
+use crate::settings::{Env, PARENT_OPERATION, PARENT_SHOWS_PROGRESS, load_redactor};
 
 #[derive(Args, Clone, Debug)]
 #[command(after_long_help = concat!(include_str!("format.txt"), include_str!("example.toml")))]
@@ -173,6 +173,10 @@ pub fn create_launcher(
         (
             PARENT_OPERATION,
             Some(parent.map(|parent| parent.to_string()).unwrap_or_default()),
+        ),
+        (
+            PARENT_SHOWS_PROGRESS,
+            context.console.draws_progress().then(|| "1".to_owned()),
         ),
     ];
 

@@ -60,8 +60,15 @@ enum LastPrinted {
 impl Console {
     /// Creates a console. `quiet` suppresses notes, but not warnings or errors.
     pub fn new(streams: StandardStreams, layout: Layout, quiet: bool, colour_notes: bool) -> Self {
+        let status_line = StatusLine::default();
+        let stdin = if streams.stdin_is_pipe {
+            status_line.hold_back_for(streams.stdin)
+        } else {
+            streams.stdin
+        };
+
         Self {
-            stdin: streams.stdin,
+            stdin,
             stdout: EscapingWriter::new(streams.stdout, streams.stdout_is_terminal),
             stderr: streams.stderr,
             stdin_is_terminal: streams.stdin_is_terminal,
@@ -73,7 +80,7 @@ impl Console {
             layout,
             quiet,
             colour_notes,
-            status_line: StatusLine::default(),
+            status_line,
             transcript: None,
             last_warning: None,
             next_steps: Vec::new(),
@@ -89,6 +96,7 @@ impl Console {
             stdout: Box::new(io::sink()),
             stderr: Box::new(io::sink()),
             stdin_is_terminal: false,
+            stdin_is_pipe: false,
             stdout_is_terminal: false,
             stdout_is_pipe: false,
             stdout_columns: None,
@@ -181,7 +189,7 @@ impl Console {
     }
 
     /// In a pipeline, a pager or the next command may be drawing on the terminal.
-    fn draws_progress(&self) -> bool {
+    pub fn draws_progress(&self) -> bool {
         self.stderr_is_terminal && !self.stdout_is_pipe && !self.quiet && self.host.is_none()
     }
 

@@ -79,6 +79,7 @@ impl CommandHost {
             stdout: Box::new(writer(HostMessage::Output)),
             stderr: Box::new(writer(HostMessage::Remark)),
             stdin_is_terminal: true,
+            stdin_is_pipe: false,
             stdout_is_terminal: true,
             stdout_is_pipe: false,
             stdout_columns: Some(width),

@@ -1,5 +1,6 @@
 //! The line on standard error that shows how far a slow command has come, or what it waits for.
 
+use std::io::{self, Read};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -29,6 +30,8 @@ struct StatusState {
     is_drawing: bool,
     shows_waits: bool,
     is_on_screen: bool,
+    /// Whether the previous command of a pipeline may still be running, and so may be prompting.
+    has_upstream: bool,
     /// The step that is being counted. It says more than a wait, so it has the line until it ends.
     step: Option<CountedStep>,
     wait: Option<CurrentWait>,
@@ -62,6 +65,15 @@ impl StatusLine {
             progress,
             started_at: Instant::now(),
         });
+    }
+
+    /// Draws nothing until `pipe` has been read to its end.
+    pub(super) fn hold_back_for(&self, pipe: Box<dyn Read>) -> Box<dyn Read> {
+        self.state().has_upstream = true;
+        Box::new(UpstreamPipe {
+            pipe,
+            status_line: self.clone(),
+        })
     }
 
     /// Begins a wait, or changes the text of the current one.
@@ -140,8 +152,9 @@ impl StatusState {
 
     fn redraw(&mut self) {
         if self.is_drawing
+            && !self.has_upstream
             && let Some(text) = self.text()
-            && !is_background_job(std::io::stderr())
+            && !is_background_job(io::stderr())
         {
             replace_line(&text);
             self.is_on_screen = true;
@@ -158,6 +171,21 @@ impl StatusState {
         if let Some(wait) = &mut self.wait {
             wait.ended_at.get_or_insert_with(Instant::now);
         }
+    }
+}
+
+struct UpstreamPipe {
+    pipe: Box<dyn Read>,
+    status_line: StatusLine,
+}
+
+impl Read for UpstreamPipe {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let length = self.pipe.read(buffer)?;
+        if length == 0 && !buffer.is_empty() {
+            self.status_line.state().has_upstream = false;
+        }
+        Ok(length)
     }
 }
 

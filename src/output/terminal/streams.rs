@@ -15,6 +15,7 @@ pub struct StandardStreams {
     /// Standard error: everything else.
     pub stderr: Box<dyn Write>,
     pub stdin_is_terminal: bool,
+    pub stdin_is_pipe: bool,
     pub stdout_is_terminal: bool,
     /// Whether another program reads standard output, and so may be drawing on the terminal.
     pub stdout_is_pipe: bool,
@@ -33,6 +34,7 @@ impl StandardStreams {
             stdout: Box::new(io::BufWriter::new(io::stdout())),
             stderr: Box::new(io::stderr()),
             stdin_is_terminal: io::stdin().is_terminal(),
+            stdin_is_pipe: is_pipe(io::stdin()),
             stdout_is_terminal: io::stdout().is_terminal(),
             stdout_is_pipe: is_pipe(io::stdout()),
             stdout_columns: terminal_size_of(io::stdout()).map(|(width, _)| width.0.into()),

@@ -83,7 +83,11 @@ async fn a_pipeline_and_a_background_job_leave_the_terminal_alone() {
     let tables = "LOCK TABLE wh_dead_letters, whizbang_operator.operations";
     let _holder = hold_lock(&db, tables).await;
 
-    let scripts = [r#""$0" "$@" | cat"#, r#"set -m; "$0" "$@" & wait"#];
+    let scripts = [
+        r#""$0" "$@" | cat"#,
+        r#"true | "$0" "$@""#,
+        r#"set -m; "$0" "$@" & wait"#,
+    ];
     let commands = [(["dlq", "list"], WAITING), (["audit", "verify"], COUNTING)];
     for script in scripts {
         for (args, progress) in commands {
@@ -97,6 +101,31 @@ async fn a_pipeline_and_a_background_job_leave_the_terminal_alone() {
             assert!(!terminal.has_printed(progress), "{script} {args:?}");
         }
     }
+}
+
+#[tokio::test]
+async fn a_pipeline_shows_progress_once_its_input_has_ended() {
+    let (db, _holder) = locked_database().await;
+    let script = format!(r#"echo {} | "$0" "$@""#, uuid::Uuid::now_v7());
+    let hold = Whizbang::new(&db)
+        .args(["dlq", "hold", "-", "--dry-run", "--lock-timeout", "60s"])
+        .with_wrapper(["sh", "-c", &script]);
+
+    hold.spawn_on_terminal().expect_screen("checking items");
+}
+
+#[tokio::test]
+async fn a_step_of_a_runbook_shows_its_wait() {
+    let (db, holder) = locked_database().await;
+    let runbook = Whizbang::new(&db).args(["runbook", "steps.toml", "--lock-timeout", "60s"]);
+    let steps = "[[step]]\nname = 'list'\nrun = ['dlq', 'list']\n";
+    std::fs::write(runbook.home().join("steps.toml"), steps).unwrap();
+
+    let terminal = runbook.spawn_on_terminal();
+    terminal.expect_screen(WAITING);
+    drop(holder);
+
+    terminal.finish().expect_status(0);
 }
 
 #[tokio::test]
