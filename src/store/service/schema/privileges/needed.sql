@@ -50,10 +50,12 @@ WITH RECURSIVE need AS (
     FROM reached
     JOIN routine AS c ON c.oid = reached.oid
     JOIN routine AS f ON strpos(c.source, f.name) > 0 AND c.source ~ ('\m' || f.name || '"?\s*\(')
+), reached_routine AS MATERIALIZED (
+    -- Otherwise the planner would search the source of every function before it joins.
+    SELECT f.oid, f.source FROM reached JOIN routine AS f USING (oid)
 ), call AS MATERIALIZED (
     SELECT c.oid AS caller, f.oid AS called
-    FROM reached
-    JOIN routine AS c ON c.oid = reached.oid
+    FROM reached_routine AS c
     JOIN routine AS f ON strpos(c.source, f.name) > 0 AND c.source ~ ('\m' || f.name || '"?\s*\(')
 ), used AS (
     SELECT verb, oid FROM root
@@ -61,8 +63,7 @@ WITH RECURSIVE need AS (
     SELECT used.verb, call.called FROM used JOIN call ON call.caller = used.oid
 ), touch AS MATERIALIZED (
     SELECT f.oid AS routine, r.oid, way.privilege
-    FROM reached
-    JOIN routine AS f USING (oid)
+    FROM reached_routine AS f
     JOIN relation AS r ON NOT r.ours AND strpos(f.source, r.name) > 0
     JOIN (VALUES
         ('INSERT', 'insert\s+into\s+', ''),
