@@ -237,3 +237,13 @@ fn a_mistyped_command_line_gets_a_suggestion() {
         screens.add(&run(args).expect_status(2));
     }
 }
+
+#[test]
+fn a_misplaced_connection_string_is_not_printed_with_its_password() {
+    for secret in ["postgresql://ann:s3cret@db/shop", "Host=db;Password=s3cret"] {
+        for command in [&[][..], &["demo"], &["demo", "start"], &["dlq", "show"]] {
+            let refused = run(&[command, &[secret]].concat()).expect_status(2);
+            assert!(!refused.stderr.contains("s3cret"), "{refused:#?}");
+        }
+    }
+}
