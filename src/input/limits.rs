@@ -8,6 +8,7 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use super::blocking::interruptible;
+use super::unicode::{utf8_reader, without_byte_order_mark};
 
 const MIB: usize = 1024 * 1024;
 
@@ -54,10 +55,13 @@ pub fn read_bytes(source: impl Read, limit: usize) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Like [`read_bytes`], for UTF-8 text.
+/// Like [`read_bytes`], for text. It accepts UTF-16 and a byte-order mark, which programs on Windows
+/// write.
 pub fn read_text(source: impl Read, limit: usize) -> io::Result<String> {
-    String::from_utf8(read_bytes(source, limit)?)
-        .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error.utf8_error()))
+    let source = interruptible(|| utf8_reader(source))?;
+    let text = String::from_utf8(read_bytes(source, limit)?)
+        .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error.utf8_error()))?;
+    Ok(without_byte_order_mark(&text).to_owned())
 }
 
 /// Like [`read_text`], for a file.
@@ -69,6 +73,12 @@ pub fn read_file(path: impl AsRef<Path>, limit: usize) -> io::Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn text_may_be_saved_as_on_windows() {
+        assert_eq!(read_text(&b"\xef\xbb\xbfab"[..], 9).unwrap(), "ab");
+        assert_eq!(read_text(&b"\xff\xfea\0b\0"[..], 9).unwrap(), "ab");
+    }
 
     #[test]
     fn reading_stops_just_past_the_limit() {

@@ -50,6 +50,10 @@ impl Encoding {
     }
 }
 
+pub fn without_byte_order_mark(text: &str) -> &str {
+    text.strip_prefix('\u{feff}').unwrap_or(text)
+}
+
 /// Converts the source to UTF-8. A UTF-8 byte-order mark and invalid UTF-8 pass through, so that
 /// the line reader can report positions.
 pub fn utf8_reader<'r>(source: impl Read + 'r) -> io::Result<Box<dyn BufRead + 'r>> {

@@ -13,6 +13,7 @@ use super::mask::{Secret, sanitize};
 use super::origin::Origin;
 use super::variables::COMPLETION_VARIABLE;
 use crate::error::{Error, Result};
+use crate::input::unicode::without_byte_order_mark;
 use crate::platform::process::{ProcessTree, shell_command};
 use crate::platform::terminal::open_keyboard;
 
@@ -139,7 +140,7 @@ impl SecretCommand {
             return Err(self.error("printed invalid UTF-8"));
         };
 
-        match output.trim() {
+        match without_byte_order_mark(output).trim() {
             "" => Err(with_stderr(self.error("printed nothing"), stderr)),
             line if line.contains('\n') => Err(self
                 .error("printed more than one line")

@@ -10,6 +10,7 @@ use super::mask::Secret;
 use super::origin::{Origin, Sourced};
 use super::servers::Host;
 use crate::input::limits::{MAX_SETTINGS_BYTES, read_bytes};
+use crate::input::unicode::without_byte_order_mark;
 use crate::platform::environment::{PASSWORD_FILE, SOCKET_DIRS};
 use crate::platform::files::is_open_to_others;
 
@@ -64,6 +65,7 @@ pub(super) fn find(
     let password = bytes
         .split(|byte| *byte == b'\n')
         .filter_map(|line| std::str::from_utf8(line).ok())
+        .map(without_byte_order_mark)
         .find_map(|line| matching_password(line.trim_end_matches('\r'), login))?;
     Some(Sourced::new(
         Secret::new(password),

@@ -19,6 +19,7 @@ use crate::error::{Error, Result};
 use crate::flags::ids::NamedIds;
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::input::limits::{MAX_MESSAGE_BYTES, read_file, read_text};
+use crate::input::unicode::without_byte_order_mark;
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::{self, EditorDraft};
 use crate::reporting::payload::load_redactor;
@@ -302,6 +303,7 @@ fn read_body(context: &mut Context<'_>, file: &str) -> Result<Value> {
 }
 
 fn parse_body(text: &str) -> Result<Value, String> {
+    let text = without_byte_order_mark(text);
     let body: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
     if has_nul(&body) {
         Err("a string contains a NUL character".to_owned())
