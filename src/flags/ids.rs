@@ -14,6 +14,7 @@ use crate::input::ids::{IdList, MalformedEntry};
 use crate::input::records::read_error;
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::Console;
+use crate::platform::terminal::END_OF_INPUT_KEYS;
 
 /// How many malformed lines are reported individually.
 const MAX_REPORTED_LINES: usize = 5;
@@ -133,7 +134,8 @@ pub fn open_id_source<'c>(
 ) -> Result<Option<(&'c str, Box<dyn Read + 'c>)>> {
     if argument == "-" {
         if console.is_interactive() {
-            console.note("type or paste the ids, one per line, then press Ctrl-D on an empty line");
+            console.note(&format!(
+"type or paste the ids, one per line, then press {END_OF_INPUT_KEYS} on an empty line"));
         }
         return Ok(Some(("standard input", Box::new(console.stdin()))));
     }

@@ -10,7 +10,7 @@ use dialoguer::{Confirm, Input, Select};
 use crate::base::text::{escape_terminal, truncate_width};
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::format::wrap;
-use crate::platform::terminal::discard_typeahead;
+use crate::platform::terminal::{discard_typeahead, read_answer};
 
 /// The number of columns reserved for the answer.
 const ANSWER_WIDTH: usize = 12;
@@ -27,29 +27,43 @@ pub fn confirm(question: &str) -> Result<bool> {
 /// Asks a yes-or-no question with the given default answer.
 pub fn confirm_with_default(question: &str, default: bool) -> Result<bool> {
     let question = print_all_but_last_line(question).map_err(prompt_error)?;
-    Confirm::new()
-        .with_prompt(question)
-        .default(default)
-        .interact()
-        .map_err(prompt_error)
+    ask(move || {
+        Confirm::new()
+            .with_prompt(question)
+            .default(default)
+            .interact()
+    })
 }
 
 /// Lets the user pick an item with the arrow keys, and returns its index.
 pub fn choose(question: &str, items: &[String]) -> Result<usize> {
     // dialoguer can't erase an item that wraps.
     let width = terminal_width().saturating_sub(question.len() + 3);
-    let items = items
+    let items: Vec<String> = items
         .iter()
-        .map(|item| truncate_width(&escape_terminal(item), width).into_owned());
-    let chosen = Select::new()
-        .with_prompt(question)
-        .items(items)
-        .default(0)
-        .interact_opt();
+        .map(|item| truncate_width(&escape_terminal(item), width).into_owned())
+        .collect();
 
-    // The menu hides the cursor, and doesn't restore it after Ctrl-C.
-    let _ = Term::stderr().show_cursor();
-    chosen.map_err(prompt_error)?.ok_or_else(declined_error)
+    let question = question.to_owned();
+    let chosen = ask(|| {
+        Select::new()
+            .with_prompt(question)
+            .items(items)
+            .default(0)
+            .interact_opt()
+    })?;
+    chosen.ok_or_else(declined_error)
+}
+
+/// Runs one of dialoguer's prompts.
+fn ask<T: Send + 'static>(
+    prompt: impl FnOnce() -> dialoguer::Result<T> + Send + 'static,
+) -> Result<T> {
+    read_answer(|| Ok(prompt()?)).map_err(|error| {
+        // Some prompts hide the cursor, and don't restore it after Ctrl-C.
+        let _ = Term::stderr().show_cursor();
+        prompt_error(error.into())
+    })
 }
 
 fn terminal_width() -> usize {
@@ -77,22 +91,25 @@ fn print_all_but_last_line(question: &str) -> dialoguer::Result<String> {
 /// Asks the user to type `word`, and returns whether they did.
 pub fn type_to_confirm(question: &str, word: &str) -> Result<bool> {
     let question = print_all_but_last_line(question).map_err(prompt_error)?;
-    let answer: String = Input::new()
-        .with_prompt(question)
-        .allow_empty(true)
-        .interact_text()
-        .map_err(prompt_error)?;
+    let answer: String = ask(|| {
+        Input::new()
+            .with_prompt(question)
+            .allow_empty(true)
+            .interact_text()
+    })?;
     Ok(answer == word)
 }
 
 /// Asks the user to choose by typing a word or its first letter, and returns it in lower case.
 pub fn ask_for_word(question: &str, default: &str) -> Result<String> {
     let question = print_all_but_last_line(question).map_err(prompt_error)?;
-    let answer: String = Input::with_theme(&QuestionTheme)
-        .with_prompt(question)
-        .default(default.to_owned())
-        .interact_text()
-        .map_err(prompt_error)?;
+    let default = default.to_owned();
+    let answer: String = ask(|| {
+        Input::with_theme(&QuestionTheme)
+            .with_prompt(question)
+            .default(default)
+            .interact_text()
+    })?;
     Ok(answer.trim().to_lowercase())
 }
 
@@ -121,13 +138,16 @@ impl Theme for QuestionTheme {
 
 /// Asks for a line of text. An empty answer gives `default`, or the empty string.
 pub fn prompt_line(question: &str, default: Option<&str>) -> Result<String> {
-    let mut input = Input::<String>::new()
-        .with_prompt(question)
-        .allow_empty(true);
-    if let Some(default) = default {
-        input = input.default(default.to_owned());
-    }
-    input.interact_text().map_err(prompt_error)
+    let question = question.to_owned();
+    let default = default.map(str::to_owned);
+
+    ask(|| {
+        let mut input = Input::new().with_prompt(question).allow_empty(true);
+        if let Some(default) = default {
+            input = input.default(default);
+        }
+        input.interact_text()
+    })
 }
 
 /// Waits for Enter or `q`, then erases the question. Returns `true` for Enter.

@@ -10,6 +10,8 @@ use nix::unistd::{getpgrp, tcgetpgrp};
 
 /// Whether a terminal shows Unicode if no locale is set.
 pub const IS_UNICODE_BY_DEFAULT: bool = false;
+/// The keys that end standard input.
+pub const END_OF_INPUT_KEYS: &str = "Ctrl-D";
 
 /// Turns on the terminal's escape sequences, and returns whether it has any.
 pub fn enable_escape_sequences() -> bool {
@@ -41,4 +43,11 @@ pub fn is_pipe(stream: impl AsFd) -> bool {
     let file = stream.as_fd().try_clone_to_owned().map(File::from);
     let kind = file.and_then(|file| Ok(file.metadata()?.file_type()));
     kind.is_ok_and(|kind| kind.is_fifo() || kind.is_socket())
+}
+
+/// Runs a prompt, which fails with [`io::ErrorKind::Interrupted`] on Ctrl-C.
+pub fn read_answer<T: Send + 'static>(
+    prompt: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
+    prompt()
 }
