@@ -1,6 +1,6 @@
 //! Everything that differs between Unix and Windows.
 //!
-//! `unix` and `windows` have the same modules with the same items, so that no other code needs
+//! `unix` and `windows` have the same modules with the same items, so that their callers need no
 //! `cfg`. The Unix version of an item documents its purpose, and the Windows version says how it
 //! differs. `docs/reference/windows.md` lists the differences that users notice.
 
@@ -51,7 +51,7 @@ pub struct UserPath {
 }
 
 /// A request from the user or the system to stop.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumCount)]
 pub enum StopSignal {
     /// Ctrl-C.
     Interrupt,

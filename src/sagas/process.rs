@@ -10,7 +10,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::process::Command;
 
 use crate::base::text::{escape_terminal, first_line};
-use crate::platform::process::ProcessTree;
+use crate::platform::process::{ProcessTree, exit_code};
 use crate::settings::Env;
 
 const MAX_STDOUT_BYTES: u64 = 64 * 1024;
@@ -105,7 +105,7 @@ async fn run_to_end(command: &[String], env: &Env) -> CommandResult {
     );
     drop(tree);
 
-    let termination = match status.as_ref().ok().and_then(|status| status.code()) {
+    let termination = match status.as_ref().ok().and_then(|status| exit_code(*status)) {
         Some(0) => Termination::Succeeded,
         Some(_) => Termination::Failed,
         None => Termination::Killed,
@@ -117,9 +117,10 @@ async fn run_to_end(command: &[String], env: &Env) -> CommandResult {
         Ok(_) if stdout.is_truncated => {
             Err(format!("it printed more than {MAX_STDOUT_BYTES} bytes"))
         }
-        Ok(_) => {
-            String::from_utf8(stdout.bytes).map_err(|_| "its output is not valid UTF-8".to_owned())
-        }
+        Ok(_) => match String::from_utf8(stdout.bytes) {
+            Ok(text) => Ok(text.trim_start_matches('\u{feff}').to_owned()),
+            Err(_) => Err("its output is not valid UTF-8".to_owned()),
+        },
     };
 
     CommandResult {

@@ -72,11 +72,8 @@ impl SecretCommand {
     }
 
     fn spawn(&self) -> std::io::Result<RunningShell> {
-        let mut process = shell_command(&self.command);
-        process
-            .stdout(Stdio::piped())
-            .env_clear()
-            .envs(self.env.variables());
+        let mut process = shell_command(&self.command, self.env.variables());
+        process.stdout(Stdio::piped());
 
         // The command must not consume our standard input, which may contain message ids.
         if self.env.has_terminal()

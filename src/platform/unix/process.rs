@@ -1,9 +1,11 @@
 //! Starts and stops other programs.
 
+use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::io;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
-use std::process::{Child, Command};
+use std::process::{Child, Command, ExitStatus};
 
 use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
@@ -13,8 +15,14 @@ pub fn run_main<T: Send>(main: impl FnOnce() -> T + Send) -> T {
     main()
 }
 
-/// Prepares a command line for the system's shell.
-pub fn shell_command(line: &str) -> Command {
+/// Prepares a command line for the system's shell, with only the given variables.
+pub fn shell_command(line: &str, variables: &BTreeMap<OsString, OsString>) -> Command {
+    let mut command = shell(line);
+    command.env_clear().envs(variables);
+    command
+}
+
+fn shell(line: &str) -> Command {
     let mut command = Command::new("sh");
     command.arg("-c").arg(line);
     command
@@ -22,7 +30,7 @@ pub fn shell_command(line: &str) -> Command {
 
 /// Prepares the shell command `editor`, with `file` as its last argument.
 pub fn editor_command(editor: &str, file: &Path) -> Command {
-    let mut command = shell_command(&format!("{editor} \"$1\""));
+    let mut command = shell(&format!("{editor} \"$1\""));
     command.arg("sh").arg(file);
     command
 }
@@ -32,6 +40,11 @@ pub fn own_command(name: &str) -> io::Result<Command> {
     let mut command = Command::new(std::env::current_exe()?);
     command.arg0(name);
     Ok(command)
+}
+
+/// The code with which a program chose to exit, or `None` if it was killed or crashed.
+pub fn exit_code(status: ExitStatus) -> Option<i32> {
+    status.code()
 }
 
 /// Asks a child to stop in an orderly way. It may have exited already.

@@ -19,29 +19,25 @@ const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
 
 /// A public file inherits the ACL of its folder.
 pub fn create_new(path: &Path, access: FileAccess<'_>) -> io::Result<File> {
-    let mut rights = AccessRights::GenericRead | AccessRights::GenericWrite;
+    let mut options = File::options();
+    options.read(true).write(true).create_new(true);
+
     let descriptor = match access {
-        FileAccess::Private => Some(current_user_only("")?),
-        FileAccess::Public => None,
-        FileAccess::SameAs(existing) => Some(GetNamedSecurityInfo(
-            existing,
-            SE_FILE_OBJECT,
-            SecurityInformation::Dacl,
-        )?),
+        FileAccess::Public => return options.open(path),
+        FileAccess::Private => current_user_only("")?,
+        FileAccess::SameAs(existing) => {
+            GetNamedSecurityInfo(existing, SE_FILE_OBJECT, SecurityInformation::Dacl)?
+        }
     };
-    rights.set(AccessRights::WriteDac, descriptor.is_some());
 
     // The file begins with its folder's ACL, but nobody can open it for reading while we have it.
-    let mut file = File::options()
-        .write(true)
-        .create_new(true)
+    let rights = AccessRights::GenericRead | AccessRights::GenericWrite | AccessRights::WriteDac;
+    let mut file = options
         .access_mode(rights.bits())
         .share_mode(FILE_SHARE_DELETE)
         .open(path)?;
 
-    if let Some(descriptor) = descriptor
-        && let Err(error) = replace_acl(&mut file, &descriptor)
-    {
+    if let Err(error) = replace_acl(&mut file, &descriptor) {
         let _ = fs::remove_file(path);
         return Err(error);
     }

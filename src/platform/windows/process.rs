@@ -1,9 +1,11 @@
 //! Starts and stops other programs.
 
+use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::os::windows::io::{AsRawHandle, RawHandle};
 use std::os::windows::process::CommandExt;
 use std::path::Path;
-use std::process::{Child, Command};
+use std::process::{Child, Command, ExitStatus};
 use std::{io, panic, thread};
 
 use win32job::{ExtendedLimitInfo, Job};
@@ -27,7 +29,15 @@ pub fn run_main<T: Send>(main: impl FnOnce() -> T + Send) -> T {
 }
 
 /// Uses cmd.exe, which every installation has and which starts at once.
-pub fn shell_command(line: &str) -> Command {
+pub fn shell_command(line: &str, variables: &BTreeMap<OsString, OsString>) -> Command {
+    let mut command = shell(line);
+    command.env_clear().envs(variables);
+    // Otherwise a file in the current folder could stand in for a program that prints a password.
+    command.env("NoDefaultCurrentDirectoryInExePath", "1");
+    command
+}
+
+fn shell(line: &str) -> Command {
     // /d skips the user's AutoRun commands, which might print. /s removes only the outer quotes.
     let mut command = Command::new("cmd.exe");
     command
@@ -38,7 +48,7 @@ pub fn shell_command(line: &str) -> Command {
 
 pub fn editor_command(editor: &str, file: &Path) -> Command {
     // cmd.exe would expand a `%` in the path, but not in the value of a variable.
-    let mut command = shell_command(&format!("{editor} \"%EDITED_FILE%\""));
+    let mut command = shell(&format!("{editor} \"%EDITED_FILE%\""));
     command.env("EDITED_FILE", file);
     command
 }
@@ -48,12 +58,20 @@ pub fn own_command(_name: &str) -> io::Result<Command> {
     Ok(Command::new(std::env::current_exe()?))
 }
 
+/// The system reports a crash or Ctrl-C with a code whose two highest bits are set.
+pub fn exit_code(status: ExitStatus) -> Option<i32> {
+    status
+        .code()
+        .filter(|code| code.cast_unsigned() < 0xC000_0000)
+}
+
 /// There is no such request. A child on the same console gets Ctrl-C by itself.
 pub fn ask_to_stop(_process_id: u32) {}
 
 pub fn stop_with_parent() {}
 
-/// A job object, which the processes that the child starts join too.
+/// A job object, which the processes that the child starts join too. The child joins just after it
+/// has been created, so a process that it starts in that instant escapes.
 pub struct ProcessTree(Option<Job>);
 
 impl ProcessTree {

@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once};
 use std::{io, process, thread};
 
+use strum::EnumCount;
 use tokio::signal::windows::{CtrlBreak, CtrlC, CtrlClose, ctrl_break, ctrl_c, ctrl_close};
 
 use crate::error::ExitStatus;
@@ -37,7 +38,7 @@ impl SignalListener {
 /// A thread listens, because the command's own may be blocked. Only the first condition for each
 /// event counts.
 pub fn exit_on_signal_while(stop: StopSignal, condition: Arc<AtomicBool>) {
-    static STARTED: [Once; 3] = [const { Once::new() }; 3];
+    static STARTED: [Once; StopSignal::COUNT] = [const { Once::new() }; StopSignal::COUNT];
 
     STARTED[stop as usize].call_once(|| {
         // If this fails, the command's listener still gets the event.

@@ -21,7 +21,7 @@ use crate::invocation::suggest::program_name;
 use crate::output::terminal::{
     CommandHost, DISCARD_TYPEAHEAD, FormAnswers, HostMessage, ProgressReader,
 };
-use crate::platform::process::own_command;
+use crate::platform::process::{exit_code, own_command};
 use crate::session::child_process::{self, ChildGuard};
 use crate::session::context::Context;
 use crate::session::fleet::STACK_SIZE;
@@ -218,9 +218,9 @@ impl ScreenCommands {
         async move {
             let child = command.and_then(|mut command| command.spawn());
             let mut child = ChildGuard(child.map_err(start_error)?);
-            let exit_code = child.0.wait().await.map_err(start_error)?.code();
+            let code = exit_code(child.0.wait().await.map_err(start_error)?);
 
-            let status = exit_code.map_or(ExitStatus::Interrupted, ExitStatus::from_code);
+            let status = code.map_or(ExitStatus::Interrupted, ExitStatus::from_code);
             Ok(status.into())
         }
     }
