@@ -9,7 +9,8 @@ mod unix;
 #[cfg(windows)]
 mod windows;
 
-use std::path::{Path, PathBuf};
+use std::fmt;
+use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 #[cfg(unix)]
 pub use self::unix::*;
@@ -48,6 +49,19 @@ pub struct UserPath {
     /// The variable that names the base directory, or `None` for the home directory.
     pub base_variable: Option<&'static str>,
     pub components: &'static [&'static str],
+}
+
+impl fmt::Display for UserPath {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.base_variable {
+            Some(variable) => write!(f, "%{variable}%")?,
+            None => f.write_str("~")?,
+        }
+        for component in self.components {
+            write!(f, "{MAIN_SEPARATOR}{component}")?;
+        }
+        Ok(())
+    }
 }
 
 /// A request from the user or the system to stop.

@@ -4,6 +4,7 @@
 
 use super::lookup::ParameterLookup;
 use crate::error::{Error, Result};
+use crate::invocation::shell::{format_export, format_unset};
 
 pub(super) fn reject_if_required(lookup: &ParameterLookup<'_>) -> Result<()> {
     let Some(setting) = lookup.value("channel_binding") else {
@@ -19,7 +20,7 @@ pub(super) fn reject_if_required(lookup: &ParameterLookup<'_>) -> Result<()> {
     ));
     let is_from_variable = lookup.connection_string_with("channel_binding").is_none();
     if is_from_variable {
-        error = error.hint("run `unset PGCHANNELBINDING`");
+        error = error.hint(format!("run `{}`", format_unset("PGCHANNELBINDING")));
     }
 
     let has_root_certificates = lookup.value("sslrootcert").is_some();
@@ -45,11 +46,16 @@ fn replacement_hint(lookup: &ParameterLookup<'_>, replacements: &[&str]) -> Stri
         .connection_string_with("channel_binding")
         .or_else(|| lookup.connection_string_with("sslmode"))
     else {
-        let variables = replacements
-            .join(" ")
-            .replace("sslmode", "PGSSLMODE")
-            .replace("sslrootcert", "PGSSLROOTCERT");
-        return format!("run `export {variables}` to verify the server instead");
+        let to_variable = |parameter: &&str| {
+            parameter
+                .replace("sslmode", "PGSSLMODE")
+                .replace("sslrootcert", "PGSSLROOTCERT")
+        };
+        let variables: Vec<String> = replacements.iter().map(to_variable).collect();
+        return format!(
+            "run `{}` to verify the server instead",
+            format_export(&variables)
+        );
     };
 
     let current_parameters: Vec<String> = ["sslmode", "channel_binding"]

@@ -15,6 +15,7 @@ use super::resolve::{Settings, resolve_collecting_problems, resolve_connect_time
 use super::{input, target};
 use crate::error::Error;
 use crate::input::limits::{MAX_SETTINGS_BYTES, read_file};
+use crate::platform::environment::PASSWORD_FILE;
 use crate::platform::files::is_open_to_others;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -97,7 +98,7 @@ pub fn check(flags: &ConnectionArgs, env: &Env) -> Vec<ConfigFinding> {
 
     if flags.database_url.as_deref().is_some_and(contains_password) {
         let message = "the password in --database-url is visible to other users of this machine";
-        let remedy = "use WHIZBANG_DATABASE_URL, a profile or ~/.pgpass";
+        let remedy = format!("use WHIZBANG_DATABASE_URL, a profile or {PASSWORD_FILE}");
         findings.push(ConfigFinding::warning(message).with_remedy(remedy));
     }
 

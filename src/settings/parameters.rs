@@ -73,7 +73,7 @@ const REVOCATION_HINT: &str = "remove it; revocation lists are not checked, so t
                                would be less secure than requested";
 const REQUIRE_AUTH_HINT: &str =
     "remove it; whizbang cannot restrict the server's authentication method";
-const SCRAM_KEY_HINT: &str = "put the password in PGPASSWORD or ~/.pgpass";
+const SCRAM_KEY_HINT: &str = "put the password in PGPASSWORD or the password file";
 const OAUTH_HINT: &str = "log in with a password or certificate; OAuth is not supported";
 const MIN_TLS_VERSION_HINT: &str =
     "remove it; the minimum is TLS 1.2, and whizbang cannot enforce a higher one";

@@ -2,7 +2,7 @@
 //! the setting.
 
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{MAIN_SEPARATOR, PathBuf};
 
 use super::env::Env;
 use super::lookup::ParameterLookup;
@@ -221,7 +221,10 @@ fn resolve_roots(
         mode.value, mode.origin
     );
     Err(Error::config(message)
-        .hint("set sslrootcert to your CA certificate file, or copy it to ~/.postgresql/root.crt")
+        .hint(format!(
+            "set sslrootcert to your CA certificate file, or copy it to \
+             {CERTIFICATE_DIR}{MAIN_SEPARATOR}root.crt"
+        ))
         .hint("use sslrootcert=system with sslmode=verify-full to trust the system CAs"))
 }
 

@@ -14,6 +14,7 @@ use crate::domain::runbook::Runbook;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::audit_text::AuditText;
 use crate::invocation::shell::quote_argument;
+use crate::invocation::suggest::with_program_name;
 use crate::output::terminal::Console;
 use crate::session::child_process;
 use crate::session::context::Context;
@@ -71,7 +72,7 @@ impl RunbookArgs {
         program: clap::Command,
     ) -> Result<Option<ExitStatus>> {
         if self.example {
-            console.print(EXAMPLE)?;
+            console.print(&with_program_name(EXAMPLE))?;
             return Ok(Some(ExitStatus::Ok));
         }
 

@@ -42,6 +42,28 @@ pub fn quote_argument(argument: &str) -> String {
     }
 }
 
+/// The command that sets variables, given as `NAME=value` with values that need no quotes.
+pub fn format_export(assignments: &[String]) -> String {
+    match ShellSyntax::NATIVE {
+        ShellSyntax::Posix => format!("export {}", assignments.join(" ")),
+        ShellSyntax::PowerShell => {
+            let pairs = assignments.iter().filter_map(|text| text.split_once('='));
+            let statements: Vec<String> = pairs
+                .map(|(name, value)| format!("$env:{name} = '{value}'"))
+                .collect();
+            statements.join("; ")
+        }
+    }
+}
+
+/// The command that removes a variable.
+pub fn format_unset(name: &str) -> String {
+    match ShellSyntax::NATIVE {
+        ShellSyntax::Posix => format!("unset {name}"),
+        ShellSyntax::PowerShell => format!("$env:{name} = $null"),
+    }
+}
+
 /// The quoted words of a command.
 #[derive(Debug, Default)]
 pub struct CommandLine {

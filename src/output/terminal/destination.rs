@@ -112,9 +112,7 @@ fn resolve_target(path: &Path) -> Result<PathBuf> {
     // This also fails on a loop of links, and on a link that the system forbids us to follow.
     match path.metadata() {
         Ok(metadata) if metadata.is_file() => {
-            return path
-                .canonicalize()
-                .map_err(|error| write_error(path, error));
+            return dunce::canonicalize(path).map_err(|error| write_error(path, error));
         }
         Ok(_) => {
             let cause = io::Error::other("it is not a regular file");

@@ -15,6 +15,7 @@ pub use self::overrides::ParameterOverrides;
 use super::mask::Secret;
 use super::origin::Origin;
 use crate::error::{Error, Result};
+use crate::platform::environment::PASSWORD_FILE;
 
 const URL_TEMPLATE: &str = "postgresql://USER@HOST:PORT/DATABASE";
 
@@ -142,7 +143,7 @@ fn with_default_hint(error: Error) -> Error {
         return error;
     }
     error.hint(format!(
-        "write it as {URL_TEMPLATE}, with the password in PGPASSWORD or ~/.pgpass"
+        "write it as {URL_TEMPLATE}, with the password in PGPASSWORD or {PASSWORD_FILE}"
     ))
 }
 

@@ -52,9 +52,9 @@ fn resolve_path(path: &Path, env: &Env) -> Result<PathBuf> {
     let absolute = env.absolute_path(path);
     let resolved = match (absolute.parent(), absolute.file_name()) {
         (Some(dir), Some(name)) if absolute.is_file() => {
-            dir.canonicalize().map(|dir| dir.join(name))
+            dunce::canonicalize(dir).map(|dir| dir.join(name))
         }
-        _ => absolute.canonicalize(),
+        _ => dunce::canonicalize(&absolute),
     };
     resolved.map_err(|cause| Error::usage(format!("cannot read {}", path.display())).because(cause))
 }

@@ -12,6 +12,7 @@ use sqlx::postgres::PgDatabaseError;
 
 use crate::error::{Error, ExitStatus};
 use crate::invocation::suggest::quote;
+use crate::platform::environment::PASSWORD_FILE;
 use crate::settings::{
     ConnectTarget, Host, HostNameCheck, Origin, ServerEndpoint, Sourced, SslMode, WantedServer,
 };
@@ -262,7 +263,7 @@ fn wrong_password(target: &ConnectTarget) -> Explanation {
     }
 
     let mut explained = explanation(format!("user {user} needs a password, but none was found"))
-        .hint("set PGPASSWORD, or add a line to ~/.pgpass");
+        .hint(format!("set PGPASSWORD, or add a line to {PASSWORD_FILE}"));
     for note in &target.notes {
         if note.contains("password file") {
             explained = explained.hint(format!("note that {note}"));
