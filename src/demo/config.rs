@@ -10,6 +10,7 @@ use serde::Deserialize;
 use super::database::DemoDatabase;
 use super::incident::SCHEMA;
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
 use crate::platform::{FileAccess, files};
 use crate::settings::{Env, demo_config_path};
 
@@ -18,6 +19,10 @@ const SAGAS: &str = include_str!("sagas.toml");
 
 const OPERATOR_PROFILE: &str = "demo";
 const APPROVER_PROFILE: &str = "demo-approver";
+
+const HEADER: &str = "# Written by `whizbang demo start` and removed by `whizbang demo stop`.\n";
+/// The line by which later commands know that the database is not on the private server.
+const PROVIDED_MARKER: &str = "# The database was named with --into.\n";
 
 pub struct DemoConfig {
     path: PathBuf,
@@ -47,22 +52,27 @@ impl DemoConfig {
         self.path.parent().unwrap_or(&self.path)
     }
 
-    /// Writes the file atomically, readable only by its owner.
-    ///
-    /// Only the private server has an approver, because the demo creates no role on any other.
-    pub fn write(&self, database: &DemoDatabase, approver_url: Option<&str>) -> Result<()> {
-        let mut text =
-            "# Written by `whizbang demo start` and removed by `whizbang demo stop`.\n".to_owned();
-        text += &format_profile(OPERATOR_PROFILE, database.url().reveal());
-        if let Some(url) = approver_url {
-            text += "# The approver, who logs in with a different database role.\n";
-            text += &format_profile(APPROVER_PROFILE, url);
-        }
+    /// Defines the profiles of the private server, which has an approver too.
+    pub fn write_private(&self, database: &DemoDatabase, approver_url: &str) -> Result<()> {
+        let operator = format_profile(OPERATOR_PROFILE, database.url().reveal());
+        let approver = format_profile(APPROVER_PROFILE, approver_url);
+        self.write(&format!(
+            "{HEADER}{operator}# The approver, who logs in with a different database role.\n\
+             {approver}{SAGAS}"
+        ))
+    }
 
-        self.replace(&(text + SAGAS))
+    pub fn write_provided(&self, database: &DemoDatabase) -> Result<()> {
+        let operator = format_profile(OPERATOR_PROFILE, database.url().reveal());
+        self.write(&format!("{HEADER}{PROVIDED_MARKER}{operator}{SAGAS}"))
+    }
+
+    fn write(&self, text: &str) -> Result<()> {
+        self.replace(text)
             .map_err(|error| dir_error(self.dir(), error))
     }
 
+    /// Writes the file atomically, readable only by its owner.
     fn replace(&self, text: &str) -> io::Result<()> {
         fs::create_dir_all(self.dir())?;
 
@@ -76,19 +86,18 @@ impl DemoConfig {
 
     /// The database that the user provided, if the demo runs in one.
     pub fn provided_database(&self, env: &Env) -> Result<Option<DemoDatabase>> {
-        // A damaged file must not prevent `demo stop` from removing it.
         let text = fs::read_to_string(&self.path).unwrap_or_default();
-        let Ok(SavedProfiles { profile }) = toml::from_str(&text) else {
-            return Ok(None);
-        };
-        if profile.contains_key(APPROVER_PROFILE) {
+        if !text.contains(PROVIDED_MARKER) {
             return Ok(None);
         }
 
-        let operator = profile.get(OPERATOR_PROFILE);
-        operator
-            .map(|operator| DemoDatabase::from_url(&operator.url, env))
-            .transpose()
+        let saved: Option<SavedProfiles> = toml::from_str(&text).ok();
+        let operator = saved.and_then(|mut saved| saved.profile.remove(OPERATOR_PROFILE));
+        let operator = operator.ok_or_else(|| {
+            Error::config(format!("{} is damaged", self.path.display()))
+                .hint(format!("remove it with {}", command!("demo stop")))
+        })?;
+        DemoDatabase::from_url(&operator.url, env).map(Some)
     }
 
     /// Removes the file, so that `--profile demo` reports that the demo is not running.

@@ -34,6 +34,8 @@ const INCIDENT_SCRIPTS: [&str; 10] = [
 /// A loop that renews the instances' heartbeats forever.
 const HEARTBEATS: &str = include_str!("sql/heartbeats.sql");
 
+const LOCK_OUT_OTHER_LOADS: &str = "SELECT pg_advisory_xact_lock(hashtext('whizbang demo'))";
+
 /// The ids that the tour uses.
 #[derive(Clone, Debug, FromRow)]
 pub struct TourIds {
@@ -64,20 +66,29 @@ pub enum InstanceLifetime {
 pub async fn load(database: &DemoDatabase) -> Result<()> {
     let mut connection = database.connect().await?;
     let mut transaction = connection.begin().await.map_err(setup_error)?;
+    // A second load waits here, and then finds the first one's result.
+    execute(&mut transaction, LOCK_OUT_OTHER_LOADS).await?;
     require_empty(database, &fetch_contents(&mut transaction).await?)?;
 
-    execute(&mut transaction, include_str!("sql/00_schema.sql")).await?;
-    migrate::apply_whizbang(&mut transaction, SchemaShape::NEWEST).await?;
-    migrate::apply(&mut transaction).await?;
-
-    execute(&mut transaction, "SET search_path = orders").await?;
-    for script in INCIDENT_SCRIPTS {
-        execute(&mut transaction, script).await?;
-    }
+    create_contents(&mut transaction).await.map_err(|error| {
+        error.hint("the database must be writable, use UTF-8, and belong to the role in the URL")
+    })?;
     transaction.commit().await.map_err(setup_error)?;
 
     execute(&mut connection, "ANALYZE").await?;
     connection.close().await.map_err(setup_error)
+}
+
+async fn create_contents(connection: &mut PgConnection) -> Result<()> {
+    execute(connection, include_str!("sql/00_schema.sql")).await?;
+    migrate::apply_whizbang(connection, SchemaShape::NEWEST).await?;
+    migrate::apply(connection).await?;
+
+    execute(connection, "SET search_path = orders").await?;
+    for script in INCIDENT_SCRIPTS {
+        execute(connection, script).await?;
+    }
+    Ok(())
 }
 
 fn require_empty(database: &DemoDatabase, contents: &DatabaseContents) -> Result<()> {
@@ -185,5 +196,10 @@ pub(super) async fn execute(connection: &mut PgConnection, sql: &'static str) ->
 }
 
 pub(super) fn setup_error(error: sqlx::Error) -> Error {
-    Error::new(ExitStatus::Failed, "cannot set up the demo's database").because(error)
+    let failure = Error::new(ExitStatus::Failed, "cannot set up the demo's database");
+    match error.as_database_error() {
+        // sqlx would add a line number of the server's own source code.
+        Some(reported) => failure.because(anyhow::Error::msg(reported.message().to_owned())),
+        None => failure.because(error),
+    }
 }

@@ -3,9 +3,10 @@
 //! This module may use `error`, `settings`, `domain` and the connections and migrations of `store`,
 //! but no command.
 
+#![cfg_attr(windows, expect(dead_code, reason = "there is no private server"))]
+
 pub mod config;
 pub mod database;
-#[cfg_attr(windows, expect(dead_code, reason = "there is no private server"))]
 pub mod incident;
 pub mod work;
 pub mod worker;

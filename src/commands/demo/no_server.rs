@@ -15,7 +15,7 @@ pub(super) async fn start(
     _fresh: bool,
 ) -> Result<DemoDatabase> {
     let docker = "docker run -d -p 127.0.0.1:5433:5432 -e POSTGRES_PASSWORD=demo postgres";
-    let demo = command!("demo --into postgresql://postgres:demo@localhost:5433/postgres");
+    let demo = command!("demo --into postgresql://postgres:demo@127.0.0.1:5433/postgres");
 
     Err(
         Error::usage("the demo can't start its own server on Windows")

@@ -6,56 +6,68 @@ use super::status::{DemoState, DemoStatus};
 use crate::demo::config::DemoConfig;
 use crate::demo::database::DemoDatabase;
 use crate::demo::incident::{self, InstanceLifetime};
-use crate::error::Result;
+use crate::error::{Error, Result};
+use crate::invocation::suggest::command;
 use crate::output::terminal::Console;
+use crate::settings::Env;
 
 /// Loads the incident, which is refused unless the database is empty.
-pub(super) async fn load(
-    console: &mut Console,
-    config: &DemoConfig,
-    database: &DemoDatabase,
-) -> Result<()> {
-    console.note(&format!(
-        "Loading the sample incident into {database}. This takes a few seconds."
-    ));
+pub(super) async fn load(console: &mut Console, database: &DemoDatabase) -> Result<()> {
+    let progress = console.start_progress("loading the sample incident", None);
     incident::load(database).await?;
-    activate(config, database).await
+    drop(progress);
+
+    console.note(&format!("Loaded the sample incident into {database}."));
+    Ok(())
 }
 
-/// Loads the incident, unless the database has it from an earlier run.
-pub(super) async fn load_or_resume(
-    console: &mut Console,
-    config: &DemoConfig,
-    database: &DemoDatabase,
-) -> Result<()> {
-    if !incident::is_loaded(database).await? {
-        return load(console, config, database).await;
+/// Fails unless the database still holds the demo. Its address may lead to a real service by now.
+pub(super) async fn require_loaded(database: &DemoDatabase) -> Result<()> {
+    if incident::is_loaded(database).await? {
+        return Ok(());
     }
 
-    console.note(&format!(
-        "{database} already holds the demo, and your changes to it are kept."
-    ));
-    activate(config, database).await
+    let message = format!("{database} no longer holds the demo; nothing was changed");
+    let start = command!("demo start --into URL");
+    Err(Error::conflict(message).hint(format!("load it into an empty database with {start}")))
 }
 
-async fn activate(config: &DemoConfig, database: &DemoDatabase) -> Result<()> {
-    // The profile comes first, so that `demo stop` can find every session that was started.
-    let approver_url = None;
-    config.write(database, approver_url)?;
+/// Makes a database that holds the incident the one that `--profile demo` uses.
+pub(super) async fn activate(
+    console: &mut Console,
+    config: &DemoConfig,
+    env: &Env,
+    database: &DemoDatabase,
+) -> Result<()> {
+    // `demo stop` can only find the session in the profile's database. So the previous session ends
+    // before the profile changes, and the next one starts after it.
+    stop(console, config, env).await;
+    config.write_provided(database)?;
     incident::keep_alive(database, InstanceLifetime::OneDay).await
 }
 
-/// Ends the demo's session. The server may be gone already, so a failure is only a warning.
-pub(super) async fn stop(console: &mut Console, database: &DemoDatabase) {
-    match incident::stop_instances(database).await {
-        Ok(()) => console.note(&format!(
-            "Stopped the demo. Its data stays in {database} until you drop that database."
-        )),
-        Err(error) => console.warn(&format!(
-            "could not end the demo's session, which ends by itself within a day: {}",
+/// Ends the demo's session if it uses a provided database, and returns that database. Its server
+/// may be gone already, so a failure is only a warning.
+pub(super) async fn stop(
+    console: &mut Console,
+    config: &DemoConfig,
+    env: &Env,
+) -> Option<DemoDatabase> {
+    let stopping = async {
+        let database = config.provided_database(env)?;
+        if let Some(database) = &database {
+            incident::stop_instances(database).await?;
+        }
+        Ok(database)
+    };
+
+    stopping.await.unwrap_or_else(|error: Error| {
+        console.warn(&format!(
+            "could not end the demo's earlier session, which ends by itself within a day: {}",
             error.message_with_causes()
-        )),
-    }
+        ));
+        None
+    })
 }
 
 pub(super) async fn status(database: DemoDatabase) -> Result<DemoStatus> {

@@ -29,9 +29,9 @@ pub struct DemoArgs {
 
 #[derive(Clone, Debug, Subcommand)]
 enum DemoCommand {
-    /// Start the demo server without running the tour
+    /// Start the demo without running the tour
     Start {
-        /// Reset the incident if the server is already running
+        /// Reset the incident if the private server is already running
         #[arg(long)]
         fresh: bool,
 
@@ -101,7 +101,8 @@ impl DemoArgs {
     }
 }
 
-/// Directs each subcommand to the private server or to the provided database.
+/// Directs each subcommand to the private server or to the provided database. A database that was
+/// provided stays the demo's until `demo stop`, or until another is provided.
 struct Demo<'d> {
     console: &'d mut Console,
     config: DemoConfig,
@@ -113,20 +114,50 @@ impl Demo<'_> {
     async fn tour(&mut self, into: Option<&str>) -> Result<ExitStatus> {
         let database = if let Some(url) = into {
             let database = DemoDatabase::from_url(url, self.env)?;
-            provided::load(self.console, &self.config, &database).await?;
+            provided::load(self.console, &database).await?;
+            provided::activate(self.console, &self.config, self.env, &database).await?;
             database
         } else {
-            let fresh = true;
-            server::start(self.console, &self.config, self.env, fresh).await?
+            self.reset_private_server().await?
         };
 
         tour::run(self.console, &database).await
     }
 
+    async fn reset_private_server(&mut self) -> Result<DemoDatabase> {
+        if let Some(database) = self.config.provided_database(self.env)? {
+            let message = format!("the demo uses {database}, which whizbang doesn't reset");
+            return Err(Error::conflict(message)
+                .hint(format!(
+                    "name an empty database with {}",
+                    command!("demo --into URL")
+                ))
+                .hint(format!(
+                    "or leave that database with {}",
+                    command!("demo stop")
+                )));
+        }
+
+        let fresh = true;
+        server::start(self.console, &self.config, self.env, fresh).await
+    }
+
     async fn start(&mut self, into: Option<&str>, fresh: bool) -> Result<ExitStatus> {
         if let Some(url) = into {
             let database = DemoDatabase::from_url(url, self.env)?;
-            provided::load_or_resume(self.console, &self.config, &database).await?;
+            if incident::is_loaded(&database).await? {
+                self.console.note(&format!(
+                    "{database} already holds the demo, and your changes to it are kept."
+                ));
+            } else {
+                provided::load(self.console, &database).await?;
+            }
+            provided::activate(self.console, &self.config, self.env, &database).await?;
+        } else if fresh {
+            self.reset_private_server().await?;
+        } else if let Some(database) = self.config.provided_database(self.env)? {
+            provided::require_loaded(&database).await?;
+            provided::activate(self.console, &self.config, self.env, &database).await?;
         } else {
             server::start(self.console, &self.config, self.env, fresh).await?;
         }
@@ -135,27 +166,25 @@ impl Demo<'_> {
     }
 
     async fn work(&mut self, time: Option<Duration>) -> Result<ExitStatus> {
-        let Some(database) = self.config.provided_database(self.env)? else {
-            let database = server::find_database(&self.config, self.env)?.ok_or_else(|| {
+        let database = if let Some(database) = self.config.provided_database(self.env)? {
+            provided::require_loaded(&database).await?;
+            database
+        } else {
+            server::find_database(&self.config, self.env)?.ok_or_else(|| {
                 Error::new(ExitStatus::Unavailable, "the demo server is not running")
                     .hint(format!("start it with {}", command!("demo start")))
-            })?;
-            return work::run(self.console, &database, time).await;
+            })?
         };
 
-        // The worker discards messages, and the address may lead to a real service by now.
-        if !incident::is_loaded(&database).await? {
-            let message = format!("{database} no longer holds the demo; nothing was changed");
-            let start = command!("demo start --into URL");
-            return Err(Error::conflict(message).hint(format!("load it again with {start}")));
-        }
         work::run(self.console, &database, time).await
     }
 
     async fn stop(&mut self, delete: bool) -> Result<ExitStatus> {
-        let provided = self.config.provided_database(self.env)?;
+        let provided = provided::stop(self.console, &self.config, self.env).await;
         if let Some(database) = &provided {
-            provided::stop(self.console, database).await;
+            self.console.note(&format!(
+                "Stopped the demo. Nothing in {database} was deleted."
+            ));
         }
 
         if server::stop(&self.config, self.env)? {

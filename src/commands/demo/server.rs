@@ -56,7 +56,7 @@ pub(super) async fn start(
 
     let database = private::database(&server, env)?;
     incident::keep_alive(&database, InstanceLifetime::UntilServerStops).await?;
-    config.write(&database, Some(&private::approver_url(&server)))?;
+    config.write_private(&database, &private::approver_url(&server))?;
     Ok(database)
 }
 

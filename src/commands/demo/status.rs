@@ -39,8 +39,8 @@ impl DemoStatus {
     fn next_command(&self) -> String {
         let arguments = match (self.state, &self.private_server) {
             (DemoState::Running, _) => "--profile demo overview",
-            (_, Some(_)) => "demo start",
-            (_, None) => "demo start --into URL",
+            (DemoState::Absent, None) => "demo start --into URL",
+            _ => "demo start",
         };
         format!("{} {arguments}", program_name())
     }
@@ -111,7 +111,11 @@ pub(super) fn print(console: &mut Console, status: DemoStatus) -> Result<ExitSta
     screen.indented(|details| {
         details.fields([
             ("Folder", status.dir().map(Text::data)),
-            ("URL", status.url().map(Text::data)),
+            match status.private_server {
+                Some(_) => ("URL", status.url().map(Text::data)),
+                // A connection string with a password is redacted whole.
+                None => ("Database", status.database.as_ref().map(Text::data)),
+            },
         ]);
     });
     console.show(&screen)?;

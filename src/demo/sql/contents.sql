@@ -16,7 +16,12 @@ WITH object (class, id) AS (
     UNION ALL
     SELECT tableoid, oid FROM pg_publication
     UNION ALL
-    SELECT tableoid, oid FROM pg_foreign_server
+    SELECT tableoid, oid FROM pg_foreign_data_wrapper
+    UNION ALL
+    SELECT tableoid, oid FROM pg_cast WHERE oid >= 16384
+    UNION ALL
+    -- pg_depend doesn't record what is in pg_catalog.
+    SELECT tableoid, oid FROM pg_proc WHERE oid >= 16384 AND pronamespace = 'pg_catalog'::regnamespace
     UNION ALL
     SELECT 'pg_subscription'::regclass, oid FROM pg_subscription
     WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())

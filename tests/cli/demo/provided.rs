@@ -63,6 +63,10 @@ async fn a_database_with_anything_in_it_is_refused() {
             "DROP FUNCTION f",
         ),
         ("CREATE TYPE e AS ENUM ()", "DROP TYPE e"),
+        (
+            "CREATE FOREIGN DATA WRAPPER w",
+            "DROP FOREIGN DATA WRAPPER w",
+        ),
         ("SELECT lo_create(7)", "SELECT lo_unlink(7)"),
         (&template(true), &template(false)),
     ] {
@@ -129,4 +133,24 @@ async fn the_password_is_saved_privately_and_never_printed() {
 
     let config = demo.0.path().join("config.toml").metadata().unwrap();
     assert_eq!(config.permissions().mode() & 0o777, 0o600);
+}
+
+#[tokio::test]
+async fn the_demo_stays_in_one_database_until_another_is_named() {
+    let first = TestDatabase::empty().await;
+    let second = TestDatabase::empty().await;
+    let demo = Demo::new();
+    demo.run(&["demo", "start", "--into", &first.url()])
+        .expect_status(0);
+
+    demo.run(&["demo"]).expect_status(6);
+    demo.run(&["demo", "start", "--fresh"]).expect_status(6);
+    let resumed = demo.run(&["demo", "start", "-o", "json"]).expect_status(0);
+    assert_eq!(resumed.json()["data"][0]["database"], first.name());
+    assert_eq!(first.scalar::<i64>(COUNT_HEARTBEATS).await, 1);
+
+    demo.run(&["demo", "start", "--into", &second.url()])
+        .expect_status(0);
+    assert_eq!(first.scalar::<i64>(COUNT_HEARTBEATS).await, 0);
+    assert_eq!(second.scalar::<i64>(COUNT_HEARTBEATS).await, 1);
 }
