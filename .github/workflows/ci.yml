@@ -62,11 +62,5 @@ jobs:
         run: cargo clippy --locked -- -D warnings
       - name: Build
         run: cargo build --locked
-      - name: Start PostgreSQL
-        # The runner's image has the server programs in PGBIN.
-        run: |
-          echo smoke >"$RUNNER_TEMP/password"
-          "$PGBIN/initdb" -D "$RUNNER_TEMP/data" -U postgres -E UTF8 -A scram-sha-256 --pwfile "$RUNNER_TEMP/password"
-          "$PGBIN/pg_ctl" -D "$RUNNER_TEMP/data" -o '-p 5433' -l "$RUNNER_TEMP/server.log" start >/dev/null 2>&1
       - name: Run the smoke test
-        run: tests/windows/smoke target/debug/whizbang.exe postgresql://postgres:smoke@localhost:5433/postgres
+        run: tests/windows/native target/debug/whizbang.exe

@@ -5,6 +5,8 @@ name: release
 on:
   push:
     tags: ["v*"]
+  # A rehearsal, which publishes nothing.
+  workflow_dispatch:
 
 permissions: {}
 
@@ -57,6 +59,7 @@ jobs:
           rustup toolchain install stable --profile minimal
           rustup default stable
       - name: Compare the tag with the version
+        if: github.event_name == 'push'
         run: test "v$(cargo pkgid | sed 's/.*[#@]//')" = "$GITHUB_REF_NAME"
       - name: Install cargo-deb
         if: runner.os == 'Linux'
@@ -76,8 +79,14 @@ jobs:
       - name: Build the packages
         run: packaging/build
       - name: Try the packages
-        run: packaging/check
-      - name: Leave the package that lists the platforms to one job
+        run: |
+          # The check would skip the .NET tool if the SDK did not work.
+          dotnet --version
+          packaging/check
+      - name: Run the smoke test
+        if: runner.os == 'Windows'
+        run: tests/windows/native target/release/whizbang.exe
+      - name: Remove the duplicate of the package that lists the platforms
         if: matrix.runner != 'ubuntu-24.04'
         run: rm target/packages/whizbang-ops.[0-9]*
       - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
@@ -87,6 +96,7 @@ jobs:
           if-no-files-found: error
 
   publish:
+    if: github.event_name == 'push'
     needs: build
     runs-on: ubuntu-latest
     timeout-minutes: 10
