@@ -29,8 +29,9 @@ const ENVIRONMENT: [(&str, &str); 11] = [
 ];
 
 /// Times and ages, with their masks.
-const TIMING: [(&str, &str); 5] = [
+const TIMING: [(&str, &str); 6] = [
     (TIME, "[time]"),
+    (r"\b\d+ms ago\b", "now"),
     (r"\b\d+(?:\.\d+)? ?(?:ms|µs|us|ns)\b", "[span]"),
     (r"\b\d+[dhm](?: \d+[hms])*\b", "[span]"),
     (r"\b\d+s ago\b", "now"),
@@ -142,7 +143,7 @@ fn replace_in_columns(line: &str, pattern: &Regex, placeholder: &str) -> String 
 /// paragraph that has such a value, and compared exactly everywhere else. So is the point at which
 /// a last column is cut.
 pub fn for_comparison(redacted: &str) -> String {
-    static MASKS: LazyLock<[(Regex, &str); 5]> =
+    static MASKS: LazyLock<[(Regex, &str); 6]> =
         LazyLock::new(|| TIMING.map(|(pattern, mask)| (Regex::new(pattern).unwrap(), mask)));
     static VARIES: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"\[(time|span|socket|temp|port|version|era|actor)\]|\bnow\b").unwrap()

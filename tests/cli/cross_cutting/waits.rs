@@ -111,7 +111,8 @@ async fn a_pipeline_shows_progress_once_its_input_has_ended() {
         .args(["dlq", "hold", "-", "--dry-run", "--lock-timeout", "60s"])
         .with_wrapper(["sh", "-c", &script]);
 
-    hold.spawn_on_terminal().expect_screen("checking items");
+    hold.spawn_on_terminal()
+        .expect_screen("waiting for the database");
 }
 
 #[tokio::test]
