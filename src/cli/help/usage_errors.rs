@@ -6,7 +6,7 @@ use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use crate::base::ids::{MalformedId, ShortId};
-use crate::domain::redact::command_line::redact_url;
+use crate::domain::redact::command_line::redact_stray_argument;
 use crate::error::Error;
 use crate::flags::ids::unresolved_short_id_error;
 use crate::invocation::suggest::{self, command, quote};
@@ -169,18 +169,9 @@ fn context_value(error: &clap::Error, kind: ContextKind) -> Option<String> {
 
 fn context_values(error: &clap::Error, kind: ContextKind) -> Vec<String> {
     match error.get(kind) {
-        Some(ContextValue::String(text)) => vec![without_password(text)],
+        Some(ContextValue::String(text)) => vec![redact_stray_argument(text)],
         Some(ContextValue::Strings(texts)) => texts.clone(),
         _ => Vec::new(),
-    }
-}
-
-/// A misplaced argument may be a connection string, and errors end up in logs.
-fn without_password(argument: &str) -> String {
-    if argument.contains("://") || argument.contains('=') {
-        redact_url(argument)
-    } else {
-        argument.to_owned()
     }
 }
 
