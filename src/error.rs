@@ -205,6 +205,21 @@ impl Error {
         text
     }
 
+    /// Rewrites the message, its causes and the hints.
+    #[must_use]
+    pub fn map_text(mut self, rewrite: impl Fn(&str) -> String) -> Self {
+        // Callers may still inspect the cause, so it is merged into the message only if need be.
+        let message = self.message_with_causes();
+        let rewritten = rewrite(&message);
+        if rewritten != message {
+            self.message = rewritten;
+            self.source = None;
+        }
+
+        self.hints = self.hints.iter().map(|hint| rewrite(hint)).collect();
+        self
+    }
+
     pub fn status(&self) -> ExitStatus {
         self.status
     }

@@ -4,6 +4,7 @@ pub mod args;
 mod fleet;
 pub mod help;
 mod parse;
+mod passwords;
 pub mod report_kinds;
 mod short_ids;
 
@@ -15,6 +16,7 @@ use clap::CommandFactory;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use self::parse::{ParsedCommand, parse_command_line};
+use self::passwords::ArgumentPasswords;
 use self::short_ids::ShortIds;
 use crate::base::instant::Instant;
 use crate::changes::request;
@@ -116,7 +118,10 @@ fn parse_and_run(
             };
             execute(command, launch, &mut console, &short_ids)
         })
-        .unwrap_or_else(|error| failure_mode.report(&mut console, &error).into());
+        .unwrap_or_else(|error| {
+            let error = ArgumentPasswords::find(&to_lossy_strings(argv)).hide_in(error);
+            failure_mode.report(&mut console, &error).into()
+        });
     console.print_next_steps();
     conclusion
 }
@@ -218,6 +223,7 @@ fn execute(
 
     let notification = notify_options(&command.args).map(|options| (options, launch.clone()));
     let failure_mode = FailureMode::for_command(&command);
+    let passwords = ArgumentPasswords::find(&launch.argv);
 
     let result = if let Some(name) = launch.globals.connection.fleet.clone() {
         fleet::run(&name, command, launch, console)
@@ -226,6 +232,7 @@ fn execute(
     } else {
         run_on_database(command, launch, console, short_ids)
     };
+    let result = result.map_err(|error| passwords.hide_in(error));
 
     // Print the result before posting it, which may take a while.
     let conclusion = match &result {
@@ -408,6 +415,7 @@ fn report_usage_error(
 
     let error = unquoted_reason_error(error, argv)
         .unwrap_or_else(|| help::explain(&Cli::full_command(), error));
+    let error = ArgumentPasswords::find(&to_lossy_strings(argv)).hide_in(error);
     if is_check(argv) {
         return check::report_failure(&mut console, &error, CheckState::Unknown);
     }

@@ -8,7 +8,6 @@ use uuid::Uuid;
 
 use crate::base::ids::ShortId;
 use crate::base::text::escape_terminal;
-use crate::domain::redact::command_line::redact_stray_argument;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::blocking::interruptible;
 use crate::input::ids::{IdList, MalformedEntry};
@@ -95,7 +94,7 @@ impl IdArgs {
 
 /// The error for input without any valid id. It names the first malformed one.
 fn no_valid_id_error(first: &MalformedEntry) -> Error {
-    let word = &redact_stray_argument(&first.word);
+    let word = &first.word;
     let location = match first.line {
         Some(line) if word.is_empty() => {
             return Error::usage(format!("no id found on line {line} or any other line"));

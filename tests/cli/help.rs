@@ -241,8 +241,20 @@ fn a_mistyped_command_line_gets_a_suggestion() {
 #[test]
 fn a_misplaced_connection_string_is_not_printed_with_its_password() {
     for secret in ["postgresql://ann:s3cret@db/shop", "Host=db;Password=s3cret"] {
-        for command in [&[][..], &["demo"], &["demo", "start"], &["dlq", "show"]] {
-            let refused = run(&[command, &[secret]].concat()).expect_status(2);
+        for command in [
+            "",
+            "demo",
+            "demo start",
+            "dlq show",
+            "help",
+            "--profile",
+            "check --profile",
+        ] {
+            let args: Vec<&str> = command.split_whitespace().chain([secret]).collect();
+            let refused = run(&args);
+
+            assert_ne!(refused.status, 0, "{refused:#?}");
+            assert!(!refused.stdout.contains("s3cret"), "{refused:#?}");
             assert!(!refused.stderr.contains("s3cret"), "{refused:#?}");
         }
     }

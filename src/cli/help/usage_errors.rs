@@ -6,7 +6,6 @@ use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use crate::base::ids::{MalformedId, ShortId};
-use crate::domain::redact::command_line::redact_stray_argument;
 use crate::error::Error;
 use crate::flags::ids::unresolved_short_id_error;
 use crate::invocation::suggest::{self, command, quote};
@@ -169,7 +168,7 @@ fn context_value(error: &clap::Error, kind: ContextKind) -> Option<String> {
 
 fn context_values(error: &clap::Error, kind: ContextKind) -> Vec<String> {
     match error.get(kind) {
-        Some(ContextValue::String(text)) => vec![redact_stray_argument(text)],
+        Some(ContextValue::String(text)) => vec![text.clone()],
         Some(ContextValue::Strings(texts)) => texts.clone(),
         _ => Vec::new(),
     }

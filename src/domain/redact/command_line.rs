@@ -30,15 +30,6 @@ pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
     result
 }
 
-/// Makes an argument safe to quote in a usage error. It may be a misplaced connection string.
-pub fn redact_stray_argument(argument: &str) -> String {
-    if argument.contains("://") || argument.contains('=') {
-        redact_url(argument)
-    } else {
-        argument.to_owned()
-    }
-}
-
 /// Redacts the argument `name=value`. Returns `None` if it contains no sensitive name.
 fn redact_assignment(redactor: &Redactor, name: &str, value: &str) -> Option<String> {
     if takes_secret(redactor, name) {
