@@ -55,13 +55,16 @@ pub fn choose(question: &str, items: &[String]) -> Result<usize> {
     chosen.ok_or_else(declined_error)
 }
 
-/// Runs one of dialoguer's prompts.
+/// Runs a prompt. Every prompt must go through this, or it would ignore Ctrl-C on Windows.
 fn ask<T: Send + 'static>(
     prompt: impl FnOnce() -> dialoguer::Result<T> + Send + 'static,
 ) -> Result<T> {
     read_answer(|| Ok(prompt()?)).map_err(|error| {
-        // Some prompts hide the cursor, and don't restore it after Ctrl-C.
-        let _ = Term::stderr().show_cursor();
+        // A prompt leaves its line unfinished after Ctrl-C, and may have hidden the cursor.
+        let terminal = Term::stderr();
+        let _ = terminal
+            .write_line("")
+            .and_then(|()| terminal.show_cursor());
         prompt_error(error.into())
     })
 }
@@ -152,7 +155,8 @@ pub fn prompt_line(question: &str, default: Option<&str>) -> Result<String> {
 
 /// Waits for Enter or `q`, then erases the question. Returns `true` for Enter.
 pub fn wait_for_enter(question: &str) -> Result<bool> {
-    read_enter_or_quit(question).map_err(|error| prompt_error(dialoguer::Error::IO(error)))
+    let question = question.to_owned();
+    ask(move || Ok(read_enter_or_quit(&question)?))
 }
 
 fn read_enter_or_quit(question: &str) -> std::io::Result<bool> {
