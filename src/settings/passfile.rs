@@ -10,7 +10,7 @@ use super::mask::Secret;
 use super::origin::{Origin, Sourced};
 use super::servers::Host;
 use crate::input::limits::{MAX_SETTINGS_BYTES, read_bytes};
-use crate::input::unicode::without_byte_order_mark;
+use crate::input::unicode::{utf8_reader, without_byte_order_mark};
 use crate::platform::environment::{PASSWORD_FILE, SOCKET_DIRS};
 use crate::platform::files::is_open_to_others;
 
@@ -50,16 +50,16 @@ pub(super) fn find(
         return None;
     }
 
-    let bytes =
-        match std::fs::File::open(&path).and_then(|file| read_bytes(file, MAX_SETTINGS_BYTES)) {
-            Ok(bytes) => bytes,
-            Err(cause) => {
-                notes.push(format!(
-                    "the password file {display_path} is ignored: {cause}"
-                ));
-                return None;
-            }
-        };
+    let reader = std::fs::File::open(&path).and_then(utf8_reader);
+    let bytes = match reader.and_then(|reader| read_bytes(reader, MAX_SETTINGS_BYTES)) {
+        Ok(bytes) => bytes,
+        Err(cause) => {
+            notes.push(format!(
+                "the password file {display_path} is ignored: {cause}"
+            ));
+            return None;
+        }
+    };
 
     // Skip lines that aren't UTF-8, so that the others can still match.
     let password = bytes

@@ -23,7 +23,7 @@ pub(super) async fn load(console: &mut Console, database: &DemoDatabase) -> Resu
 
 /// Fails unless the database still holds the demo. Its address may lead to a real service by now.
 pub(super) async fn require_loaded(database: &DemoDatabase) -> Result<()> {
-    if incident::is_loaded(database).await? {
+    if holds_demo(database).await? {
         return Ok(());
     }
 
@@ -53,25 +53,35 @@ pub(super) async fn stop(
     config: &DemoConfig,
     env: &Env,
 ) -> Option<DemoDatabase> {
-    let stopping = async {
-        let database = config.provided_database(env)?;
-        if let Some(database) = &database {
-            incident::stop_instances(database).await?;
-        }
-        Ok(database)
+    let (database, stopped) = match config.provided_database(env).transpose()? {
+        Ok(database) => (
+            Some(database.clone()),
+            incident::stop_instances(&database).await,
+        ),
+        Err(error) => (None, Err(error)),
     };
 
-    stopping.await.unwrap_or_else(|error: Error| {
+    if let Err(error) = stopped {
         console.warn(&format!(
             "could not end the demo's earlier session, which ends by itself within a day: {}",
             error.message_with_causes()
         ));
-        None
+    }
+    database
+}
+
+/// Whether the saved database holds the demo. If it can't be reached, the error offers a way out.
+async fn holds_demo(database: &DemoDatabase) -> Result<bool> {
+    incident::is_loaded(database).await.map_err(|error| {
+        error.hint(format!(
+            "to leave that database, run {}",
+            command!("demo stop")
+        ))
     })
 }
 
 pub(super) async fn status(database: DemoDatabase) -> Result<DemoStatus> {
-    let state = if !incident::is_loaded(&database).await? {
+    let state = if !holds_demo(&database).await? {
         DemoState::Absent
     } else if incident::are_instances_alive(&database).await? {
         DemoState::Running

@@ -14,7 +14,7 @@ use crate::domain::runbook::Runbook;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::audit_text::AuditText;
 use crate::invocation::shell::quote_argument;
-use crate::invocation::suggest::with_program_name;
+use crate::invocation::suggest::{program_name, with_program_name};
 use crate::output::terminal::Console;
 use crate::session::child_process;
 use crate::session::context::Context;
@@ -98,8 +98,9 @@ impl RunbookArgs {
                 .map(|arg| quote_argument(arg))
                 .collect();
             console.note(&format!(
-                "  {number}. {}: whizbang {}",
+                "  {number}. {}: {} {}",
                 step.name,
+                program_name(),
                 args.join(" ")
             ));
         }
