@@ -30,12 +30,12 @@ pub struct DemoConfig {
 
 /// The part of the file that is read back.
 #[derive(Deserialize)]
-struct SavedProfiles {
-    profile: BTreeMap<String, SavedProfile>,
+struct DemoConfigFile {
+    profile: BTreeMap<String, DemoProfile>,
 }
 
 #[derive(Deserialize)]
-struct SavedProfile {
+struct DemoProfile {
     url: String,
 }
 
@@ -91,7 +91,7 @@ impl DemoConfig {
             return Ok(None);
         }
 
-        let saved: Option<SavedProfiles> = toml::from_str(&text).ok();
+        let saved: Option<DemoConfigFile> = toml::from_str(&text).ok();
         let operator = saved.and_then(|mut saved| saved.profile.remove(OPERATOR_PROFILE));
         let operator = operator.ok_or_else(|| {
             Error::config(format!("{} is damaged", self.path.display()))

@@ -486,8 +486,12 @@ fn only_the_terminal_layer_prints() {
         for word in words {
             // The package manager's output is redirected to standard error.
             let hands_over = source.name == "demo/packages" && word == "io::stderr()";
+            // Windows has no call that runs the default action of Ctrl-C.
+            let acts_for_signal =
+                source.name == "platform/windows/signals" && word == "process::exit";
             let allowed = source.name.starts_with("output/terminal") && word.starts_with("io::")
-                || hands_over;
+                || hands_over
+                || acts_for_signal;
             assert!(
                 allowed || !source.code.contains(word),
                 "{} has {word}",

@@ -16,6 +16,11 @@ fn no_two_types_share_a_name() {
 
     let mut files_by_type: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
     for file in files(&root(), "rs") {
+        // Windows has its own version of each type in `platform/unix`.
+        if file.starts_with(root().join("platform/windows")) {
+            continue;
+        }
+
         let code = fs::read_to_string(&file).unwrap();
         for captures in definition.captures_iter(&code) {
             let name = captures[1].to_owned();
