@@ -135,7 +135,9 @@ pub fn open_id_source<'c>(
     if argument == "-" {
         if console.is_interactive() {
             console.note(&format!(
-"type or paste the ids, one per line, then press {END_OF_INPUT_KEYS} on an empty line"));
+                "type or paste the ids, one per line, then press {END_OF_INPUT_KEYS} on an empty \
+                 line"
+            ));
         }
         return Ok(Some(("standard input", Box::new(console.stdin()))));
     }

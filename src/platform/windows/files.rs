@@ -74,7 +74,9 @@ fn current_user_only(inheritance: &str) -> io::Result<LocalBox<SecurityDescripto
 /// Replaces the whole ACL, including what the file has inherited.
 fn replace_acl(file: &mut File, descriptor: &SecurityDescriptor) -> io::Result<()> {
     let parts = SecurityInformation::Dacl | SecurityInformation::ProtectedDacl;
-    let (owner, group, audit_acl) = (None, None, None);
+    let owner = None;
+    let group = None;
+    let audit_acl = None;
     let acl = descriptor.dacl();
 
     SetSecurityInfo(file, SE_FILE_OBJECT, parts, owner, group, acl, audit_acl).map_err(|error| {
