@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use sqlx::postgres::PgConnection;
-use sqlx::{Connection, Executor, FromRow};
+use sqlx::{Connection, Executor, FromRow, Row};
 use uuid::Uuid;
 
 use super::database::DemoDatabase;
@@ -36,12 +36,15 @@ const HEARTBEATS: &str = include_str!("sql/heartbeats.sql");
 
 const LOCK_OUT_OTHER_LOADS: &str = "SELECT pg_advisory_xact_lock(hashtext('whizbang demo'))";
 
-/// The ids that the tour uses.
-#[derive(Clone, Debug, FromRow)]
-pub struct TourIds {
+/// Something that a step of the tour names by its id.
+#[derive(Clone, Copy, strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
+pub enum TourSubject {
     /// The outbox row that an operator parked.
-    pub parked_message: Uuid,
-    pub parked_stream: Uuid,
+    ParkedMessage,
+    ParkedStream,
+    /// The operation that promoted the parked message.
+    Promotion,
 }
 
 /// What a database holds.
@@ -178,13 +181,17 @@ async fn has_heartbeats(connection: &mut PgConnection) -> Result<bool> {
         .map_err(setup_error)
 }
 
-/// Looks up the ids that the tour uses. The incident must not have been changed yet.
-pub async fn fetch_tour_ids(database: &DemoDatabase) -> Result<TourIds> {
+pub async fn fetch_id(database: &DemoDatabase, subject: TourSubject) -> Result<Uuid> {
     let mut connection = database.connect().await?;
-    sqlx::query_as(include_str!("sql/tour_ids.sql"))
-        .fetch_one(&mut connection)
+    let ids = sqlx::query(include_str!("sql/tour_ids.sql"))
+        .fetch_optional(&mut connection)
         .await
-        .map_err(setup_error)
+        .map_err(setup_error)?;
+
+    let column: &str = subject.into();
+    ids.and_then(|ids| ids.try_get(column).ok()).ok_or_else(|| {
+        Error::conflict("the incident has changed too much for the tour to continue")
+    })
 }
 
 pub(super) async fn execute(connection: &mut PgConnection, sql: &'static str) -> Result<()> {

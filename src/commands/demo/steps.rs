@@ -1,12 +1,16 @@
 //! The steps of the demo tour, which follow an on-call engineer through one incident.
 
-use crate::demo::incident::TourIds;
-use crate::invocation::shell::quote_argument;
+use crate::demo::database::DemoDatabase;
+use crate::demo::incident::{self, TourSubject};
+use crate::error::Result;
 
 pub(super) struct TourStep {
     pub explanation: &'static str,
-    /// The command's arguments, separated by spaces.
-    command: fn(&TourIds) -> String,
+    /// The command and its flags, separated by spaces.
+    command: &'static str,
+    /// The command gets this id. Someone may be using the demo in another terminal, so no step may
+    /// rely on a default such as "the latest change".
+    subject: Option<TourSubject>,
     /// The reason, if the step makes a change.
     reason: Option<&'static str>,
 }
@@ -14,48 +18,50 @@ pub(super) struct TourStep {
 pub(super) const STEPS: &[TourStep] = &[
     TourStep {
         explanation: "You have been paged. See what needs attention.",
-        command: |_| "overview".to_owned(),
+        command: "overview",
+        subject: None,
         reason: None,
     },
     TourStep {
         explanation: "Two streams are stuck. Find out what blocks this one.",
-        command: |ids| format!("stream blocked {}", ids.parked_stream),
+        command: "stream blocked",
+        subject: Some(TourSubject::ParkedStream),
         reason: None,
     },
     TourStep {
         explanation: "Finance has cancelled that invoice, so move it out of the way.",
-        command: |ids| format!("promote {}", ids.parked_message),
+        command: "promote",
+        subject: Some(TourSubject::ParkedMessage),
         reason: Some("finance cancelled it"),
     },
     TourStep {
         explanation: "They meant another invoice. Every change is recorded, so undo it.",
-        command: |_| "undo".to_owned(),
+        command: "undo",
+        subject: Some(TourSubject::Promotion),
         reason: Some("wrong invoice"),
     },
     TourStep {
         explanation: "Meanwhile the broker is back. Replay what failed because of it.",
-        command: |_| "replay --failure-reason transport-exception --newer-than 1h".to_owned(),
+        command: "replay --failure-reason transport-exception --newer-than 1h",
+        subject: None,
         reason: Some("the broker is back"),
     },
 ];
 
 impl TourStep {
-    pub fn args(&self, ids: &TourIds) -> Vec<String> {
-        let command = format!("--profile demo {}", (self.command)(ids));
-        let mut args: Vec<&str> = command.split(' ').collect();
-        if let Some(reason) = self.reason {
-            args.extend(["--yes", "--reason", reason]);
-        }
-        args.into_iter().map(str::to_owned).collect()
-    }
+    /// Builds the step's arguments. Its subject may be the result of the previous step.
+    pub async fn fetch_args(&self, database: &DemoDatabase) -> Result<Vec<String>> {
+        let words = ["--profile", "demo"].into_iter();
+        let words = words.chain(self.command.split(' '));
+        let mut args: Vec<String> = words.map(str::to_owned).collect();
 
-    /// The arguments as they would be typed into a shell.
-    pub fn typed_args(&self, ids: &TourIds) -> String {
-        let typed: Vec<String> = self
-            .args(ids)
-            .iter()
-            .map(|arg| quote_argument(arg))
-            .collect();
-        typed.join(" ")
+        if let Some(subject) = self.subject {
+            let id = incident::fetch_id(database, subject).await?;
+            args.push(id.to_string());
+        }
+        if let Some(reason) = self.reason {
+            args.extend(["--yes", "--reason", reason].map(str::to_owned));
+        }
+        Ok(args)
     }
 }

@@ -8,8 +8,8 @@ use tokio::process::{Child, Command};
 
 use super::steps::STEPS;
 use crate::demo::database::DemoDatabase;
-use crate::demo::incident;
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::shell::quote_argument;
 use crate::invocation::suggest::{command, program_name};
 use crate::output::format::{NextStep, Screen, Text};
 use crate::output::terminal::{Console, confirm, wait_for_enter};
@@ -24,58 +24,67 @@ const INHERITED_VARIABLES: [&str; 2] = ["WHIZBANG_DEMO_DIR", "WHIZBANG_NOW"];
 
 const WATCH: &str = "--profile demo watch";
 
-/// Runs all steps, pausing between them on a terminal, and then offers the triage screen.
-///
-/// On Ctrl-C it waits for the running step to end, so that the user sees whether the step's change
-/// was made.
+/// Runs the tour. However it ends, the demo keeps running with the changes made so far.
 pub(super) async fn run(console: &mut Console, database: &DemoDatabase) -> Result<ExitStatus> {
-    let ids = incident::fetch_tour_ids(database).await?;
+    if let Err(error) = run_steps(console, database).await {
+        return Err(explain_early_end(error));
+    }
 
+    suggest_more(console);
+    Ok(ExitStatus::Ok)
+}
+
+/// Runs the steps, pausing between them on a terminal, and then offers the triage screen. Each step
+/// builds on the previous ones, so the first failure ends the tour.
+async fn run_steps(console: &mut Console, database: &DemoDatabase) -> Result<()> {
     // Listen before the loop, or a signal between two steps would be lost.
     let mut interrupt = SignalListener::new(StopSignal::Interrupt)
         .context("could not install the Ctrl-C handler")?;
-    let mut failed_steps = Vec::new();
-    let mut has_quit = false;
+
     for (number, step) in (1..).zip(STEPS) {
-        if number > 1 && console.is_interactive() {
-            console.prepare_prompt();
-            has_quit = !wait_for_enter("Press Enter to continue, or q to quit ")?;
-            if has_quit {
-                break;
-            }
+        if number > 1 && !wants_to_continue(console)? {
+            return Ok(());
         }
 
+        let args = tokio::select! {
+            biased;
+            _ = interrupt.recv() => return Err(interrupted_error()),
+            args = step.fetch_args(database) => args?,
+        };
         let title = format!("[{number}/{}] {}", STEPS.len(), step.explanation);
-        let line = format!("$ {} {}", program_name(), step.typed_args(&ids));
-        console.show(Screen::with_headline(title).line(Text::command_line(line)))?;
+        console.show(Screen::with_headline(title).line(format_as_typed(&args)))?;
 
-        let mut child = spawn(console, &step.args(&ids))?;
-        tokio::select! {
-            status = child.wait() => {
-                if !status.is_ok_and(|status| status.success()) {
-                    failed_steps.push(number.to_string());
-                }
-            }
+        let mut child = spawn(console, &args)?;
+        let status = tokio::select! {
+            biased;
             _ = interrupt.recv() => {
-                // The step received the signal too, and prints its own outcome before it exits.
+                // The step received the signal too, and says whether its change was made.
                 let _ = child.wait().await;
                 return Err(interrupted_error());
             }
+            status = child.wait() => status.context("could not wait for whizbang")?,
+        };
+        if !status.success() {
+            let message = format!("the tour stopped because step {number} failed");
+            return Err(Error::new(ExitStatus::Failed, message));
         }
     }
 
-    if !has_quit && failed_steps.is_empty() {
-        offer_triage(console).await?;
-    }
-    suggest_more(console);
+    offer_triage(console).await
+}
 
-    if failed_steps.is_empty() {
-        return Ok(ExitStatus::Ok);
+fn wants_to_continue(console: &mut Console) -> Result<bool> {
+    if !console.is_interactive() {
+        return Ok(true);
     }
-    Err(Error::new(
-        ExitStatus::Failed,
-        format!("failed tour steps: {}", failed_steps.join(", ")),
-    ))
+
+    console.prepare_prompt();
+    wait_for_enter("Press Enter to continue, or q to quit ")
+}
+
+fn format_as_typed(args: &[String]) -> Text {
+    let quoted: Vec<String> = args.iter().map(|arg| quote_argument(arg)).collect();
+    Text::command_line(format!("$ {} {}", program_name(), quoted.join(" ")))
 }
 
 fn spawn(console: &Console, args: &[impl AsRef<str>]) -> Result<Child> {
@@ -134,8 +143,18 @@ fn suggest_more(console: &mut Console) {
 }
 
 fn interrupted_error() -> Error {
-    Error::new(ExitStatus::Interrupted, "interrupted").hint(format!(
-        "the demo is still running; stop it with {}",
+    Error::new(ExitStatus::Interrupted, "interrupted")
+}
+
+fn explain_early_end(error: Error) -> Error {
+    let error = match error.status() {
+        // A prompt says that nothing was changed, which isn't true of the earlier steps.
+        ExitStatus::Interrupted => interrupted_error(),
+        _ => error,
+    };
+
+    error.hint(format!(
+        "the demo keeps the changes made so far; stop it with {}",
         command!("demo stop")
     ))
 }

@@ -5,6 +5,22 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 
 use super::Demo;
+use crate::support::database::TestDatabase;
+use crate::support::terminal::Terminal;
+
+const PAUSE: &str = "q to quit";
+
+/// Takes the tour on a terminal, up to the pause after `step`.
+fn tour_until(demo: &Demo, db: &TestDatabase, step: usize) -> Terminal {
+    let command = demo.command(&["demo", "--into", &db.url()]);
+    let mut tour = command.spawn_on_terminal();
+    tour.expect(PAUSE);
+    for _ in 1..step {
+        tour.send("\r");
+        tour.expect(PAUSE);
+    }
+    tour
+}
 
 #[test]
 fn every_step_of_the_tour_succeeds() {
@@ -42,7 +58,7 @@ fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
     let mut tour = demo.command(&["demo"]).spawn_on_terminal();
     tour.expect("Resetting the incident");
     for _ in 1..5 {
-        tour.expect("q to quit");
+        tour.expect(PAUSE);
         tour.send("\r");
     }
     tour.expect("[y/N]");
@@ -63,10 +79,10 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
 
     let program = demo.command(&["demo"]);
     let mut tour = program.spawn_on_terminal();
-    tour.expect("q to quit");
+    tour.expect(PAUSE);
     tour.send("\r");
     tour.expect("stream blocked");
-    tour.expect("q to quit");
+    tour.expect(PAUSE);
     tour.send("q");
 
     let ended = tour.finish().expect_status(0);
@@ -105,4 +121,43 @@ fn ctrl_c_in_the_tour_leaves_an_intact_audit_log_and_a_running_server() {
 
     demo.run(&["--profile", "demo", "audit", "verify"])
         .expect_status(0);
+}
+
+#[tokio::test]
+async fn the_tour_undoes_only_its_own_change() {
+    let (demo, db) = (Demo::new(), TestDatabase::empty().await);
+    let mut tour = tour_until(&demo, &db, 3);
+
+    let pending = [
+        "dlq", "list", "--status", "pending", "--limit", "1", "-o", "ids",
+    ];
+    let other = demo.run_on_profile(&pending).expect_status(0).stdout;
+    demo.run_on_profile(&["dlq", "hold", other.trim(), "--yes", "--reason", "mine"])
+        .expect_status(0);
+
+    tour.send("\r");
+    tour.expect("the promote of 1 item");
+    tour.expect(PAUSE);
+
+    // The tour has made changes by now, although the prompt itself hasn't.
+    tour.send("\u{3}");
+    let ended = tour.finish().expect_status(130);
+    assert!(
+        ended.stdout.contains("the demo keeps the changes"),
+        "{ended:#?}"
+    );
+    assert!(!ended.stdout.contains("nothing was changed"), "{ended:#?}");
+}
+
+#[tokio::test]
+async fn the_tour_ends_at_the_first_step_that_fails() {
+    let (demo, db) = (Demo::new(), TestDatabase::empty().await);
+    let mut tour = tour_until(&demo, &db, 2);
+
+    db.execute("DELETE FROM orders.wh_outbox").await;
+    tour.send("\r");
+
+    let ended = tour.finish().expect_status(1);
+    assert!(ended.stdout.contains("step 3 failed"), "{ended:#?}");
+    assert!(!ended.stdout.contains("[4/5]"), "{ended:#?}");
 }
