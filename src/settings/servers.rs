@@ -239,6 +239,11 @@ fn parse_host(name: Sourced<String>, address: Option<&Sourced<IpAddr>>) -> Resul
     reject_control_characters("host", &name)?;
 
     if !name.value.starts_with('/') {
+        // This is part of a connection string, and may be a password. It must not be looked up.
+        if name.value.contains(['=', '@']) {
+            let message = format!("the host from {} is not a valid host name", name.origin);
+            return Err(Error::config(message).hint("specify only its name or address"));
+        }
         return Ok(name.map(Host::Tcp));
     }
     Ok(match address {

@@ -57,6 +57,14 @@ impl PairsError {
         }
     }
 
+    fn missing_separator(name: &str) -> Self {
+        Self {
+            problem: format!("no separator before `{name}`"),
+            previous: None,
+            hint: Some("write it as `Host=db;Username=ann` or as `host=db user=ann`"),
+        }
+    }
+
     fn unsupported(name: &str, hint: &'static str) -> Self {
         Self {
             problem: format!("an unsupported parameter `{name}`"),
@@ -73,6 +81,26 @@ fn is_password(name: &str) -> bool {
     )
 }
 
+/// Fails if an unquoted value runs on into the next parameter, as in `Host=db,Password=..`. The
+/// password would otherwise be printed and sent as part of a name.
+fn require_separator(parameter: &str, value: &str) -> Result<(), PairsError> {
+    if FREE_TEXT_PARAMETERS.contains(&parameter) {
+        return Ok(());
+    }
+
+    // A name may contain spaces, so any separator before an `=` may be the start of one.
+    let mut names = value
+        .match_indices([',', ' ', '&'])
+        .filter_map(|(index, _)| {
+            let (name, _) = value[index + 1..].split_once('=')?;
+            Some(name.trim())
+        });
+    match names.find(|name| drivers::translate(name, "").is_some()) {
+        Some(name) => Err(PairsError::missing_separator(name)),
+        None => Ok(()),
+    }
+}
+
 /// Parses the pairs in .NET syntax or, if that fails, in libpq syntax.
 pub(super) fn parse(
     text: &str,
@@ -84,13 +112,15 @@ pub(super) fn parse(
         "use single quotes around a value that contains spaces, as in password='..'";
 
     let has_semicolon = text.contains(';');
+    // The names of libpq's parameters are in lower case.
+    let looks_like_dotnet = has_semicolon || text.starts_with(char::is_uppercase);
     let (error, quoting_hint) = match (parse_dotnet(text, builder.overrides), parse_libpq(text)) {
         (Ok(pairs), _) => {
             builder.is_driver_syntax = has_semicolon;
             return build(pairs, builder, ";");
         }
         (_, Ok(pairs)) => return build(pairs, builder, " "),
-        (Err(error), _) if has_semicolon => (error, DOTNET_QUOTING_HINT),
+        (Err(error), _) if looks_like_dotnet => (error, DOTNET_QUOTING_HINT),
         (_, Err(error)) => (error, LIBPQ_QUOTING_HINT),
     };
 
@@ -137,6 +167,10 @@ fn parse_dotnet(text: &str, overrides: &ParameterOverrides) -> Result<Pairs, Pai
 
         match drivers::translate(name, &value.text) {
             Some(DriverParameter::Parameter(parameter, translated)) => {
+                if !value.is_quoted {
+                    require_separator(parameter, &value.text)?;
+                }
+
                 let may_have_spaces = value.is_quoted
                     || (text.contains(';') && allows_unquoted_spaces(parameter, &translated));
                 if !may_have_spaces && translated.contains(char::is_whitespace) {
@@ -276,8 +310,13 @@ fn parse_libpq(text: &str) -> Result<Pairs, PairsError> {
             return Err(PairsError::unknown(name, previous));
         }
 
-        let (value, after_value) = parse_libpq_value(after_name.trim_start())
-            .ok_or_else(|| syntax_error("an unclosed quote"))?;
+        let after_name = after_name.trim_start();
+        let (value, after_value) =
+            parse_libpq_value(after_name).ok_or_else(|| syntax_error("an unclosed quote"))?;
+        if !after_name.starts_with('\'') {
+            require_separator(name, &value)?;
+        }
+
         pairs.push((name.to_owned(), value));
         previous = Some(name);
         rest = after_value.trim_start();

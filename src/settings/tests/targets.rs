@@ -85,6 +85,20 @@ fn invalid_key_value_pairs_are_refused_without_showing_the_password() {
 }
 
 #[test]
+fn a_parameter_is_never_taken_for_part_of_a_name() {
+    assert_url_errors(&[
+        ("Host=db,Password=s3cret", "no separator before `Password`"),
+        ("Host=db, User Id=ann", "no separator before `User Id`"),
+        ("Host=db Port=1;Pwd=s3cret", "no separator before `Port`"),
+        ("Host=db;Uid=ann,Pwd=s3cret", "no separator before `Pwd`"),
+        ("host=db user=ann&password=s3cret", "before `password`"),
+        ("host=db,Pasword=s3cret", "is not a valid host name"),
+        ("host=ann:s3cret@db", "not a number"),
+        ("host=s3cret@db", "is not a valid host name"),
+    ]);
+}
+
+#[test]
 fn an_invalid_url_is_refused_without_showing_the_password() {
     assert_url_errors(&[
         ("", "neither a URL nor"),
