@@ -156,7 +156,7 @@ impl TopLevelCommand {
                 let program = help::with_flag_headings(Cli::full_command());
                 command.run(console, program).map(Some)
             }
-            Self::Demo(command) => command.run(console, env).map(Some),
+            Self::Demo(command) => command.run(console, globals, env).map(Some),
             Self::Help(command) => command.run(console, &mut Cli::full_command()).map(Some),
             Self::Runbook(command) => command.run_offline(console, env, Cli::command()),
             _ => Ok(None),

@@ -3,6 +3,7 @@
 pub mod args;
 mod fleet;
 pub mod help;
+mod misplaced_url;
 mod parse;
 mod passwords;
 pub mod report_kinds;
@@ -413,9 +414,9 @@ fn report_usage_error(
     let colour_notes = should_use_colour(no_color, env, streams.stderr_is_terminal);
     let mut console = Console::new(streams, Layout::default(), quiet, colour_notes);
 
-    let error = unquoted_reason_error(error, argv)
-        .unwrap_or_else(|| help::explain(&Cli::full_command(), error));
-    let error = ArgumentPasswords::find(&to_lossy_strings(argv)).hide_in(error);
+    let words = to_lossy_strings(argv);
+    let error = explain_usage_error(error, &words);
+    let error = ArgumentPasswords::find(&words).hide_in(error);
     if is_check(argv) {
         return check::report_failure(&mut console, &error, CheckState::Unknown);
     }
@@ -424,14 +425,21 @@ fn report_usage_error(
     error.status()
 }
 
-/// Detects an error caused by a multi-word reason without quotes.
-fn unquoted_reason_error(error: &clap::Error, argv: &[OsString]) -> Option<Error> {
-    unquoted_reason::detect(&to_lossy_strings(argv), |word| {
-        [ContextKind::InvalidArg, ContextKind::InvalidValue]
-            .into_iter()
-            .filter_map(|kind| error.get(kind))
-            .any(|value| matches!(value, ContextValue::String(text) if text == word))
-    })
+/// Looks for a common mistake behind a usage error, which says more than the error itself.
+fn explain_usage_error(error: &clap::Error, argv: &[String]) -> Error {
+    let rejected_as = |kind| match error.get(kind) {
+        Some(ContextValue::String(word)) => Some(word.as_str()),
+        _ => None,
+    };
+    let (command, argument, value) = (
+        rejected_as(ContextKind::InvalidSubcommand),
+        rejected_as(ContextKind::InvalidArg),
+        rejected_as(ContextKind::InvalidValue),
+    );
+
+    unquoted_reason::detect(argv, |word| [argument, value].contains(&Some(word)))
+        .or_else(|| misplaced_url::detect(argv, command.or(value).or(argument)?))
+        .unwrap_or_else(|| help::explain(&Cli::full_command(), error))
 }
 
 /// Prints help to standard output if it was requested, and to standard error if arguments were

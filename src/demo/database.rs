@@ -41,14 +41,8 @@ impl DemoDatabase {
     }
 
     pub(super) async fn connect(&self) -> Result<PgConnection> {
-        let opened = open_connection(&self.target, CONNECT_TIMEOUT).await;
-        opened.map(|opened| opened.connection).map_err(|error| {
-            if error.hints().iter().any(|hint| hint.contains("PGPASSWORD")) {
-                error.hint("the demo ignores PGPASSWORD, so put the password in the URL instead")
-            } else {
-                error
-            }
-        })
+        let opened = open_connection(&self.target, CONNECT_TIMEOUT).await?;
+        Ok(opened.connection)
     }
 }
 

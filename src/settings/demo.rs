@@ -53,7 +53,7 @@ pub(super) fn configures_another_database(variable: &str) -> bool {
 
 /// Resolves the connection string of the demo's database, which must name the database itself.
 pub fn resolve_demo_target(url: &str, env: &Env) -> Result<ConnectTarget> {
-    let origin = Origin::Flag("--into");
+    let origin = Origin::Demo;
     let url = Sourced::new(ConnectionString::parse(url, &origin)?, origin.clone());
     let env = env.clone().without_vars(configures_another_database);
 
@@ -69,5 +69,6 @@ pub fn resolve_demo_target(url: &str, env: &Env) -> Result<ConnectTarget> {
         .ok_or_else(|| {
             Error::usage("the URL of --into doesn't name a database")
                 .hint("add its name, as in `postgresql://USER:PASSWORD@localhost/demo`")
+                .hint("quote a connection string that has `;` in it, or the shell will cut it off")
         })
 }

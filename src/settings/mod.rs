@@ -45,7 +45,7 @@ mod webhook;
 
 pub use self::command::may_be_prompting;
 pub use check::{ConfigFinding, ConfigSeverity, check};
-pub use connection_string::ParameterOverrides;
+pub use connection_string::{ParameterOverrides, looks_like_connection_string};
 pub use demo::{demo_config_path, resolve_demo_target};
 pub use describe::SettingRow;
 pub use dotnet::{ConnectionChoice, ConnectionSearch, DiscoveredConnection};

@@ -8,6 +8,8 @@ pub enum Origin {
     /// A command-line flag, by its long name (`--database-url`).
     Flag(&'static str),
     Variable(&'static str),
+    /// The connection string of the demo's database, for which the `PG*` variables are ignored.
+    Demo,
     /// A profile, and the file (home shortened to `~`) that holds it.
     Profile {
         name: String,
@@ -33,6 +35,7 @@ impl fmt::Display for Origin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Flag(name) | Self::Variable(name) => f.write_str(name),
+            Self::Demo => f.write_str("--into"),
             Self::Profile { name, file } => write!(f, "profile {name} in {file}"),
             Self::Service { name, file } => write!(f, "service {name} in {file}"),
             Self::File(file) => f.write_str(file),

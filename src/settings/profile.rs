@@ -4,7 +4,9 @@
 //! environment and schema are never applied to a different database.
 
 use super::command::SecretCommand;
-use super::connection_string::{ConnectionString, ParameterOverrides};
+use super::connection_string::{
+    ConnectionString, ParameterOverrides, looks_like_connection_string,
+};
 use super::demo::is_demo;
 use super::env::Env;
 use super::file::{self, Configuration, LoadedFile, ProfileFile};
@@ -180,6 +182,11 @@ fn unknown_profile_error(
         value: name,
         origin,
     } = name;
+    if looks_like_connection_string(name) {
+        return Error::config(format!("{origin} takes a name, not a connection string"))
+            .hint("put connection strings in --database-url or WHIZBANG_DATABASE_URL");
+    }
+
     let hint = match &configuration.display_path {
         Some(file) if configuration.profiles.is_empty() => format!("add a profile to {file}"),
         Some(file) => {

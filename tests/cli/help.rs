@@ -259,3 +259,21 @@ fn a_misplaced_connection_string_is_not_printed_with_its_password() {
         }
     }
 }
+
+#[test]
+fn a_misplaced_connection_string_is_sent_to_its_flag() {
+    const URL: &str = "postgresql://ann:s3cret@db/shop";
+
+    let mut screens = Screens::new();
+    for args in [
+        &[URL, "dlq", "list"][..],
+        &["--profile", "demo", "overview", URL],
+        &["demo", "start", URL],
+        &["--profile", URL, "dlq", "list"],
+        &["dlq", "list", "--database-url", "host=db", "port=5433"],
+        &["demo", "--into=Host=db;User", "Id=ann"],
+        &["overview", "timeout=5s"],
+    ] {
+        screens.add(&run(args));
+    }
+}

@@ -78,7 +78,7 @@ pub(super) fn render(program: &Command) -> String {
 Command help:  whizbang replay --help
 All commands:  whizbang help all      (sagas, audit log, approvals, setup)
 Global flags:  whizbang help flags    (output, connection, timeouts)
-Try it out:    whizbang demo          (no database needed)
+Try it out:    whizbang demo          (a tour of a sample incident)
 "
 }
 

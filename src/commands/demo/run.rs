@@ -11,7 +11,8 @@ use crate::demo::config::DemoConfig;
 use crate::demo::database::DemoDatabase;
 use crate::demo::incident;
 use crate::error::{Error, ExitStatus, Result};
-use crate::invocation::suggest::command;
+use crate::flags::global::GlobalArgs;
+use crate::invocation::suggest::{ConnectionFlags, command};
 use crate::output::format::Format;
 use crate::output::terminal::Console;
 use crate::settings::Env;
@@ -63,7 +64,12 @@ enum DemoCommand {
 }
 
 impl DemoArgs {
-    pub fn run(&self, console: &mut Console, env: &Env) -> Result<ExitStatus> {
+    pub fn run(
+        &self,
+        console: &mut Console,
+        globals: &GlobalArgs,
+        env: &Env,
+    ) -> Result<ExitStatus> {
         if self.command.is_none() && console.layout().format != Format::Table {
             return Err(
                 Error::usage("the tour only supports table output").hint(format!(
@@ -81,6 +87,12 @@ impl DemoArgs {
                 )),
             );
         }
+
+        if globals.connection.database_url.is_some() {
+            console.warn("the demo ignores --database-url; name its database with --into");
+        }
+        // Suggested commands address the demo, and not the database that the flags select.
+        ConnectionFlags::default().set_for_thread();
 
         let mut demo = Demo {
             console,

@@ -72,7 +72,7 @@ impl ConnectionString {
             _ if text.contains('=') => pairs::parse(text, builder),
             _ => Err(builder.error("is neither a URL nor `key=value` pairs")),
         };
-        result.map_err(with_default_hint)
+        result.map_err(|error| with_default_hint(error, origin))
     }
 
     /// Returns a parameter's value. An empty value counts as unset.
@@ -138,13 +138,31 @@ impl ConnectionString {
     }
 }
 
-fn with_default_hint(error: Error) -> Error {
+/// Whether a text is a PostgreSQL URL, or has a host among its `key=value` pairs. It need not be
+/// valid.
+pub fn looks_like_connection_string(text: &str) -> bool {
+    const SCHEMES: [&str; 3] = ["postgres://", "postgresql://", "jdbc:postgresql://"];
+
+    let text = strip_wrapping(text);
+    let is_url = SCHEMES.iter().any(|scheme| text.starts_with(scheme));
+    let has_host = text
+        .split([';', ' '])
+        .filter_map(|pair| pair.split_once('='))
+        .any(|(name, _)| ["host", "server"].contains(&name.to_lowercase().as_str()));
+    is_url || has_host
+}
+
+fn with_default_hint(error: Error, origin: &Origin) -> Error {
     if !error.hints().is_empty() {
         return error;
     }
-    error.hint(format!(
-        "write it as {URL_TEMPLATE}, with the password in PGPASSWORD or {PASSWORD_FILE}"
-    ))
+
+    error.hint(match origin {
+        Origin::Demo => "write it as postgresql://USER:PASSWORD@HOST:PORT/DATABASE".to_owned(),
+        _ => format!(
+            "write it as {URL_TEMPLATE}, with the password in PGPASSWORD or {PASSWORD_FILE}"
+        ),
+    })
 }
 
 /// Strips text that was copied along with the string: white space, quotes, and the `psql` prefix

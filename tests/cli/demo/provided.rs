@@ -154,3 +154,37 @@ async fn the_demo_stays_in_one_database_until_another_is_named() {
     assert_eq!(first.scalar::<i64>(COUNT_HEARTBEATS).await, 0);
     assert_eq!(second.scalar::<i64>(COUNT_HEARTBEATS).await, 1);
 }
+
+#[tokio::test]
+async fn a_missing_password_is_asked_for_where_the_demo_reads_it() {
+    let db = TestDatabase::empty().await;
+    let mut url = url::Url::parse(&db.tcp_url()).unwrap();
+    url.set_password(None).unwrap();
+
+    let refused = Demo::new().run(&["demo", "start", "--into", url.as_str()]);
+
+    refused.assert_stderr_contains("put it in the URL");
+    assert!(!refused.stderr.contains("PGPASSWORD"), "{refused:#?}");
+}
+
+#[tokio::test]
+async fn the_demo_says_that_it_ignores_the_database_url() {
+    let db = TestDatabase::empty().await;
+    let demo = Demo::new();
+    demo.run(&["demo", "start", "--into", &db.url()])
+        .expect_status(0);
+
+    let worked = demo.run(&[
+        "demo",
+        "work",
+        "--for",
+        "1ms",
+        "--database-url",
+        "dbname=other",
+    ]);
+
+    let worked = worked.expect_status(0);
+    worked.assert_stderr_contains("the demo ignores --database-url");
+    worked.assert_stderr_contains("whizbang overview --profile demo ");
+    assert!(!worked.stderr.contains("dbname=other"), "{worked:#?}");
+}

@@ -192,10 +192,10 @@ fn explain_server_error(target: &ConnectTarget, sqlstate: &str, message: &str) -
                 .hint(format!("check the user, which came from {}", user.origin))
         }
         UNKNOWN_DATABASE => {
-            explanation(format!("database {} does not exist", target.database.value)).hint(format!(
-                "check the database, which came from {}",
-                target.database.origin
-            ))
+            // These are the words of an English server, so that its message isn't repeated.
+            let Sourced { value, origin } = &target.database;
+            explanation(format!("database \"{value}\" does not exist"))
+                .hint(format!("check the database, which came from {origin}"))
         }
         TOO_MANY_CONNECTIONS => explanation("the server has no free connections")
             .hint("try again, close idle sessions, or connect through the pooler"),
@@ -262,8 +262,12 @@ fn wrong_password(target: &ConnectTarget) -> Explanation {
         ));
     }
 
+    let advice = match target.database.origin {
+        Origin::Demo => "put it in the URL",
+        _ => "set PGPASSWORD",
+    };
     let mut explained = explanation(format!("user {user} needs a password, but none was found"))
-        .hint(format!("set PGPASSWORD, or add a line to {PASSWORD_FILE}"));
+        .hint(format!("{advice}, or add a line to {PASSWORD_FILE}"));
     for note in &target.notes {
         if note.contains("password file") {
             explained = explained.hint(format!("note that {note}"));

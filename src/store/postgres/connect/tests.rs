@@ -107,7 +107,7 @@ const REFUSALS: [(&str, &str, &str); 14] = [
     (
         "3D000",
         "database \"x\" does not exist",
-        "database x does not exist",
+        "database \"x\" does not exist",
     ),
     (
         "53300",
