@@ -131,6 +131,11 @@ fn resolve_target(path: &Path) -> Result<PathBuf> {
 }
 
 fn already_exists_error(path: &Path) -> Error {
+    if path.is_dir() {
+        return Error::conflict(format!("{} is a directory", path.display()))
+            .hint("add the name of the file to write");
+    }
+
     Error::conflict(format!("{} already exists", path.display()))
         .hint("choose another file, or overwrite it with `--force`")
 }

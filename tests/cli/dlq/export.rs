@@ -233,6 +233,9 @@ async fn a_file_is_written_atomically_and_never_replaced_by_accident(db: TestDat
     screens.add(&refused);
     assert_eq!(fs::read_to_string(&file).unwrap(), "mine");
 
+    let directory = program(&[dir.path().to_str().unwrap()]).run();
+    screens.add(&directory.expect_status(6));
+
     // An export that fails midway leaves no file behind.
     program(&[name, "--force", "--error-matches", "("]).run();
     assert_eq!(fs::read_to_string(&file).unwrap(), "mine");
