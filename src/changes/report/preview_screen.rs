@@ -292,7 +292,7 @@ fn describe_members(assessment: &Assessment, show_all: bool) -> Vec<Entry> {
     [
         labelled("Types", Vec::from_iter(types)),
         labelled("Errors", errors.collect()),
-        labelled("Each one", effects.collect()),
+        labelled("Effect", effects.collect()),
     ]
     .into_iter()
     .flatten()

@@ -121,7 +121,7 @@ fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
     match sqlstate {
         LOCK_NOT_AVAILABLE => (
             ExitStatus::Conflict,
-            Some("another session has locked these rows; try again or raise `--lock-timeout`"),
+            Some("another session holds a lock; try again or raise `--lock-timeout`"),
         ),
         "40001" | "40P01" => (
             ExitStatus::Conflict,
