@@ -20,39 +20,58 @@ const FREE_TEXT_PARAMETERS: [&str; 7] = [
 /// parameters follow.
 const IDENTIFIER_PARAMETERS: [&str; 3] = ["dbname", "user", "search_path"];
 
+const MISSING_EQUALS: &str = "a part without `=`";
+const UNMATCHED_QUOTE: &str = "a missing or misplaced quote";
+
 type Pairs = Vec<(String, String)>;
 
 struct PairsError {
     /// Completes the sentence "the connection string has ..".
     problem: String,
-    /// The known parameter that precedes the error.
-    previous: Option<String>,
     /// The hint, if the cause isn't a missing quote.
     hint: Option<&'static str>,
 }
 
 impl PairsError {
-    fn syntax(problem: &str, previous: Option<&str>) -> Self {
+    /// Locates a problem by the known parameter that precedes it.
+    fn after(problem: &str, previous: Option<&str>) -> Self {
+        let problem = match previous {
+            Some(name) => format!("{problem} after `{name}`"),
+            None => format!("{problem} at its start"),
+        };
         Self {
-            problem: problem.to_owned(),
-            previous: previous.map(str::to_owned),
+            problem,
             hint: None,
         }
     }
 
-    /// Reports an unknown parameter. Its name is omitted if it could be part of an unquoted
-    /// password.
-    fn unknown(name: &str, previous: Option<&str>) -> Self {
+    /// Reports a problem in the value of a known parameter.
+    fn in_value(problem: &str, name: &str) -> Self {
+        Self {
+            problem: format!("{problem} in the value of `{name}`"),
+            hint: None,
+        }
+    }
+
+    /// Reports an unknown parameter of `text`. Its name may really be a password that has lost its
+    /// key, or the rest of an unquoted one. So it is shown only if the password is elsewhere.
+    fn unknown(name: &str, previous: Option<&str>, text: &str) -> Self {
+        const PROBLEM: &str = "an unknown parameter";
+
+        if previous.is_some_and(is_password) {
+            return Self::after(PROBLEM, previous);
+        }
+
         let is_plain = name
             .chars()
             .all(|c| c.is_ascii_alphanumeric() || c == ' ' || c == '_');
-        if !is_plain || previous.is_some_and(is_password) {
-            return Self::syntax("an unknown parameter", previous);
-        }
-
+        let problem = if is_plain && has_password(text) {
+            format!("{PROBLEM} `{name}`")
+        } else {
+            Self::after(PROBLEM, previous).problem
+        };
         Self {
-            problem: format!("an unknown parameter `{name}`"),
-            previous: None,
+            problem,
             hint: Some("remove it, or check its spelling"),
         }
     }
@@ -60,7 +79,6 @@ impl PairsError {
     fn missing_separator(name: &str) -> Self {
         Self {
             problem: format!("no separator before `{name}`"),
-            previous: None,
             hint: Some("write it as `Host=db;Username=ann` or as `host=db user=ann`"),
         }
     }
@@ -68,10 +86,15 @@ impl PairsError {
     fn unsupported(name: &str, hint: &'static str) -> Self {
         Self {
             problem: format!("an unsupported parameter `{name}`"),
-            previous: None,
             hint: Some(hint),
         }
     }
+}
+
+fn has_password(text: &str) -> bool {
+    text.split([';', ' '])
+        .filter_map(|pair| pair.split_once('='))
+        .any(|(name, _)| is_password(name))
 }
 
 fn is_password(name: &str) -> bool {
@@ -88,13 +111,10 @@ fn require_separator(parameter: &str, value: &str) -> Result<(), PairsError> {
         return Ok(());
     }
 
-    // A name may contain spaces, so any separator before an `=` may be the start of one.
-    let mut names = value
-        .match_indices([',', ' ', '&'])
-        .filter_map(|(index, _)| {
-            let (name, _) = value[index + 1..].split_once('=')?;
-            Some(name.trim())
-        });
+    let mut names = value.char_indices().filter_map(|(index, _)| {
+        let (name, _) = value[index..].split_once('=')?;
+        Some(name.trim())
+    });
     match names.find(|name| drivers::translate(name, "").is_some()) {
         Some(name) => Err(PairsError::missing_separator(name)),
         None => Ok(()),
@@ -106,8 +126,7 @@ pub(super) fn parse(
     text: &str,
     mut builder: ConnectionStringBuilder<'_>,
 ) -> Result<ConnectionString> {
-    const DOTNET_QUOTING_HINT: &str =
-        "use double quotes around a value that contains `;`, as in Password=\"..\"";
+    const DOTNET_QUOTING_HINT: &str = "separate the parameters with `;`, and quote a value that contains it, as in Password=\"..\"";
     const LIBPQ_QUOTING_HINT: &str =
         "use single quotes around a value that contains spaces, as in password='..'";
 
@@ -124,12 +143,8 @@ pub(super) fn parse(
         (_, Err(error)) => (error, LIBPQ_QUOTING_HINT),
     };
 
-    let position = match &error.previous {
-        Some(name) => format!(" after `{name}`"),
-        None => String::new(),
-    };
     Err(builder
-        .error(&format!("has {}{position}", error.problem))
+        .error(&format!("has {}", error.problem))
         .hint(error.hint.unwrap_or(quoting_hint)))
 }
 
@@ -156,14 +171,16 @@ fn parse_dotnet(text: &str, overrides: &ParameterOverrides) -> Result<Pairs, Pai
             break;
         }
 
-        let syntax_error = move |problem| PairsError::syntax(problem, previous);
         let (name, after_name) = rest
             .split_once('=')
             .filter(|(name, _)| !name.contains(';'))
-            .ok_or_else(|| syntax_error("a part without `=`"))?;
+            .ok_or_else(|| PairsError::after(MISSING_EQUALS, previous))?;
         let name = name.trim();
         let value =
-            DotnetValue::parse(after_name).ok_or_else(|| syntax_error("an unclosed quote"))?;
+            DotnetValue::parse(after_name).ok_or_else(|| match drivers::translate(name, "") {
+                Some(_) => PairsError::in_value(UNMATCHED_QUOTE, name),
+                None => PairsError::after(UNMATCHED_QUOTE, previous),
+            })?;
 
         match drivers::translate(name, &value.text) {
             Some(DriverParameter::Parameter(parameter, translated)) => {
@@ -174,7 +191,7 @@ fn parse_dotnet(text: &str, overrides: &ParameterOverrides) -> Result<Pairs, Pai
                 let may_have_spaces = value.is_quoted
                     || (text.contains(';') && allows_unquoted_spaces(parameter, &translated));
                 if !may_have_spaces && translated.contains(char::is_whitespace) {
-                    return Err(syntax_error("a value with a space"));
+                    return Err(PairsError::in_value("a space", name));
                 }
                 pairs.retain(|(earlier, _)| earlier != parameter);
                 pairs.push((parameter.to_owned(), translated));
@@ -184,7 +201,7 @@ fn parse_dotnet(text: &str, overrides: &ParameterOverrides) -> Result<Pairs, Pai
             Some(DriverParameter::Unsupported(hint)) => {
                 return Err(PairsError::unsupported(name, hint));
             }
-            None => return Err(PairsError::unknown(name, previous)),
+            None => return Err(PairsError::unknown(name, previous, text)),
         }
 
         previous = Some(name);
@@ -298,21 +315,18 @@ fn parse_libpq(text: &str) -> Result<Pairs, PairsError> {
     let mut previous = None;
     let mut rest = text.trim_start();
     while !rest.is_empty() {
-        let syntax_error = move |problem| PairsError::syntax(problem, previous);
         let (name, after_name) = rest
             .split_once('=')
-            .ok_or_else(|| syntax_error("a part without `=`"))?;
-        let name = name.trim_end();
-        if name.contains(char::is_whitespace) {
-            return Err(syntax_error("a part without `=`"));
-        }
+            .map(|(name, after_name)| (name.trim_end(), after_name))
+            .filter(|(name, _)| !name.contains(char::is_whitespace))
+            .ok_or_else(|| PairsError::after(MISSING_EQUALS, previous))?;
         if parameters::find(name).is_none() {
-            return Err(PairsError::unknown(name, previous));
+            return Err(PairsError::unknown(name, previous, text));
         }
 
         let after_name = after_name.trim_start();
-        let (value, after_value) =
-            parse_libpq_value(after_name).ok_or_else(|| syntax_error("an unclosed quote"))?;
+        let (value, after_value) = parse_libpq_value(after_name)
+            .ok_or_else(|| PairsError::in_value(UNMATCHED_QUOTE, name))?;
         if !after_name.starts_with('\'') {
             require_separator(name, &value)?;
         }

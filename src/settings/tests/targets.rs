@@ -60,7 +60,23 @@ fn invalid_key_value_pairs_are_refused_without_showing_the_password() {
             "host=db password=my s3cret",
             "a part without `=` after `password`",
         ),
-        ("host=db password='s3cret", "an unclosed quote"),
+        (
+            "host=db password='s3cret",
+            "quote in the value of `password`",
+        ),
+        (
+            "Host=db;Password=\"s3cret\"x",
+            "quote in the value of `Password`",
+        ),
+        (
+            "Host=db;Uid=ann Pasword=s3cret",
+            "a space in the value of `Uid`",
+        ),
+        (
+            "Host=db;Password s3cret==",
+            "unknown parameter after `Host`",
+        ),
+        ("s3cret==;Host=db", "unknown parameter at its start"),
         (
             "Host=db;Password=my;s3cret;Username=ann",
             "a part without `=` after `Password`",
@@ -91,6 +107,7 @@ fn a_parameter_is_never_taken_for_part_of_a_name() {
         ("Host=db, User Id=ann", "no separator before `User Id`"),
         ("Host=db Port=1;Pwd=s3cret", "no separator before `Port`"),
         ("Host=db;Uid=ann,Pwd=s3cret", "no separator before `Pwd`"),
+        ("Host=db;Uid=annPassword=s3cret", "before `Password`"),
         ("host=db user=ann&password=s3cret", "before `password`"),
         ("host=db,Pasword=s3cret", "is not a valid host name"),
         ("host=ann:s3cret@db", "not a number"),
