@@ -52,6 +52,10 @@ impl DemoConfig {
         self.path.parent().unwrap_or(&self.path)
     }
 
+    pub fn create_dir(&self) -> Result<()> {
+        fs::create_dir_all(self.dir()).map_err(|error| dir_error(self.dir(), error))
+    }
+
     /// Defines the profiles of the private server, which has an approver too.
     pub fn write_private(&self, database: &DemoDatabase, approver_url: &str) -> Result<()> {
         let operator = format_profile(OPERATOR_PROFILE, database.url().reveal());
@@ -68,14 +72,13 @@ impl DemoConfig {
     }
 
     fn write(&self, text: &str) -> Result<()> {
+        self.create_dir()?;
         self.replace(text)
             .map_err(|error| dir_error(self.dir(), error))
     }
 
     /// Writes the file atomically, readable only by its owner.
     fn replace(&self, text: &str) -> io::Result<()> {
-        fs::create_dir_all(self.dir())?;
-
         let temp_path = self
             .path
             .with_extension(format!("{}.partial", std::process::id()));
@@ -86,24 +89,36 @@ impl DemoConfig {
 
     /// The database that the user provided, if the demo runs in one.
     pub fn provided_database(&self, env: &Env) -> Result<Option<DemoDatabase>> {
-        let text = fs::read_to_string(&self.path).unwrap_or_default();
+        let text = self.read();
         if !text.contains(PROVIDED_MARKER) {
             return Ok(None);
         }
 
-        let saved: Option<DemoConfigFile> = toml::from_str(&text).ok();
-        let operator = saved.and_then(|mut saved| saved.profile.remove(OPERATOR_PROFILE));
-        let operator = operator.ok_or_else(|| {
+        let url = find_operator_url(&text).ok_or_else(|| {
             Error::config(format!("{} is damaged", self.path.display()))
                 .hint(format!("remove it with {}", command!("demo stop")))
         })?;
-        DemoDatabase::from_url(&operator.url, env).map(Some)
+        DemoDatabase::from_url(&url, env).map(Some)
+    }
+
+    /// Whether `--profile demo` leads to this database.
+    pub fn selects(&self, database: &DemoDatabase) -> bool {
+        find_operator_url(&self.read()).is_some_and(|url| url == database.url().reveal())
+    }
+
+    fn read(&self) -> String {
+        fs::read_to_string(&self.path).unwrap_or_default()
     }
 
     /// Removes the file, so that `--profile demo` reports that the demo is not running.
     pub fn remove(&self) -> Result<()> {
         ignore_not_found(fs::remove_file(&self.path)).map_err(|error| dir_error(self.dir(), error))
     }
+}
+
+fn find_operator_url(text: &str) -> Option<String> {
+    let mut saved: DemoConfigFile = toml::from_str(text).ok()?;
+    Some(saved.profile.remove(OPERATOR_PROFILE)?.url)
 }
 
 fn format_profile(name: &str, url: &str) -> String {

@@ -40,6 +40,10 @@ impl DemoDatabase {
         &self.target.database.value
     }
 
+    pub(super) fn user(&self) -> &str {
+        &self.target.user.value
+    }
+
     pub(super) async fn connect(&self) -> Result<PgConnection> {
         let opened = open_connection(&self.target, CONNECT_TIMEOUT).await?;
         Ok(opened.connection)

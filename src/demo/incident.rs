@@ -11,6 +11,7 @@ use super::database::DemoDatabase;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::operator::migrate;
+use crate::store::postgres::quoting::quote_identifier;
 use crate::store::service::schema::whizbang_schema::SchemaShape;
 
 /// The name of both the service and its schema.
@@ -73,9 +74,13 @@ pub async fn load(database: &DemoDatabase) -> Result<()> {
     execute(&mut transaction, LOCK_OUT_OTHER_LOADS).await?;
     require_empty(database, &fetch_contents(&mut transaction).await?)?;
 
-    create_contents(&mut transaction).await.map_err(|error| {
-        error.hint("the database must be writable, use UTF-8, and belong to the role in the URL")
-    })?;
+    let created = create_contents(&mut transaction).await;
+    if let Err(error) = created {
+        return Err(error.hint(match transaction.rollback().await {
+            Ok(()) => "the database must be writable, use UTF-8, and belong to the role in the URL",
+            Err(_) => "the connection was lost, and nothing was changed; try again",
+        }));
+    }
     transaction.commit().await.map_err(setup_error)?;
 
     execute(&mut connection, "ANALYZE").await?;
@@ -110,7 +115,10 @@ fn require_empty(database: &DemoDatabase, contents: &DatabaseContents) -> Result
         let resume = command!("demo start --into URL");
         error = error.hint(format!("to continue with it as it is, run {resume}"));
     }
-    Err(error.hint("create a new database with `CREATE DATABASE demo`, and name that in the URL"))
+    let owner = quote_identifier(database.user());
+    Err(error.hint(format!(
+        "create a new database with `CREATE DATABASE demo OWNER {owner}`, and name that in the URL"
+    )))
 }
 
 /// Whether the incident was loaded into this database.

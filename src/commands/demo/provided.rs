@@ -12,7 +12,14 @@ use crate::output::terminal::Console;
 use crate::settings::Env;
 
 /// Loads the incident, which is refused unless the database is empty.
-pub(super) async fn load(console: &mut Console, database: &DemoDatabase) -> Result<()> {
+pub(super) async fn load(
+    console: &mut Console,
+    config: &DemoConfig,
+    database: &DemoDatabase,
+) -> Result<()> {
+    // The database can be loaded only once, so find out first if the profile can't be saved.
+    config.create_dir()?;
+
     let progress = console.start_progress("loading the sample incident", None);
     incident::load(database).await?;
     drop(progress);

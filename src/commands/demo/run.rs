@@ -126,14 +126,14 @@ impl Demo<'_> {
     async fn tour(&mut self, into: Option<&str>) -> Result<ExitStatus> {
         let database = if let Some(url) = into {
             let database = DemoDatabase::from_url(url, self.env)?;
-            provided::load(self.console, &database).await?;
+            provided::load(self.console, &self.config, &database).await?;
             provided::activate(self.console, &self.config, self.env, &database).await?;
             database
         } else {
             self.reset_private_server().await?
         };
 
-        tour::run(self.console, &database).await
+        tour::run(self.console, &self.config, &database).await
     }
 
     async fn reset_private_server(&mut self) -> Result<DemoDatabase> {
@@ -162,7 +162,7 @@ impl Demo<'_> {
                     "{database} already holds the demo, and your changes to it are kept."
                 ));
             } else {
-                provided::load(self.console, &database).await?;
+                provided::load(self.console, &self.config, &database).await?;
             }
             provided::activate(self.console, &self.config, self.env, &database).await?;
         } else if fresh {

@@ -7,6 +7,7 @@ use anyhow::Context;
 use tokio::process::{Child, Command};
 
 use super::steps::STEPS;
+use crate::demo::config::DemoConfig;
 use crate::demo::database::DemoDatabase;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::shell::quote_argument;
@@ -25,18 +26,28 @@ const INHERITED_VARIABLES: [&str; 2] = ["WHIZBANG_DEMO_DIR", "WHIZBANG_NOW"];
 const WATCH: &str = "--profile demo watch";
 
 /// Runs the tour. However it ends, the demo keeps running with the changes made so far.
-pub(super) async fn run(console: &mut Console, database: &DemoDatabase) -> Result<ExitStatus> {
-    if let Err(error) = run_steps(console, database).await {
-        return Err(explain_early_end(error));
+pub(super) async fn run(
+    console: &mut Console,
+    config: &DemoConfig,
+    database: &DemoDatabase,
+) -> Result<ExitStatus> {
+    match run_steps(console, config, database).await {
+        Ok(()) => {
+            suggest_more(console);
+            Ok(ExitStatus::Ok)
+        }
+        Err(error) if config.selects(database) => Err(explain_early_end(error)),
+        Err(error) => Err(error),
     }
-
-    suggest_more(console);
-    Ok(ExitStatus::Ok)
 }
 
 /// Runs the steps, pausing between them on a terminal, and then offers the triage screen. Each step
 /// builds on the previous ones, so the first failure ends the tour.
-async fn run_steps(console: &mut Console, database: &DemoDatabase) -> Result<()> {
+async fn run_steps(
+    console: &mut Console,
+    config: &DemoConfig,
+    database: &DemoDatabase,
+) -> Result<()> {
     // Listen before the loop, or a signal between two steps would be lost.
     let mut interrupt = SignalListener::new(StopSignal::Interrupt)
         .context("could not install the Ctrl-C handler")?;
@@ -44,6 +55,12 @@ async fn run_steps(console: &mut Console, database: &DemoDatabase) -> Result<()>
     for (number, step) in (1..).zip(STEPS) {
         if number > 1 && !wants_to_continue(console)? {
             return Ok(());
+        }
+
+        if !config.selects(database) {
+            return Err(Error::conflict(
+                "the tour can't continue, because the demo was stopped or moved to another database",
+            ));
         }
 
         let args = tokio::select! {

@@ -188,3 +188,17 @@ async fn the_demo_says_that_it_ignores_the_database_url() {
     worked.assert_stderr_contains("whizbang overview --profile demo ");
     assert!(!worked.stderr.contains("dbname=other"), "{worked:#?}");
 }
+
+#[tokio::test]
+async fn nothing_is_loaded_if_the_profile_cannot_be_saved() {
+    let db = TestDatabase::empty().await;
+    let file = tempfile::NamedTempFile::new().unwrap();
+
+    Demo::new()
+        .command(&["demo", "start", "--into", &db.url()])
+        .env("WHIZBANG_DEMO_DIR", file.path())
+        .run()
+        .expect_status(1);
+
+    assert!(!db.scalar::<bool>(HAS_DEMO_SCHEMA).await);
+}

@@ -161,3 +161,17 @@ async fn the_tour_ends_at_the_first_step_that_fails() {
     assert!(ended.stdout.contains("step 3 failed"), "{ended:#?}");
     assert!(!ended.stdout.contains("[4/5]"), "{ended:#?}");
 }
+
+#[tokio::test]
+async fn the_tour_does_not_follow_the_demo_to_another_database() {
+    let (demo, db) = (Demo::new(), TestDatabase::empty().await);
+    let mut tour = tour_until(&demo, &db, 1);
+
+    let other = TestDatabase::empty().await;
+    demo.run(&["demo", "start", "--into", &other.url()])
+        .expect_status(0);
+    tour.send("\r");
+
+    let ended = tour.finish().expect_status(6);
+    assert!(!ended.stdout.contains("[2/5]"), "{ended:#?}");
+}
