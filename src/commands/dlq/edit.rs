@@ -15,7 +15,7 @@ use crate::changes::verbs::replay::{EditVerb, ReplayOptions, ReplayVerb, object_
 use crate::changes::{self, ItemBatch, SelectedItems, Verb};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::redact::Redactor;
-use crate::error::{Error, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::NamedIds;
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::input::limits::{MAX_MESSAGE_BYTES, read_file, read_text};
@@ -181,6 +181,10 @@ impl DlqEditArgs {
         )?;
         let differences = compare(&before, &after, redactor);
         if differences.is_empty() {
+            // The editor may have changed the encoding or the line endings, but nothing else.
+            if let Some(draft) = draft {
+                draft.keep = false;
+            }
             context
                 .console
                 .note("the body is unchanged, so nothing was sent");
@@ -239,7 +243,12 @@ impl DlqEditArgs {
             // The editor may have saved before it failed.
             draft.keep =
                 std::fs::read(draft.path()).is_ok_and(|saved| saved != old_body.as_bytes());
-            let text = edited?;
+            edited?;
+
+            let text = read_file(draft.path(), MAX_MESSAGE_BYTES).map_err(|error| {
+                let message = "cannot read the edited text; nothing was changed";
+                Error::new(ExitStatus::Failed, message).because(error)
+            })?;
             match parse_body(&text) {
                 Ok(body) => return Ok(body),
                 Err(problem) => context

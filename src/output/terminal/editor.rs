@@ -35,9 +35,9 @@ impl EditorDraft {
         Ok(draft)
     }
 
-    /// Runs the shell command `editor` and returns the edited text. If the editor fails, the error
-    /// is [`ExitStatus::Declined`].
-    pub fn edit(&self, editor: &str) -> Result<String> {
+    /// Runs the shell command `editor` on the file. If the editor fails, the error is
+    /// [`ExitStatus::Declined`].
+    pub fn edit(&self, editor: &str) -> Result<()> {
         let status = editor_command(editor, &self.path())
             .status()
             .map_err(|error| {
@@ -50,14 +50,7 @@ impl EditorDraft {
                 format!("the editor `{editor}` failed ({status}); nothing was changed"),
             ));
         }
-
-        fs::read_to_string(self.path()).map_err(|error| {
-            Error::new(
-                ExitStatus::Failed,
-                "cannot read the edited text; nothing was changed",
-            )
-            .because(error)
-        })
+        Ok(())
     }
 
     pub fn path(&self) -> PathBuf {

@@ -25,6 +25,7 @@ on_two_eras!(
     edit_refuses_whatever_replay_refuses,
     a_body_that_changed_meanwhile_is_left_alone,
     the_editor_shows_the_body_and_asks,
+    a_draft_that_was_only_reencoded_is_removed,
     the_reason_is_asked_for_after_the_preview_until_there_is_one,
     a_body_that_is_not_json_can_be_edited_again,
     sensitive_values_are_not_printed,
@@ -557,6 +558,18 @@ async fn the_editor_shows_the_body_and_asks(db: TestDatabase) {
         let waiting: i64 = db.scalar("SELECT count(*) FROM wh_outbox").await;
         assert_eq!(waiting, i64::from(status == 0));
     }
+}
+
+async fn a_draft_that_was_only_reencoded_is_removed(db: TestDatabase) {
+    let id = db.insert(DeadLetter::outbox()).await;
+    let editor = create_editor(r#"iconv -f UTF-8 -t UTF-16 "$1" > "$1.new"; mv "$1.new" "$1""#);
+
+    let terminal = edit_with_editor(&db, id, &editor).spawn_on_terminal();
+
+    let output = terminal.finish().expect_status(0);
+    assert!(output.stdout.contains("is unchanged"), "{output:#?}");
+    assert!(!output.stdout.contains("was saved"), "{output:#?}");
+    assert_eq!(std::fs::read_dir(editor.path()).unwrap().count(), 1);
 }
 
 async fn the_reason_is_asked_for_after_the_preview_until_there_is_one(db: TestDatabase) {
