@@ -19,6 +19,13 @@ const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
 
 /// A public file inherits the ACL of its folder.
 pub fn create_new(path: &Path, access: FileAccess<'_>) -> io::Result<File> {
+    // NTFS would write to a hidden stream of the file that is named before the colon.
+    let name = path.file_name().unwrap_or_default();
+    if name.to_string_lossy().contains(':') {
+        let message = "the name of a file can't contain `:`";
+        return Err(io::Error::new(io::ErrorKind::InvalidFilename, message));
+    }
+
     let mut options = File::options();
     options.read(true).write(true).create_new(true);
 
