@@ -104,7 +104,9 @@ fn parse_and_run(
     let colour_notes = should_use_colour(globals.output.no_color, &env, streams.stderr_is_terminal);
     let mut console = Console::new(streams, layout, globals.output.quiet, colour_notes);
 
-    globals.connection.for_suggestions().set_for_thread();
+    runbook::inherited_flags(&env)
+        .unwrap_or_else(|| globals.connection.for_suggestions())
+        .set_for_thread();
     set_interactive(console.is_interactive());
 
     let conclusion = clock

@@ -63,6 +63,7 @@ pub use servers::{Host, ServerEndpoint, WantedServer};
 pub use target::ConnectTarget;
 pub use tls::{HostNameCheck, SslMode};
 pub use variables::{
-    COMPLETION_VARIABLE, PARENT_OPERATION, PARENT_SERVER, PARENT_SHOWS_PROGRESS, VARIABLES,
+    COMPLETION_VARIABLE, PARENT_FLAGS, PARENT_OPERATION, PARENT_SERVER, PARENT_SHOWS_PROGRESS,
+    VARIABLES,
 };
 pub use webhook::{Webhook, WebhookEndpoint, WebhookFormat};

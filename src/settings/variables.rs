@@ -19,6 +19,8 @@ pub const PARENT_OPERATION: &str = "WHIZBANG_PARENT_OPERATION";
 pub const PARENT_SERVER: &str = "WHIZBANG_PARENT_SERVER";
 /// Tells a step that the pipe of its standard output leads to a runbook that shows progress.
 pub const PARENT_SHOWS_PROGRESS: &str = "WHIZBANG_PARENT_SHOWS_PROGRESS";
+/// Tells a step which connection flags its runbook was started with, as JSON without secrets.
+pub const PARENT_FLAGS: &str = "WHIZBANG_PARENT_FLAGS";
 
 /// Set by the shell's completion script to request completions.
 pub const COMPLETION_VARIABLE: &str = "WHIZBANG_COMPLETE";

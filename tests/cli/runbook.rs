@@ -495,6 +495,22 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
 }
 
 #[tokio::test]
+async fn a_step_suggests_commands_for_the_database_of_its_runbook() {
+    let db = TestDatabase::new(Era::C).await;
+    let id = db.insert(DeadLetter::outbox()).await;
+    let runbook = Runbook::new(&format!(
+        "reason = \"quiet hours\"\n[[step]]\nname = \"hold\"\nrun = [\"dlq\", \"hold\", \"{id}\"]\n\
+         output = \"text\"\n"
+    ));
+    let flags = ["--schema", "orders_svc", "--yes"];
+
+    let output = runbook.command(&db, &flags).run().expect_status(0);
+
+    let undo = output.stderr.lines().find(|line| line.contains(" undo "));
+    assert!(undo.unwrap().contains("--schema orders_svc"), "{output:#?}");
+}
+
+#[tokio::test]
 async fn no_password_appears_in_step_arguments() {
     let db = TestDatabase::new(Era::C).await;
     let runbook =

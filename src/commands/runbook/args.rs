@@ -19,7 +19,7 @@ use crate::output::terminal::Console;
 use crate::session::child_process;
 use crate::session::context::Context;
 use crate::session::single_run::SingleRunArgs;
-use crate::settings::{Env, PARENT_OPERATION, PARENT_SHOWS_PROGRESS, load_redactor};
+use crate::settings::{Env, PARENT_FLAGS, PARENT_OPERATION, PARENT_SHOWS_PROGRESS, load_redactor};
 
 #[derive(Args, Clone, Debug)]
 #[command(after_long_help = concat!(include_str!("format.txt"), include_str!("example.toml")))]
@@ -169,7 +169,9 @@ pub fn create_launcher(
     runbook: &Runbook,
     parent: Option<uuid::Uuid>,
 ) -> StepLauncher {
+    let connection_flags = context.globals.connection.for_suggestions();
     let variables = [
+        (PARENT_FLAGS, serde_json::to_string(&connection_flags).ok()),
         ("WHIZBANG_REASON", runbook.reason.clone()),
         ("WHIZBANG_TICKET", runbook.ticket.clone()),
         (

@@ -8,4 +8,4 @@ mod screen;
 mod steps;
 
 pub use args::RunbookArgs;
-pub use process::stop_with_parent;
+pub use process::{inherited_flags, stop_with_parent};

@@ -13,11 +13,11 @@ use tokio::process::{Child, Command};
 use crate::base::duration;
 use crate::domain::runbook::{RunbookStep, StepOutput};
 use crate::error::{Error, ExitStatus, Result};
-use crate::invocation::suggest::program_name;
+use crate::invocation::suggest::{ConnectionFlags, program_name};
 use crate::platform;
 use crate::platform::process::own_command;
 use crate::session::child_process::{ChildGuard, GRACE_PERIOD};
-use crate::settings::{Env, PARENT_OPERATION};
+use crate::settings::{Env, PARENT_FLAGS, PARENT_OPERATION};
 
 /// The maximum amount of a step's output that is kept. No report should come near this.
 const MAX_OUTPUT_BYTES: u64 = 16 * 1024 * 1024;
@@ -144,6 +144,12 @@ fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) 
         output,
         message: Some(text).filter(|text| !text.is_empty()),
     }
+}
+
+/// The runbook's connection flags, if this process is a step. A step connects through variables
+/// that the user's shell doesn't have, so the commands that it suggests need these flags.
+pub fn inherited_flags(env: &Env) -> Option<ConnectionFlags> {
+    serde_json::from_str(env.var(PARENT_FLAGS)?).ok()
 }
 
 /// Makes this process stop when its parent exits, if it is a step of a runbook that makes changes.
