@@ -272,6 +272,7 @@ fn a_misplaced_connection_string_is_sent_to_its_flag() {
         &["--profile", URL, "dlq", "list"],
         &["dlq", "list", "--database-url", "host=db", "port=5433"],
         &["demo", "--into=Host=db;User", "Id=ann"],
+        &["demo", "--into", "Host=db;Password=", "s3cret"],
         &["overview", "timeout=5s"],
     ] {
         screens.add(&run(args));

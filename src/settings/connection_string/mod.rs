@@ -25,6 +25,11 @@ const QUOTES: [(char, char); 5] = [('"', '"'), ('\'', '\''), ('`', '`'), ('“',
 /// The parameters whose values are paths.
 const FILE_PARAMETERS: [&str; 4] = ["sslrootcert", "sslcert", "sslkey", "passfile"];
 
+/// The parameters whose values may contain a password.
+const SECRET_PARAMETERS: [&str; 3] = ["password", "sslpassword", "options"];
+
+const SEPARATOR_HINT: &str = "separate the parameters as in `Host=db;Port=5432`, `host=db port=5432` or `/orders?user=ann&port=5432`";
+
 /// The decoded parameters of a connection string, under libpq's names.
 #[derive(Clone, Debug)]
 pub(super) struct ConnectionString {
@@ -152,6 +157,19 @@ pub fn looks_like_connection_string(text: &str) -> bool {
     is_url || has_host
 }
 
+/// Whether a value runs on into a password, as in `ann;password=..` or `ann,Pasword:..`.
+fn has_password_key(value: &str) -> bool {
+    // A typo in "password" leaves one of its halves intact.
+    const KEY_PARTS: [&str; 4] = ["pass", "word", "pwd", "psw"];
+
+    let value = value.to_lowercase();
+    value.match_indices(['=', ':']).any(|(end, _)| {
+        let mut words = value[..end].trim_end().rsplit(|c: char| !c.is_alphabetic());
+        let key = words.next().unwrap_or_default();
+        KEY_PARTS.iter().any(|part| key.contains(part))
+    })
+}
+
 fn with_default_hint(error: Error, origin: &Origin) -> Error {
     if !error.hints().is_empty() {
         return error;
@@ -184,6 +202,13 @@ struct ConnectionStringBuilder<'a> {
 
 impl ConnectionStringBuilder<'_> {
     fn add(&mut self, name: &str, value: String) -> Result<()> {
+        // Every syntax passes through here, and any other value may be printed.
+        if !SECRET_PARAMETERS.contains(&name) && has_password_key(&value) {
+            return Err(self
+                .error(&format!("has a password within the value of `{name}`"))
+                .hint(SEPARATOR_HINT));
+        }
+
         if self.parameters.contains_key(name) {
             return Err(self
                 .error(&format!("sets `{name}` twice"))

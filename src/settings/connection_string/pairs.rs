@@ -1,7 +1,7 @@
 //! Parses `key=value` pairs, separated by white space (libpq) or by `;` (.NET).
 
 use super::drivers::{self, DriverParameter};
-use super::{ConnectionString, ConnectionStringBuilder, ParameterOverrides};
+use super::{ConnectionString, ConnectionStringBuilder, ParameterOverrides, SEPARATOR_HINT};
 use crate::error::Result;
 use crate::settings::parameters;
 
@@ -53,19 +53,28 @@ impl PairsError {
         }
     }
 
-    /// Reports an unknown parameter of `text`. Its name may really be a password that has lost its
-    /// key, or the rest of an unquoted one. So it is shown only if the password is elsewhere.
-    fn unknown(name: &str, previous: Option<&str>, text: &str) -> Self {
+    /// Reports an unknown parameter, where `after_name` follows its `=`. The name is omitted if it
+    /// could be the rest of an unquoted password, or a password that has lost its key.
+    fn unknown(name: &str, previous: Option<&str>, after_name: &str) -> Self {
         const PROBLEM: &str = "an unknown parameter";
 
         if previous.is_some_and(is_password) {
-            return Self::after(PROBLEM, previous);
+            return Self {
+                hint: Some(
+                    "check its spelling, or put the password in quotes if this is part of it",
+                ),
+                ..Self::after(PROBLEM, previous)
+            };
         }
 
         let is_plain = name
             .chars()
             .all(|c| c.is_ascii_alphanumeric() || c == ' ' || c == '_');
-        let problem = if is_plain && has_password(text) {
+        // Generated passwords often end in `=` or `==`.
+        let has_value = after_name.starts_with(|c| !"=; ".contains(c));
+        let starts_with_password_key = name.split(' ').next().is_some_and(is_password);
+
+        let problem = if is_plain && has_value && !starts_with_password_key {
             format!("{PROBLEM} `{name}`")
         } else {
             Self::after(PROBLEM, previous).problem
@@ -79,7 +88,7 @@ impl PairsError {
     fn missing_separator(name: &str) -> Self {
         Self {
             problem: format!("no separator before `{name}`"),
-            hint: Some("write it as `Host=db;Username=ann` or as `host=db user=ann`"),
+            hint: Some(SEPARATOR_HINT),
         }
     }
 
@@ -89,12 +98,6 @@ impl PairsError {
             hint: Some(hint),
         }
     }
-}
-
-fn has_password(text: &str) -> bool {
-    text.split([';', ' '])
-        .filter_map(|pair| pair.split_once('='))
-        .any(|(name, _)| is_password(name))
 }
 
 fn is_password(name: &str) -> bool {
@@ -126,7 +129,8 @@ pub(super) fn parse(
     text: &str,
     mut builder: ConnectionStringBuilder<'_>,
 ) -> Result<ConnectionString> {
-    const DOTNET_QUOTING_HINT: &str = "separate the parameters with `;`, and quote a value that contains it, as in Password=\"..\"";
+    const DOTNET_QUOTING_HINT: &str =
+        "write it as `Name=value;Name=value`, with double quotes around a value that contains `;`";
     const LIBPQ_QUOTING_HINT: &str =
         "use single quotes around a value that contains spaces, as in password='..'";
 
@@ -196,12 +200,12 @@ fn parse_dotnet(text: &str, overrides: &ParameterOverrides) -> Result<Pairs, Pai
                 pairs.retain(|(earlier, _)| earlier != parameter);
                 pairs.push((parameter.to_owned(), translated));
             }
-            Some(DriverParameter::Ignored) => {}
+            Some(DriverParameter::Ignored) => require_separator(name, &value.text)?,
             _ if overrides.covers(name) && text.contains(';') => {}
             Some(DriverParameter::Unsupported(hint)) => {
                 return Err(PairsError::unsupported(name, hint));
             }
-            None => return Err(PairsError::unknown(name, previous, text)),
+            None => return Err(PairsError::unknown(name, previous, after_name)),
         }
 
         previous = Some(name);
@@ -321,7 +325,7 @@ fn parse_libpq(text: &str) -> Result<Pairs, PairsError> {
             .filter(|(name, _)| !name.contains(char::is_whitespace))
             .ok_or_else(|| PairsError::after(MISSING_EQUALS, previous))?;
         if parameters::find(name).is_none() {
-            return Err(PairsError::unknown(name, previous, text));
+            return Err(PairsError::unknown(name, previous, after_name));
         }
 
         let after_name = after_name.trim_start();

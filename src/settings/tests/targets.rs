@@ -76,6 +76,8 @@ fn invalid_key_value_pairs_are_refused_without_showing_the_password() {
             "Host=db;Password s3cret==",
             "unknown parameter after `Host`",
         ),
+        ("Host=db;Pasword=s3cret", "unknown parameter `Pasword`"),
+        ("Host=db;Pwd s3cret=x", "unknown parameter after `Host`"),
         ("s3cret==;Host=db", "unknown parameter at its start"),
         (
             "Host=db;Password=my;s3cret;Username=ann",
@@ -109,10 +111,46 @@ fn a_parameter_is_never_taken_for_part_of_a_name() {
         ("Host=db;Uid=ann,Pwd=s3cret", "no separator before `Pwd`"),
         ("Host=db;Uid=annPassword=s3cret", "before `Password`"),
         ("host=db user=ann&password=s3cret", "before `password`"),
-        ("host=db,Pasword=s3cret", "is not a valid host name"),
+        ("Host=db;Pooling=truePwd=s3cret", "before `Pwd`"),
+        ("host=db,Usr=s3cret", "is not a valid host name"),
         ("host=ann:s3cret@db", "not a number"),
         ("host=s3cret@db", "is not a valid host name"),
     ]);
+}
+
+#[test]
+fn a_password_never_becomes_part_of_another_value() {
+    let beginnings = [
+        "postgresql://db/orders?user=ann",
+        "postgresql://db/orders?sslmode=require",
+        "postgresql://db/orders",
+        "jdbc:postgresql://db/orders?user=ann",
+        "Host=db;Username=ann",
+        "Host=db;Application Name=api",
+        "host=db user=ann",
+    ];
+    let keys = ["password=", "Pasword=", "Passwrd=", "Pwd=", "Password:"];
+
+    for beginning in beginnings {
+        for separator in ["", ",", ";", "&", "?", "&amp;", " "] {
+            for key in keys {
+                let url = format!("{beginning}{separator}{key}s3cret");
+                let shown = match resolve(&with_url(&url), &empty_env()) {
+                    Ok(settings) => format!("{:?}", settings.target),
+                    Err(error) => error_text(&error),
+                };
+                assert!(!shown.contains("s3cret"), "{url}: {shown}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_name_may_contain_an_equals_sign_or_a_colon() {
+    for user in ["CN=ann,OU=ops", "IAM:ann", "passport"] {
+        let url = format!("postgresql://db/orders?user={user}");
+        assert_eq!(resolve_url(&url, &empty_env()).target.user.value, user);
+    }
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Explains to the user why a connection could not be opened.
 //!
-//! The server's messages may be shown, because they only name users, databases and hosts.
+//! The server's messages may be shown, because they name users, databases and hosts, but never
+//! contain a password.
 
 use std::io::ErrorKind;
 use std::net::IpAddr;
@@ -9,7 +10,6 @@ use std::time::Duration;
 use sqlx::Error as SqlxError;
 use sqlx::postgres::PgDatabaseError;
 
-use crate::domain::redact::REDACTED;
 use crate::error::{Error, ExitStatus};
 use crate::invocation::suggest::quote;
 use crate::platform::environment::PASSWORD_FILE;
@@ -92,27 +92,6 @@ pub(super) fn combine(mut failures: Vec<Error>) -> Error {
     let messages: Vec<_> = failures.iter().map(Error::message_with_causes).collect();
     let error = Error::new(ExitStatus::Unavailable, messages.join("; "));
     hints.into_iter().fold(error, Error::hint)
-}
-
-/// Hides a user or database name that looks as if a typo had joined the password to it, as in
-/// `Username=ann Password:x`. Such a name may also be real, so it is tried first.
-pub(super) fn hide_doubtful_names(mut error: Error, target: &ConnectTarget) -> Error {
-    const SIGNS: [&str; 4] = ["=", ":", "password ", "pwd "];
-    /// The server cuts a name off after this many bytes.
-    const MAX_NAME_BYTES: usize = 63;
-
-    for (label, name) in [("user", &target.user), ("database", &target.database)] {
-        let name = name.value.as_str();
-        if SIGNS.iter().any(|sign| name.to_lowercase().contains(sign)) {
-            let truncated = &name[..name.floor_char_boundary(MAX_NAME_BYTES)];
-            error = error
-                .map_text(|text| text.replace(name, REDACTED).replace(truncated, REDACTED))
-                .hint(format!(
-                    "the name of the {label} may include a password; check for a missing separator"
-                ));
-        }
-    }
-    error
 }
 
 fn unavailable(target: &ConnectTarget, problem: &str) -> Error {

@@ -121,11 +121,6 @@ pub async fn open_with_known_password(
     target: &ConnectTarget,
     timeout: Duration,
 ) -> Result<OpenConnection> {
-    let opened = try_servers(target, timeout).await;
-    opened.map_err(|error| failure::hide_doubtful_names(error, target))
-}
-
-async fn try_servers(target: &ConnectTarget, timeout: Duration) -> Result<OpenConnection> {
     let mut servers: Vec<_> = target.servers().collect();
     if target.shuffle_servers.value {
         shuffle(&mut servers);

@@ -295,21 +295,3 @@ fn pg_environment_variables_are_ignored() {
     assert!(output.status.success(), "{stdout}");
     assert!(stdout.contains("1 passed"), "{stdout}");
 }
-
-#[tokio::test]
-async fn a_name_that_may_include_a_password_is_not_repeated() {
-    let long_name = format!("ann,Pasword=s3cret{}", "x".repeat(60));
-    for user in ["ann Password:s3cret", "ann Password s3cret", &long_name] {
-        let refusal = format!("role \"{user:.63}\" does not exist");
-        let port = serve_once(error_response("28000", &refusal)).await;
-        let url = format!("Host=127.0.0.1;Port={port};SSL Mode=Disable;Database=x;Uid={user}");
-
-        let error = open(&target(&url), Duration::from_secs(10))
-            .await
-            .unwrap_err();
-
-        let output = format!("{} {:?}", error.message_with_causes(), error.hints());
-        assert!(output.contains("not allowed to log in"), "{output}");
-        assert!(!output.contains("s3cret"), "{output}");
-    }
-}
