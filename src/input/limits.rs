@@ -59,8 +59,14 @@ pub fn read_bytes(source: impl Read, limit: usize) -> io::Result<Vec<u8>> {
 /// write.
 pub fn read_text(source: impl Read, limit: usize) -> io::Result<String> {
     let source = interruptible(|| utf8_reader(source))?;
-    let text = String::from_utf8(read_bytes(source, limit)?)
-        .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error.utf8_error()))?;
+    let text = String::from_utf8(read_bytes(source, limit)?).map_err(|error| {
+        let offset = error.utf8_error().valid_up_to();
+        let message = format!(
+            "it isn't saved as UTF-8 or UTF-16 (see byte {})",
+            offset + 1
+        );
+        io::Error::new(io::ErrorKind::InvalidData, message)
+    })?;
     Ok(without_byte_order_mark(&text).to_owned())
 }
 

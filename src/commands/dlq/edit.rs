@@ -15,7 +15,7 @@ use crate::changes::verbs::replay::{EditVerb, ReplayOptions, ReplayVerb, object_
 use crate::changes::{self, ItemBatch, SelectedItems, Verb};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::redact::Redactor;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::ids::NamedIds;
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::input::limits::{MAX_MESSAGE_BYTES, read_file, read_text};
@@ -245,16 +245,13 @@ impl DlqEditArgs {
                 std::fs::read(draft.path()).is_ok_and(|saved| saved != old_body.as_bytes());
             edited?;
 
-            let text = read_file(draft.path(), MAX_MESSAGE_BYTES).map_err(|error| {
-                let message = "cannot read the edited text; nothing was changed";
-                Error::new(ExitStatus::Failed, message).because(error)
-            })?;
-            match parse_body(&text) {
-                Ok(body) => return Ok(body),
-                Err(problem) => context
-                    .console
-                    .warn(&format!("the body is not valid JSON: {problem}")),
-            }
+            let text = read_file(draft.path(), MAX_MESSAGE_BYTES);
+            let problem = match text.as_deref().map(parse_body) {
+                Ok(Ok(body)) => return Ok(body),
+                Ok(Err(problem)) => format!("the body is not valid JSON: {problem}"),
+                Err(error) => format!("could not read the body: {error}"),
+            };
+            context.console.warn(&problem);
 
             if !terminal::confirm("edit it again?")? {
                 return Err(terminal::declined_error());

@@ -57,6 +57,9 @@ pub enum DlqCommand {
     /// waiting in its stream.
     Replay(Box<crate::commands::replay::ReplayArgs>),
     /// Edit a dead letter's body and send it as a new message
+    ///
+    /// Events that are already in the event store can't be edited. With recent versions of the
+    /// library, neither can inbox messages.
     Edit(Box<edit::DlqEditArgs>),
     /// Stop the service from recovering dead letters
     Hold(hold::DlqHoldArgs),

@@ -25,6 +25,7 @@ on_two_eras!(
     edit_refuses_whatever_replay_refuses,
     a_body_that_changed_meanwhile_is_left_alone,
     the_editor_shows_the_body_and_asks,
+    a_body_in_another_encoding_can_be_saved_again,
     a_draft_that_was_only_reencoded_is_removed,
     the_reason_is_asked_for_after_the_preview_until_there_is_one,
     a_body_that_is_not_json_can_be_edited_again,
@@ -570,6 +571,18 @@ async fn a_draft_that_was_only_reencoded_is_removed(db: TestDatabase) {
     assert!(output.stdout.contains("is unchanged"), "{output:#?}");
     assert!(!output.stdout.contains("was saved"), "{output:#?}");
     assert_eq!(std::fs::read_dir(editor.path()).unwrap().count(), 1);
+}
+
+async fn a_body_in_another_encoding_can_be_saved_again(db: TestDatabase) {
+    let id = db.insert(DeadLetter::outbox()).await;
+    let editor = create_editor(r#"printf '{"city": "Z\374rich"}' > "$1""#);
+    let mut terminal = edit_with_editor(&db, id, &editor).spawn_on_terminal();
+
+    terminal.expect("isn't saved as UTF-8");
+    terminal.expect("again?");
+    terminal.send("n\r");
+
+    terminal.finish().expect_status(5);
 }
 
 async fn the_reason_is_asked_for_after_the_preview_until_there_is_one(db: TestDatabase) {
