@@ -19,13 +19,13 @@ overrides! {
         /// Give up older dead letters of the same message, from which the service could run it
         /// again
         supersede_older = "supersede-older",
-        /// Also dead letters that were given up, and those that somebody holds
+        /// Include dead letters that were given up, and those that somebody holds
         override_disposition = "override-disposition",
-        /// Also dead letters that may be another service's
+        /// Include dead letters that may be another service's
         assume_own = "assume-own",
-        /// Also messages that failed again after an earlier replay, or have run since
+        /// Include messages that failed again after an earlier replay, or have run since
         again = "again",
-        /// Also scheduled messages that must run only once
+        /// Include scheduled messages that must run only once
         break_at_most_once = "break-at-most-once",
         /// Include messages whose tenant, kind or event flags can't be restored
         allow_lossy = "allow-lossy",
@@ -34,7 +34,7 @@ overrides! {
         /// Include messages that would run before an earlier dead letter of their stream, or after
         /// newer messages
         allow_out_of_order = "allow-out-of-order",
-        /// Also messages of sagas that have ended or are being compensated
+        /// Include messages of sagas that have ended or are being compensated
         include_closed_sagas = "include-closed-sagas",
     }
 }

@@ -42,10 +42,10 @@ overrides! {
     // Overrides for the guards on work rows.
     #[command(next_help_heading = "Guards")]
     pub struct WorkRowOverrides {
-        /// Also messages that a live instance is working on; what it reports may overwrite the
+        /// Include messages that a live instance is working on; what it reports may overwrite the
         /// change
         steal = "steal",
-        /// Also scheduled messages that must run only once; they may run twice
+        /// Include scheduled messages that must run only once; they may run twice
         break_at_most_once = "break-at-most-once",
     }
 }

@@ -26,7 +26,7 @@ overrides! {
     // For verbs that end a lease, because the service deletes only unleased rows.
     #[command(next_help_heading = "Guards")]
     pub struct RetentionFlag {
-        /// Also inbox messages that the service deletes before their time comes
+        /// Include inbox messages that the service deletes before their time comes
         accept_deletion = "accept-deletion",
     }
 }
