@@ -511,6 +511,18 @@ async fn a_step_suggests_commands_for_the_database_of_its_runbook() {
 }
 
 #[tokio::test]
+async fn a_change_is_measured_by_its_messages() {
+    let db = TestDatabase::new(Era::C).await;
+    insert_dead_letters(&db).await;
+
+    let runbook = Runbook::new(HOLD);
+    let output = runbook.command(&db, &["--yes"]).run().expect_status(0);
+
+    let hold = output.stdout.lines().find(|line| line.contains(" hold "));
+    assert!(hold.unwrap().contains("3 matched"), "{output:#?}");
+}
+
+#[tokio::test]
 async fn no_password_appears_in_step_arguments() {
     let db = TestDatabase::new(Era::C).await;
     let runbook =

@@ -1,8 +1,10 @@
 //! What a runbook shows to people when it ends: whether it succeeded, and each step's result.
 
+use serde_json::Value;
+
 use super::report::StepReport;
 use crate::base::text::counted;
-use crate::domain::runbook::StepResult;
+use crate::domain::runbook::{StepOutput, StepResult};
 use crate::output::format::{Entry, Mark, Screen, Text};
 
 /// Says how the runbook ended.
@@ -37,10 +39,10 @@ pub(super) fn draw(outcome: &str, steps: &[StepReport]) -> Screen {
 fn to_entry(step: &StepReport) -> Entry {
     let output = step.output.as_ref();
     let (mark, result) = match (step.result, output) {
-        (StepResult::Done, _) => match output.and_then(|output| output.row_count) {
-            Some(count) => (Mark::Done, counted(count, "row", "rows")),
-            None => (Mark::Done, "done".to_owned()),
-        },
+        (StepResult::Done, _) => {
+            let size = output.and_then(describe_size);
+            (Mark::Done, size.unwrap_or_else(|| "done".to_owned()))
+        }
         (StepResult::Failed, Some(output)) => {
             (Mark::Failed, format!("exit code {}", output.exit_code))
         }
@@ -54,4 +56,12 @@ fn to_entry(step: &StepReport) -> Entry {
         .cell(result)
         .cell(Text::muted(&step.command))
         .details(message.lines().map(Text::data))
+}
+
+/// The rows of a change's report are not its items, so a change is measured by its summary.
+fn describe_size(output: &StepOutput) -> Option<String> {
+    match output.summary.get("matched").and_then(Value::as_i64) {
+        Some(matched) => Some(format!("{matched} matched")),
+        None => output.row_count.map(|count| counted(count, "row", "rows")),
+    }
 }
