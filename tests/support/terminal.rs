@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use nix::pty::{Winsize, openpty};
 use nix::sys::signal::{Signal, kill};
+use nix::sys::termios::{LocalFlags, tcgetattr};
 use nix::unistd::{Pid, ttyname};
 
 use super::command::{Output, exit_code};
@@ -212,6 +213,18 @@ impl Terminal {
     /// Types keys: `\r` is the return key, `\u{3}` Ctrl-C, `\u{4}` Ctrl-D.
     pub fn send(&mut self, keys: &str) {
         self.keyboard.write_all(keys.as_bytes()).unwrap();
+    }
+
+    /// Waits until the program reads single keys. A prompt does that only after it has been
+    /// written, and until then Ctrl-C is a signal rather than a key.
+    #[track_caller]
+    pub fn wait_for_raw_mode(&self) {
+        let deadline = Instant::now() + WAIT_TIMEOUT;
+        let local_flags = || tcgetattr(&self.keyboard).unwrap().local_flags;
+        while local_flags().contains(LocalFlags::ISIG) {
+            assert!(Instant::now() < deadline, "the program doesn't read keys");
+            thread::sleep(Duration::from_millis(2));
+        }
     }
 
     pub fn send_line(&mut self, line: &str) {

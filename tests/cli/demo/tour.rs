@@ -140,6 +140,7 @@ async fn the_tour_undoes_only_its_own_change() {
     tour.expect(PAUSE);
 
     // The tour has made changes by now, although the prompt itself hasn't.
+    tour.wait_for_raw_mode();
     tour.send("\u{3}");
     let ended = tour.finish().expect_status(130);
     assert!(
