@@ -69,20 +69,31 @@ pub fn redact_url(url: &str) -> String {
 }
 
 fn redact_url_with_scheme(url: &str) -> String {
-    let redactor = Redactor::default();
-    let Some((scheme, rest)) = url.split_once("://") else {
+    let Some((scheme, original)) = url.split_once("://") else {
         return url.to_owned();
     };
+    let rest = redact_query(original);
 
-    let (userinfo, rest) = match find_userinfo_end(rest) {
-        None => (String::new(), rest),
-        Some(end) => match rest[..end].split_once(':') {
-            Some((name, _)) => (format!("{name}:{REDACTED}"), &rest[end..]),
-            None => (rest[..end].to_owned(), &rest[end..]),
-        },
+    // An `@` in a secret parameter could also end a password that contains a question mark.
+    let has_hidden_at = rest.matches('@').count() < original.matches('@').count();
+    let userinfo_end = if has_hidden_at {
+        Some(rest.len())
+    } else {
+        find_userinfo_end(&rest)
     };
-    let Some((location, query)) = rest.split_once('?') else {
-        return format!("{scheme}://{userinfo}{rest}");
+
+    if let Some(end) = userinfo_end
+        && let Some((name, _)) = rest[..end].split_once(':')
+    {
+        return format!("{scheme}://{name}:{REDACTED}{}", &rest[end..]);
+    }
+    format!("{scheme}://{rest}")
+}
+
+fn redact_query(url: &str) -> String {
+    let redactor = Redactor::default();
+    let Some((location, query)) = url.split_once('?') else {
+        return url.to_owned();
     };
 
     let query: Vec<String> = query
@@ -96,7 +107,7 @@ fn redact_url_with_scheme(url: &str) -> String {
         })
         .collect();
 
-    format!("{scheme}://{userinfo}{location}?{}", query.join("&"))
+    format!("{location}?{}", query.join("&"))
 }
 
 /// Finds the `@` that ends the user name and password. `rest` is the part of a URL after `://`.
@@ -197,6 +208,22 @@ mod tests {
                 "postgres://ops:s3@c/ret@db/shop",
                 "postgres://ops:[redacted]@db/shop",
             ),
+            (
+                "postgres://db/shop?password=s3@cret",
+                "postgres://db/shop?password=[redacted]",
+            ),
+            (
+                "postgres://db:1/shop?password=s3@cret",
+                "postgres://db:[redacted]",
+            ),
+            (
+                "postgres://ops:s3?token=cret@db",
+                "postgres://ops:[redacted]",
+            ),
+            (
+                "postgres://ops@db/shop?password=s3cret&application_name=a@b",
+                "postgres://ops@db/shop?password=[redacted]&application_name=a@b",
+            ),
             ("host=db password=s3cret", "[redacted]"),
             ("Host=db;Pwd=s3cret", "[redacted]"),
             ("Host=db;Password=s3://cret", "[redacted]"),
@@ -279,8 +306,8 @@ mod tests {
     proptest! {
         #[test]
         fn a_password_is_redacted_whatever_it_contains(
-            before in "[a-z/?#@:&%.]{0,6}",
-            after in "[a-z/?#@:&%.]{0,6}",
+            before in "[a-z/?#@:&%.=]{0,6}",
+            after in "[a-z/?#@:&%.=]{0,6}",
         ) {
             let url = format!("postgres://ops:{before}HUNTER2{after}@db.internal/shop");
             prop_assert!(!redact_url(&url).contains("HUNTER2"), "{}", redact_url(&url));
