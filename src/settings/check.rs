@@ -202,10 +202,10 @@ fn check_configuration(
 /// Lists the profiles and the sagas.
 fn describe_contents(configuration: &Configuration, display_path: &str) -> Vec<ConfigFinding> {
     let names: Vec<_> = configuration.profiles.keys().map(String::as_str).collect();
-    let profiles = if names.is_empty() {
-        "no profile".to_owned()
-    } else {
-        names.join(", ")
+    let profiles = match names.as_slice() {
+        [] => "no profile".to_owned(),
+        [name] => format!("the profile {name}"),
+        _ => format!("the profiles {}", names.join(", ")),
     };
     let mut findings = vec![ConfigFinding::info(format!(
         "{display_path} is readable and has {profiles}"

@@ -433,10 +433,13 @@ fn resolve_database(
     // psql accepts a whole connection string in place of the name, and that could hold a password.
     if database.value.contains("://") || database.value.contains('=') {
         return Err(Error::config(format!(
-            "the database from {} is a connection string",
+            "the name of the database from {} looks like a connection string",
             database.origin
         ))
-        .hint("put connection strings in --database-url, WHIZBANG_DATABASE_URL or DATABASE_URL"));
+        .hint("in a URL, write `?` before the first parameter")
+        .hint(
+            "put whole connection strings in --database-url, WHIZBANG_DATABASE_URL or DATABASE_URL",
+        ));
     }
 
     reject_control_characters("database", &database)?;

@@ -25,8 +25,8 @@ const QUOTES: [(char, char); 5] = [('"', '"'), ('\'', '\''), ('`', '`'), ('“',
 /// The parameters whose values are paths.
 const FILE_PARAMETERS: [&str; 4] = ["sslrootcert", "sslcert", "sslkey", "passfile"];
 
-/// The parameters whose values may contain a password.
-const SECRET_PARAMETERS: [&str; 3] = ["password", "sslpassword", "options"];
+/// The parameters whose valid values may look as if they ran on into a password.
+const UNCHECKED_PARAMETERS: [&str; 4] = ["password", "sslpassword", "options", "application_name"];
 
 const SEPARATOR_HINT: &str = "separate the parameters as in `Host=db;Port=5432`, `host=db port=5432` or `/orders?user=ann&port=5432`";
 
@@ -159,8 +159,8 @@ pub fn looks_like_connection_string(text: &str) -> bool {
 
 /// Whether a value runs on into a password, as in `ann;password=..` or `ann,Pasword:..`.
 fn has_password_key(value: &str) -> bool {
-    // A typo in "password" leaves one of its halves intact.
-    const KEY_PARTS: [&str; 4] = ["pass", "word", "pwd", "psw"];
+    // These survive the usual typos, and don't occur in ordinary words such as "compass".
+    const KEY_PARTS: [&str; 6] = ["passw", "passo", "pasw", "ssword", "pwd", "psw"];
 
     let value = value.to_lowercase();
     value.match_indices(['=', ':']).any(|(end, _)| {
@@ -202,8 +202,8 @@ struct ConnectionStringBuilder<'a> {
 
 impl ConnectionStringBuilder<'_> {
     fn add(&mut self, name: &str, value: String) -> Result<()> {
-        // Every syntax passes through here, and any other value may be printed.
-        if !SECRET_PARAMETERS.contains(&name) && has_password_key(&value) {
+        // Every syntax passes through here, and most values are printed sooner or later.
+        if !UNCHECKED_PARAMETERS.contains(&name) && has_password_key(&value) {
             return Err(self
                 .error(&format!("has a password within the value of `{name}`"))
                 .hint(SEPARATOR_HINT));

@@ -6,8 +6,12 @@ use super::drivers::{self, DriverParameter};
 use super::{ConnectionString, ConnectionStringBuilder};
 use crate::error::Result;
 
+const QUERY_HINT: &str = "write the parameters as `?name=value&name=value`";
 const ENCODING_HINT: &str =
     "encode special characters in the password: @ as %40, / as %2F, ? as %3F, : as %3A, % as %25";
+
+/// The parameters whose values may contain an unencoded `@`.
+const PARAMETERS_WITH_AT: [&str; 4] = ["user", "password", "application_name", "ApplicationName"];
 
 /// Parses the text after `postgres://`.
 pub(super) fn parse(
@@ -21,16 +25,16 @@ pub(super) fn parse(
     Ok(builder.build("require", "&"))
 }
 
-/// Parses the text after `jdbc:postgresql://`. JDBC has its own parameter names, and `+` in the
-/// query stands for a space.
+/// Parses the text after `jdbc:postgresql://`. JDBC has its own parameter names, and the
+/// database and the query may have spaces, which can also be written as `+`.
 pub(super) fn parse_jdbc(
     text: &str,
     mut builder: ConnectionStringBuilder<'_>,
 ) -> Result<ConnectionString> {
     builder.is_driver_syntax = true;
 
-    let (location, query) = text.split_once('?').unwrap_or((text, ""));
-    let url = format!("{location}?{}", query.replace('+', "%20"));
+    let (authority, rest) = text.split_at(text.find(['/', '?']).unwrap_or(text.len()));
+    let url = format!("{authority}{}", rest.replace(['+', ' '], "%20"));
     for (name, value) in parse_pairs(&url, &builder)? {
         match drivers::translate(&name, &value) {
             Some(DriverParameter::Parameter(name, value)) => builder.add(name, value)?,
@@ -54,13 +58,18 @@ fn parse_pairs(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<Vec<
     let (authority, database) = location.split_once('/').unwrap_or((location, ""));
 
     // libpq allows this, but it is more likely the end of an unencoded password.
-    if database.contains('@') || query.contains('@') {
+    if database.contains('@') || query.split('&').any(has_unexpected_at) {
         return Err(builder.error("has an unexpected `@`").hint(ENCODING_HINT));
     }
 
     // Hosts cannot contain `@`, so everything before the last one is the login.
     let (login, addresses) = authority.rsplit_once('@').unwrap_or(("", authority));
     let (user, password) = login.split_once(':').unwrap_or((login, ""));
+    if user.contains(';') {
+        return Err(builder
+            .error("has a `;` in the name of the user")
+            .hint("write `:` before the password, or encode the `;` as %3B"));
+    }
     let (hosts, ports) = split_addresses(addresses, builder)?;
 
     let mut pairs = Vec::new();
@@ -82,6 +91,11 @@ fn parse_pairs(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<Vec<
     Ok(pairs)
 }
 
+fn has_unexpected_at(parameter: &str) -> bool {
+    let (name, _) = parameter.split_once('=').unwrap_or_default();
+    parameter.contains('@') && !PARAMETERS_WITH_AT.contains(&name)
+}
+
 fn parse_query_parameter(
     parameter: &str,
     builder: &ConnectionStringBuilder<'_>,
@@ -89,6 +103,7 @@ fn parse_query_parameter(
     let Some((name, value)) = parameter.split_once('=') else {
         return Err(builder
             .error("has a parameter without a value")
+            .hint(QUERY_HINT)
             .hint(ENCODING_HINT));
     };
 
@@ -99,6 +114,7 @@ fn parse_query_parameter(
     {
         return Err(builder
             .error("has an invalid parameter name")
+            .hint(QUERY_HINT)
             .hint(ENCODING_HINT));
     }
     Ok((name, percent_decode(value, builder)?))

@@ -101,7 +101,7 @@ fn profiles_that_are_not_in_use_are_checked_too() {
     assert_eq!(
         messages_with_severity(&findings, ConfigSeverity::Info),
         [
-            "~/.config/whizbang/config.toml is readable and has a, b, c",
+            "~/.config/whizbang/config.toml is readable and has the profiles a, b, c",
             "commands connect to ann@db:5432/ann (profile a, from ~/.config/whizbang/config.toml)",
             "host, user from profile a in ~/.config/whizbang/config.toml; port, sslmode from \
              default; database from default (the user name)",

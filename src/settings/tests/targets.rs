@@ -22,6 +22,8 @@ fn a_url_is_read_as_libpq_reads_it() {
         ("postgres:///x?host=/tmp&port=5433", "ann@/tmp:5433/x"),
         ("postgres://bob@/?host=%2Ftmp&dbname=x", "bob@/tmp:5432/x"),
         ("postgres://db?user=bob&dbname=x", "bob@db:5432/x"),
+        ("postgres://db/x?user=b@b&password=p@w", "b@b@db:5432/x"),
+        ("postgres://db/x?application_name=pwd:a@b", "ann@db:5432/x"),
         ("postgres://db?hostaddr=db", "ann@db:5432/ann"),
         ("postgres://?hostaddr=127.0.0.1", "ann@127.0.0.1:5432/ann"),
         (
@@ -146,8 +148,18 @@ fn a_password_never_becomes_part_of_another_value() {
 }
 
 #[test]
+fn a_jdbc_url_has_spaces_where_the_driver_reads_them() {
+    let url = "jdbc:postgresql://db/Order+Service?user=Ann Lee&ApplicationName=ann@laptop";
+
+    let target = resolve_url(url, &empty_env()).target;
+
+    assert_eq!(target.database.value, "Order Service");
+    assert_eq!(target.user.value, "Ann Lee");
+}
+
+#[test]
 fn a_name_may_contain_an_equals_sign_or_a_colon() {
-    for user in ["CN=ann,OU=ops", "IAM:ann", "passport"] {
+    for user in ["CN=ann,OU=ops", "IAM:ann", "compass:ann"] {
         let url = format!("postgresql://db/orders?user={user}");
         assert_eq!(resolve_url(&url, &empty_env()).target.user.value, user);
     }
@@ -177,6 +189,7 @@ fn an_invalid_url_is_refused_without_showing_the_password() {
         ),
         ("postgres://ann:pw/s3cret@db/x", "has an unexpected `@`"),
         ("postgres://ann:12/s3cret@db/x", "has an unexpected `@`"),
+        ("postgres://ann;s3cret@db/x", "`;` in the name of the user"),
         ("postgres://ann:12?s3cret@db/x", "has an unexpected `@`"),
         ("postgres://ann:12?s3cret=1@db/x", "has an unexpected `@`"),
         ("postgres://ann:s3cret", "not a number from 1 to 65535"),
@@ -210,7 +223,7 @@ fn an_invalid_url_is_refused_without_showing_the_password() {
         ("postgres://a%ee%80%80b@db/x", "not supported for login"),
         (
             "postgres://db?dbname=postgres://s3cret",
-            "is a connection string",
+            "looks like a connection string",
         ),
         (
             "postgres://db?connect_timeout=soon",

@@ -258,7 +258,10 @@ fn settings_that_cannot_be_enforced_are_refused() {
         &ConnectionArgs::default(),
         &empty_env().with_var("PGDATABASE", "postgres://ann:s3cret@db"),
     );
-    assert!(message.contains("is a connection string"), "{message}");
+    assert!(
+        message.contains("looks like a connection string"),
+        "{message}"
+    );
     assert!(!message.contains("s3cret"), "{message}");
 }
 
