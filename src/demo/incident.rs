@@ -110,15 +110,15 @@ fn require_empty(database: &DemoDatabase, contents: &DatabaseContents) -> Result
         return Ok(());
     };
 
-    let mut error = Error::conflict(format!("{database} {problem}; nothing was changed"));
+    let owner = quote_identifier(database.user());
+    let mut error = Error::conflict(format!("{database} {problem}; nothing was changed")).hint(format!(
+        "create a new database with `CREATE DATABASE demo OWNER {owner}`, and name that in the URL"
+    ));
     if contents.has_demo {
         let resume = command!("demo start --into URL");
-        error = error.hint(format!("to continue with it as it is, run {resume}"));
+        error = error.hint(format!("or continue with this one by running {resume}"));
     }
-    let owner = quote_identifier(database.user());
-    Err(error.hint(format!(
-        "create a new database with `CREATE DATABASE demo OWNER {owner}`, and name that in the URL"
-    )))
+    Err(error)
 }
 
 /// Whether the incident was loaded into this database.

@@ -20,7 +20,7 @@ use crate::platform::signals::SignalListener;
 pub static KIND: ReportKind<WorkerTally> = ReportKind {
     name: "demo-work",
     version: 1,
-    doc: "Results for the messages that the demo worker claimed.",
+    doc: "Results for the messages that the demo worker claimed",
     columns: &[
         Column::new("processed", "messages processed").with_cell(|tally| tally.processed.into()),
         Column::new(
@@ -96,10 +96,13 @@ pub(super) async fn run(
 fn draw(tally: &WorkerTally) -> Screen {
     let processed = counted(tally.processed, "message", "messages");
     let counts = [
-        (tally.replayed, "of them had been replayed"),
+        (tally.replayed, "of them had been dead letters"),
         (tally.retried, "of them had failed before"),
         (tally.failed, "more failed again, and will be retried"),
-        (tally.dead_lettered, "more went to the dead letters"),
+        (
+            tally.dead_lettered,
+            "went to the dead letters, which the service may recover",
+        ),
     ];
 
     let mut screen = Screen::with_headline(format!("The worker processed {processed}."));

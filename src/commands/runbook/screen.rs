@@ -60,8 +60,12 @@ fn to_entry(step: &StepReport) -> Entry {
 
 /// The rows of a change's report are not its items, so a change is measured by its summary.
 fn describe_size(output: &StepOutput) -> Option<String> {
-    match output.summary.get("matched").and_then(Value::as_i64) {
-        Some(matched) => Some(format!("{matched} matched")),
-        None => output.row_count.map(|count| counted(count, "row", "rows")),
+    let count = |key| output.summary.get(key).and_then(Value::as_i64);
+    match (count("matched"), count("skipped")) {
+        (Some(matched), Some(skipped @ 1..)) => {
+            Some(format!("{matched} matched, {skipped} skipped"))
+        }
+        (Some(matched), _) => Some(format!("{matched} matched")),
+        (None, _) => output.row_count.map(|count| counted(count, "row", "rows")),
     }
 }
