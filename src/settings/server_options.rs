@@ -2,9 +2,11 @@
 //!
 //! sqlx accepts only name-value pairs, so we parse the text the way the server would.
 
+use super::connection_string::SEPARATOR_HINT;
 use super::env::Env;
 use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
+use crate::domain::redact::command_line::has_password_key;
 use crate::error::{Error, Result};
 
 /// Settings to start the session with.
@@ -27,6 +29,11 @@ pub(super) fn resolve(
     }
 
     let options = parse(&value).ok_or_else(|| invalid_options_error(&origin))?;
+    if options.iter().any(|(_, value)| has_password_key(value)) {
+        let message = format!("options from {origin} have a password within a value");
+        return Err(Error::config(message).hint(SEPARATOR_HINT));
+    }
+
     Ok(Some(Sourced::new(options, origin)))
 }
 

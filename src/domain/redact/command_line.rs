@@ -60,7 +60,8 @@ pub fn redact_url(url: &str) -> String {
         return redact_url_with_scheme(url);
     }
 
-    let has_secret = Redactor::default().rules.occur_in(url) || url.contains('@');
+    let has_secret =
+        Redactor::default().rules.occur_in(url) || url.contains('@') || has_password_key(url);
     if has_secret {
         REDACTED.to_owned()
     } else {
@@ -103,11 +104,26 @@ fn redact_query(url: &str) -> String {
             Some((key, _)) if redactor.is_sensitive(key) || key.contains('%') => {
                 format!("{key}={REDACTED}")
             }
+            Some((key, value)) if has_password_key(value) => format!("{key}={REDACTED}"),
             _ => parameter.to_owned(),
         })
         .collect();
 
     format!("{location}?{}", query.join("&"))
+}
+
+/// Whether a value runs on into a password, as in `ann;password=..` or `ann,Pasword:..`.
+pub fn has_password_key(value: &str) -> bool {
+    // These survive the usual typos, and don't occur in ordinary words such as "compass".
+    const KEY_PARTS: [&str; 6] = ["passw", "passo", "pasw", "ssword", "pwd", "psw"];
+
+    // Npgsql ignores the spaces in a key.
+    let value = value.to_lowercase().replace(' ', "");
+    value.match_indices(['=', ':']).any(|(end, _)| {
+        let mut words = value[..end].rsplit(|c: char| !c.is_alphabetic());
+        let key = words.next().unwrap_or_default();
+        KEY_PARTS.iter().any(|part| key.contains(part))
+    })
 }
 
 /// Finds the `@` that ends the user name and password. `rest` is the part of a URL after `://`.

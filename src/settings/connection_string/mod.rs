@@ -6,6 +6,7 @@
 mod drivers;
 mod overrides;
 mod pairs;
+mod stray_password;
 mod url;
 
 use std::collections::BTreeMap;
@@ -25,10 +26,7 @@ const QUOTES: [(char, char); 5] = [('"', '"'), ('\'', '\''), ('`', '`'), ('“',
 /// The parameters whose values are paths.
 const FILE_PARAMETERS: [&str; 4] = ["sslrootcert", "sslcert", "sslkey", "passfile"];
 
-/// The parameters whose valid values may look as if they ran on into a password.
-const UNCHECKED_PARAMETERS: [&str; 4] = ["password", "sslpassword", "options", "application_name"];
-
-const SEPARATOR_HINT: &str = "separate the parameters as in `Host=db;Port=5432`, `host=db port=5432` or `/orders?user=ann&port=5432`";
+pub(super) const SEPARATOR_HINT: &str = "separate the parameters as in `Host=db;Port=5432`, `host=db port=5432` or `/orders?user=ann&port=5432`";
 
 /// The decoded parameters of a connection string, under libpq's names.
 #[derive(Clone, Debug)]
@@ -157,19 +155,6 @@ pub fn looks_like_connection_string(text: &str) -> bool {
     is_url || has_host
 }
 
-/// Whether a value runs on into a password, as in `ann;password=..` or `ann,Pasword:..`.
-fn has_password_key(value: &str) -> bool {
-    // These survive the usual typos, and don't occur in ordinary words such as "compass".
-    const KEY_PARTS: [&str; 6] = ["passw", "passo", "pasw", "ssword", "pwd", "psw"];
-
-    let value = value.to_lowercase();
-    value.match_indices(['=', ':']).any(|(end, _)| {
-        let mut words = value[..end].trim_end().rsplit(|c: char| !c.is_alphabetic());
-        let key = words.next().unwrap_or_default();
-        KEY_PARTS.iter().any(|part| key.contains(part))
-    })
-}
-
 fn with_default_hint(error: Error, origin: &Origin) -> Error {
     if !error.hints().is_empty() {
         return error;
@@ -202,19 +187,22 @@ struct ConnectionStringBuilder<'a> {
 
 impl ConnectionStringBuilder<'_> {
     fn add(&mut self, name: &str, value: String) -> Result<()> {
-        // Every syntax passes through here, and most values are printed sooner or later.
-        if !UNCHECKED_PARAMETERS.contains(&name) && has_password_key(&value) {
-            return Err(self
-                .error(&format!("has a password within the value of `{name}`"))
-                .hint(SEPARATOR_HINT));
-        }
-
+        self.require_no_password(name, &value)?;
         if self.parameters.contains_key(name) {
             return Err(self
                 .error(&format!("sets `{name}` twice"))
                 .hint("keep one of them"));
         }
         self.parameters.insert(name.to_owned(), Secret::new(value));
+        Ok(())
+    }
+
+    /// Fails if a missing separator has joined the password to the value of another parameter.
+    fn require_no_password(&self, name: &str, value: &str) -> Result<()> {
+        if stray_password::is_in_value(name, value) {
+            let problem = format!("has a password within the value of `{name}`");
+            return Err(self.error(&problem).hint(SEPARATOR_HINT));
+        }
         Ok(())
     }
 

@@ -1,6 +1,7 @@
 //! Parses `key=value` pairs, separated by white space (libpq) or by `;` (.NET).
 
 use super::drivers::{self, DriverParameter};
+use super::stray_password::{is_password, may_be_password};
 use super::{ConnectionString, ConnectionStringBuilder, ParameterOverrides, SEPARATOR_HINT};
 use crate::error::Result;
 use crate::settings::parameters;
@@ -53,35 +54,24 @@ impl PairsError {
         }
     }
 
-    /// Reports an unknown parameter, where `after_name` follows its `=`. The name is omitted if it
-    /// could be the rest of an unquoted password, or a password that has lost its key.
+    /// Reports an unknown parameter, where `after_name` follows its `=`.
     fn unknown(name: &str, previous: Option<&str>, after_name: &str) -> Self {
         const PROBLEM: &str = "an unknown parameter";
 
-        if previous.is_some_and(is_password) {
-            return Self {
-                hint: Some(
-                    "check its spelling, or put the password in quotes if this is part of it",
-                ),
-                ..Self::after(PROBLEM, previous)
-            };
-        }
-
-        let is_plain = name
-            .chars()
-            .all(|c| c.is_ascii_alphanumeric() || c == ' ' || c == '_');
-        // Generated passwords often end in `=` or `==`.
-        let has_value = after_name.starts_with(|c| !"=; ".contains(c));
-        let starts_with_password_key = name.split(' ').next().is_some_and(is_password);
-
-        let problem = if is_plain && has_value && !starts_with_password_key {
-            format!("{PROBLEM} `{name}`")
-        } else {
+        let problem = if may_be_password(name, previous, after_name) {
             Self::after(PROBLEM, previous).problem
+        } else {
+            format!("{PROBLEM} `{name}`")
         };
+        let hint = if previous.is_some_and(is_password) {
+            "check its spelling, or put the password in quotes if this is part of it"
+        } else {
+            "remove it, or check its spelling"
+        };
+
         Self {
             problem,
-            hint: Some("remove it, or check its spelling"),
+            hint: Some(hint),
         }
     }
 
@@ -98,13 +88,6 @@ impl PairsError {
             hint: Some(hint),
         }
     }
-}
-
-fn is_password(name: &str) -> bool {
-    matches!(
-        drivers::translate(name, ""),
-        Some(DriverParameter::Parameter("password" | "sslpassword", _))
-    )
 }
 
 /// Fails if an unquoted value runs on into the next parameter, as in `Host=db,Password=..`. The

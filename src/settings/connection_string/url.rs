@@ -3,12 +3,14 @@
 //! An unencoded `@` is read as part of the password if that is unambiguous, and rejected otherwise.
 
 use super::drivers::{self, DriverParameter};
+use super::stray_password::may_be_password;
 use super::{ConnectionString, ConnectionStringBuilder};
 use crate::error::Result;
+use crate::settings::parameters;
 
 const QUERY_HINT: &str = "write the parameters as `?name=value&name=value`";
 const ENCODING_HINT: &str =
-    "encode special characters in the password: @ as %40, / as %2F, ? as %3F, : as %3A, % as %25";
+    "encode special characters in the password: @ as %40, / as %2F, ? as %3F, & as %26, % as %25";
 
 /// The parameters whose values may contain an unencoded `@`.
 const PARAMETERS_WITH_AT: [&str; 4] = ["user", "password", "application_name", "ApplicationName"];
@@ -38,7 +40,7 @@ pub(super) fn parse_jdbc(
     for (name, value) in parse_pairs(&url, &builder)? {
         match drivers::translate(&name, &value) {
             Some(DriverParameter::Parameter(name, value)) => builder.add(name, value)?,
-            Some(DriverParameter::Ignored) => {}
+            Some(DriverParameter::Ignored) => builder.require_no_password(&name, &value)?,
             Some(DriverParameter::Unsupported(_)) | None => builder.add(&name, value)?,
         }
     }
@@ -59,7 +61,10 @@ fn parse_pairs(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<Vec<
 
     // libpq allows this, but it is more likely the end of an unencoded password.
     if database.contains('@') || query.split('&').any(has_unexpected_at) {
-        return Err(builder.error("has an unexpected `@`").hint(ENCODING_HINT));
+        return Err(builder
+            .error("has an unexpected `@`")
+            .hint(ENCODING_HINT)
+            .hint("a user's name may have one before the host, or in `?user=`"));
     }
 
     // Hosts cannot contain `@`, so everything before the last one is the login.
@@ -83,12 +88,33 @@ fn parse_pairs(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<Vec<
         pairs.push((name.to_owned(), percent_decode(encoded, builder)?));
     }
 
+    let mut previous = None;
     for parameter in query.split('&').filter(|parameter| !parameter.is_empty()) {
-        pairs.push(parse_query_parameter(parameter, builder)?);
+        let (name, value) = parse_query_parameter(parameter, builder)?;
+
+        // Other unknown parameters are reported later, by their names.
+        if !value.is_empty()
+            && !is_known(&name, builder)
+            && may_be_password(&name, previous.as_deref(), &value)
+        {
+            return Err(builder
+                .error("has an unknown parameter, which may be part of the password")
+                .hint(QUERY_HINT)
+                .hint(ENCODING_HINT));
+        }
+
+        previous = Some(name.clone());
+        pairs.push((name, value));
     }
 
     pairs.retain(|(_, value)| !value.is_empty());
     Ok(pairs)
+}
+
+fn is_known(name: &str, builder: &ConnectionStringBuilder<'_>) -> bool {
+    parameters::find(name).is_some()
+        || drivers::translate(name, "").is_some()
+        || builder.overrides.covers(name)
 }
 
 fn has_unexpected_at(parameter: &str) -> bool {

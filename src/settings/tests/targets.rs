@@ -1,6 +1,7 @@
 //! Tests resolving the host, port, database, user and password from a URL and the `PG*` variables.
 
 use super::*;
+use crate::domain::redact::command_line::redact_url;
 use crate::settings::Host;
 
 #[test]
@@ -120,6 +121,59 @@ fn a_parameter_is_never_taken_for_part_of_a_name() {
     ]);
 }
 
+/// Everything that may be printed or recorded about a connection string.
+fn shown_text(url: &str) -> String {
+    match resolve(&with_url(url), &empty_env()) {
+        Ok(settings) => format!("{:?} {}", settings.target, redact_url(url)),
+        Err(error) => error_text(&error),
+    }
+}
+
+#[test]
+fn no_single_typo_reveals_the_password() {
+    // Each string is split where its password goes.
+    let strings = [
+        ("Host=db;Username=a@b;Password=", ";Database=x;Pooling=true"),
+        ("Host=db;Application Name=api;Pwd=", ";User Id=ann"),
+        ("Password=", ";Host=db;Search Path=x"),
+        ("host=db user=ann password=", " dbname=x"),
+        ("postgresql://db:1/x?user=a@b&password=", "&sslmode=require"),
+        ("postgresql://ann@db/x?password=", ""),
+        ("jdbc:postgresql://db/x?tcpKeepAlive=true&password=", ""),
+    ];
+
+    let mut revealing = Vec::new();
+    for (before, after) in strings {
+        for password in ["s3cret", "s3cret=="] {
+            let early = with_one_typo(before).map(|before| format!("{before}{password}{after}"));
+            let late = with_one_typo(after).map(|after| format!("{before}{password}{after}"));
+            revealing.extend(
+                early
+                    .chain(late)
+                    .filter(|url| shown_text(url).contains("s3cret")),
+            );
+        }
+    }
+    assert!(revealing.is_empty(), "{revealing:#?}");
+}
+
+/// Yields `text` with one character deleted, replaced or inserted, in every position.
+fn with_one_typo(text: &str) -> impl Iterator<Item = String> {
+    const TYPOS: [&str; 13] = [
+        "", " ", ";", ":", ",", "&", "?", "=", "/", "@", "-", "\"", "x",
+    ];
+
+    (0..text.len()).flat_map(move |index| {
+        let (start, rest) = text.split_at(index);
+        TYPOS.into_iter().flat_map(move |typo| {
+            [
+                format!("{start}{typo}{}", &rest[1..]),
+                format!("{start}{typo}{rest}"),
+            ]
+        })
+    })
+}
+
 #[test]
 fn a_password_never_becomes_part_of_another_value() {
     let beginnings = [
@@ -127,6 +181,11 @@ fn a_password_never_becomes_part_of_another_value() {
         "postgresql://db/orders?sslmode=require",
         "postgresql://db/orders",
         "jdbc:postgresql://db/orders?user=ann",
+        "postgresql://db/orders?application_name=api",
+        "postgresql://db/orders?options=-c%20work_mem=1",
+        "jdbc:postgresql://db/orders?ApplicationName=api",
+        "jdbc:postgresql://db/orders?prepareThreshold=0",
+        "Host=db;Options=-c work_mem=1",
         "Host=db;Username=ann",
         "Host=db;Application Name=api",
         "host=db user=ann",
@@ -137,11 +196,7 @@ fn a_password_never_becomes_part_of_another_value() {
         for separator in ["", ",", ";", "&", "?", "&amp;", " "] {
             for key in keys {
                 let url = format!("{beginning}{separator}{key}s3cret");
-                let shown = match resolve(&with_url(&url), &empty_env()) {
-                    Ok(settings) => format!("{:?}", settings.target),
-                    Err(error) => error_text(&error),
-                };
-                assert!(!shown.contains("s3cret"), "{url}: {shown}");
+                assert!(!shown_text(&url).contains("s3cret"), "{url}");
             }
         }
     }
@@ -189,6 +244,13 @@ fn an_invalid_url_is_refused_without_showing_the_password() {
         ),
         ("postgres://ann:pw/s3cret@db/x", "has an unexpected `@`"),
         ("postgres://ann:12/s3cret@db/x", "has an unexpected `@`"),
+        ("postgres://db?password=a&s3cret=b", "part of the password"),
+        ("postgres://db?passwords3cret=b", "part of the password"),
+        ("postgres://db?user=ann&s3cret==", "part of the password"),
+        (
+            "postgres://db?application_name=a;password=s3cret",
+            "within the value",
+        ),
         ("postgres://ann;s3cret@db/x", "`;` in the name of the user"),
         ("postgres://ann:12?s3cret@db/x", "has an unexpected `@`"),
         ("postgres://ann:12?s3cret=1@db/x", "has an unexpected `@`"),
