@@ -10,7 +10,7 @@ use crate::domain::redact::command_line::redact_argv;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::{Error, Result};
 use crate::flags::filters::{DeadLetterFilterArgs, MessageFilterArgs, WorkFilterArgs};
-use crate::flags::ids::IdArgs;
+use crate::flags::ids::{IdArgs, parse_id_argument};
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::invocation::unquoted_reason;
@@ -133,7 +133,7 @@ pub fn check_unquoted_reason(context: &Context<'_>, ids: &[String]) -> Result<()
 pub struct SelectionArgs<F: ItemFilter> {
     /// Message ids, or `-` to read them from standard input, one per line. Without ids, selects
     /// every message that matches the filter
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", value_parser = parse_id_argument)]
     pub ids: Vec<String>,
     #[command(flatten)]
     filter: F,

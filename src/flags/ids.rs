@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use crate::base::ids::ShortId;
 use crate::base::text::escape_terminal;
+use crate::domain::redact::command_line::redact_url;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::blocking::interruptible;
 use crate::input::ids::{IdList, MalformedEntry};
@@ -15,6 +16,7 @@ use crate::input::records::read_error;
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::Console;
 use crate::platform::terminal::END_OF_INPUT_KEYS;
+use crate::settings::looks_like_connection_string;
 
 /// How many malformed lines are reported individually.
 const MAX_REPORTED_LINES: usize = 5;
@@ -22,8 +24,17 @@ const MAX_REPORTED_LINES: usize = 5;
 #[derive(Args, Clone, Debug)]
 pub struct IdArgs {
     /// Ids, or `-` to read them from standard input, or `@FILE` to read them from a file
-    #[arg(value_name = "ID", required = true)]
+    #[arg(value_name = "ID", required = true, value_parser = parse_id_argument)]
     pub ids: Vec<String>,
+}
+
+/// Accepts any text for a later check, except a connection string with a password. A malformed id
+/// is printed and recorded, and doesn't stop a change.
+pub fn parse_id_argument(argument: &str) -> Result<String, &'static str> {
+    if looks_like_connection_string(argument) && redact_url(argument) != argument {
+        return Err("it is a connection string");
+    }
+    Ok(argument.to_owned())
 }
 
 /// The exit code of a command that looks up ids. As for changes, it is 3 if only some ids are known

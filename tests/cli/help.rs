@@ -269,6 +269,8 @@ fn a_misplaced_connection_string_is_sent_to_its_flag() {
         &[URL, "dlq", "list"][..],
         &["--profile", "demo", "overview", URL],
         &["demo", "start", URL],
+        &["dlq", "hold", "Password=s3cret;Host=db", "--yes"],
+        &["dlq", "show", URL],
         &["--profile", URL, "dlq", "list"],
         &["dlq", "list", "--database-url", "host=db", "port=5433"],
         &["demo", "--into=Host=db;User", "Id=ann"],

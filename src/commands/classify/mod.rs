@@ -24,7 +24,7 @@ use crate::domain::tables::short_table_name;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::flags::ids::{IdArgs, lookup_status};
+use crate::flags::ids::{IdArgs, lookup_status, parse_id_argument};
 use crate::flags::named_value::NamedValueParser;
 use crate::invocation::suggest::command;
 use crate::output::format::{
@@ -49,6 +49,7 @@ pub struct ClassifyArgs {
     /// per line
     #[arg(
         value_name = "ID",
+        value_parser = parse_id_argument,
         required_unless_present = "stdin",
         conflicts_with = "stdin"
     )]

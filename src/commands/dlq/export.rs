@@ -12,7 +12,7 @@ use crate::changes::selection::ItemFilter;
 use crate::domain::filter::DeadLetterFilter;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
-use crate::flags::ids::{IdArgs, lookup_status};
+use crate::flags::ids::{IdArgs, lookup_status, parse_id_argument};
 use crate::invocation::suggest::{program_name, quote};
 use crate::output::format::Format;
 use crate::output::format::NextStep;
@@ -35,7 +35,7 @@ use crate::store::service::filters::verdict_filter::AdmittedCases;
 pub struct DlqExportArgs {
     /// IDs of dead letters or their messages; `-` reads IDs from standard input. Defaults to every
     /// dead letter that matches the filter
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", value_parser = parse_id_argument)]
     ids: Vec<String>,
     #[command(flatten)]
     filter: DeadLetterFilterArgs,

@@ -12,6 +12,7 @@ use crate::domain::finding::InvariantFinding;
 use crate::domain::saga::repair::{RepairForecast, SagaRepair};
 use crate::domain::saga::{Saga, SagaDefinition};
 use crate::error::{Error, ExitStatus, Result};
+use crate::flags::ids::parse_id_argument;
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
@@ -32,7 +33,7 @@ const MANUAL_INVARIANT: &str = "by-hand";
 #[derive(Args, Clone, Debug)]
 pub struct ManualRepairArgs {
     /// Saga id
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", value_parser = parse_id_argument)]
     id: String,
     #[command(flatten)]
     sagas: SagaFlags,

@@ -8,7 +8,7 @@ use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::saga::{Saga, SagaDefinition};
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::ids::open_id_source;
+use crate::flags::ids::{open_id_source, parse_id_argument};
 use crate::input::ids::{IdEntry, for_each_entry};
 use crate::session::context::Context;
 use crate::store::service::sagas::{self, library};
@@ -242,7 +242,7 @@ pub fn is_query_error(error: &Error) -> bool {
 #[derive(Args, Clone, Debug)]
 pub struct SagaIds {
     /// Saga ids; `-` reads them from standard input, one per line
-    #[arg(value_name = "ID", required = true)]
+    #[arg(value_name = "ID", value_parser = parse_id_argument, required = true)]
     ids: Vec<String>,
 }
 

@@ -14,7 +14,7 @@ use crate::domain::finding::{FindingChange, InvariantFinding};
 use crate::domain::invariant::{RepairPolicy, ViolationRemedy};
 use crate::domain::saga::SagaDefinition;
 use crate::error::{ExitStatus, Result};
-use crate::flags::ids::lookup_status;
+use crate::flags::ids::{lookup_status, parse_id_argument};
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::Screen;
 use crate::output::format::{
@@ -27,7 +27,7 @@ use crate::store::operator::findings;
 #[derive(Args, Clone, Debug)]
 pub struct FindingShowArgs {
     /// IDs of findings, or of the related sagas or messages
-    #[arg(value_name = "ID", required = true)]
+    #[arg(value_name = "ID", value_parser = parse_id_argument, required = true)]
     ids: Vec<String>,
 }
 
