@@ -13,7 +13,7 @@ pub(super) fn detect(argv: &[String], rejected: &str) -> Option<Error> {
     let position = argv.iter().position(|word| word == rejected)?;
     let earlier = &argv[..position];
 
-    // The shell splits `host=db port=5433`, `Host=db;User Id=ann` and `Password= x` at their spaces.
+    // The shell splits `host=db port=5433`, `User Id=ann` and `Password= x` at their spaces.
     if let Some(flag) = find_trailing_flag(earlier)
         && (rejected.contains('=') || earlier.last().is_some_and(|word| word.ends_with('=')))
         && !rejected.starts_with('-')

@@ -111,7 +111,8 @@ fn require_empty(database: &DemoDatabase, contents: &DatabaseContents) -> Result
     };
 
     let owner = quote_identifier(database.user());
-    let mut error = Error::conflict(format!("{database} {problem}; nothing was changed")).hint(format!(
+    let message = format!("{database} {problem}; nothing was changed");
+    let mut error = Error::conflict(message).hint(format!(
         "create a new database with `CREATE DATABASE demo OWNER {owner}`, and name that in the URL"
     ));
     if contents.has_demo {

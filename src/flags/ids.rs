@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use crate::base::ids::ShortId;
 use crate::base::text::escape_terminal;
-use crate::domain::redact::command_line::redact_url;
+use crate::domain::redact::command_line::has_credentials;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::blocking::interruptible;
 use crate::input::ids::{IdList, MalformedEntry};
@@ -16,7 +16,6 @@ use crate::input::records::read_error;
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::Console;
 use crate::platform::terminal::END_OF_INPUT_KEYS;
-use crate::settings::looks_like_connection_string;
 
 /// How many malformed lines are reported individually.
 const MAX_REPORTED_LINES: usize = 5;
@@ -31,7 +30,7 @@ pub struct IdArgs {
 /// Accepts any text for a later check, except a connection string with a password. A malformed id
 /// is printed and recorded, and doesn't stop a change.
 pub fn parse_id_argument(argument: &str) -> Result<String, &'static str> {
-    if looks_like_connection_string(argument) && redact_url(argument) != argument {
+    if has_credentials(argument) {
         return Err("it is a connection string");
     }
     Ok(argument.to_owned())

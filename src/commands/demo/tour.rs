@@ -59,7 +59,7 @@ async fn run_steps(
 
         if !config.selects(database) {
             return Err(Error::conflict(
-                "the tour can't continue, because the demo was stopped or moved to another database",
+                "the tour can't continue, because the demo was stopped or has moved",
             ));
         }
 

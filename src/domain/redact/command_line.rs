@@ -165,10 +165,31 @@ fn redact_option_value(redactor: &Redactor, option: &str, value: &str) -> String
     }
 }
 
-/// Redacts the URLs in a text, preserving whitespace.
+/// Whether a text contains a PostgreSQL connection string with a password.
+pub fn has_credentials(text: &str) -> bool {
+    let is_secret_url = |word: &str| {
+        let is_url = word.contains("postgres://") || word.contains("postgresql://");
+        is_url && redact_url_with_scheme(word) != word
+    };
+    has_secret_pairs(text) || text.split_whitespace().any(is_secret_url)
+}
+
+fn has_secret_pairs(text: &str) -> bool {
+    let text = text.to_lowercase();
+    let has_any = |keys: [&str; 2]| keys.iter().any(|key| text.contains(key));
+    has_any(["host=", "server="]) && has_any(["password=", "pwd="])
+}
+
+/// Redacts the URLs in a text, preserving whitespace. A text with a connection string in the form
+/// of pairs is redacted whole, because the end of its password is unknown.
 fn redact_urls_in(text: &str) -> String {
     if !text.contains("://") {
-        return text.to_owned();
+        let shown = if has_secret_pairs(text) {
+            REDACTED
+        } else {
+            text
+        };
+        return shown.to_owned();
     }
 
     text.split_inclusive(char::is_whitespace)
@@ -316,6 +337,27 @@ mod tests {
                 redact_argv(&argv(arguments), &Redactor::default()),
                 argv(expected)
             );
+        }
+    }
+
+    #[test]
+    fn a_misplaced_connection_string_is_recognized_and_redacted() {
+        for text in [
+            "Host=db;Password=s3cret",
+            "see postgresql://ann:s3cret@db/x",
+        ] {
+            assert!(has_credentials(text), "{text}");
+
+            let argv = ["--error-contains", text].map(str::to_owned);
+            assert!(!redact_argv(&argv, &Redactor::default())[1].contains("s3cret"));
+        }
+
+        for text in [
+            "wrong password for host=db",
+            "postgresql://ann@db/x",
+            "https://a:b@c",
+        ] {
+            assert!(!has_credentials(text), "{text}");
         }
     }
 

@@ -26,7 +26,8 @@ const QUOTES: [(char, char); 5] = [('"', '"'), ('\'', '\''), ('`', '`'), ('“',
 /// The parameters whose values are paths.
 const FILE_PARAMETERS: [&str; 4] = ["sslrootcert", "sslcert", "sslkey", "passfile"];
 
-pub(super) const SEPARATOR_HINT: &str = "separate the parameters as in `Host=db;Port=5432`, `host=db port=5432` or `/orders?user=ann&port=5432`";
+pub(super) const SEPARATOR_HINT: &str = "separate the parameters as in `Host=db;Port=5432`, \
+     `host=db port=5432` or `/orders?user=ann&port=5432`";
 
 /// The decoded parameters of a connection string, under libpq's names.
 #[derive(Clone, Debug)]

@@ -114,7 +114,8 @@ pub(super) fn parse(
 ) -> Result<ConnectionString> {
     const DOTNET_QUOTING_HINT: &str =
         "write it as `Name=value;Name=value`, with double quotes around a value that contains `;`";
-    const LIBPQ_QUOTING_HINT: &str = "write it as `name=value name=value`, with single quotes around a value that contains spaces";
+    const LIBPQ_QUOTING_HINT: &str = "write it as `name=value name=value`, \
+         with single quotes around a value that contains spaces";
 
     let has_semicolon = text.contains(';');
     // The names of libpq's parameters are in lower case.
