@@ -4,7 +4,6 @@
 //! of its chunks. `docs/reference/scripting.md` lists the limits.
 
 use crate::base::text::{contains_control, first_chars};
-use crate::domain::redact::command_line::has_credentials;
 use crate::error::{Error, Result};
 
 /// A kind of text that people supply and the audit log keeps.
@@ -31,7 +30,7 @@ impl AuditText {
     }
 
     /// Returns the trimmed text. Fails with a usage error unless it is one line of plain text,
-    /// neither empty nor too long, and without a connection string's password.
+    /// neither empty nor too long.
     pub fn validate(self, text: &str) -> Result<&str> {
         let text = text.trim();
         if text.is_empty() {
@@ -44,12 +43,6 @@ impl AuditText {
                 Error::usage(format!("the {self} contains control characters"))
                     .hint(format!("write the {self} as one line of plain text")),
             );
-        }
-
-        if has_credentials(text) {
-            let message = format!("the {self} contains a connection string with a password");
-            return Err(Error::usage(message)
-                .hint("leave it out, because nothing can be removed from the audit log"));
         }
         Ok(text)
     }
@@ -76,23 +69,5 @@ impl AuditText {
     /// Cuts text that was stored before there was a limit, so that it can be used again.
     pub fn truncate(self, text: &str) -> &str {
         first_chars(text, self.max_chars())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_password_is_kept_out_of_the_audit_log() {
-        let late_quote = "retry --database-url Host=db;Password=s3cret";
-
-        let error = AuditText::Reason.validate(late_quote).unwrap_err();
-
-        assert_eq!(
-            error.to_string(),
-            "the reason contains a connection string with a password"
-        );
-        assert!(AuditText::Reason.validate("new password for db").is_ok());
     }
 }

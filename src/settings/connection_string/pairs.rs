@@ -118,8 +118,10 @@ pub(super) fn parse(
          with single quotes around a value that contains spaces";
 
     let has_semicolon = text.contains(';');
-    // The names of libpq's parameters are in lower case.
-    let looks_like_dotnet = has_semicolon || text.starts_with(char::is_uppercase);
+    // The names of libpq's parameters are in lower case, and a `;` after several of them is a typo.
+    let has_one_pair = |(first, _): (&str, &str)| first.matches('=').count() <= 1;
+    let looks_like_dotnet =
+        text.starts_with(char::is_uppercase) || text.split_once(';').is_some_and(has_one_pair);
     let (error, quoting_hint) = match (parse_dotnet(text, builder.overrides), parse_libpq(text)) {
         (Ok(pairs), _) => {
             builder.is_driver_syntax = has_semicolon;

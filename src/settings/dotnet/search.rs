@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use super::project::{DotnetProject, ProjectKind, ProjectReader, file_name, is_project_file};
 use crate::error::{Error, Result};
 use crate::settings::env::Env;
+use crate::settings::looks_like_connection_string;
 
 /// How many levels below a solution's folder are searched. `src/Services/Orders/Orders.Api` needs
 /// four.
@@ -56,7 +57,16 @@ fn resolve_path(path: &Path, env: &Env) -> Result<PathBuf> {
         }
         _ => dunce::canonicalize(&absolute),
     };
-    resolved.map_err(|cause| Error::usage(format!("cannot read {}", path.display())).because(cause))
+    resolved.map_err(|cause| {
+        let error = Error::usage(format!("cannot read {}", path.display())).because(cause);
+        if looks_like_connection_string(&path.to_string_lossy()) {
+            error
+                .hint("name the folder or the settings file of a project")
+                .hint("or pass the connection string to another command with --database-url")
+        } else {
+            error
+        }
+    })
 }
 
 fn add_projects(

@@ -114,6 +114,7 @@ fn a_parameter_is_never_taken_for_part_of_a_name() {
         ("Host=db;Uid=ann,Pwd=s3cret", "no separator before `Pwd`"),
         ("Host=db;Uid=annPassword=s3cret", "before `Password`"),
         ("host=db user=ann&password=s3cret", "before `password`"),
+        ("host=db user=ann;password=s3cret", "before `password`"),
         ("Host=db;Pooling=truePwd=s3cret", "before `Pwd`"),
         ("host=db,Usr=s3cret", "is not a valid host name"),
         ("host=ann:s3cret@db", "not a number"),
