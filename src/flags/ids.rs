@@ -30,7 +30,9 @@ pub struct IdArgs {
 /// Accepts any text for a later check, except a connection string with a password. A malformed id
 /// is printed and recorded, and doesn't stop a change.
 pub fn parse_id_argument(argument: &str) -> Result<String, &'static str> {
-    if has_credentials(argument) {
+    // The last argument of `dlq note` is a sentence, which may quote one.
+    let first_word = argument.split(' ').next().unwrap_or_default();
+    if has_credentials(argument) && (first_word.contains('=') || first_word.contains("://")) {
         return Err("it is a connection string");
     }
     Ok(argument.to_owned())

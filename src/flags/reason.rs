@@ -2,6 +2,7 @@
 
 use clap::Args;
 
+use crate::domain::redact::redact_credentials;
 use crate::error::{Error, Result};
 use crate::input::audit_text::AuditText;
 
@@ -70,10 +71,11 @@ impl ChangeArgs {
                 .hint("use `--reason TEXT` or set WHIZBANG_REASON"));
         }
 
-        validate_reason(reason)?;
+        let reason = redact_credentials(reason);
+        validate_reason(&reason)?;
 
         Ok(ActionReason {
-            reason: reason.to_owned(),
+            reason,
             ticket: self.valid_ticket(fallback_ticket.as_deref())?,
         })
     }
@@ -85,12 +87,13 @@ impl ChangeArgs {
             .as_deref()
             .or(fallback_ticket)
             .map(str::trim)
-            .filter(|ticket| !ticket.is_empty());
-        if let Some(ticket) = ticket {
+            .filter(|ticket| !ticket.is_empty())
+            .map(redact_credentials);
+        if let Some(ticket) = &ticket {
             AuditText::Ticket.validate(ticket)?;
         }
 
-        Ok(ticket.map(str::to_owned))
+        Ok(ticket)
     }
 }
 

@@ -10,6 +10,7 @@ use uuid::Uuid;
 
 use crate::base::text::escape_terminal;
 use crate::domain::change::ChangeAction;
+use crate::domain::redact::redact_credentials;
 use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ActionReason;
 use crate::session::context::Context;
@@ -60,7 +61,7 @@ fn to_single_line(text: &str) -> Option<String> {
     if text.chars().all(|c| c == '.') {
         return None;
     }
-    Some(escape_terminal(text).into_owned())
+    Some(redact_credentials(&escape_terminal(text)))
 }
 
 /// The messages whose bodies are about to be shown, by service.

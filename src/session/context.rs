@@ -8,6 +8,7 @@ use crate::base::instant::Instant;
 use crate::domain::change::Actor;
 use crate::domain::consent::PriorConsent;
 use crate::domain::invariant::{BuiltInInvariant, Invariant};
+use crate::domain::redact::redact_credentials;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
 use crate::input::audit_text::AuditText;
@@ -199,7 +200,7 @@ impl Context<'_> {
         let os_user = self.env.os_user().unwrap_or("unknown").to_owned();
         let host = host_name().unwrap_or_default();
         let name = match &self.settings.actor {
-            Some(actor) => AuditText::Actor.validate(&actor.value)?.to_owned(),
+            Some(actor) => redact_credentials(AuditText::Actor.validate(&actor.value)?),
             None => format!("{os_user}@{host}"),
         };
 

@@ -7,6 +7,7 @@ use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::note::{NoteOptions, NoteVerb};
 use crate::domain::conclusion::Conclusion;
+use crate::domain::redact::redact_credentials;
 use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::reason::ChangeArgs;
@@ -31,7 +32,7 @@ impl DlqNoteArgs {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         // clap can't split a variadic list, so the note is parsed as the last id.
         let last_argument = self.selection.ids.pop().unwrap_or_default();
-        let text = last_argument.trim().to_owned();
+        let text = redact_credentials(last_argument.trim());
         validate_note(&text)?;
 
         let author = NoteAuthor::with_text(context, text.clone())?;

@@ -7,6 +7,7 @@ use crate::changes::selection::check_unquoted_reason;
 use crate::changes::verbs::resolve_finding::ResolveFindingVerb;
 use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
+use crate::domain::redact::redact_credentials;
 use crate::error::{Error, Result};
 use crate::flags::ids::IdArgs;
 use crate::flags::reason::ChangeArgs;
@@ -29,7 +30,7 @@ pub struct FindingResolveArgs {
 
 impl FindingResolveArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let evidence = self.evidence.trim().to_owned();
+        let evidence = redact_credentials(self.evidence.trim());
         if evidence.is_empty() {
             return Err(Error::usage("the evidence is empty")
                 .hint("describe how it was resolved: `--evidence 'refund 4711 booked'`"));

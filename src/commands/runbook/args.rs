@@ -10,6 +10,7 @@ use super::steps::RunbookRun;
 use crate::base::text::counted;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::command_line::redact_argv;
+use crate::domain::redact::redact_credentials;
 use crate::domain::runbook::Runbook;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::audit_text::AuditText;
@@ -149,8 +150,10 @@ impl RunbookArgs {
         let settings = &context.settings;
         let env_reason = settings.reason.as_ref().map(|reason| reason.value.clone());
         let env_ticket = settings.ticket.as_ref().map(|ticket| ticket.value.clone());
-        runbook.reason = self.reason.clone().or(runbook.reason).or(env_reason);
-        runbook.ticket = self.ticket.clone().or(runbook.ticket).or(env_ticket);
+        let reason = self.reason.clone().or(runbook.reason).or(env_reason);
+        let ticket = self.ticket.clone().or(runbook.ticket).or(env_ticket);
+        runbook.reason = reason.as_deref().map(redact_credentials);
+        runbook.ticket = ticket.as_deref().map(redact_credentials);
 
         if let Some(reason) = &runbook.reason {
             AuditText::Reason.validate(reason)?;

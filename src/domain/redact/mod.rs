@@ -16,7 +16,7 @@ use serde_json::{Map, Value};
 
 use crate::base::json_escape::escape_layers;
 use keys::KeyRules;
-pub use text::redact_formats;
+pub use text::{redact_credentials, redact_formats};
 
 /// The placeholder for a redacted value.
 pub const REDACTED: &str = "[redacted]";

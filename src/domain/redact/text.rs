@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use super::command_line::has_credentials;
 use super::{REDACTED, Redactor, assignments, formats, webhooks};
 use crate::base::json_escape::escape_layers;
 
@@ -24,6 +25,20 @@ impl Redactor {
 pub fn redact_formats(text: &str) -> String {
     let text = redact_ranges(text, webhooks::find_webhook_path);
     redact_ranges(&text, formats::find_secret)
+}
+
+/// Redacts the password of a connection string in a text for the audit log, from which nothing can
+/// be removed. Any other text is recorded as it was written.
+pub fn redact_credentials(text: &str) -> String {
+    if !has_credentials(text) {
+        return text.to_owned();
+    }
+
+    let passwords = Redactor::new(["password", "pwd"]);
+    let text = redact_ranges(text, formats::find_url_password);
+    redact_ranges(&text, |text, at| {
+        assignments::find_sensitive_value(text, at, &passwords)
+    })
 }
 
 /// Redacts what `find` recognizes in the text, or under any layer of JSON escapes. The rest of the

@@ -92,6 +92,38 @@ async fn reports_carry_no_secrets_in_any_format() {
 }
 
 #[tokio::test]
+async fn the_password_of_a_quoted_connection_string_is_not_recorded() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let id = db.insert(DeadLetter::outbox()).await.to_string();
+
+    for text in [
+        "see Host=db;Password=correcthorse;Port=1",
+        "see postgresql://ann:correcthorse@db/orders",
+        "see jdbc:postgresql://db/orders?password=correcthorse",
+    ] {
+        let note = ["dlq", "note", &id, text, "--yes"];
+        let flags = ["--reason", text, "--ticket", text, "--actor", text];
+        Whizbang::new(&db)
+            .args(note)
+            .args(flags)
+            .run()
+            .expect_status(0);
+    }
+
+    let recorded: String = db
+        .scalar(
+            "SELECT (SELECT json_agg(o) FROM whizbang_operator.operations AS o)::text
+                    || (SELECT json_agg(a) FROM whizbang_operator.audit AS a)::text",
+        )
+        .await;
+    assert!(
+        recorded.contains("see Host=db;Password=[redacted]"),
+        "{recorded}"
+    );
+    assert!(!recorded.contains("correcthorse"), "{recorded}");
+}
+
+#[tokio::test]
 async fn reports_carry_no_escaped_secrets_cookies_or_webhook_urls() {
     let db = TestDatabase::new(Era::EPlus).await;
     let error = concat!(
