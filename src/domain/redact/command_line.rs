@@ -1,6 +1,6 @@
 //! Redacts secrets from command lines and connection URLs before they are recorded or shown.
 
-use super::{REDACTED, Redactor};
+use super::{REDACTED, Redactor, redact_credentials};
 
 /// Options that take a connection URL or DSN.
 const CONNECTION_OPTIONS: [&str; 2] = ["--database-url", "--url"];
@@ -180,17 +180,13 @@ fn has_secret_pairs(text: &str) -> bool {
     has_any(["host=", "server="]) && has_any(["password=", "pwd="])
 }
 
-/// Redacts the URLs in a text, preserving whitespace. A text with a connection string in the form
-/// of pairs is redacted whole, because the end of its password is unknown.
+/// Redacts the URLs and other connection strings in a text, preserving whitespace.
 fn redact_urls_in(text: &str) -> String {
-    if !text.contains("://") {
-        let shown = if has_secret_pairs(text) {
-            REDACTED
-        } else {
-            text
-        };
-        return shown.to_owned();
-    }
+    let text = if has_secret_pairs(text) {
+        redact_credentials(text)
+    } else {
+        text.to_owned()
+    };
 
     text.split_inclusive(char::is_whitespace)
         .map(|word| {
@@ -344,6 +340,7 @@ mod tests {
     fn a_misplaced_connection_string_is_recognized_and_redacted() {
         for text in [
             "Host=db;Password=s3cret",
+            "see https://tickets.example/1 and Host=db;Password=s3cret",
             "see postgresql://ann:s3cret@db/x",
         ] {
             assert!(has_credentials(text), "{text}");
