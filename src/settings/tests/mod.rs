@@ -7,6 +7,7 @@ mod sagas;
 mod sources;
 mod targets;
 mod transport;
+mod typos;
 
 use std::error::Error as _;
 use std::path::Path;
