@@ -101,7 +101,7 @@ fn draw(tally: &WorkerTally) -> Screen {
         (tally.failed, "more failed again, and will be retried"),
         (
             tally.dead_lettered,
-            "went to the dead letters, which the service may recover",
+            "became dead letters, which the service may recover",
         ),
     ];
 

@@ -64,7 +64,7 @@ fn parse_pairs(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<Vec<
         return Err(builder
             .error("has an unexpected `@`")
             .hint(ENCODING_HINT)
-            .hint("a user's name may have one before the host, or in `?user=`"));
+            .hint("give a user name that contains `@` as `?user=NAME`"));
     }
 
     // Hosts cannot contain `@`, so everything before the last one is the login.
@@ -72,7 +72,7 @@ fn parse_pairs(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<Vec<
     let (user, password) = login.split_once(':').unwrap_or((login, ""));
     if user.contains(';') {
         return Err(builder
-            .error("has a `;` in the name of the user")
+            .error("has a `;` in the user name")
             .hint("write `:` before the password, or encode the `;` as %3B"));
     }
     let (hosts, ports) = split_addresses(addresses, builder)?;

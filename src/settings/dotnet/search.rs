@@ -61,7 +61,7 @@ fn resolve_path(path: &Path, env: &Env) -> Result<PathBuf> {
         let error = Error::usage(format!("cannot read {}", path.display())).because(cause);
         if looks_like_connection_string(&path.to_string_lossy()) {
             error
-                .hint("name the folder or the settings file of a project")
+                .hint("specify a project's folder or settings file")
                 .hint("or pass the connection string to another command with --database-url")
         } else {
             error

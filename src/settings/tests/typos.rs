@@ -190,7 +190,7 @@ fn an_invalid_url_is_refused_without_showing_the_password() {
             "postgres://db?application_name=a;password=s3cret",
             "within the value",
         ),
-        ("postgres://ann;s3cret@db/x", "`;` in the name of the user"),
+        ("postgres://ann;s3cret@db/x", "`;` in the user name"),
         ("postgres://ann:12?s3cret@db/x", "has an unexpected `@`"),
         ("postgres://ann:12?s3cret=1@db/x", "has an unexpected `@`"),
         ("postgres://ann:s3cret", "not a number from 1 to 65535"),
