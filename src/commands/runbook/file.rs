@@ -9,6 +9,7 @@ use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 
 use crate::base::text::{abbreviate, contains_control};
+use crate::domain::redact::redact_credentials;
 use crate::domain::runbook::{
     ConditionComparison, Runbook, RunbookStep, StepAccess, StepCondition,
 };
@@ -382,7 +383,7 @@ fn parse_command(
 
 /// Reduces a clap error to its first line and its tip.
 fn describe_clap_error(error: &clap::Error) -> String {
-    let text = error.render().to_string();
+    let text = redact_credentials(&error.render().to_string());
     let line = text
         .lines()
         .find(|line| !line.trim().is_empty())
@@ -551,6 +552,11 @@ mod tests {
             (
                 "[[step]]\nname = \"a\"\nrun = [\"overview\", \"--profile\", \"p\"]\n".to_owned(),
                 "set it for the whole runbook",
+            ),
+            (
+                "[[step]]\nname = \"a\"\nrun = [\"retry\", \"postgres://a:s3cret@db\"]\n"
+                    .to_owned(),
+                "postgres://a:[redacted]@db",
             ),
             (
                 "[[step]]\nname = \"a\"\nrun = [\"overview\", \"-o\", \"csv\"]\n".to_owned(),

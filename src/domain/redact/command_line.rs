@@ -7,6 +7,9 @@ const CONNECTION_OPTIONS: [&str; 2] = ["--database-url", "--url"];
 /// URL parameters that often contain `@`. Anywhere else, `@` is assumed to end a password.
 const PARAMETERS_WITH_AT: [&str; 4] = ["user", "dbname", "options", "application_name"];
 
+/// The keys of the password in a connection string.
+pub(super) const PASSWORD_KEYS: [&str; 3] = ["password", "pwd", "psw"];
+
 /// Makes arguments safe to record.
 ///
 /// Redacts passwords in URLs, values of sensitive options (`--x-token VALUE`, `--x-token=VALUE`),
@@ -175,9 +178,9 @@ pub fn has_credentials(text: &str) -> bool {
 }
 
 fn has_secret_pairs(text: &str) -> bool {
-    let text = text.to_lowercase();
-    let has_any = |keys: [&str; 2]| keys.iter().any(|key| text.contains(key));
-    has_any(["host=", "server="]) && has_any(["password=", "pwd="])
+    let text = text.to_lowercase().replace(' ', "");
+    let has_any = |keys: &[&str]| keys.iter().any(|key| text.contains(&format!("{key}=")));
+    has_any(&["host", "server"]) && has_any(&PASSWORD_KEYS)
 }
 
 /// Redacts the URLs and other connection strings in a text, preserving whitespace.
@@ -340,10 +343,14 @@ mod tests {
     fn a_misplaced_connection_string_is_recognized_and_redacted() {
         for text in [
             "Host=db;Password=s3cret",
+            "failed: Host = db; Password = s3cret;",
+            "failed: host=db password = s3cret",
+            "failed: Host=db;PSW=s3cret",
             "see https://tickets.example/1 and Host=db;Password=s3cret",
             "see postgresql://ann:s3cret@db/x",
         ] {
             assert!(has_credentials(text), "{text}");
+            assert!(!redact_credentials(text).contains("s3cret"), "{text}");
 
             let argv = ["--error-contains", text].map(str::to_owned);
             assert!(!redact_argv(&argv, &Redactor::default())[1].contains("s3cret"));
