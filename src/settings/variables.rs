@@ -54,10 +54,6 @@ pub const VARIABLES: &[Variable] = &[
         "Server that runbook steps must use; set by the runbook",
     ),
     variable(
-        "WHIZBANG_DISCARD_TYPEAHEAD",
-        "Ignore keys typed before a confirmation prompt; set by `watch`",
-    ),
-    variable(
         "WHIZBANG_STATEMENT_TIMEOUT",
         "Statement timeout, such as 30s",
     ),

@@ -186,7 +186,7 @@ async fn on_a_terminal_the_user_chooses() {
     terminal.expect("Profile name");
     terminal.send("\r");
     terminal.expect("Is this production?");
-    terminal.send("y");
+    terminal.send_line("y");
     terminal.finish().expect_status(0);
 
     let text = fs::read_to_string(config).unwrap();

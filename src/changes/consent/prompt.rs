@@ -131,7 +131,7 @@ fn ask_which_items(
         match terminal::ask_for_word(&question, "n")?.as_str() {
             "a" | "all" => return Ok(RiskAnswer::Accepted),
             "o" | "only" if safe_items.is_some() => return Ok(RiskAnswer::Avoided),
-            "n" | "no" | "none" => return Err(terminal::declined_error()),
+            "" | "n" | "no" | "none" => return Err(terminal::declined_error()),
             // A yes could mean either, so it is not taken for an answer.
             _ => context
                 .console

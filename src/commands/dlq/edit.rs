@@ -253,7 +253,7 @@ impl DlqEditArgs {
             };
             context.console.warn(&problem);
 
-            if !terminal::confirm("edit it again?")? {
+            if !terminal::confirm("Edit it again?")? {
                 return Err(terminal::declined_error());
             }
         }

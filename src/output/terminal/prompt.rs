@@ -1,11 +1,14 @@
 //! Terminal prompts. Callers must check that the session is interactive. Ctrl-C fails with
 //! [`ExitStatus::Interrupted`].
+//!
+//! Only keys that are typed while a prompt is shown can answer it. Anything else, such as the
+//! second line of a paste, is discarded.
 
-use std::fmt;
+use std::{fmt, io};
 
 use dialoguer::console::{Key, Term};
 use dialoguer::theme::Theme;
-use dialoguer::{Confirm, Input, Select};
+use dialoguer::{Input, Select};
 
 use crate::base::text::{escape_terminal, truncate_width};
 use crate::error::{Error, ExitStatus, Result};
@@ -13,26 +16,35 @@ use crate::output::format::wrap;
 use crate::platform::terminal::{discard_typeahead, read_answer};
 
 /// The number of columns reserved for the answer.
-const ANSWER_WIDTH: usize = 12;
-
-/// The triage screen sets this variable for its commands, so that a key meant for the list can't
-/// answer a question. It isn't the default, because scripts may type their answers ahead.
-pub const DISCARD_TYPEAHEAD: &str = "WHIZBANG_DISCARD_TYPEAHEAD";
+const ANSWER_WIDTH: usize = 8;
 
 /// Asks a yes-or-no question that defaults to no.
 pub fn confirm(question: &str) -> Result<bool> {
     confirm_with_default(question, false)
 }
 
-/// Asks a yes-or-no question with the given default answer.
+/// Asks a yes-or-no question until it gets one of those answers, or an empty one for `default`.
 pub fn confirm_with_default(question: &str, default: bool) -> Result<bool> {
-    let question = print_all_but_last_line(question).map_err(prompt_error)?;
-    ask(move || {
-        Confirm::new()
-            .with_prompt(question)
-            .default(default)
-            .interact()
-    })
+    let choices = if default { "Y/n" } else { "y/N" };
+    let mut question = question;
+
+    loop {
+        let answer = ask_for_word(question, choices)?;
+        if let Some(is_yes) = parse_yes_or_no(&answer, default) {
+            return Ok(is_yes);
+        }
+        question = "Answer yes or no.";
+    }
+}
+
+/// Reads a whole answer to a yes-or-no question. Returns `None` if it is neither.
+pub fn parse_yes_or_no(answer: &str, default: bool) -> Option<bool> {
+    match answer.trim().to_lowercase().as_str() {
+        "" => Some(default),
+        "y" | "yes" => Some(true),
+        "n" | "no" => Some(false),
+        _ => None,
+    }
 }
 
 /// Lets the user pick an item with the arrow keys, and returns its index.
@@ -55,17 +67,26 @@ pub fn choose(question: &str, items: &[String]) -> Result<usize> {
     chosen.ok_or_else(declined_error)
 }
 
-/// Runs a prompt. Every prompt must go through this, or it would ignore Ctrl-C on Windows.
+/// Runs a prompt. Every prompt must go through this, or it would accept keys that were typed ahead,
+/// and ignore Ctrl-C on Windows.
 fn ask<T: Send + 'static>(
     prompt: impl FnOnce() -> dialoguer::Result<T> + Send + 'static,
 ) -> Result<T> {
-    read_answer(|| Ok(prompt()?)).map_err(|error| {
+    let answer = read_answer(|| {
+        discard_typeahead()?;
+        let answer = prompt()?;
+        // The shell would run the rest of a paste if no other prompt follows.
+        discard_typeahead()?;
+        Ok(answer)
+    });
+
+    answer.map_err(|error| {
         // A prompt leaves its line unfinished after Ctrl-C, and may have hidden the cursor.
         let terminal = Term::stderr();
         let _ = terminal
             .write_line("")
             .and_then(|()| terminal.show_cursor());
-        prompt_error(error.into())
+        prompt_error(error)
     })
 }
 
@@ -74,45 +95,32 @@ fn terminal_width() -> usize {
     columns.into()
 }
 
-/// Prints all but the last line of a question and returns that line, because dialoguer can redraw
-/// only one line.
-fn print_all_but_last_line(question: &str) -> dialoguer::Result<String> {
-    if std::env::var_os(DISCARD_TYPEAHEAD).is_some() {
-        discard_typeahead()?;
-    }
-
+/// Asks a question that may be longer than a line, and returns the line that the user typed.
+fn ask_question(question: &str) -> Result<String> {
     let mut lines = wrap(question, terminal_width().saturating_sub(ANSWER_WIDTH));
-    let last = lines.pop().unwrap_or_default();
+    let last_line = lines.pop().unwrap_or_default();
 
-    let terminal = Term::stderr();
-    for line in &lines {
-        terminal.write_line(line)?;
-    }
-    Ok(last)
+    ask(move || {
+        // dialoguer can redraw only one line.
+        for line in &lines {
+            Term::stderr().write_line(line)?;
+        }
+
+        Input::with_theme(&QuestionTheme)
+            .with_prompt(last_line)
+            .allow_empty(true)
+            .interact_text()
+    })
 }
 
 /// Asks the user to type `word`, and returns whether they did.
-pub fn type_to_confirm(question: &str, word: &str) -> Result<bool> {
-    let question = print_all_but_last_line(question).map_err(prompt_error)?;
-    let answer: String = ask(|| {
-        Input::new()
-            .with_prompt(question)
-            .allow_empty(true)
-            .interact_text()
-    })?;
-    Ok(answer == word)
+pub fn type_to_confirm(instruction: &str, word: &str) -> Result<bool> {
+    Ok(ask_question(&format!("{instruction}:"))? == word)
 }
 
-/// Asks the user to choose by typing a word or its first letter, and returns it in lower case.
-pub fn ask_for_word(question: &str, default: &str) -> Result<String> {
-    let question = print_all_but_last_line(question).map_err(prompt_error)?;
-    let default = default.to_owned();
-    let answer: String = ask(|| {
-        Input::with_theme(&QuestionTheme)
-            .with_prompt(question)
-            .default(default)
-            .interact_text()
-    })?;
+/// Asks a question with `hint` in brackets after it, and returns the answer in lower case.
+pub fn ask_for_word(question: &str, hint: &str) -> Result<String> {
+    let answer = ask_question(&format!("{question} [{hint}]"))?;
     Ok(answer.trim().to_lowercase())
 }
 
@@ -124,9 +132,9 @@ impl Theme for QuestionTheme {
         &self,
         f: &mut dyn fmt::Write,
         question: &str,
-        default: Option<&str>,
+        _default: Option<&str>,
     ) -> fmt::Result {
-        write!(f, "{question} [{}] ", default.unwrap_or_default())
+        write!(f, "{question} ")
     }
 
     fn format_input_prompt_selection(
@@ -159,7 +167,7 @@ pub fn wait_for_enter(question: &str) -> Result<bool> {
     ask(move || Ok(read_enter_or_quit(&question)?))
 }
 
-fn read_enter_or_quit(question: &str) -> std::io::Result<bool> {
+fn read_enter_or_quit(question: &str) -> io::Result<bool> {
     let terminal = Term::stderr();
     terminal.write_str(question)?;
 
@@ -167,7 +175,7 @@ fn read_enter_or_quit(question: &str) -> std::io::Result<bool> {
         match terminal.read_key_raw()? {
             Key::Enter => break true,
             Key::Char('q' | 'Q') | Key::Escape => break false,
-            Key::CtrlC => return Err(std::io::ErrorKind::Interrupted.into()),
+            Key::CtrlC => return Err(io::ErrorKind::Interrupted.into()),
             _ => {}
         }
     };
@@ -176,10 +184,9 @@ fn read_enter_or_quit(question: &str) -> std::io::Result<bool> {
     Ok(should_continue)
 }
 
-fn prompt_error(error: dialoguer::Error) -> Error {
-    let dialoguer::Error::IO(error) = error;
+fn prompt_error(error: io::Error) -> Error {
     match error.kind() {
-        std::io::ErrorKind::Interrupted => {
+        io::ErrorKind::Interrupted => {
             Error::new(ExitStatus::Interrupted, "interrupted; nothing was changed")
         }
         _ => Error::new(ExitStatus::Declined, "could not read the answer").because(error),

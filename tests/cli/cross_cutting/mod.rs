@@ -27,6 +27,7 @@ mod other_ids;
 mod pager;
 mod production;
 mod program_names;
+mod prompts;
 mod reconcile_limit;
 mod redaction;
 pub mod rerun;

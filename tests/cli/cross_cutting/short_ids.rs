@@ -127,7 +127,7 @@ async fn a_terminal_shows_what_a_short_id_stands_for_before_it_asks() {
     terminal.expect("Reason");
     terminal.send_line("waiting for the fix");
     terminal.expect("[y/N]");
-    terminal.send("y");
+    terminal.send_line("y");
 
     let output = terminal.finish().expect_status(0);
     assert!(

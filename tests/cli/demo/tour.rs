@@ -62,7 +62,7 @@ fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
         tour.send("\r");
     }
     tour.expect("[y/N]");
-    tour.send("y");
+    tour.send_line("y");
 
     // The triage screen uses the terminal's alternate screen.
     tour.expect("\u{1b}[?1049h");

@@ -616,8 +616,8 @@ async fn a_body_that_is_not_json_can_be_edited_again(db: TestDatabase) {
         let editor = create_editor(script);
         let mut terminal = edit_with_editor(&db, id, &editor).spawn_on_terminal();
         terminal.expect("the body is not valid JSON");
-        terminal.expect("edit it again?");
-        terminal.send(if again { "y" } else { "n" });
+        terminal.expect("Edit it again?");
+        terminal.send_line(if again { "y" } else { "n" });
 
         if again {
             terminal.expect("Continue?");

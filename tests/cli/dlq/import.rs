@@ -602,7 +602,7 @@ async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDataba
 
     // The length stays the same, so the line is still where it was.
     std::fs::write(&file, lines.replace("Shop.Paid", "Shop.Sent")).unwrap();
-    terminal.send("y");
+    terminal.send_line("y");
     let stopped = terminal.finish().expect_status(1);
     stopped.assert_stdout_contains("the file changed while it was being read");
     assert_eq!(

@@ -208,7 +208,7 @@ async fn a_person_is_warned_and_asked_before_a_stream_freezes(db: TestDatabase) 
         terminal.expect("Not a valid id");
         terminal.expect("blocks its stream, so 1 message waits behind it");
         terminal.expect("Continue?");
-        terminal.send(answer);
+        terminal.send_line(answer);
         terminal.finish().expect_status(status);
         assert_eq!(
             fetch_column(&db, WorkTable::Outbox, head, "scheduled_for")
@@ -238,7 +238,7 @@ async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
         terminal.expect("Continue?");
         db.execute("UPDATE wh_outbox SET instance_id = NULL, lease_expiry = NULL")
             .await;
-        terminal.send("y");
+        terminal.send_line("y");
 
         let done = terminal.finish().expect_status(3);
         done.assert_stdout_contains("not included in the change you confirmed");

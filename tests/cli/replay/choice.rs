@@ -135,7 +135,7 @@ async fn a_plan_notices_what_changed_during_the_prompt(db: TestDatabase) {
              WHERE dead_letter_id = (SELECT dead_letter_id FROM wh_dead_letters LIMIT 1)",
         )
         .await;
-        terminal.send("y");
+        terminal.send_line("y");
 
         terminal.finish().expect_status(status);
         assert_eq!(count_requeued(&db).await, requeued);
@@ -160,7 +160,7 @@ async fn a_plan_never_changes_what_the_preview_skipped(db: TestDatabase) {
     terminal.expect("Skipping");
     terminal.expect("Continue?");
     db.execute(&set_hold(0)).await;
-    terminal.send("y");
+    terminal.send_line("y");
 
     terminal.finish().expect_status(3);
     assert_eq!(count_requeued(&db).await, 1);
@@ -181,7 +181,7 @@ async fn a_hold_during_the_prompt_is_drift_or_draws_a_warning(db: TestDatabase) 
             .spawn_on_terminal();
         terminal.expect("Continue?");
         db.execute(&format!("{set_hold} = (2, 2)")).await;
-        terminal.send("y");
+        terminal.send_line("y");
 
         terminal.expect(expected);
         terminal.finish().expect_status(status);

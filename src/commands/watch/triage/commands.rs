@@ -18,9 +18,7 @@ use super::model::job::JobId;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::program_name;
-use crate::output::terminal::{
-    CommandHost, DISCARD_TYPEAHEAD, FormAnswers, HostMessage, ProgressReader,
-};
+use crate::output::terminal::{CommandHost, FormAnswers, HostMessage, ProgressReader};
 use crate::platform::process::{exit_code, own_command};
 use crate::session::child_process::{self, ChildGuard};
 use crate::session::context::Context;
@@ -55,7 +53,6 @@ impl ScreenCommands {
     pub fn new(context: &Context<'_>, run: RunHosted) -> Self {
         let no_color = context.globals.output.no_color.then(|| "1".to_owned());
         let variables = [
-            (DISCARD_TYPEAHEAD, Some("1".to_owned())),
             ("NO_COLOR", no_color),
             // The dialog suggests it instead, so that the operator sees what is recorded.
             ("WHIZBANG_REASON", Some(String::new())),

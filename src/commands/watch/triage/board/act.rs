@@ -1,6 +1,6 @@
 //! The keys that do something to the selection, or end the session.
 
-use super::dialog::{DialogContent, PendingAction};
+use super::dialog::PendingAction;
 use super::{Board, BoardEffect, KeyAvailability, TextField};
 use crate::commands::watch::triage::model::access::ChangeAccess;
 use crate::commands::watch::triage::model::action::ActionKey;
@@ -42,10 +42,7 @@ impl Board {
             "A change is still running. Quit anyway? {}",
             self.describe_stopping()
         );
-        self.open_dialog(DialogContent::Question(
-            question,
-            PendingAction::Quit(effect),
-        ));
+        self.open_question(question, PendingAction::Quit(effect));
         None
     }
 
@@ -75,7 +72,7 @@ impl Board {
             && let Some(id) = self.stoppable_change()
         {
             let question = format!("Stop this change? {}", self.describe_stopping());
-            self.open_dialog(DialogContent::Question(question, PendingAction::Stop(id)));
+            self.open_question(question, PendingAction::Stop(id));
             return None;
         }
 

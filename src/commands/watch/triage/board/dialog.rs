@@ -5,12 +5,13 @@ use std::time::Instant;
 use crossterm::event::KeyCode;
 
 use super::browse::{Movement, PASTED_KEYS_REFUSAL};
+use super::field::TextField;
 use super::form::FormState;
 use super::{Board, BoardEffect};
 use crate::commands::watch::triage::model::action::KeyCommand;
 use crate::commands::watch::triage::model::job::{JobId, JobOrigin};
 use crate::commands::watch::triage::view;
-use crate::output::terminal::{KeyPress, strip_styles};
+use crate::output::terminal::{KeyPress, parse_yes_or_no, strip_styles};
 
 pub struct Dialog {
     pub content: DialogContent,
@@ -25,7 +26,14 @@ pub enum DialogContent {
     /// The output of a command. It has a form while the command waits for an answer.
     Job(JobId, Option<Box<FormState>>),
     /// A question of the screen's own.
-    Question(String, PendingAction),
+    Question(ScreenQuestion),
+}
+
+/// A yes-or-no question. As at a prompt, it takes a whole answer and Enter.
+pub struct ScreenQuestion {
+    pub text: String,
+    pub answer: TextField,
+    action: PendingAction,
 }
 
 /// What answering a question with yes does.
@@ -42,6 +50,14 @@ impl Board {
             offset: 0,
             asked_at: self.now,
         });
+    }
+
+    pub(super) fn open_question(&mut self, text: String, action: PendingAction) {
+        self.open_dialog(DialogContent::Question(ScreenQuestion {
+            text,
+            answer: TextField::default(),
+            action,
+        }));
     }
 
     /// Whether the dialog has been open for long enough that a key is an answer to it.
@@ -61,12 +77,15 @@ impl Board {
         let mut dialog = self.dialog.take()?;
         let code = press.key.code;
         let is_deliberate = !press.is_in_burst && self.accepts_confirmation(&dialog);
-        let has_form = matches!(dialog.content, DialogContent::Job(_, Some(_)));
+        let has_fields = matches!(
+            dialog.content,
+            DialogContent::Job(_, Some(_)) | DialogContent::Question(_)
+        );
         let is_ready =
             matches!(&dialog.content, DialogContent::Job(_, Some(form)) if form.is_complete());
 
-        // Letters, Home and End belong to the form's fields.
-        let is_scroll_key = !has_form
+        // Letters, Home and End belong to the fields.
+        let is_scroll_key = !has_fields
             || matches!(
                 code,
                 KeyCode::Up | KeyCode::Down | KeyCode::PageUp | KeyCode::PageDown
@@ -108,9 +127,18 @@ impl Board {
             (DialogContent::Job(id, None), KeyCode::Char('y')) if is_deliberate => {
                 self.copy_output(*id)
             }
-            (DialogContent::Question(..), KeyCode::Esc | KeyCode::Char('n')) => return None,
-            (DialogContent::Question(..), KeyCode::Char('y')) if is_deliberate => {
-                return self.proceed(dialog.content);
+            (DialogContent::Question(_), KeyCode::Esc) => return None,
+            (DialogContent::Question(question), KeyCode::Enter) => {
+                let answer = std::mem::take(&mut question.answer);
+                match parse_yes_or_no(answer.text(), false) {
+                    Some(true) if is_deliberate => return self.proceed(dialog.content),
+                    Some(false) => return None,
+                    Some(true) | None => None,
+                }
+            }
+            (DialogContent::Question(question), _) => {
+                question.answer.handle_key(press.key);
+                None
             }
             _ => None,
         };
@@ -120,11 +148,11 @@ impl Board {
     }
 
     fn proceed(&mut self, content: DialogContent) -> Option<BoardEffect> {
-        let DialogContent::Question(_, action) = content else {
+        let DialogContent::Question(question) = content else {
             return None;
         };
 
-        match action {
+        match question.action {
             PendingAction::Start(command, origin) => self.start_for_key(*command, origin),
             PendingAction::Stop(id) => Some(BoardEffect::Stop(id)),
             PendingAction::Quit(effect) => Some(effect),

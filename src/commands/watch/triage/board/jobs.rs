@@ -74,7 +74,7 @@ impl Board {
         match command.question.take() {
             Some(question) => {
                 let action = PendingAction::Start(Box::new(command), origin);
-                self.open_dialog(DialogContent::Question(question, action));
+                self.open_question(question, action);
                 None
             }
             None => self.start_for_key(command, origin),

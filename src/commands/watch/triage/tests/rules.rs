@@ -515,8 +515,8 @@ fn quitting_asks_first_while_a_change_runs() {
     assert_eq!(tester.press("d"), [], "it isn't started twice");
 
     assert_eq!(tester.press("qq\r"), []);
-    assert_eq!(tester.press("n\u{3}"), []);
-    assert_eq!(tester.press("y"), [BoardEffect::Interrupt]);
+    assert_eq!(tester.press("n\r\u{3}"), []);
+    assert_eq!(tester.press("y\r"), [BoardEffect::Interrupt]);
 
     tester.finish(job, 0x901, None);
     assert_eq!(tester.press("q"), [BoardEffect::Quit]);
@@ -554,7 +554,11 @@ fn a_running_change_is_stopped_from_the_selection_that_it_began_on() {
     tester.assert_shows("x stop");
 
     tester.press("x");
-    assert_eq!(tester.press("y"), [BoardEffect::Stop(job)]);
+    assert_eq!(tester.press("why\r"), [], "only a whole answer counts");
+    assert_eq!(tester.send("y\r", true), [], "a pasted answer doesn't");
+    assert_eq!(tester.press("yes"), []);
+    tester.assert_shows("[y/N] yes");
+    assert_eq!(tester.press("\r"), [BoardEffect::Stop(job)]);
 }
 
 #[test]

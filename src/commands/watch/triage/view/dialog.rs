@@ -64,12 +64,16 @@ impl<'d> DialogParts<'d> {
                 parts.text = pane::screen_lines(&help::screen(), &layout);
                 parts.keys.push(hint("Esc", "close"));
             }
-            DialogContent::Question(question, _) => {
+            DialogContent::Question(question) => {
+                let mut screen = Screen::default();
+                screen.line(question.text.as_str());
+                screen.line(format!("[y/N] {}", question.answer.text()));
+
                 parts.title = board.settings.service.clone();
                 parts.is_change = true;
-                parts.text = pane::screen_lines(Screen::default().line(question.as_str()), &layout);
-                parts.keys.extend(is_ready.then(|| hint("y", "yes")));
-                parts.keys.push(hint("n", "no"));
+                parts.text = pane::screen_lines(&screen, &layout);
+                parts.keys.extend(is_ready.then(|| hint("y Enter", "yes")));
+                parts.keys.push(hint("Esc", "no"));
             }
             DialogContent::Job(id, form) => {
                 if let Some(job) = board.job(*id) {
