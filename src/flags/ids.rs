@@ -7,11 +7,11 @@ use clap::Args;
 use uuid::Uuid;
 
 use crate::base::ids::ShortId;
-use crate::base::text::escape_terminal;
+use crate::base::text::{counted, escape_terminal};
 use crate::domain::redact::command_line::has_credentials;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::blocking::interruptible;
-use crate::input::ids::{IdList, MalformedEntry};
+use crate::input::id_list::{IdList, MalformedEntry};
 use crate::input::records::read_error;
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::Console;
@@ -72,8 +72,13 @@ impl IdArgs {
                 list.read(name, text)?;
                 has_read_stream = true;
             } else {
-                list.add_text(None, id);
+                list.add_argument(id)?;
             }
+        }
+
+        if list.commented_out_count > 0 {
+            let comments = counted(list.commented_out_count, "comment", "comments");
+            console.note(&format!("ignoring the ids in {comments}"));
         }
 
         let malformed = std::mem::take(&mut list.malformed);

@@ -1,4 +1,4 @@
-//! Parses id lists from plain lines, JSON, tables and text pasted from chat.
+//! Reads the entries of an id list from plain lines, JSON or a table.
 //!
 //! Every line with content yields an entry, so nothing is dropped silently.
 
@@ -8,14 +8,13 @@ use std::rc::Rc;
 
 use serde::Deserializer;
 use serde::de::{DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
-use uuid::Uuid;
 
 use super::blocking::interruptible;
-use super::limits::{MAX_MALFORMED_IDS, MAX_MESSAGE_BYTES, describe_exceeded_limit};
+use super::comments::is_comment;
+use super::limits::{MAX_MESSAGE_BYTES, describe_exceeded_limit};
 use super::records::{RecordReader, error_at, read_error};
 use super::table::{TableHeader, is_same_name};
 use super::unicode::utf8_reader;
-use crate::base::ids::parse_uuid;
 use crate::error::{Error, Result};
 
 /// The id fields of whizbang's reports. If a row has several, the first wins, as in `-o ids`.
@@ -34,6 +33,8 @@ pub enum IdEntry<'e> {
     Text(&'e str),
     /// A row or JSON value that contains no id.
     NoId,
+    /// A line or row that is commented out.
+    Comment(&'e str),
 }
 
 /// Calls `on_entry` with each entry and its line number. `name` identifies the source in errors,
@@ -55,21 +56,26 @@ fn read_any_format(
 ) -> Result<()> {
     let source = utf8_reader(source).map_err(|error| read_error(name, error))?;
     let mut records = RecordReader::new(name, source, MAX_MESSAGE_BYTES)?;
-    if !records.next_line()? {
-        return Ok(());
-    }
 
-    let first_line = records
-        .text()
-        .map_err(|reason| records.error(None, &reason))?;
-    if is_json(first_line) {
-        read_json(records, id_fields, on_entry)
-    } else if let Some((header, id_column)) = TableHeader::parse_with_any_of(first_line, id_fields)
-    {
-        read_table(records, &header, id_column, on_entry)
-    } else {
-        read_lines(records, on_entry)
+    // The first line that isn't a comment decides the format.
+    while records.next_line()? {
+        let line = records
+            .text()
+            .map_err(|reason| records.error(None, &reason))?;
+
+        if is_json(line) {
+            return read_json(records, id_fields, on_entry);
+        }
+        // This comes first, because a header may start with `#` too.
+        if let Some((header, id_column)) = TableHeader::parse_with_any_of(line, id_fields) {
+            return read_table(records, &header, id_column, on_entry);
+        }
+        if !is_comment(line) {
+            return read_lines(records, on_entry);
+        }
+        on_entry(records.line(), IdEntry::Comment(line));
     }
+    Ok(())
 }
 
 /// Whether this first line starts JSON rather than an id in braces.
@@ -89,9 +95,20 @@ fn read_table<R: BufRead>(
     on_entry: &mut dyn FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
     while records.next_record()? {
-        let row = records
+        let text = records
             .text()
-            .and_then(|text| header.parse_row(text))
+            .map_err(|reason| records.error(None, &reason))?;
+        if is_comment(text) {
+            // An open quotation mark would hide the rows that follow.
+            if text.contains(['\n', '\r']) {
+                return Err(records.error(None, "the comment has an unmatched quotation mark"));
+            }
+            on_entry(records.line(), IdEntry::Comment(text));
+            continue;
+        }
+
+        let row = header
+            .parse_row(text)
             .map_err(|reason| records.error(None, &reason))?;
         if let Some(row) = row {
             let entry = row[id_column]
@@ -112,7 +129,13 @@ fn read_lines<R: BufRead>(
         let text = records
             .text()
             .map_err(|reason| records.error(None, &reason))?;
-        on_entry(records.line(), IdEntry::Text(text));
+        let entry = if is_comment(text) {
+            IdEntry::Comment(text)
+        } else {
+            IdEntry::Text(text)
+        };
+        on_entry(records.line(), entry);
+
         if !records.next_line()? {
             return Ok(());
         }
@@ -306,151 +329,9 @@ impl<'de> Visitor<'de> for IdVisitor<'_> {
     }
 }
 
-/// Whether a word is a list number such as `1.` or `1)`.
-fn is_list_number(word: &str) -> bool {
-    let number = word.strip_suffix(['.', ')']).unwrap_or_default();
-    !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit())
-}
-
-/// Ids given by an operator. There may be a million, so no per-id metadata is kept.
-#[derive(Clone, Debug, Default)]
-pub struct IdList {
-    ids: Vec<Uuid>,
-    /// The entries that are not ids, in input order.
-    pub malformed: Vec<MalformedEntry>,
-}
-
-/// Text found where an id was expected.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct MalformedEntry {
-    /// The line number, or `None` for a command-line argument.
-    pub line: Option<u64>,
-    /// The offending word, escaped for a terminal. Empty if the entry has no text.
-    pub word: String,
-}
-
-impl IdList {
-    /// Adds the ids in `source`. `name` identifies the source in errors.
-    pub fn read(&mut self, name: &str, source: impl Read) -> Result<()> {
-        for_each_entry(name, source, REPORT_ID_FIELDS, |line, entry| {
-            self.add_entry(line, entry);
-        })?;
-
-        if self.has_too_many_malformed() {
-            return Err(Error::usage(format!(
-                "{name} has more than {MAX_MALFORMED_IDS} entries that are not ids"
-            )));
-        }
-        Ok(())
-    }
-
-    fn add_entry(&mut self, line: u64, entry: IdEntry<'_>) {
-        if self.has_too_many_malformed() {
-            return;
-        }
-
-        if let IdEntry::Text(text) = entry {
-            let count_before = self.ids.len() + self.malformed.len();
-            self.add_text(Some(line), text);
-            let has_words = self.ids.len() + self.malformed.len() > count_before;
-
-            // A line of only bullets or separators is fine, but an empty string is a missing id.
-            let may_be_empty = !text.is_empty() && !text.contains(['"', '\'']);
-            if has_words || may_be_empty {
-                return;
-            }
-        }
-
-        self.malformed.push(MalformedEntry {
-            line: Some(line),
-            word: String::new(),
-        });
-    }
-
-    fn has_too_many_malformed(&self) -> bool {
-        self.malformed.len() > MAX_MALFORMED_IDS
-    }
-
-    /// Reads the ids in one argument or line, ignoring list punctuation and numbering.
-    pub fn add_text(&mut self, line: Option<u64>, text: &str) {
-        for (position, word) in text.split_whitespace().enumerate() {
-            if self.has_too_many_malformed() {
-                return;
-            }
-            if position == 0 && is_list_number(word) && text.trim() != word {
-                continue;
-            }
-
-            let ids: Result<Vec<Uuid>, _> = word
-                .split([',', ';', '|'])
-                .map(|part| part.trim_matches(|c: char| !c.is_alphanumeric()))
-                .filter(|part| !part.is_empty())
-                .map(parse_uuid)
-                .collect();
-            match ids {
-                Ok(ids) => self.ids.extend(ids),
-                // This may be a table row without its header. It is unclear which of its ids are
-                // meant, so none is used.
-                Err(error) => self.malformed.push(MalformedEntry {
-                    line,
-                    word: error.word().to_owned(),
-                }),
-            }
-        }
-    }
-
-    /// Returns each id once, in order of first occurrence, and the number of ids that were
-    /// repeated.
-    pub fn into_distinct(self) -> (Vec<Uuid>, usize) {
-        let mut ids = self.ids;
-        let mut indexes: Vec<usize> = (0..ids.len()).collect();
-        indexes.sort_unstable_by_key(|&index| (ids[index], index));
-
-        let mut is_repeat = vec![false; ids.len()];
-        let mut repeated_count = 0;
-        for occurrences in indexes.chunk_by(|&a, &b| ids[a] == ids[b]) {
-            if occurrences.len() > 1 {
-                repeated_count += 1;
-            }
-            for &index in &occurrences[1..] {
-                is_repeat[index] = true;
-            }
-        }
-
-        let mut is_repeat = is_repeat.into_iter();
-        ids.retain(|_| is_repeat.next() == Some(false));
-        (ids, repeated_count)
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use proptest::prelude::*;
-
     use super::*;
-
-    const A: &str = "01980c7e-3f5a-7c11-8a2b-0123456789ab";
-    const B: &str = "01980c7e-3f5a-7c11-8a2b-000000000000";
-
-    /// Returns the ids in `text`, and the numbers of the malformed lines.
-    fn read(text: &[u8]) -> Result<(Vec<Uuid>, Vec<u64>)> {
-        let mut list = IdList::default();
-        list.read("ids.txt", text)?;
-        let lines = list
-            .malformed
-            .iter()
-            .filter_map(|malformed| malformed.line)
-            .collect();
-
-        Ok((list.into_distinct().0, lines))
-    }
-
-    #[test]
-    fn too_many_malformed_entries_are_refused() {
-        let (_, malformed_lines) = read("x\n".repeat(MAX_MALFORMED_IDS).as_bytes()).unwrap();
-        assert_eq!(malformed_lines.len(), MAX_MALFORMED_IDS);
-        assert!(read("x ".repeat(MAX_MALFORMED_IDS + 1).as_bytes()).is_err());
-    }
 
     #[test]
     fn later_lines_of_json_are_limited_too() {
@@ -464,114 +345,5 @@ mod tests {
         };
         assert!(read(b"abc").is_ok());
         assert!(read(b"abcd").is_err());
-    }
-
-    #[test]
-    fn ids_are_read_as_commands_print_them_and_people_copy_them() {
-        let a: Uuid = A.parse().unwrap();
-        let b: Uuid = B.parse().unwrap();
-        let upper = A.to_uppercase();
-        for text in [
-            format!("{A}\n{B}\n"),
-            format!("\u{feff}{A}\r\n\r\n{B}\r\n"),
-            format!("\"{A}\"\n\"{B}\"\n"),
-            format!("'{A}', '{B}'"),
-            format!("[\n  \"{A}\",\n  \"{B}\"\n]\n"),
-            format!("[\"{A}\",\"{B}\"]"),
-            format!(
-                "{{\"stream_id\":\"{B}\",\"message_id\":\"{B}\",\"dead_letter_id\":\"{A}\"}}\n\
-                 {{\"MessageId\":\"{B}\"}}\n"
-            ),
-            format!(
-                "{{\n  \"message_id\": \"{A}\",\n  \"n\": 1.5\n}}\n\
-                 {{\n  \"message_id\": \"{B}\"\n}}\n"
-            ),
-            format!(
-                "{{\"kind\": \"x\", \"data\": [{{\"id\": \"{A}\"}}, {{\"id\": \"{B}\"}}], \
-                 \"page\": null}}"
-            ),
-            format!("table,dead_letter_id,note\noutbox,{A},a\ninbox,{B},\n"),
-            format!("Message ID\n{A}\n{B}\n"),
-            format!("- {upper}\n\u{2022} {{{B}}}\n"),
-            format!("1. {A}\n2) {B}\n---\n"),
-            format!("{upper};{B};\n"),
-            format!("* `{A}` | <{B}>."),
-        ] {
-            assert_eq!(
-                read(text.as_bytes()).unwrap(),
-                (vec![a, b], vec![]),
-                "{text}"
-            );
-        }
-
-        let utf16: Vec<u8> = format!("\u{feff}{A}\r\n{B}")
-            .encode_utf16()
-            .flat_map(u16::to_le_bytes)
-            .collect();
-        assert_eq!(read(&utf16).unwrap(), (vec![a, b], vec![]));
-    }
-
-    #[test]
-    fn lines_without_an_id_are_reported() {
-        for (text, lines) in [
-            (format!("{A}\n\nnull\n{}\n", &A[..35]), vec![3, 4]),
-            (format!("\"{A}\"\nnull\n"), vec![2]),
-            (
-                format!("[\n\"{A}\",\n null,\n7,\n{{\"stream_id\": \"{B}\"}}]"),
-                vec![3, 4, 5],
-            ),
-            (format!("message_id,n\n{A},1\n,2\n"), vec![3]),
-            (format!("{A}\n\"\"\n"), vec![2]),
-            (format!("[\"{A}\",\n\"\"]"), vec![2]),
-            (format!("{A} 12\n3.\n"), vec![1, 2]),
-        ] {
-            assert_eq!(
-                read(text.as_bytes()).unwrap(),
-                (vec![A.parse().unwrap()], lines),
-                "{text}"
-            );
-        }
-
-        for (text, reason) in [
-            (
-                format!("\n[\n\"{A}\",\n}}\n").into_bytes(),
-                "ids.txt, line 4: invalid JSON: ",
-            ),
-            (b"a\nM\xfcller".to_vec(), "ids.txt, line 2: the byte 0xFC"),
-        ] {
-            let message = read(&text).unwrap_err().to_string();
-            assert!(message.starts_with(reason), "{message}");
-        }
-    }
-
-    #[test]
-    fn arguments_keep_their_order_and_malformed_words_are_reported() {
-        let mut list = IdList::default();
-        for text in [&format!("{A} {B}"), "", &format!("{{{A}}}"), "junk"] {
-            list.add_text(None, text);
-        }
-
-        assert_eq!(
-            list.malformed,
-            [MalformedEntry {
-                line: None,
-                word: "junk".to_owned()
-            }]
-        );
-        assert_eq!(
-            list.into_distinct(),
-            (vec![A.parse().unwrap(), B.parse().unwrap()], 1)
-        );
-    }
-
-    proptest! {
-        #[test]
-        fn parsing_a_list_never_panics(
-            bytes: Vec<u8>,
-            json_like in "([\\[\\]{}:,\"\n 1]|id|null){0,30}",
-        ) {
-            let _ = read(&bytes);
-            let _ = read(json_like.as_bytes());
-        }
     }
 }

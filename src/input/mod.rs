@@ -6,6 +6,8 @@
 pub mod amounts;
 pub mod audit_text;
 pub mod blocking;
+pub mod comments;
+pub mod id_list;
 pub mod ids;
 pub mod limits;
 pub mod records;

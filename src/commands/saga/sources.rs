@@ -274,6 +274,7 @@ impl SagaIds {
                 for_each_entry(name, text, &["saga_id", "id"], |line, entry| match entry {
                     IdEntry::Text(text) => add(strip_json_quotes(text)),
                     IdEntry::NoId => lines_without_id.push(line),
+                    IdEntry::Comment(_) => {}
                 })?;
             }
         }

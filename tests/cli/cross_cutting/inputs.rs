@@ -1,8 +1,10 @@
 //! Ids from standard input and from files.
 
 use serde_json::json;
+use uuid::Uuid;
 
 use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
@@ -44,4 +46,26 @@ async fn ids_are_read_from_stdin_and_files_and_bad_lines_are_reported() {
 
     let missing = park("@no/such/file").run().expect_status(2);
     missing.assert_stderr_contains("no/such/file");
+}
+
+#[tokio::test]
+async fn an_id_that_is_commented_out_is_left_alone() {
+    let mut screens = Screens::new();
+    let db = TestDatabase::new(Era::EPlus).await;
+    let listed = db.insert(DeadLetter::outbox_without_stream()).await;
+    let commented = db.insert(DeadLetter::outbox_without_stream()).await;
+    let list = format!("{listed}\n# {commented}\n");
+    let replay = || Whizbang::new(&db).args(["replay", "--reason", "r", "--yes", "-o", "ids"]);
+
+    // This is what `xargs` and `$(cat FILE)` make of the list.
+    let as_arguments = replay().args(list.split_whitespace()).run();
+    screens.add(&as_arguments.expect_status(2));
+
+    let as_input = replay().args(["-"]).stdin(list).run().expect_status(0);
+    screens.add(&as_input);
+
+    let untouched: Vec<Uuid> = db
+        .scalar("SELECT array_agg(dead_letter_id) FROM wh_dead_letters WHERE recovery_status = 0")
+        .await;
+    assert_eq!(untouched, [commented]);
 }
