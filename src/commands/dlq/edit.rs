@@ -9,12 +9,12 @@ use uuid::Uuid;
 use crate::base::ids::parse_uuid;
 use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differences};
 use crate::base::json_path::format_path;
-use crate::base::text::{escape_terminal, truncate_width};
+use crate::base::text::{abbreviate, escape_terminal, truncate_width};
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::replay::{EditVerb, ReplayOptions, ReplayVerb, object_to_uneditable};
 use crate::changes::{self, ItemBatch, SelectedItems, Verb};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
-use crate::domain::redact::Redactor;
+use crate::domain::redact::{REDACTED, Redactor, find_new_placeholders};
 use crate::error::{Error, Result};
 use crate::flags::ids::NamedIds;
 use crate::flags::reason::{ActionReason, ChangeArgs};
@@ -175,10 +175,11 @@ impl DlqEditArgs {
         let before: Value = serde_json::from_str(&original.text).map_err(|error| {
             Error::conflict("the body is too deeply nested to edit").because(error)
         })?;
-        let after = ensure_envelope(
-            &before,
-            self.obtain_new_body(context, &original.text, draft)?,
-        )?;
+        let given = self.obtain_new_body(context, &original.text, draft)?;
+        refuse_whole_dead_letter(&before, &given)?;
+        let after = ensure_envelope(&before, given)?;
+        refuse_placeholders(self.id, &before, &after)?;
+
         let differences = compare(&before, &after, redactor);
         if differences.is_empty() {
             // The editor may have changed the encoding or the line endings, but nothing else.
@@ -318,6 +319,19 @@ fn parse_body(text: &str) -> Result<Value, String> {
     }
 }
 
+/// Refuses the whole envelope that `dlq show --raw` prints, which would be taken for a payload.
+fn refuse_whole_dead_letter(before: &Value, given: &Value) -> Result<()> {
+    let has_wrapper = |body: &Value| body.get("event_data").is_some();
+    if !has_wrapper(given) || has_wrapper(before) || has_wrapper(&before["p"]) {
+        return Ok(());
+    }
+
+    Err(
+        Error::usage("the new body is a whole dead letter, but only its message can be edited")
+            .hint("provide only the value of `event_data`"),
+    )
+}
+
 /// Wraps a bare payload in the old envelope, because receivers cannot read it otherwise
 /// (facts §3.6).
 fn ensure_envelope(before: &Value, after: Value) -> Result<Value> {
@@ -343,10 +357,29 @@ fn ensure_envelope(before: &Value, after: Value) -> Result<Value> {
             "the new body is missing `{key}`, which receivers need in order to read it"
         ))
         .hint(format!(
-            "provide the full body as shown by {}, or only the payload (the value of `p`)",
-            command!("dlq show ID --payload")
+            "provide `event_data` as shown by {}, or only the payload (the value of `p`)",
+            command!("dlq show ID --raw")
         ))),
     }
+}
+
+/// Refuses a body that was copied from redacted output, because receivers would take the
+/// placeholders for real values.
+fn refuse_placeholders(id: Uuid, before: &Value, after: &Value) -> Result<()> {
+    let paths = find_new_placeholders(before, after);
+    if paths.is_empty() {
+        return Ok(());
+    }
+
+    let places: Vec<String> = paths.iter().map(|path| describe_path(path)).collect();
+    let problem = format!(
+        "the new body has {REDACTED} instead of real data in {}",
+        abbreviate(&escape_terminal(&places.join(", ")))
+    );
+    Err(Error::usage(problem).hint(format!(
+        "copy `event_data` from {}, which isn't redacted",
+        command!("dlq show {id} --raw")
+    )))
 }
 
 /// Returns whether any key or string contains a NUL, which PostgreSQL cannot store in text.
@@ -381,12 +414,16 @@ fn redacted(body: &Value, redactor: &Redactor) -> Value {
     body
 }
 
-/// Returns the JSON path of a difference, or `body` for the root.
 fn changed_path(difference: &JsonDifference) -> String {
-    if difference.path.is_empty() {
+    describe_path(&difference.path)
+}
+
+/// Formats a JSON path. The root is called `body`.
+fn describe_path(path: &[String]) -> String {
+    if path.is_empty() {
         "body".to_owned()
     } else {
-        format_path(&difference.path)
+        format_path(path)
     }
 }
 

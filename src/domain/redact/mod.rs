@@ -9,6 +9,7 @@ pub mod command_line;
 mod formats;
 mod keys;
 mod personal;
+mod placeholders;
 mod text;
 mod webhooks;
 
@@ -16,6 +17,7 @@ use serde_json::{Map, Value};
 
 use crate::base::json_escape::escape_layers;
 use keys::KeyRules;
+pub use placeholders::find_new_placeholders;
 pub use text::{redact_credentials, redact_formats};
 
 /// The placeholder for a redacted value.

@@ -17,6 +17,7 @@ on_every_era!(
     an_edit_equals_a_replay_except_for_id_and_body,
     an_invalid_body_is_refused,
     a_dry_run_sends_nothing,
+    the_copy_has_its_own_id_everywhere,
 );
 on_two_eras!(
     the_old_dead_letter_is_given_up_and_names_the_new_message,
@@ -30,6 +31,7 @@ on_two_eras!(
     the_reason_is_asked_for_after_the_preview_until_there_is_one,
     a_body_that_is_not_json_can_be_edited_again,
     sensitive_values_are_not_printed,
+    a_body_that_was_copied_from_redacted_output_is_refused,
 );
 crate::on_eras!([era_d D, era_c C] a_brokers_message_can_be_edited);
 
@@ -651,4 +653,50 @@ async fn sensitive_values_are_not_printed(db: TestDatabase) {
         !stderr.contains("4111") && !stderr.contains("hunter2"),
         "{stderr}"
     );
+}
+
+async fn a_body_that_was_copied_from_redacted_output_is_refused(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let payload = json!({"Total": 12, "CustomerEmail": "ada@example.com"});
+    let body = json!({"id": Uuid::now_v7(), "p": payload, "h": []});
+    let id = db
+        .insert(DeadLetter::outbox_without_stream().body(body))
+        .await;
+    let edit_what_is_shown = |flag| {
+        let shown = Whizbang::new(&db)
+            .args(["dlq", "show", &id.to_string(), flag, "-o", "json"])
+            .run()
+            .expect_status(0);
+        let mut body = shown.json()["data"][0]["envelope"]["event_data"].clone();
+        body["p"]["Total"] = json!(13);
+        edit_from_stdin(&db, id, &body.to_string(), &["--allow-lossy"])
+    };
+
+    screens.add_stderr(&edit_what_is_shown("--payload").expect_status(2));
+
+    let whole = fetch_dead_letter(&db, id).await["envelope"].to_string();
+    screens.add_stderr(&edit_from_stdin(&db, id, &whole, &["--allow-lossy"]).expect_status(2));
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
+
+    let message = new_message(&edit_what_is_shown("--raw").expect_status(0));
+    assert_eq!(
+        fetch_row(&db, "wh_outbox", message).await["event_data"]["p"],
+        json!({"Total": 13, "CustomerEmail": "ada@example.com"})
+    );
+}
+
+async fn the_copy_has_its_own_id_everywhere(db: TestDatabase) {
+    let original = Uuid::now_v7();
+    let row = Row::outbox()
+        .id(original)
+        .body(json!({"id": original, "p": {"Total": 12}, "h": []}))
+        .metadata(json!({"MessageId": original, "Hops": []}));
+    let id = insert_and_promote(&db, row).await;
+
+    let edited = edit_from_stdin(&db, id, r#"{"Total": 13}"#, &[OUT_OF_ORDER]);
+
+    let message = new_message(&edited.expect_status(0));
+    let copy = fetch_row(&db, "wh_outbox", message).await;
+    assert_eq!(copy["event_data"]["id"], json!(message));
+    assert_eq!(copy["metadata"], json!({"MessageId": message, "Hops": []}));
 }
