@@ -12,7 +12,8 @@ impl Release {
     pub const FIRST: Self = Self("130171d");
     pub const SECOND: Self = Self("1f0b279");
     pub const THIRD: Self = Self("c641d06");
-    pub const ALL: [Self; 3] = [Self::FIRST, Self::SECOND, Self::THIRD];
+    pub const FOURTH: Self = Self("bb15ff6");
+    pub const ALL: [Self; 4] = [Self::FIRST, Self::SECOND, Self::THIRD, Self::FOURTH];
 
     pub fn commit(self) -> &'static str {
         self.0
@@ -33,7 +34,8 @@ impl Release {
     /// Reads the grants in `file`, and rewrites them for `role` and the schema of the test
     /// databases.
     ///
-    /// The grants were printed for the demo, so those on the demo's application tables are dropped.
+    /// The grants were printed for the demo, so those on the demo's application tables are dropped,
+    /// along with the closing check that the role has them.
     pub fn grants(self, file: &str, role: &str) -> String {
         let is_on_application_table = |line: &&str| {
             let table = line.split_once("ON TABLE orders.").map(|(_, table)| table);
@@ -42,7 +44,7 @@ impl Release {
         let printed = self.read(file);
         let lines: Vec<&str> = printed
             .lines()
-            .filter(|line| !is_on_application_table(line))
+            .filter(|line| !is_on_application_table(line) && !line.starts_with("DO $check$"))
             .collect();
 
         let mut grants = lines.join("\n");

@@ -25,6 +25,11 @@ macro_rules! on_every_release {
             async fn release_c641d06() {
                 super::$name(super::Fixture::open(&super::recorded::THIRD).await).await;
             }
+
+            #[tokio::test]
+            async fn release_bb15ff6() {
+                super::$name(super::Fixture::open(&super::recorded::FOURTH).await).await;
+            }
         })+
     };
 }
@@ -332,16 +337,18 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
 
 #[tokio::test]
 async fn a_finished_request_keeps_its_reply_and_its_requester() {
-    let fixture = Fixture::open(&recorded::THIRD).await;
-    let requests_sql = "SELECT jsonb_agg(r) FROM whizbang_operator.requests AS r";
-    let before: Value = fixture.db.scalar(requests_sql).await;
-    assert_eq!(before[0]["state"], "finished");
+    for recorded in [&recorded::THIRD, &recorded::FOURTH] {
+        let fixture = Fixture::open(recorded).await;
+        let requests_sql = "SELECT jsonb_agg(r) FROM whizbang_operator.requests AS r";
+        let before: Value = fixture.db.scalar(requests_sql).await;
+        assert_eq!(before[0]["state"], "finished");
 
-    fixture.migrate();
+        fixture.migrate();
 
-    assert_eq!(fixture.db.scalar::<Value>(requests_sql).await, before);
+        assert_eq!(fixture.db.scalar::<Value>(requests_sql).await, before);
 
-    let operation = before[0]["operation_id"].as_str().unwrap();
-    let shown = fixture.run(&["audit", "show", operation]).expect_status(0);
-    assert_eq!(column(&shown, "database_role"), ["rota"]);
+        let operation = before[0]["operation_id"].as_str().unwrap();
+        let shown = fixture.run(&["audit", "show", operation]).expect_status(0);
+        assert_eq!(column(&shown, "database_role"), ["rota"]);
+    }
 }

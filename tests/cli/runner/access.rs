@@ -102,11 +102,19 @@ async fn grants_from_before_the_library_added_a_table_still_suffice() {
 
 #[tokio::test]
 async fn a_requester_and_a_runner_of_c641d06_keep_working() {
+    assert_requester_and_runner_keep_working(Release::THIRD).await;
+}
+
+#[tokio::test]
+async fn a_requester_and_a_runner_of_bb15ff6_keep_working() {
+    assert_requester_and_runner_keep_working(Release::FOURTH).await;
+}
+
+async fn assert_requester_and_runner_keep_working(release: Release) {
     let db = TestDatabase::new(Era::EPlus).await;
     let released = async |file| {
         let (name, url) = db.create_role().await;
-        db.psql(&Release::THIRD.grants(file, &name))
-            .expect_status(0);
+        db.psql(&release.grants(file, &name)).expect_status(0);
         Role { name, url }
     };
     let requester = released("grants-requester.sql").await;
@@ -127,7 +135,7 @@ async fn a_requester_and_a_runner_of_c641d06_keep_working() {
     team.request(&["undo"]).expect_status(0);
     assert_eq!(team.count_held().await, 1);
 
-    // These grants lack `cancel_operation`, so the runner does the cancelling.
+    // The grants of c641d06 lack `cancel_operation`, so there the runner does the cancelling.
     let plan = team.plan(&["replay", "--status", "held"]);
     team.request(&["operation", "cancel", &plan])
         .expect_status(0);

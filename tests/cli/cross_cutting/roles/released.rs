@@ -155,8 +155,17 @@ async fn an_operator_of_1f0b279_keeps_working() {
 
 #[tokio::test]
 async fn an_operator_of_c641d06_keeps_working() {
+    assert_operator_needs_no_new_grants(Release::THIRD).await;
+}
+
+#[tokio::test]
+async fn an_operator_of_bb15ff6_keeps_working() {
+    assert_operator_needs_no_new_grants(Release::FOURTH).await;
+}
+
+async fn assert_operator_needs_no_new_grants(release: Release) {
     let db = TestDatabase::new(Era::EPlus).await;
-    let role = role_with_release_grants(&db, Release::THIRD, "grants-operator.sql").await;
+    let role = role_with_release_grants(&db, release, "grants-operator.sql").await;
 
     assert_reads_work(&role).await;
     assert_eq!(assert_changes_work(&role, &CHANGES).await, [0; 6]);
@@ -175,8 +184,17 @@ async fn a_reader_of_1f0b279_keeps_working() {
 
 #[tokio::test]
 async fn a_reader_of_c641d06_keeps_working() {
+    assert_reader_needs_no_new_grants(Release::THIRD).await;
+}
+
+#[tokio::test]
+async fn a_reader_of_bb15ff6_keeps_working() {
+    assert_reader_needs_no_new_grants(Release::FOURTH).await;
+}
+
+async fn assert_reader_needs_no_new_grants(release: Release) {
     let db = TestDatabase::new(Era::EPlus).await;
-    let role = role_with_release_grants(&db, Release::THIRD, "grants-reader.sql").await;
+    let role = role_with_release_grants(&db, release, "grants-reader.sql").await;
 
     assert_reads_work(&role).await;
     assert_eq!(role.doctor_complaints(), [] as [Value; 0]);
@@ -190,6 +208,11 @@ async fn an_approver_of_1f0b279_keeps_working() {
 #[tokio::test]
 async fn an_approver_of_c641d06_keeps_working() {
     assert_approver_keeps_working(Release::THIRD).await;
+}
+
+#[tokio::test]
+async fn an_approver_of_bb15ff6_keeps_working() {
+    assert_approver_keeps_working(Release::FOURTH).await;
 }
 
 async fn assert_approver_keeps_working(release: Release) {

@@ -1,0 +1,191 @@
+//! The database of bb15ff6, which is version 0.3.0.
+
+use super::{KeptPlan, Recorded, RepairedSaga};
+use crate::support::release::Release;
+
+pub const FOURTH: Recorded = Recorded {
+    release: Release::FOURTH,
+    migrations: &[1, 2, 3, 4, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18],
+    chain: (
+        49,
+        "51f0af4309dd67a73626ccbadbdb0bf145e8e629c801c5d455ac0d94cc30078b",
+    ),
+    operations: &[
+        (
+            "01a2bfa9-9cd8-7fb4-9615-cea1183af034",
+            "park",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbd-e8e7-7366-9ccc-d763640b93d0",
+            "promote",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbd-e993-74d8-905b-a7f978c5d299",
+            "replay",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbd-eab3-757c-b93d-dab6eeb3e177",
+            "hold",
+            "settled",
+            [11, 11, 0, 0, 0],
+        ),
+        (
+            "01a2bfbd-eb9e-716a-9221-04c1685ee88f",
+            "replay",
+            "settled",
+            [7, 7, 0, 0, 0],
+        ),
+        (
+            "01a2bfbd-ee6d-778a-9d40-e5bbe791ae13",
+            "undo",
+            "settled",
+            [7, 7, 0, 0, 0],
+        ),
+        (
+            "01a2bfbd-eee4-73e8-936c-ddc5e8326588",
+            "policy",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbd-f06e-774c-ad34-8392597d8f6d",
+            "look",
+            "settled",
+            [0, 0, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-04bb-7560-9025-0d93d1f9dc25",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-062d-752d-ad55-f4cc6d51cd27",
+            "hold",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-08d7-758b-832c-786ba8ae9e80",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-0cab-74af-add5-65cdd462ab71",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-1086-7614-a1fb-6b9561db4d9d",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-120f-774f-9d86-95b9bc0370d5",
+            "hold",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-14a6-74cb-9783-e19aa32f13a8",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-172b-7028-a0c6-3cae9c216fc2",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-1aec-71d4-8349-51eb6b197e0d",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-1ec9-7210-bf62-4b8565752767",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-2290-7023-8ea5-012f45527fc1",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-266d-71d0-aed0-1295844d7353",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-27fc-7655-89a5-6347ac4ed654",
+            "hold",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-2e70-758d-95a1-22d151bd7d04",
+            "give-up",
+            "settled",
+            [7, 7, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-2ff7-7534-9110-34f9343a292b",
+            "purge",
+            "settled",
+            [12, 12, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-402e-7b69-aa82-636d72dc4bc4",
+            "note",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2bfbe-4428-75af-bac6-f28b6cbfc6fc",
+            "replay",
+            "planned",
+            [4, 0, 0, 0, 4],
+        ),
+    ],
+    ticket_of_promote: None,
+    message: "01a2bfa2-1715-790e-afb4-2b3b55a81e90",
+    history_of_message: &[0, 1, 2, 23],
+    findings: (28, 15),
+    saga: RepairedSaga {
+        id: "01a2bde1-ae18-7092-8257-abf700e484fb",
+        repair_key: "ba9387f6-eaf6-8e46-bc0a-7d047378d5fd",
+        times: ["2026-12-29T03:00:36.072435Z", "2026-12-29T03:00:36.673026Z"],
+    },
+    plan: KeptPlan {
+        id: "01a2bfbe-4428-75af-bac6-f28b6cbfc6fc",
+        status: 0,
+        totals: [4, 4, 0, 0, 0],
+        codes: &[None],
+        in_outbox: 0,
+    },
+    rows: (2129, 36),
+    reversals: &[
+        ("01a2bfbe-402e-7b69-aa82-636d72dc4bc4", 1, (2129, 36)),
+        ("01a2bfbd-e993-74d8-905b-a7f978c5d299", 1, (2128, 36)),
+        ("01a2bfbd-e8e7-7366-9ccc-d763640b93d0", 1, (2129, 35)),
+        ("01a2bfa9-9cd8-7fb4-9615-cea1183af034", 1, (2129, 35)),
+        ("01a2bfbe-2ff7-7534-9110-34f9343a292b", 12, (2129, 47)),
+        ("01a2bfbe-2e70-758d-95a1-22d151bd7d04", 7, (2129, 47)),
+        ("01a2bfbd-eab3-757c-b93d-dab6eeb3e177", 11, (2129, 47)),
+    ],
+};

@@ -1,0 +1,191 @@
+//! The database of c641d06, which is version 0.2.0.
+
+use super::{KeptPlan, Recorded, RepairedSaga};
+use crate::support::release::Release;
+
+pub const THIRD: Recorded = Recorded {
+    release: Release::THIRD,
+    migrations: &[1, 2, 3, 4, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15],
+    chain: (
+        39,
+        "3683b69896639bf46dc841e21b34e40452be933bb4697deb3d98631dd9274246",
+    ),
+    operations: &[
+        (
+            "01a2b24e-8018-7fb4-9615-cea1183af034",
+            "park",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-af8d-72aa-977c-92ac552345b8",
+            "promote",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-afd3-700d-9b6a-978f23df75a2",
+            "replay",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-b052-700a-9143-fe66094cf9ea",
+            "hold",
+            "settled",
+            [14, 11, 3, 0, 0],
+        ),
+        (
+            "01a2b262-b09b-7145-9aa7-d159cf012083",
+            "replay",
+            "settled",
+            [7, 7, 0, 0, 0],
+        ),
+        (
+            "01a2b262-b193-7214-b59d-0cd1172fad79",
+            "undo",
+            "settled",
+            [7, 7, 0, 0, 0],
+        ),
+        (
+            "01a2b262-b1cb-7188-9f42-464159d38544",
+            "policy",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-b248-71f9-a3d7-629d6222f4a2",
+            "look",
+            "settled",
+            [0, 0, 0, 0, 0],
+        ),
+        (
+            "01a2b262-c550-7740-8cde-e7688aedd18b",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-c6a0-7757-8a1d-deb5c6acf096",
+            "hold",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-c8ee-74c6-8f1e-210645247293",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-cc7e-729f-b06c-fd049a884115",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-d007-703f-beca-7a8f2963b8a4",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-d149-7126-8775-a915f177d460",
+            "hold",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-d39e-7078-8fba-1418cebc1795",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-d5fe-7027-aeb4-01358497d6a2",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-d988-7380-b876-473d66dcf889",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-dd1f-75f4-b010-3274c7ddbd6d",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-e0a6-7634-9b80-e8f433889ee1",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-e43e-72c3-995c-c342beda7777",
+            "reconcile",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-e571-7759-b1f3-45bdac32ad84",
+            "hold",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-e8ca-7770-9a86-dc0c861830c0",
+            "give-up",
+            "settled",
+            [12, 9, 3, 0, 0],
+        ),
+        (
+            "01a2b262-e901-74c9-b5e2-3dd168c0dce3",
+            "purge",
+            "settled",
+            [12, 12, 0, 0, 0],
+        ),
+        (
+            "01a2b262-f2d1-71ac-95af-93a166992a37",
+            "note",
+            "settled",
+            [1, 1, 0, 0, 0],
+        ),
+        (
+            "01a2b262-f5c0-714d-a7b0-92511951be35",
+            "replay",
+            "planned",
+            [4, 0, 0, 0, 4],
+        ),
+    ],
+    ticket_of_promote: None,
+    message: "01a2b246-fa55-790e-afb4-2b3b55a81e90",
+    history_of_message: &[0, 1, 2, 23],
+    findings: (28, 15),
+    saga: RepairedSaga {
+        id: "01a2b086-9158-7092-8257-abf700e484fb",
+        repair_key: "eecd893d-fee9-80d1-b5cc-af9f909ad5ad",
+        times: ["2026-12-26T12:45:51.788365Z", "2026-12-26T12:45:52.382495Z"],
+    },
+    plan: KeptPlan {
+        id: "01a2b262-f5c0-714d-a7b0-92511951be35",
+        status: 0,
+        totals: [4, 4, 0, 0, 0],
+        codes: &[None],
+        in_outbox: 0,
+    },
+    rows: (2129, 36),
+    reversals: &[
+        ("01a2b262-f2d1-71ac-95af-93a166992a37", 1, (2129, 36)),
+        ("01a2b262-afd3-700d-9b6a-978f23df75a2", 1, (2128, 36)),
+        ("01a2b262-af8d-72aa-977c-92ac552345b8", 1, (2129, 35)),
+        ("01a2b24e-8018-7fb4-9615-cea1183af034", 1, (2129, 35)),
+        ("01a2b262-e901-74c9-b5e2-3dd168c0dce3", 12, (2129, 47)),
+        ("01a2b262-e8ca-7770-9a86-dc0c861830c0", 9, (2129, 47)),
+        ("01a2b262-b052-700a-9143-fe66094cf9ea", 11, (2129, 47)),
+    ],
+};
