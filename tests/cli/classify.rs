@@ -199,6 +199,7 @@ async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn rare_matches_are_found_in_few_queries() {
     let db = TestDatabase::new(Era::C).await;
     let rare = db

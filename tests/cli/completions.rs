@@ -11,7 +11,7 @@ use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_two_eras!(database_values_are_offered_with_descriptions);
+on_two_eras!(quick: database_values_are_offered_with_descriptions);
 
 /// Requests completions as the fish script does, with the cursor at the end of the line.
 fn complete(program: Whizbang, line: &str) -> Output {
@@ -133,6 +133,7 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn completion_is_silent_when_the_database_does_not_answer() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(DeadLetter::outbox()).await;
@@ -161,6 +162,7 @@ async fn completion_is_silent_when_the_database_does_not_answer() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn profiles_and_commands_need_no_database() {
     let mut screens = Screens::new();
     let program = || {
@@ -184,6 +186,7 @@ fn profiles_and_commands_need_no_database() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_script_uses_the_name_that_whizbang_was_called_by() {
     let dir = tempfile::tempdir().unwrap();
     let link = dir.path().join("whizbang-ops");

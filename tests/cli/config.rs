@@ -98,6 +98,7 @@ fn show_keeps_the_released_names_of_the_settings() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn show_without_origin_leaves_it_out_of_the_table_only() {
     let program = |extra_args: &[&str]| {
         let program =
@@ -150,6 +151,7 @@ fn check_lists_everything_that_is_wrong_and_exits_78() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn check_of_valid_settings_names_the_database() {
     let mut screens = Screens::new();
     let program = Whizbang::without_database()
@@ -162,6 +164,7 @@ fn check_of_valid_settings_names_the_database() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_typo_in_the_file_stops_only_commands_that_need_it() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -198,6 +201,7 @@ async fn a_typo_in_the_file_stops_only_commands_that_need_it() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_file_that_cannot_be_used_is_reported_with_its_line_and_exits_78() {
     let mut screens = Screens::new();
     for text in [

@@ -112,6 +112,7 @@ async fn a_profile_refers_to_the_string_that_the_service_would_use() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
     let db = TestDatabase::new(Era::EPlus).await;
     let program = Whizbang::without_database();
@@ -143,6 +144,7 @@ async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_parameter_that_cannot_be_honoured_is_overridden_only_on_request() {
     let db = TestDatabase::new(Era::EPlus).await;
     let program = Whizbang::without_database();
@@ -173,6 +175,7 @@ async fn a_parameter_that_cannot_be_honoured_is_overridden_only_on_request() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn on_a_terminal_the_user_chooses() {
     let db = TestDatabase::new(Era::EPlus).await;
     let program = Whizbang::without_database();
@@ -197,6 +200,7 @@ async fn on_a_terminal_the_user_chooses() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() {
     let db = TestDatabase::new(Era::EPlus).await;
     let connect = |extra_args: &[&str]| {
@@ -240,6 +244,7 @@ async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() 
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_search_path_chooses_among_several_services() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.execute("CREATE SCHEMA billing; CREATE TABLE billing.wh_outbox ()")
@@ -268,6 +273,7 @@ fn profile_config(db: &TestDatabase, password_command: &str) -> String {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn each_new_connection_gets_a_fresh_token() {
     let db = TestDatabase::new(Era::EPlus).await;
     let (role, _) = db.create_role().await;
@@ -316,6 +322,7 @@ async fn each_new_connection_gets_a_fresh_token() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_password_command_may_prompt_only_on_a_terminal() {
     let db = TestDatabase::new(Era::EPlus).await;
     let config = profile_config(&db, "echo Token: >&2; read token && echo $token");
@@ -339,6 +346,7 @@ async fn a_password_command_may_prompt_only_on_a_terminal() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_message_links_to_its_trace() {
     const TRACE: &str = "4bf92f3577b34da6a3ce929d0e0e4736";
 
@@ -380,6 +388,7 @@ async fn a_message_links_to_its_trace() {
 
 /// Every connection string in the manual and in the manifests is accepted as it is written.
 #[test]
+#[ignore = "full suite"]
 fn the_shipped_connection_strings_are_valid() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let folders = ["docs", "docs/reference", "packaging/kubernetes"]
@@ -415,6 +424,7 @@ fn the_shipped_connection_strings_are_valid() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_cron_job_runs_with_the_services_own_connection_string() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(crate::support::row::Row::live_instance()).await;

@@ -12,10 +12,8 @@ use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::{on_every_era, on_two_eras};
 
-on_every_era!(
-    a_healthy_service_has_no_problem,
-    missing_indexes_come_with_a_statement_that_works
-);
+on_every_era!(quick: a_healthy_service_has_no_problem);
+on_every_era!(missing_indexes_come_with_a_statement_that_works);
 on_two_eras!(
     a_missing_operator_schema_names_migrate_run,
     a_stale_overload_is_found_with_the_statement_that_drops_it,
@@ -104,6 +102,7 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_outbox_row_that_waits_for_its_sequence_number_is_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     assert_eq!(
@@ -246,6 +245,7 @@ async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn dead_letters_in_public_and_in_the_service_are_counted() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -272,6 +272,7 @@ async fn dead_letters_in_public_and_in_the_service_are_counted() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn inbox_rows_without_a_state_row_are_a_problem() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::D).await;
@@ -340,6 +341,7 @@ async fn a_pooler_a_plain_connection_and_a_superuser_are_found() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_read_only_server_is_noted() {
     let db = TestDatabase::new(Era::C).await;
     db.execute(&format!(
@@ -351,6 +353,7 @@ async fn a_read_only_server_is_noted() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn every_service_of_the_database_is_checked() {
     let db = TestDatabase::new(Era::C).await;
     db.execute(
@@ -373,6 +376,7 @@ async fn every_service_of_the_database_is_checked() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_database_without_a_service_names_the_stand_alone_schema() {
     let db = TestDatabase::empty().await;
 
@@ -386,6 +390,7 @@ async fn a_database_without_a_service_names_the_stand_alone_schema() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn without_a_server_it_exits_8() {
     let id = Uuid::now_v7().simple();
     let url = format!("postgresql://postgres@127.0.0.1:1/{id}");
@@ -412,6 +417,7 @@ async fn the_screen_begins_with_the_problems_and_their_remedies() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn changes_that_the_schema_does_not_support_are_not_listed_as_allowed() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::A).await;

@@ -11,11 +11,11 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
+on_two_eras!(quick: the_first_command_frees_an_order_that_is_stuck);
 on_two_eras!(
     matches_in_troubled_rows_come_first,
     every_kind_of_id_is_found,
     the_suggested_command_is_accepted,
-    the_first_command_frees_an_order_that_is_stuck,
     a_dead_letter_is_found_by_its_tenant,
 );
 
@@ -289,6 +289,7 @@ async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_text_is_found_behind_many_rows_that_lack_it() {
     let db = TestDatabase::new(Era::D).await;
     let oldest = db
@@ -321,6 +322,7 @@ async fn a_text_is_found_behind_many_rows_that_lack_it() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
     for row in [Row::outbox, Row::inbox] {
         let db = TestDatabase::new(Era::C).await;
@@ -361,6 +363,7 @@ async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn text_is_found_behind_json_escapes() {
     let db = TestDatabase::new(Era::EPlus).await;
     let escaped = concat!(
@@ -398,6 +401,7 @@ async fn text_is_found_behind_json_escapes() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_suggested_filter_selects_escaped_errors_too() {
     let db = TestDatabase::new(Era::EPlus).await;
     for error in ["no Böhm", r"no B\u00F6hm", "no Bahm"] {
@@ -415,6 +419,7 @@ async fn the_suggested_filter_selects_escaped_errors_too() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_empty_result_says_what_narrowed_the_search() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;

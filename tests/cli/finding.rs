@@ -74,6 +74,7 @@ fn finding_states(db: &TestDatabase) -> Vec<String> {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_finding_is_opened_once_closed_and_opened_again() {
     let db = database_with_captures().await;
     set_captures(&db, "s-1", 2).await;
@@ -128,6 +129,7 @@ async fn a_finding_is_opened_once_closed_and_opened_again() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn concurrent_checks_open_each_finding_once() {
     let db = database_with_captures().await;
     for saga in 0..40 {
@@ -155,6 +157,7 @@ async fn concurrent_checks_open_each_finding_once() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_incomplete_check_closes_nothing() {
     let db = database_with_captures().await;
     set_captures(&db, "s-1", 2).await;
@@ -191,6 +194,7 @@ async fn an_incomplete_check_closes_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_check_of_an_older_snapshot_changes_nothing() {
     let db = database_with_captures().await;
     set_captures(&db, "s-1", 2).await;
@@ -265,6 +269,7 @@ async fn a_resolved_finding_stays_resolved_until_its_details_change() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_resolved_finding_reopens_when_it_goes_away_and_returns() {
     let db = database_with_captures().await;
     set_captures(&db, "s-1", 2).await;
@@ -290,6 +295,7 @@ async fn a_resolved_finding_reopens_when_it_goes_away_and_returns() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_closed_or_unknown_finding_cannot_be_resolved() {
     let db = database_with_captures().await;
     set_captures(&db, "s-1", 2).await;
@@ -324,6 +330,7 @@ async fn a_closed_or_unknown_finding_cannot_be_resolved() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn findings_are_filtered_and_paged() {
     let db = database_with_captures().await;
     for saga in ["s-1", "s-2", "s-3"] {
@@ -363,6 +370,7 @@ async fn findings_are_filtered_and_paged() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn findings_are_not_stored_when_disabled_or_not_permitted() {
     let db = database_with_captures().await;
     set_captures(&db, "s-1", 2).await;
@@ -409,6 +417,7 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_missing_migration_is_reported_with_its_remedy() {
     let db = database_with_captures().await;
     db.execute(
@@ -486,6 +495,7 @@ async fn assert_second_run_ends_at_once(db: &TestDatabase, url: &str) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_second_run_of_the_same_check_ends_at_once() {
     let db = database_with_captures().await;
     assert_second_run_ends_at_once(&db, &db.operator_url()).await;

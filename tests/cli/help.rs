@@ -72,6 +72,7 @@ fn every_command() -> Vec<(String, bool)> {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn every_example_works_when_pasted() {
     for example in examples() {
         assert!(
@@ -104,6 +105,7 @@ fn every_command_that_does_something_has_an_example() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_short_page_fits_a_screen_and_the_full_one_has_every_flag() {
     let root = Cli::full_command();
     let mut program = with_pages(Cli::full_command(), |_| true);
@@ -174,6 +176,7 @@ fn the_first_page_is_short_and_begins_with_the_main_commands() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn every_global_flag_is_listed() {
     let page = help_page(&["help", "flags"]);
     assert!(page.lines().all(|line| line.chars().count() <= 80));
@@ -185,6 +188,7 @@ fn every_global_flag_is_listed() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn every_command_is_listed_for_everyday_use_or_for_specialists() {
     let all = run(&["help", "all"]).expect_status(0);
     for command in Cli::command().get_subcommands() {
@@ -194,6 +198,7 @@ fn every_command_is_listed_for_everyday_use_or_for_specialists() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn overrides_and_tuning_flags_are_only_in_the_full_help() {
     let short = run(&["replay", "--help"]).expect_status(0);
     let full = help_page(&["help", "replay"]);
@@ -216,11 +221,13 @@ fn overrides_and_tuning_flags_are_only_in_the_full_help() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn help_for_an_unknown_command_says_where_to_look() {
     Screens::new().add(&run(&["help", "dlq", "lost"]).expect_status(2));
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_mistyped_command_line_gets_a_suggestion() {
     let mut screens = Screens::new();
     for args in [
@@ -239,6 +246,7 @@ fn a_mistyped_command_line_gets_a_suggestion() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_misplaced_connection_string_is_not_printed_with_its_password() {
     for secret in ["postgresql://ann:s3cret@db/shop", "Host=db;Password=s3cret"] {
         for command in [
@@ -261,6 +269,7 @@ fn a_misplaced_connection_string_is_not_printed_with_its_password() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_misplaced_connection_string_is_sent_to_its_flag() {
     const URL: &str = "postgresql://ann:s3cret@db/shop";
 

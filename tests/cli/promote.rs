@@ -16,16 +16,19 @@ use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 on_every_era_and_e!(
+    quick:
     promote_frees_the_followers_of_an_outbox_row,
+    a_promoted_row_is_kept_from_recovery_and_deploys,
+    a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it,
+);
+on_every_era_and_e!(
     an_id_in_two_tables_keeps_the_error_of_each,
     promote_frees_the_followers_of_a_projection,
     promote_names_the_rows_that_still_block_the_stream,
-    a_promoted_row_is_kept_from_recovery_and_deploys,
     give_up_settles_the_dead_letter,
     let_service_recover_leaves_it_due_and_says_what_follows,
     the_last_real_error_is_kept_exactly_once,
     the_generation_is_that_of_the_newest_dead_letter,
-    a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it,
     the_row_is_recorded_as_it_was,
     a_dry_run_names_no_dead_letter,
     an_earlier_dead_letter_that_brings_it_back_is_reported,
@@ -162,6 +165,7 @@ async fn promote_names_the_rows_that_still_block_the_stream(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
     let mut screens = Screens::new();
     for era in [Era::C, Era::D] {
@@ -503,6 +507,7 @@ async fn the_row_is_recorded_as_it_was(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_inbox_row_without_state_row_is_refused_by_name() {
     let db = TestDatabase::new(Era::D).await;
     seed_generation(&db).await;
@@ -522,6 +527,7 @@ async fn an_inbox_row_without_state_row_is_refused_by_name() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn without_dead_letters_nothing_is_promoted() {
     let db = TestDatabase::new(Era::A).await;
     let id = db.insert(Row::outbox()).await;
@@ -532,6 +538,7 @@ async fn without_dead_letters_nothing_is_promoted() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_shared_table_still_gives_the_services_own_generation() {
     let db = TestDatabase::new(Era::B).await;
     db.execute(
@@ -651,6 +658,7 @@ async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) 
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_report_says_when_it_leaves_messages_of_the_operation_out() {
     const PROMOTE: &str = "promote --report --generation g --reason test --yes";
 

@@ -11,12 +11,14 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 
-on_eras!([era_c C, era_e_plus EPlus] only_the_window_counts_and_a_message_counts_once);
-on_eras!([era_e_plus EPlus]
+on_eras!([C, EPlus] quick: only_the_window_counts_and_a_message_counts_once);
+on_eras!(
+    [EPlus]
     the_html_report_escapes_text_and_leaves_out_bodies,
     a_slow_part_is_left_out_and_names_the_flag,
 );
-on_eras!([era_c C]
+on_eras!(
+    [C]
     a_missing_part_hides_no_other,
     a_saga_that_several_services_see_counts_once,
 );

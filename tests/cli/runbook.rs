@@ -13,15 +13,12 @@ use crate::support::proxy::Proxy;
 use crate::support::screens::Screens;
 use crate::{on_eras, on_two_eras};
 
+on_two_eras!(quick: steps_run_in_order_as_parts_of_one_operation);
 on_two_eras!(
-    steps_run_in_order_as_parts_of_one_operation,
     a_dry_run_runs_every_step_and_changes_nothing,
     a_failed_step_ends_the_runbook_with_its_exit_code,
 );
-on_eras!(
-    [era_c C, era_e_plus EPlus]
-    the_example_replays_transient_failures_and_pages_once_for_the_rest,
-);
+on_eras!([C, EPlus] the_example_replays_transient_failures_and_pages_once_for_the_rest);
 
 const HOLD: &str = r#"
 reason = "quiet hours"
@@ -155,6 +152,7 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_dry_run_changes_nothing_however_a_step_is_written() {
     let db = TestDatabase::new(Era::D).await;
     let letter = db.insert(DeadLetter::outbox().reason(8)).await;
@@ -319,6 +317,7 @@ async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: 
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_new_file_starts_from_the_example_and_wrong_lines_are_named() {
     let mut screens = Screens::new();
     let run = |text: &str| {
@@ -344,6 +343,7 @@ fn a_new_file_starts_from_the_example_and_wrong_lines_are_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_read_only_runbook_needs_no_operator_schema() {
     let db = TestDatabase::new(Era::C).await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
@@ -355,6 +355,7 @@ async fn a_read_only_runbook_needs_no_operator_schema() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_runbook_runs_once_at_a_time() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -386,6 +387,7 @@ async fn a_runbook_runs_once_at_a_time() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_step_that_times_out_ends_the_runbook() {
     let db = TestDatabase::new(Era::C).await;
     let runbook = Runbook::new(
@@ -436,6 +438,7 @@ async fn start_blocked(db: &TestDatabase, runbook: &Runbook) -> (Running, sqlx::
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn killing_a_runbook_ends_its_step() {
     let db = TestDatabase::new(Era::C).await;
     let (running, _blocker) = start_blocked(&db, &Runbook::new(HOLD)).await;
@@ -453,6 +456,7 @@ async fn killing_a_runbook_ends_its_step() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -495,6 +499,7 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_step_suggests_commands_for_the_database_of_its_runbook() {
     let db = TestDatabase::new(Era::C).await;
     let id = db.insert(DeadLetter::outbox()).await;
@@ -511,6 +516,7 @@ async fn a_step_suggests_commands_for_the_database_of_its_runbook() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_change_is_measured_by_its_messages() {
     let db = TestDatabase::new(Era::C).await;
     insert_dead_letters(&db).await;
@@ -523,6 +529,7 @@ async fn a_change_is_measured_by_its_messages() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn no_password_appears_in_step_arguments() {
     let db = TestDatabase::new(Era::C).await;
     let runbook =
@@ -543,6 +550,7 @@ async fn no_password_appears_in_step_arguments() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_invalid_runbook_runs_nothing() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -564,6 +572,7 @@ async fn an_invalid_runbook_runs_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn all_steps_use_the_same_server_if_the_url_names_several() {
     let db = TestDatabase::new(Era::EPlus).await;
     let proxies = [Proxy::new(&db), Proxy::new(&db)];

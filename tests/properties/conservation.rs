@@ -21,6 +21,7 @@ use crate::support::worker::{RowOutcome, Worker};
 use crate::{EXIT_CONFLICT, EXIT_KILLED, EXIT_OK, EXIT_PARTIAL};
 
 on_every_era_and_e!(
+    quick:
     every_message_is_in_one_place,
     no_decision_about_a_dead_letter_runs_an_occurrence_twice,
 );

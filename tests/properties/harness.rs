@@ -6,7 +6,7 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::worker::{RowOutcome, Worker};
 
-on_every_era!(a_worker_loses_no_message);
+on_every_era!(quick: a_worker_loses_no_message);
 
 async fn a_worker_loses_no_message(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;

@@ -12,7 +12,7 @@ use crate::approvals::open_store;
 use crate::on_every_era;
 use crate::support::database::TestDatabase;
 
-on_every_era!(a_digest_covers_the_whole_item);
+on_every_era!(quick: a_digest_covers_the_whole_item);
 
 async fn a_digest_covers_the_whole_item(db: TestDatabase) {
     db.execute(

@@ -13,6 +13,7 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 
 on_every_era!(
+    quick:
     a_fixture_has_the_columns_of_its_era,
     a_fixture_has_the_triggers_of_its_era,
     a_fixture_has_the_functions_of_its_era,

@@ -17,6 +17,7 @@ use crate::support::row::Row;
 use crate::support::worker::{RowOutcome, Worker};
 
 on_every_era_and_e!(
+    quick:
     every_kind_of_row_can_be_inserted,
     a_change_shows_in_the_checksums,
     a_worker_fails_retries_and_gives_up,

@@ -13,10 +13,9 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 on_every_era!(
+    quick:
     replay_and_undo_chunks_scan_no_whole_table,
     the_events_of_projection_items_are_only_read_if_a_filter_needs_them,
-);
-on_every_era!(
     a_page_of_dead_letters_reads_only_its_own_rows_in_full,
     the_first_page_of_poison_candidates_uses_the_index_on_attempts,
     a_shape_adds_nothing_to_the_plan_of_a_lookup,

@@ -16,7 +16,7 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-on_every_era_and_e!(a_second_session_waits_for_a_locked_row);
+on_every_era_and_e!(quick: a_second_session_waits_for_a_locked_row);
 
 /// The declared query whose name ends like this, such as `dead_letters::LIST`.
 pub fn find_query(name: &str) -> Query {

@@ -70,7 +70,7 @@ impl Era {
 /// The eras that most tests choose from. Era E is left out, because it is E+ without positions.
 const COMMON_ERAS: [Era; 4] = [Era::B, Era::C, Era::D, Era::EPlus];
 
-/// The era on which `cargo test` runs a test function.
+/// The era on which `cargo test` runs a quick test function.
 ///
 /// It depends only on the function's name, so adding or moving a test doesn't change the era of any
 /// other.
@@ -139,23 +139,21 @@ pub fn run_on(eras: &[Era], module_path: &str, test: EraTest) {
 }
 
 /// Turns each `async fn name(db: TestDatabase)` into tests on two of the eras B, C, D and E+. See
-/// [`two_eras`]. Use it for rules that don't depend on the era, which is most of them.
-///
-/// With the prefix `slow:`, only the full suite runs the tests.
+/// [`two_eras`] and [`on_eras!`]. Use it for rules that don't depend on the era, which is most of
+/// them.
 #[macro_export]
 macro_rules! on_two_eras {
-    (slow: $($name:ident),+ $(,)?) => {
-        $($crate::on_two_eras!(@tests $name is_slow: true);)+
+    (quick: $($name:ident),+ $(,)?) => {
+        $($crate::on_two_eras!(@tests $name is_quick: true);)+
     };
     ($($name:ident),+ $(,)?) => {
-        $($crate::on_two_eras!(@tests $name is_slow: false);)+
+        $($crate::on_two_eras!(@tests $name is_quick: false);)+
     };
-    (@tests $name:ident is_slow: $is_slow:tt) => {
+    (@tests $name:ident is_quick: $is_quick:tt) => {
         $crate::on_eras!(
-            @tests $name,
+            @module $name is_quick: $is_quick,
             default: era::two_eras(stringify!($name))[0],
-            others: era::second_eras(stringify!($name)),
-            is_slow: $is_slow
+            others: era::second_eras(stringify!($name))
         );
     };
 }
@@ -165,7 +163,7 @@ macro_rules! on_two_eras {
 #[macro_export]
 macro_rules! on_every_era {
     ($($tests:tt)+) => {
-        $crate::on_eras!([era_b B, era_c C, era_d D, era_e_plus EPlus] $($tests)+);
+        $crate::on_eras!([B, C, D, EPlus] $($tests)+);
     };
 }
 
@@ -174,7 +172,7 @@ macro_rules! on_every_era {
 #[macro_export]
 macro_rules! on_every_era_and_e {
     ($($tests:tt)+) => {
-        $crate::on_eras!([era_b B, era_c C, era_d D, era_e E, era_e_plus EPlus] $($tests)+);
+        $crate::on_eras!([B, C, D, E, EPlus] $($tests)+);
     };
 }
 
@@ -182,7 +180,7 @@ macro_rules! on_every_era_and_e {
 #[macro_export]
 macro_rules! on_newer_eras {
     ($($tests:tt)+) => {
-        $crate::on_eras!([era_c C, era_d D, era_e_plus EPlus] $($tests)+);
+        $crate::on_eras!([C, D, EPlus] $($tests)+);
     };
 }
 
@@ -190,69 +188,57 @@ macro_rules! on_newer_eras {
 #[macro_export]
 macro_rules! on_era_e {
     ($($tests:tt)+) => {
-        $crate::on_eras!([era_e E, era_e_plus EPlus] $($tests)+);
+        $crate::on_eras!([E, EPlus] $($tests)+);
     };
 }
 
 /// Turns each `async fn name(db: TestDatabase)` into tests on the listed eras.
 ///
-/// - `on_eras!([era_d D, era_e E] one, two)` makes `one::default_era`, which `cargo test` runs, and
-///   `one::other_eras`, which `cargo test -- --ignored` runs. See [`default_era`].
-/// - `on_eras!([era_d D, era_e E] slow: one, two)` makes `one::era_d` and `one::era_e`, which only
-///   `cargo test -- --ignored` runs.
+/// `on_eras!([D, E] one, two)` makes `one::default_era` and `one::other_eras`, which belong to the
+/// full suite. With `on_eras!([D, E] quick: one, two)`, `cargo test` runs `one::default_era`. See
+/// [`default_era`].
 ///
 /// List the eras oldest first. The functions stay outside the macro, so that rustfmt and editors
 /// see them.
 #[macro_export]
 macro_rules! on_eras {
-    ($eras:tt slow: $($name:ident),+ $(,)?) => {
-        $($crate::on_eras!(@test_per_era $eras $name is_slow: true);)+
-    };
-    ([$test:ident $era:ident] $($name:ident),+ $(,)?) => {
-        $($crate::on_eras!(@test_per_era [$test $era] $name is_slow: false);)+
+    ($eras:tt quick: $($name:ident),+ $(,)?) => {
+        $($crate::on_eras!(@tests $eras $name is_quick: true);)+
     };
     ($eras:tt $($name:ident),+ $(,)?) => {
-        $($crate::on_eras!(@default_and_others $eras $name);)+
+        $($crate::on_eras!(@tests $eras $name is_quick: false);)+
     };
 
-    (@test_per_era [$($test:ident $era:ident),+] $name:ident is_slow: $is_slow:tt) => {
-        mod $name {
-            use $crate::support::era::{self, Era};
-
-            $(
-                #[test]
-                #[cfg_attr($is_slow, ignore = "full suite")]
-                fn $test() {
-                    era::run_on(&[Era::$era], module_path!(), |db| Box::pin(super::$name(db)));
-                }
-            )+
-        }
+    (@tests [$era:ident] $name:ident is_quick: $is_quick:tt) => {
+        $crate::on_eras!(@module $name is_quick: $is_quick, default: era::Era::$era);
     };
-    (@default_and_others [$($test:ident $era:ident),+] $name:ident) => {
+    (@tests [$($era:ident),+] $name:ident is_quick: $is_quick:tt) => {
         $crate::on_eras!(
-            @tests $name,
+            @module $name is_quick: $is_quick,
             default: era::default_era(stringify!($name), &[$(era::Era::$era),+]),
-            others: era::other_eras(stringify!($name), &[$(era::Era::$era),+]),
-            is_slow: false
+            others: era::other_eras(stringify!($name), &[$(era::Era::$era),+])
         );
     };
-    (@tests $name:ident, default: $default:expr, others: $others:expr, is_slow: $is_slow:tt) => {
+
+    (@module $name:ident is_quick: $is_quick:tt, default: $default:expr $(, others: $others:expr)?) => {
         mod $name {
             use $crate::support::era::{self, EraTest};
 
             const TEST: EraTest = |db| Box::pin(super::$name(db));
 
             #[test]
-            #[cfg_attr($is_slow, ignore = "full suite")]
+            #[cfg_attr(not($is_quick), ignore = "full suite")]
             fn default_era() {
                 era::run_on(&[$default], module_path!(), TEST);
             }
 
-            #[test]
-            #[ignore = "full suite"]
-            fn other_eras() {
-                era::run_on(&$others, module_path!(), TEST);
-            }
+            $(
+                #[test]
+                #[ignore = "full suite"]
+                fn other_eras() {
+                    era::run_on(&$others, module_path!(), TEST);
+                }
+            )?
         }
     };
 }

@@ -47,6 +47,7 @@ async fn the_export_holds_every_record_as_it_was_hashed() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_record_of_a_long_chain_is_read_in_pages() {
     let db = TestDatabase::new(Era::C).await;
     db.execute(

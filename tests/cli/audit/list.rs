@@ -153,6 +153,7 @@ async fn a_list_shows_what_was_undone(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_record_cannot_control_the_terminal() {
     let db = TestDatabase::new(Era::C).await;
     db.execute(

@@ -52,6 +52,7 @@ async fn even_the_owner_cannot_change_the_record() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_operator_can_append_only_own_records_to_the_real_chain() {
     let db = TestDatabase::new(Era::C).await;
     record_operations(&db, 1).await;
@@ -122,6 +123,7 @@ async fn an_operator_can_append_only_own_records_to_the_real_chain() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_audit_needs_only_its_own_schema() {
     let db = TestDatabase::empty().await;
     for args in [

@@ -11,8 +11,8 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
+on_two_eras!(quick: a_prune_removes_only_old_row_images);
 on_two_eras!(
-    a_prune_removes_only_old_row_images,
     images_of_waiting_or_dead_messages_are_kept,
     a_dry_run_reports_and_changes_nothing,
     commands_report_that_an_operation_was_pruned,
@@ -223,6 +223,7 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn images_that_an_open_undo_needs_are_kept() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -268,6 +269,7 @@ async fn a_dry_run_reports_and_changes_nothing(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_configuration_says_how_long_images_stay() {
     let db = TestDatabase::new(Era::C).await;
     park_and_delete(&db).await;
@@ -386,6 +388,7 @@ async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_prune_hides_no_change() {
     let replica = "SET session_replication_role = replica;";
 
@@ -441,6 +444,7 @@ async fn a_prune_hides_no_change() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn after_a_prune_only_the_broken_record_is_named() {
     let db = TestDatabase::new(Era::C).await;
     park_and_delete(&db).await;
@@ -461,6 +465,7 @@ async fn after_a_prune_only_the_broken_record_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn only_a_prune_may_remove_images() {
     let db = TestDatabase::new(Era::C).await;
     let parked = park_and_delete(&db).await;

@@ -13,10 +13,8 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(
-    an_operation_shows_what_it_changed,
-    bodies_are_shown_only_with_raw
-);
+on_two_eras!(quick: an_operation_shows_what_it_changed);
+on_two_eras!(bodies_are_shown_only_with_raw);
 on_every_era!(every_column_that_changed_is_shown_and_no_other);
 
 async fn an_operation_shows_what_it_changed(db: TestDatabase) {
@@ -153,6 +151,7 @@ async fn bodies_are_shown_only_with_raw(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn changed_columns_are_redacted_by_the_configured_keys() {
     let db = TestDatabase::new(Era::C).await;
     let id = db

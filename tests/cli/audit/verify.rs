@@ -9,7 +9,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-on_two_eras!(an_untouched_audit_verifies);
+on_two_eras!(quick: an_untouched_audit_verifies);
 
 async fn an_untouched_audit_verifies(db: TestDatabase) {
     assert_eq!(verify_audit(&db)["records"], 0);
@@ -62,6 +62,7 @@ async fn a_changed_body_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_rehashed_record_is_exposed_by_the_next_one() {
     let sql = "UPDATE audit SET body = replace(body, '\"reason\": \"broker was down\"',
                  '\"reason\": \"routine\"') WHERE sequence = 3;
@@ -73,6 +74,7 @@ async fn a_rehashed_record_is_exposed_by_the_next_one() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_cut_off_tail_is_named() {
     assert_tampering_is_found(
         "DELETE FROM audit WHERE sequence >= 4",
@@ -83,6 +85,7 @@ async fn a_cut_off_tail_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_cut_off_tail_with_its_head_moved_leaves_operations_without_record() {
     let sql = "DELETE FROM audit WHERE sequence = 5;
                UPDATE audit_head SET sequence = 4, hash = (SELECT hash FROM audit
@@ -101,6 +104,7 @@ async fn a_record_deleted_in_the_middle_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_record_added_behind_the_head_is_named() {
     let sql = "INSERT INTO audit SELECT 6, recorded_at, operation_id, body, hash,
                sha256(hash || convert_to('6' || E'\\n' || body, 'UTF8')) FROM audit
@@ -109,6 +113,7 @@ async fn a_record_added_behind_the_head_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_changed_image_of_an_item_is_named() {
     let sql = "UPDATE items SET before = jsonb_set(before, '{recovery_status}', '4')
                WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 2)";
@@ -116,6 +121,7 @@ async fn a_changed_image_of_an_item_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_changed_operation_is_named_with_its_columns() {
     let sql = "UPDATE operations SET actor = 'somebody else', ticket = 'INC-1'
                WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 4)";
@@ -125,6 +131,7 @@ async fn a_changed_operation_is_named_with_its_columns() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_deleted_operation_is_named() {
     let sql = "DELETE FROM operations WHERE operation_id = (SELECT operation_id FROM audit \
                WHERE sequence = 1)";
@@ -132,6 +139,7 @@ async fn a_deleted_operation_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn changed_columns_of_a_record_are_named() {
     assert_tampering_is_found(
         "UPDATE audit SET recorded_at = '2020-01-01' WHERE sequence = 5",
@@ -142,6 +150,7 @@ async fn changed_columns_of_a_record_are_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_first_of_several_broken_records_is_named() {
     let sql = "UPDATE audit SET body = '{}' WHERE sequence = 4;
                UPDATE items SET code = 'x'
@@ -150,11 +159,13 @@ async fn the_first_of_several_broken_records_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_lost_head_is_named() {
     assert_tampering_is_found("DELETE FROM audit_head", Value::Null, "head").await;
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_long_verification_shows_its_progress() {
     let db = TestDatabase::new(Era::C).await;
     let id = db.insert(Row::outbox()).await.to_string();

@@ -11,7 +11,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_two_eras!(an_acknowledgement_silences_a_check_until_it_gets_worse);
+on_two_eras!(quick: an_acknowledgement_silences_a_check_until_it_gets_worse);
 
 fn assert_acknowledgement_is_reported(db: &TestDatabase) {
     let report = json_report(db, &["poison", "instances", "-c", "instances=0:"]);
@@ -113,6 +113,7 @@ async fn an_acknowledgement_silences_a_check_until_it_gets_worse(db: TestDatabas
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_acknowledgement_is_recorded_only_after_a_yes() {
     // No instance is alive, so the check is critical.
     let db = TestDatabase::new(Era::EPlus).await;
@@ -146,6 +147,7 @@ fn acknowledge(db: &TestDatabase, args: &[&str]) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_acknowledgement_covers_only_its_own_causes_and_outage() {
     let db = TestDatabase::new(Era::EPlus).await;
     let status = || run_check(&db, &["dead-letters"]).status;
@@ -182,6 +184,7 @@ async fn an_acknowledgement_covers_only_its_own_causes_and_outage() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_acknowledgement_ends_when_a_read_only_job_sees_its_problem_clear() {
     let db = TestDatabase::new(Era::EPlus).await;
     let (role, url) = db.create_role().await;

@@ -125,6 +125,7 @@ async fn a_check_whose_query_fails_is_unknown_and_the_others_still_run(db: TestD
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_check_that_fails_on_a_busy_server_stops_no_other() {
     let db = TestDatabase::new(Era::C).await;
     make_healthy(&db).await;
@@ -144,6 +145,7 @@ async fn a_check_that_fails_on_a_busy_server_stops_no_other() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_statement_that_takes_too_long_is_unknown() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(Row::live_instance()).await;
@@ -184,6 +186,7 @@ async fn a_statement_that_takes_too_long_is_unknown() {
 
 /// The server hangs either immediately or after two round trips.
 #[tokio::test]
+#[ignore = "full suite"]
 async fn check_answers_in_time_when_the_server_hangs() {
     let db = TestDatabase::new(Era::C).await;
     for (unreachable, status) in [(&[][..], 3), (&["--unreachable", "critical"], 2)] {

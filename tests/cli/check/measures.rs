@@ -161,6 +161,7 @@ fn resolve_all_findings(db: &TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn open_findings_count_by_severity() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -281,6 +282,7 @@ async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_end_of_the_audit_is_verified_in_bounded_time() {
     let db = TestDatabase::new(Era::C).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();

@@ -10,8 +10,9 @@ use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 
 on_two_eras!(
+    quick:
     each_state_has_its_exit_code,
-    every_check_is_ok_on_a_healthy_service
+    every_check_is_ok_on_a_healthy_service,
 );
 
 async fn each_state_has_its_exit_code(db: TestDatabase) {
@@ -65,6 +66,7 @@ async fn every_check_is_ok_on_a_healthy_service(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn critical_outranks_unknown_which_outranks_warning() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::A).await;
@@ -89,6 +91,7 @@ async fn critical_outranks_unknown_which_outranks_warning() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn several_services_share_one_result() {
     let db = TestDatabase::new(Era::C).await;
     add_billing_service(&db).await;

@@ -46,6 +46,7 @@ fn run_posted(db: &TestDatabase, command: &Value) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_new_cause_is_posted_with_the_command_that_deals_with_it() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = Webhook::start();
@@ -81,6 +82,7 @@ async fn a_new_cause_is_posted_with_the_command_that_deals_with_it() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn poison_messages_are_posted_by_cause_too() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = Webhook::start();
@@ -110,6 +112,7 @@ async fn poison_messages_are_posted_by_cause_too() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_post_says_where_it_is_from_and_has_the_number_of_its_check() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = Webhook::start();
@@ -144,6 +147,7 @@ async fn a_post_says_where_it_is_from_and_has_the_number_of_its_check() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn jobs_that_count_differently_keep_their_own_state() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = Webhook::start();
@@ -162,6 +166,7 @@ async fn jobs_that_count_differently_keep_their_own_state() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_post_does_not_call_a_message_transient_that_must_run_only_once() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = Webhook::start();

@@ -7,6 +7,7 @@ use crate::support::era::Era;
 use crate::support::screens::Screens;
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn text_over_the_limit_is_a_usage_error() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -49,6 +50,7 @@ async fn text_over_the_limit_is_a_usage_error() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_plan_with_a_longer_reason_from_an_earlier_version_can_be_applied() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(DeadLetter::outbox()).await;

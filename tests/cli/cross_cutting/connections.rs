@@ -118,6 +118,7 @@ fn backquoted_parts(text: &str) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
     let mut screens = Screens::new();
     let server = PrivateServer::start(tempfile::tempdir().unwrap());
@@ -182,6 +183,7 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn npgsqls_verify_ca_accepts_any_name_but_only_from_its_own_authority() {
     let server = PrivateServer::start(tempfile::tempdir().unwrap());
     let certificates = tempfile::tempdir().unwrap();
@@ -228,6 +230,7 @@ fn npgsqls_verify_ca_accepts_any_name_but_only_from_its_own_authority() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn the_first_suitable_server_is_used() {
     let mut screens = Screens::new();
     let mut primary = PrivateServer::start(tempfile::tempdir().unwrap());
@@ -283,6 +286,7 @@ fn the_first_suitable_server_is_used() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn services_passwords_and_dotnet_connection_strings_work() {
     let mut screens = Screens::new();
     let server = PrivateServer::start(tempfile::tempdir().unwrap());

@@ -14,26 +14,27 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era, on_two_eras};
 
-on_every_era!(a_role_without_privileges_is_refused);
+on_every_era!(
+    a_role_without_privileges_is_refused,
+    a_pooler_in_transaction_mode_serves_reads_and_changes,
+);
 on_two_eras!(
-    a_read_only_server_allows_only_reads_and_dry_runs,
-    waiting_for_a_locked_table_times_out,
+    quick:
     waiting_for_a_locked_row_times_out,
     a_failed_change_leaves_a_record_that_its_id_finds,
     a_slow_statement_times_out,
-    a_command_that_takes_too_long_is_stopped_on_the_server_too,
     ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done,
-    one_of_several_schemas_must_be_named,
-    an_unknown_schema_is_reported,
     a_change_whose_commit_is_lost_asks_the_server_for_its_outcome,
 );
-// Marked as slow because it needs PgBouncer.
-on_every_era!(slow: a_pooler_in_transaction_mode_serves_reads_and_changes);
-// This test is slow, so it runs on only two eras.
-on_eras!(
-    [era_c C, era_e_plus EPlus] slow:
-    a_server_that_goes_away_at_any_moment_leaves_all_or_nothing,
+on_two_eras!(
+    a_read_only_server_allows_only_reads_and_dry_runs,
+    waiting_for_a_locked_table_times_out,
+    a_command_that_takes_too_long_is_stopped_on_the_server_too,
+    one_of_several_schemas_must_be_named,
+    an_unknown_schema_is_reported,
 );
+// This test is slow, so it runs on only two eras.
+on_eras!([C, EPlus] a_server_that_goes_away_at_any_moment_leaves_all_or_nothing);
 
 fn command_for_url(url: &str) -> Whizbang {
     Whizbang::without_database().env("WHIZBANG_DATABASE_URL", url)
@@ -115,6 +116,7 @@ pub async fn wait_for_sessions(db: &TestDatabase, condition: &str) {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_missing_connection_setting_is_reported() {
     let mut screens = Screens::new();
 
@@ -128,6 +130,7 @@ fn a_missing_connection_setting_is_reported() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn an_unreachable_server_is_reported() {
     let mut screens = Screens::new();
 
@@ -139,6 +142,7 @@ fn an_unreachable_server_is_reported() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_wrong_password_is_reported_but_not_shown() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -152,6 +156,7 @@ async fn a_wrong_password_is_reported_but_not_shown() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_unknown_database_is_reported() {
     let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
@@ -173,6 +178,7 @@ async fn an_unknown_schema_is_reported(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_database_without_a_service_is_reported() {
     let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
@@ -365,6 +371,7 @@ async fn ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done(db: Test
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_hangup_stops_it_on_the_server_too_except_under_nohup() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;

@@ -11,6 +11,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_time_that_a_clock_change_skips_is_refused() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
@@ -42,6 +43,7 @@ async fn a_time_that_a_clock_change_skips_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_empty_error_text_is_refused_beside_another_filter() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(DeadLetter::outbox_without_stream()).await;
@@ -71,6 +73,7 @@ async fn an_empty_error_text_is_refused_beside_another_filter() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_type_pattern_matches_the_last_part_of_a_name() {
     let db = TestDatabase::new(Era::C).await;
     for name in [
@@ -129,6 +132,7 @@ fn order_body(tenant: &str) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_tenant_narrows_lists_changes_and_searches() {
     let db = TestDatabase::new(Era::EPlus).await;
     let mut letters = Vec::new();
@@ -179,6 +183,7 @@ async fn a_tenant_narrows_lists_changes_and_searches() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_group_without_an_error_text_can_be_selected() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox().error("boom")).await;

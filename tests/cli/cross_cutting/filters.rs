@@ -25,7 +25,7 @@ on_every_era!(
     every_verb_on_work_rows_takes_a_selection,
     an_id_in_two_tables_is_changed_only_where_the_filter_matches,
 );
-on_eras!([era_d D, era_e E, era_e_plus EPlus] inbox_rows_without_their_state_are_found);
+on_eras!([D, E, EPlus] inbox_rows_without_their_state_are_found);
 
 const CAUSES: [&str; 2] = [
     "System.TimeoutException: order 17 took too long",

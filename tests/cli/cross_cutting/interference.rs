@@ -67,6 +67,7 @@ async fn a_hold_during_the_prompt_stops_a_replay_by_id() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_changed_dead_letter_is_skipped_however_it_was_selected() {
     for (change, interference) in [
         ("dlq give-up IDS", "dlq hold"),
@@ -88,6 +89,7 @@ async fn a_changed_dead_letter_is_skipped_however_it_was_selected() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_row_that_is_parked_during_the_prompt_stays_parked() {
     for change in [
         "retry ID",
@@ -109,6 +111,7 @@ async fn a_row_that_is_parked_during_the_prompt_stays_parked() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn applying_a_plan_previews_its_items_and_skips_those_that_change() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -128,6 +131,7 @@ async fn applying_a_plan_previews_its_items_and_skips_those_that_change() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_chunks_that_a_colleague_committed_before_the_preview_do_not_count() {
     let db = TestDatabase::new(Era::C).await;
     insert_letter(&db).await;
@@ -173,6 +177,7 @@ async fn store_plan(db: &TestDatabase, change: &str) -> Whizbang {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_stored_plan_skips_only_what_a_colleague_has_set_aside() {
     let db = TestDatabase::new(Era::C).await;
     let held = insert_letter(&db).await;
@@ -205,6 +210,7 @@ async fn a_stored_plan_skips_only_what_a_colleague_has_set_aside() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn another_role_is_a_colleague_even_under_the_planners_name() {
     let db = TestDatabase::new(Era::C).await;
     let id = insert_letter(&db).await;

@@ -16,10 +16,7 @@ use crate::support::row::Row;
 use crate::{on_eras, saga};
 
 // This test is slow, so it runs on only two eras.
-on_eras!(
-    [era_c C, era_e_plus EPlus] slow:
-    json_of_every_command_is_one_object_of_documented_fields,
-);
+on_eras!([C, EPlus] json_of_every_command_is_one_object_of_documented_fields);
 
 /// Commands that this test skips, mostly because they print plain text or need their own server.
 const NO_REPORT: [&str; 14] = [

@@ -153,6 +153,7 @@ async fn slow_down_types(db: &TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_complete_read_that_times_out_suggests_quick() {
     let db = filled_database().await;
     slow_down_types(&db).await;
@@ -163,6 +164,7 @@ async fn a_complete_read_that_times_out_suggests_quick() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn doctor_does_not_vouch_for_an_outbox_that_it_did_not_search() {
     let db = filled_database().await;
 
@@ -206,6 +208,7 @@ async fn scripts_get_a_part_only_if_they_ask_and_changes_never() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn check_exits_as_a_complete_count_does() {
     let mut screens = Screens::new();
     let db = filled_database().await;
@@ -221,6 +224,7 @@ async fn check_exits_as_a_complete_count_does() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_overview_shows_lower_bounds_only_where_rows_were_left_out() {
     let mut screens = Screens::new();
     let db = filled_database().await;
@@ -235,6 +239,7 @@ async fn the_overview_shows_lower_bounds_only_where_rows_were_left_out() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_empty_part_is_no_all_clear_and_a_stream_says_what_it_lacks() {
     let mut screens = Screens::new();
     let db = filled_database().await;
@@ -259,6 +264,7 @@ async fn an_empty_part_is_no_all_clear_and_a_stream_says_what_it_lacks() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn doctor_does_not_vouch_for_positions_that_it_did_not_read() {
     let db = TestDatabase::new(Era::EPlus).await;
     insert_stuck_work(&db).await;

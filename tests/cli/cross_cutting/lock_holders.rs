@@ -42,6 +42,7 @@ async fn assert_names(output: &Output, session: &mut PgConnection) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_reader_that_holds_the_audit_chain_is_named() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -82,6 +83,7 @@ async fn a_reader_that_holds_the_audit_chain_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_session_that_only_waits_for_the_chain_is_not_named() {
     const LOCK_CHAIN: &str = "SELECT FROM whizbang_operator.audit_head FOR UPDATE";
 
@@ -108,6 +110,7 @@ async fn a_session_that_only_waits_for_the_chain_is_not_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn only_the_holder_of_this_operations_lock_is_named() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(DeadLetter::outbox()).await;
@@ -138,6 +141,7 @@ async fn only_the_holder_of_this_operations_lock_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_migration_names_the_session_that_blocks_it() {
     let db = TestDatabase::from_release(Release::FIRST).await;
     let mut holder = hold_lock(
@@ -152,6 +156,7 @@ async fn a_migration_names_the_session_that_blocks_it() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn doctor_reports_only_the_advisory_locks_that_are_ours() {
     let db = TestDatabase::new(Era::C).await;
     let keys = [

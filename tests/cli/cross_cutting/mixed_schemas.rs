@@ -12,7 +12,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-on_eras!([era_c C, era_e_plus EPlus] slow: every_read_command_works_between_two_eras);
+on_eras!([C, EPlus] every_read_command_works_between_two_eras);
 
 /// Columns that some schemas lack, with their types.
 const OPTIONAL_COLUMNS: [(&str, &str, &str); 11] = [
@@ -113,6 +113,7 @@ const SKIPPED_COMMANDS: &[&str] = &[
 const FAILED_CHECK: &str = "could not be checked";
 
 #[test]
+#[ignore = "full suite"]
 fn failed_checks_are_recognized_by_their_current_wording() {
     assert!(
         include_str!("../../../src/commands/doctor/finding.rs")

@@ -11,11 +11,8 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_eras!(
-    [era_d D, era_e_plus EPlus]
-    an_unknown_column_keeps_its_default,
-    a_change_is_refused_if_its_trial_fails,
-);
+on_eras!([D, EPlus] quick: a_change_is_refused_if_its_trial_fails);
+on_eras!([D, EPlus] an_unknown_column_keeps_its_default);
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).run()

@@ -73,6 +73,7 @@ async fn dead_letters_that_were_given_up_do_not_stop_a_recurring_replay(db: Test
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn rows_that_a_flag_or_a_status_includes_still_count() {
     let db = TestDatabase::new(Era::C).await;
     give_up_120(&db).await;
@@ -89,6 +90,7 @@ async fn rows_that_a_flag_or_a_status_includes_still_count() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn give_up_ignores_what_the_service_gave_up_unless_the_status_asks_for_it() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(DeadLetter::outbox()).await;
@@ -138,6 +140,7 @@ async fn every_change_by_filter_succeeds_a_second_time(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_row_that_is_parked_until_a_time_is_still_unparked() {
     let db = TestDatabase::new(Era::C).await;
     let parked = db.insert(Row::outbox()).await;

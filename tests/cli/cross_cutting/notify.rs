@@ -159,6 +159,7 @@ async fn a_read_only_job_posts_once_again_if_worse_and_once_when_it_clears() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_failed_post_keeps_the_result_and_is_tried_again() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
@@ -213,6 +214,7 @@ async fn a_failed_post_keeps_the_result_and_is_tried_again() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
@@ -249,6 +251,7 @@ async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
     let db = TestDatabase::new(Era::EPlus).await;
     let dir = tempfile::tempdir().unwrap();
@@ -291,6 +294,7 @@ async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn without_stored_state_every_run_posts_and_says_so() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
@@ -321,6 +325,7 @@ async fn without_stored_state_every_run_posts_and_says_so() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn text_from_the_database_is_escaped_and_payloads_are_not_posted() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
@@ -370,6 +375,7 @@ async fn text_from_the_database_is_escaped_and_payloads_are_not_posted() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_runbook_posts_the_step_that_failed() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
@@ -402,6 +408,7 @@ async fn a_runbook_posts_the_step_that_failed() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_unattended_job_that_cannot_start_says_so() {
     let db = TestDatabase::new(Era::EPlus).await;
     let args = ["check", "poison", "-w", "many"];
@@ -410,6 +417,7 @@ async fn an_unattended_job_that_cannot_start_says_so() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_runbook_does_not_post_an_acknowledged_check_as_resolved() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;

@@ -46,6 +46,7 @@ async fn database_in_encoding(encoding: &str) -> TestDatabase {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn find_searches_documents_of_any_depth() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::outbox()).await;
@@ -62,6 +63,7 @@ async fn find_searches_documents_of_any_depth() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_invalid_byte_hides_no_dead_letter() {
     let db = database_in_encoding("SQL_ASCII").await;
     db.insert(DeadLetter::outbox()).await;
@@ -103,6 +105,7 @@ async fn an_invalid_byte_hides_no_dead_letter() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn our_sql_works_in_other_encodings() {
     let config = "[[invariant]]\nname = 'none'\nquery = \"SELECT 'a' AS key WHERE false\"";
     for encoding in ["LATIN1", "KOI8R"] {
@@ -127,6 +130,7 @@ async fn our_sql_works_in_other_encodings() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn text_filters_work_under_a_nondeterministic_collation() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db
@@ -177,6 +181,7 @@ async fn text_filters_work_under_a_nondeterministic_collation() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn backslashes_mean_the_same_without_standard_conforming_strings() {
     let db = TestDatabase::new(Era::EPlus).await;
     let grants = || {
@@ -200,6 +205,7 @@ async fn backslashes_mean_the_same_without_standard_conforming_strings() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_answer_survives_the_idle_session_timeout() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db.insert(DeadLetter::outbox()).await;
@@ -236,6 +242,7 @@ async fn loops_outlast_a_restart_of_the_server() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_failed_edit_keeps_the_text() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id: Uuid = db.insert(DeadLetter::outbox_without_stream()).await;

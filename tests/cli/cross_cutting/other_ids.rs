@@ -17,8 +17,8 @@ on_two_eras!(
     a_verb_names_the_row_that_a_projection_has_of_an_event,
     ids_of_a_change_are_those_that_were_changed,
     a_time_that_has_passed_and_a_missing_generation_come_before_approval,
+    every_command_explains_an_id_of_the_wrong_kind,
 );
-on_two_eras!(slow: every_command_explains_an_id_of_the_wrong_kind);
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).run()

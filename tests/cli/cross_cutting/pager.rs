@@ -59,6 +59,7 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_closed_pipe_does_not_fail_a_list() {
     let db = TestDatabase::new(Era::C).await;
     db.execute(

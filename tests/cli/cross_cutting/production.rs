@@ -39,6 +39,7 @@ async fn count_parked(db: &TestDatabase) -> i64 {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_target_is_shown_and_yes_skips_the_prompt() {
     let (db, id) = database_with_a_row().await;
 
@@ -122,6 +123,7 @@ async fn a_password_is_never_shown() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn overriding_a_production_profile_by_variable_is_reported() {
     let mut screens = Screens::new();
     let (db, id) = database_with_a_row().await;

@@ -20,6 +20,7 @@ fn run_under_name(name: &str, line: &str) -> String {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn whatever_is_printed_names_the_program_as_it_was_started() {
     let lines = [
         "--version",

@@ -6,6 +6,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn reconcile_keeps_violations_before_sagas_that_are_only_late() {
     let db = TestDatabase::new(Era::EPlus).await;
     let config = r#"

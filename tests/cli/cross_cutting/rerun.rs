@@ -13,20 +13,23 @@ use crate::{on_era_e, on_eras, on_every_era_and_e};
 
 on_every_era_and_e!(undoing_a_promote_needs_a_flag_once_its_followers_have_run);
 on_era_e!(undoing_the_promote_of_a_late_item_flags_the_rewind);
-on_eras!([era_b B, era_c C] a_replay_that_finds_no_gap_needs_a_flag);
+on_eras!([B, C] a_replay_that_finds_no_gap_needs_a_flag);
 on_eras!(
-    [era_e_plus EPlus]
-    nothing_revives_a_message_of_a_purged_stream,
-    a_marker_for_one_projection_is_no_purge,
+    [EPlus] quick:
     a_handled_event_needs_again,
-    an_event_that_was_never_handled_needs_no_flag,
     a_superseded_event_needs_a_flag,
+);
+on_eras!(
+    [EPlus]
+    a_marker_for_one_projection_is_no_purge,
+    an_event_that_was_never_handled_needs_no_flag,
     a_superseded_event_may_return_ahead_of_its_successor,
     an_event_of_a_sealed_stream_is_refused,
     an_event_of_an_archived_stream_waits_for_its_restore,
     an_item_without_its_events_body_is_refused,
     lateness_is_judged_by_version,
     an_inbox_row_past_the_cap_is_parked_only_with_a_reset,
+    nothing_revives_a_message_of_a_purged_stream,
 );
 
 const OUT_OF_ORDER: &str = "--allow-out-of-order";

@@ -98,6 +98,7 @@ async fn insert_waiting_message(db: &TestDatabase) -> Uuid {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_overdue_schedule_is_reported_unless_it_is_paused_or_acknowledged() {
     let db = running_service().await;
     let stream = Uuid::now_v7();
@@ -133,6 +134,7 @@ async fn an_overdue_schedule_is_reported_unless_it_is_paused_or_acknowledged() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_instance_on_standby_does_not_count_as_working() {
     let mut screens = Screens::new();
     let db = running_service().await;
@@ -178,6 +180,7 @@ async fn require_a_map(db: &TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_missing_partition_map_matters_only_in_map_mode() {
     let db = running_service().await;
     let stream = insert_waiting_message(&db).await;
@@ -202,6 +205,7 @@ async fn a_missing_partition_map_matters_only_in_map_mode() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_required_role_is_reported_once_it_has_been_vacant_for_minutes() {
     let db = running_service().await;
     let stream = insert_waiting_message(&db).await;
@@ -264,6 +268,7 @@ async fn an_overdue_rewind_is_reported(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_large_cursor_table_is_searched_in_full_only_on_request() {
     let db = running_service().await;
     db.execute(
@@ -311,6 +316,7 @@ async fn rows_that_maintenance_should_have_deleted_are_reported(db: TestDatabase
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_item_without_an_event_body_is_reported_and_can_be_given_up() {
     let db = running_service().await;
     let stream = Uuid::now_v7();
@@ -352,6 +358,7 @@ async fn an_item_without_an_event_body_is_reported_and_can_be_given_up() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
     let mut screens = Screens::new();
     let db = running_service().await;

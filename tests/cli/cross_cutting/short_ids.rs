@@ -67,6 +67,7 @@ async fn a_read_only_command_takes_either_end_of_an_id() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn only_id_arguments_are_expanded() {
     let db = two_dead_letters().await;
     let stream: Uuid = "0198c9a4-0000-7000-8000-0000dddd4444".parse().unwrap();
@@ -102,6 +103,7 @@ async fn an_unattended_change_needs_whole_ids() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_search_that_times_out_asks_for_the_whole_id() {
     let db = two_dead_letters().await;
     run(&db, "dlq list").expect_status(0);
@@ -118,6 +120,7 @@ async fn a_search_that_times_out_asks_for_the_whole_id() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_terminal_shows_what_a_short_id_stands_for_before_it_asks() {
     let db = two_dead_letters().await;
     let mut terminal = Whizbang::new(&db)
@@ -144,6 +147,7 @@ async fn a_terminal_shows_what_a_short_id_stands_for_before_it_asks() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_empty_reason_changes_nothing() {
     let db = two_dead_letters().await;
     run(&db, &format!("dlq hold {FIRST} --yes")).expect_status(2);

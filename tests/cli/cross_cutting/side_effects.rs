@@ -14,12 +14,12 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 on_eras!(
-    [era_c C, era_e_plus EPlus]
+    [C, EPlus]
     a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo,
     side_effects_are_unknown_without_track_counts,
 );
 on_eras!(
-    [era_e_plus EPlus]
+    [EPlus]
     undoing_a_promote_keeps_collective_progress,
     restoring_a_purge_brings_collective_progress_back,
     a_recovered_dead_letter_does_not_abandon_its_event,

@@ -208,6 +208,7 @@ fn sources(dir: &Path) -> Vec<(PathBuf, String)> {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn every_suggested_command_in_the_sources_parses() {
     let suggestion = Regex::new(r#"command!\(\s*"([^"]*)""#).unwrap();
 
@@ -237,6 +238,7 @@ fn every_suggested_command_in_the_sources_parses() {
 
 /// A message may also mention a command in backquotes, without its arguments.
 #[test]
+#[ignore = "full suite"]
 fn every_mentioned_command_in_the_sources_exists() {
     let acceptable = [
         ErrorKind::DisplayHelp,
@@ -266,6 +268,7 @@ fn every_mentioned_command_in_the_sources_exists() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_suggested_command_keeps_awkward_values_when_pasted_into_a_shell() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox().error("other")).await;

@@ -11,7 +11,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
 
-on_two_eras!(whatever_shows_a_body_in_production_leaves_a_record);
+on_two_eras!(quick: whatever_shows_a_body_in_production_leaves_a_record);
 
 /// The program with a profile for `environment`.
 fn command_in_environment(
@@ -168,6 +168,7 @@ fn assert_view_is_not_a_change(
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(DeadLetter::outbox().metadata(json!({"iban": "DE89370400"})))
@@ -199,6 +200,7 @@ async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_export_is_recorded_by_its_filter_and_its_number() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -225,6 +227,7 @@ async fn an_export_is_recorded_by_its_filter_and_its_number() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_policy_says_where_looks_are_recorded() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -263,6 +266,7 @@ async fn the_policy_says_where_looks_are_recorded() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;

@@ -78,6 +78,7 @@ async fn hidden_rows_are_an_error() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_partial_view_is_marked_and_changes_nothing() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
@@ -127,6 +128,7 @@ async fn a_partial_view_is_marked_and_changes_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn hidden_rows_close_no_findings() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
@@ -144,6 +146,7 @@ async fn hidden_rows_close_no_findings() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_standby_of_unknown_lag_is_never_ok() {
     let db = TestDatabase::on_private_server(Era::EPlus).await;
     db.insert(Row::gone_instance()).await;
@@ -178,6 +181,7 @@ async fn a_standby_of_unknown_lag_is_never_ok() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_acknowledgement_survives_later_runs_and_reaches_the_metrics() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
@@ -217,6 +221,7 @@ async fn an_acknowledgement_survives_later_runs_and_reaches_the_metrics() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn hidden_sagas_close_no_findings() {
     let (db, _) = repair::database_with_checkout("PAID").await;
     let config = repair::config("settle = \"1ms\"", &format!("sql = \"{}\"", repair::REFUND));
@@ -236,6 +241,7 @@ async fn hidden_sagas_close_no_findings() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn each_service_has_its_own_recovery_rules() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_billing_service(&db).await;

@@ -20,6 +20,7 @@ async fn locked_database() -> (TestDatabase, PgConnection) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_slow_read_says_what_it_waits_for_and_leaves_no_trace() {
     let (db, holder) = locked_database().await;
     let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "60s"]);
@@ -34,6 +35,7 @@ async fn a_slow_read_says_what_it_waits_for_and_leaves_no_trace() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_interrupted_wait_is_erased_before_the_error() {
     let (db, _holder) = locked_database().await;
     let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "60s"]);
@@ -48,6 +50,7 @@ async fn an_interrupted_wait_is_erased_before_the_error() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_narrow_terminal_has_room_for_the_echo_of_ctrl_c() {
     let (db, _holder) = locked_database().await;
     let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "60s"]);
@@ -60,6 +63,7 @@ async fn a_narrow_terminal_has_room_for_the_echo_of_ctrl_c() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_wait_is_shown_while_the_result_goes_to_a_file() {
     let (db, holder) = locked_database().await;
     let file = tempfile::NamedTempFile::new().unwrap();
@@ -78,6 +82,7 @@ async fn a_wait_is_shown_while_the_result_goes_to_a_file() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_pipeline_and_a_background_job_leave_the_terminal_alone() {
     let db = TestDatabase::new(Era::EPlus).await;
     let tables = "LOCK TABLE wh_dead_letters, whizbang_operator.operations";
@@ -104,6 +109,7 @@ async fn a_pipeline_and_a_background_job_leave_the_terminal_alone() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_pipeline_shows_progress_once_its_input_has_ended() {
     let (db, _holder) = locked_database().await;
     let script = format!(r#"echo {} | "$0" "$@""#, uuid::Uuid::now_v7());
@@ -116,6 +122,7 @@ async fn a_pipeline_shows_progress_once_its_input_has_ended() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_step_of_a_runbook_shows_its_wait() {
     let (db, holder) = locked_database().await;
     let runbook = Whizbang::new(&db).args(["runbook", "steps.toml", "--lock-timeout", "60s"]);
@@ -130,6 +137,7 @@ async fn a_step_of_a_runbook_shows_its_wait() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_interrupted_count_is_erased_before_the_error() {
     let db = TestDatabase::new(Era::EPlus).await;
     let _holder = hold_lock(&db, "LOCK TABLE whizbang_operator.operations").await;
@@ -145,6 +153,7 @@ async fn an_interrupted_count_is_erased_before_the_error() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_pipe_is_not_told_about_a_wait() {
     let (db, _holder) = locked_database().await;
     let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "1s"]);
@@ -156,6 +165,7 @@ async fn a_pipe_is_not_told_about_a_wait() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_fleet_names_the_profiles_that_have_not_answered() {
     let (slow, holder) = locked_database().await;
     let quick = TestDatabase::new(Era::EPlus).await;

@@ -96,6 +96,7 @@ fn notify(program: Whizbang, config: &str, args: &[&str]) -> Output {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn headers_are_sent_and_a_refusal_says_why_without_repeating_them() {
     let db = TestDatabase::new(Era::EPlus).await;
     let server = ScriptedServer::start(&[(
@@ -122,6 +123,7 @@ async fn headers_are_sent_and_a_refusal_says_why_without_repeating_them() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn nothing_is_posted_without_a_valid_value_for_each_header() {
     let db = TestDatabase::new(Era::EPlus).await;
     let server = ScriptedServer::start(&[]);
@@ -137,6 +139,7 @@ async fn nothing_is_posted_without_a_valid_value_for_each_header() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_post_is_retried_only_if_no_later_run_would_repeat_it() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox().status(2)).await;
@@ -164,6 +167,7 @@ async fn a_post_is_retried_only_if_no_later_run_would_repeat_it() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn retries_end_after_three_attempts() {
     let db = TestDatabase::new(Era::EPlus).await;
     let server = ScriptedServer::start(&[("", ""), ("429 Wait", ""), ("500 Oops", "rollup_error")]);
@@ -175,6 +179,7 @@ async fn retries_end_after_three_attempts() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_refusal_by_the_proxy_is_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = ScriptedServer::start(&[]);
@@ -187,6 +192,7 @@ async fn a_refusal_by_the_proxy_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_server_without_tls_is_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -204,6 +210,7 @@ async fn a_server_without_tls_is_named() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn config_check_rejects_an_unusable_url_or_header() {
     let check = |settings: &str| {
         let output = Whizbang::without_database()
@@ -247,6 +254,7 @@ fn config_check_rejects_an_unusable_url_or_header() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_empty_url_affects_only_its_own_webhook() {
     let db = TestDatabase::new(Era::EPlus).await;
     let server = ScriptedServer::start(&[]);

@@ -46,6 +46,7 @@ const DETAILS: [(&str, &str); 9] = [
 ];
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_incident_is_realistic() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);

@@ -78,6 +78,7 @@ async fn query_count(connection: &mut PgConnection, sql: &str) -> i64 {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn the_server_starts_is_reused_is_recreated_and_stops() {
     let demo = Demo::new();
     assert_eq!(demo.state(), "absent");
@@ -112,6 +113,7 @@ fn the_server_starts_is_reused_is_recreated_and_stops() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn without_server_programs_it_says_what_to_install() {
     let empty = tempfile::tempdir().unwrap();
 

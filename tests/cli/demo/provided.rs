@@ -17,6 +17,7 @@ async fn owned_database() -> (TestDatabase, String) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_tour_runs_in_an_empty_database_and_only_once() {
     let (db, url) = owned_database().await;
     let demo = Demo::new();
@@ -81,6 +82,7 @@ async fn a_database_with_anything_in_it_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_environment_never_names_the_database() {
     let db = TestDatabase::empty().await;
     let url = db.url();
@@ -98,6 +100,7 @@ async fn the_environment_never_names_the_database() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_load_that_fails_leaves_the_database_empty() {
     let (db, url) = owned_database().await;
     // The incident needs temporary tables, but only after both schemas have been created.
@@ -117,6 +120,7 @@ async fn a_load_that_fails_leaves_the_database_empty() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_password_is_saved_privately_and_never_printed() {
     use std::os::unix::fs::PermissionsExt;
 
@@ -136,6 +140,7 @@ async fn the_password_is_saved_privately_and_never_printed() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_demo_stays_in_one_database_until_another_is_named() {
     let first = TestDatabase::empty().await;
     let second = TestDatabase::empty().await;
@@ -156,6 +161,7 @@ async fn the_demo_stays_in_one_database_until_another_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_missing_password_is_asked_for_where_the_demo_reads_it() {
     let db = TestDatabase::empty().await;
     let mut url = url::Url::parse(&db.tcp_url()).unwrap();
@@ -168,6 +174,7 @@ async fn a_missing_password_is_asked_for_where_the_demo_reads_it() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_demo_says_that_it_ignores_the_database_url() {
     let db = TestDatabase::empty().await;
     let demo = Demo::new();
@@ -190,6 +197,7 @@ async fn the_demo_says_that_it_ignores_the_database_url() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn nothing_is_loaded_if_the_profile_cannot_be_saved() {
     let db = TestDatabase::empty().await;
     let file = tempfile::NamedTempFile::new().unwrap();

@@ -124,6 +124,7 @@ fn ctrl_c_in_the_tour_leaves_an_intact_audit_log_and_a_running_server() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_tour_undoes_only_its_own_change() {
     let (demo, db) = (Demo::new(), TestDatabase::empty().await);
     let mut tour = tour_until(&demo, &db, 3);
@@ -151,6 +152,7 @@ async fn the_tour_undoes_only_its_own_change() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_tour_ends_at_the_first_step_that_fails() {
     let (demo, db) = (Demo::new(), TestDatabase::empty().await);
     let mut tour = tour_until(&demo, &db, 2);
@@ -164,6 +166,7 @@ async fn the_tour_ends_at_the_first_step_that_fails() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_tour_does_not_follow_the_demo_to_another_database() {
     let (demo, db) = (Demo::new(), TestDatabase::empty().await);
     let mut tour = tour_until(&demo, &db, 1);

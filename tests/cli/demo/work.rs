@@ -33,6 +33,7 @@ fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
     let demo = Demo::new();
     let refused = demo.run(&["demo", "work"]).expect_status(8);

@@ -11,11 +11,12 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_eras!([era_d D, era_e E, era_e_plus EPlus]
+on_eras!(
+    [D, E, EPlus] quick:
     a_campaign_is_shown_and_a_replay_into_it_warns,
     releasing_a_cohort_is_recorded_and_can_be_undone,
-    one_refused_member_keeps_the_whole_cohort_held,
 );
+on_eras!([D, E, EPlus] one_refused_member_keeps_the_whole_cohort_held);
 
 const ERROR: &str = "f25ebf75bc17019f";
 
@@ -156,6 +157,7 @@ async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_service_without_campaigns_says_when_they_were_introduced() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;

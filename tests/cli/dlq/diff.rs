@@ -10,8 +10,8 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
+on_two_eras!(quick: two_dead_letters_are_compared_path_by_path);
 on_two_eras!(
-    two_dead_letters_are_compared_path_by_path,
     equal_documents_have_no_differences_however_they_are_written,
     a_secret_that_changed_is_reported_and_not_shown,
     one_dead_letter_is_compared_with_its_event,

@@ -18,9 +18,9 @@ on_two_eras!(
     a_cursor_that_begins_with_a_minus_sign_is_accepted,
     a_dead_letter_without_a_time_of_its_own_is_due_now_at_the_latest,
 );
+on_every_era!(quick: due_lists_what_the_service_recovers_by_itself);
 on_every_era!(
     due_at_once_comes_before_due_never,
-    due_lists_what_the_service_recovers_by_itself,
     due_takes_the_filters_of_the_list,
     due_does_not_promise_to_recover_into_an_unknown_table,
 );

@@ -20,8 +20,12 @@ on_every_era!(
     the_copy_has_its_own_id_everywhere,
 );
 on_two_eras!(
+    quick:
     the_old_dead_letter_is_given_up_and_names_the_new_message,
+    a_body_that_was_copied_from_redacted_output_is_refused,
     numbers_keep_every_digit,
+);
+on_two_eras!(
     an_unchanged_body_changes_nothing,
     edit_refuses_whatever_replay_refuses,
     a_body_that_changed_meanwhile_is_left_alone,
@@ -31,9 +35,8 @@ on_two_eras!(
     the_reason_is_asked_for_after_the_preview_until_there_is_one,
     a_body_that_is_not_json_can_be_edited_again,
     sensitive_values_are_not_printed,
-    a_body_that_was_copied_from_redacted_output_is_refused,
 );
-crate::on_eras!([era_d D, era_c C] a_brokers_message_can_be_edited);
+crate::on_eras!([D, C] a_brokers_message_can_be_edited);
 
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 

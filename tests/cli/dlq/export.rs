@@ -14,16 +14,19 @@ use crate::support::services::add_billing_service;
 use crate::{on_eras, on_two_eras};
 
 on_two_eras!(
+    quick:
     every_column_is_exported_as_the_server_writes_it,
+    no_transaction_is_open_while_the_reader_is_slow,
+);
+on_two_eras!(
     csv_has_every_column_and_distinguishes_null_from_empty,
     what_the_filter_leaves_out_is_not_exported,
     ids_of_dead_letters_and_of_messages_are_exported_alone,
     a_file_is_written_atomically_and_never_replaced_by_accident,
-    no_transaction_is_open_while_the_reader_is_slow,
     an_export_needs_one_service_and_a_lossless_format,
 );
 // This test is slow, so it runs on only two eras.
-on_eras!([era_c C, era_e_plus EPlus] slow: an_export_takes_as_many_pages_as_it_needs);
+on_eras!([C, EPlus] an_export_takes_as_many_pages_as_it_needs);
 
 fn export(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(["dlq", "export"]).args(args).run()

@@ -24,6 +24,7 @@ async fn database_with_refused_event() -> TestDatabase {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn promote_records_the_latest_real_build() {
     let db = database_with_refused_event().await;
     let id = db.insert(Row::outbox().failed("boom")).await.to_string();
@@ -41,6 +42,7 @@ async fn promote_records_the_latest_real_build() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn errors_are_new_only_in_a_real_build() {
     let db = database_with_refused_event().await;
     let groups = Whizbang::new(&db)

@@ -12,9 +12,9 @@ use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 use crate::{on_every_era, on_two_eras};
 
+on_two_eras!(quick: a_group_has_its_count_its_streams_and_its_times);
 on_two_eras!(
     an_error_groups_alike_in_a_work_row_and_in_a_dead_letter,
-    a_group_has_its_count_its_streams_and_its_times,
     the_signature_of_a_group_finds_its_dead_letters,
     an_error_is_new_when_it_first_came_up_under_the_newest_generation,
     an_untyped_error_is_recognized_from_filtered_out_rows_too,
@@ -395,6 +395,7 @@ async fn a_released_signature_still_selects_all_that_it_did() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_long_trace_is_grouped_by_its_application_frames() {
     let db = TestDatabase::new(Era::EPlus).await;
     for frame_count in [1, 100] {
@@ -420,6 +421,7 @@ async fn a_long_trace_is_grouped_by_its_application_frames() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn people_see_a_real_error_and_are_warned_about_mixed_verdicts() {
     let db = TestDatabase::new(Era::EPlus).await;
     let error = "Shop.LabelException: no label for parcel 17";

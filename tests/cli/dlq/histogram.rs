@@ -13,10 +13,8 @@ use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(
-    histograms_count_what_the_list_shows,
-    a_histogram_by_signature_groups_similar_errors
-);
+on_two_eras!(quick: histograms_count_what_the_list_shows);
+on_two_eras!(a_histogram_by_signature_groups_similar_errors);
 on_every_era!(lists_and_histograms_report_an_unmatched_where_alike);
 
 fn histogram(db: &TestDatabase, args: &[&str]) -> Output {

@@ -13,10 +13,13 @@ use crate::support::screens::Screens;
 use crate::{on_every_era, on_two_eras};
 
 on_two_eras!(
+    quick:
     an_export_round_trips_exactly,
+    what_would_be_overwritten_is_refused,
+);
+on_two_eras!(
     unsettled_dead_letters_are_imported_as_held,
     a_second_import_changes_nothing,
-    what_would_be_overwritten_is_refused,
     an_invalid_line_stops_the_import_before_any_change,
     a_value_that_does_not_fit_its_column_stops_the_whole_import,
     a_dry_run_imports_nothing,
@@ -469,6 +472,7 @@ fn utf16(text: &str) -> Vec<u8> {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
     let db = TestDatabase::new(Era::EPlus).await;
     insert_dead_letters(&db).await;
@@ -549,6 +553,7 @@ async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;

@@ -13,8 +13,8 @@ use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 use crate::{on_eras, on_every_era, on_two_eras};
 
+on_two_eras!(quick: dead_letters_are_newest_first_and_unfiltered);
 on_two_eras!(
-    dead_letters_are_newest_first_and_unfiltered,
     both_first_page_statements_agree,
     every_filter_narrows_the_list,
     filters_explain_local_times_empty_results_and_unknown_values,
@@ -23,14 +23,14 @@ on_two_eras!(
     a_table_shows_the_first_line_of_an_error_escaped,
     the_list_takes_eight_round_trips_at_most,
 );
+on_every_era!(quick: a_row_that_cannot_be_read_is_a_placeholder);
 on_every_era!(
-    a_row_that_cannot_be_read_is_a_placeholder,
     oldest_first_reverses_the_list,
     next_says_what_happens_to_each_dead_letter,
     several_services_are_merged_newest_first,
 );
 // This test is slow, so it runs on only two eras.
-on_eras!([era_c C, era_e_plus EPlus] slow: list_and_show_survive_odd_rows);
+on_eras!([C, EPlus] list_and_show_survive_odd_rows);
 
 fn dlq_list(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(["dlq", "list"]).args(args).run()

@@ -11,15 +11,18 @@ use crate::support::row::{Row, time};
 use crate::support::services::add_billing_service;
 
 on_two_eras!(
+    quick:
     a_purge_takes_only_old_finished_dead_letters,
-    a_purge_needs_a_bound_on_age,
     what_was_purged_comes_back_as_it_was,
+    a_dead_letter_that_could_not_be_restored_is_not_purged,
+);
+on_two_eras!(
+    a_purge_needs_a_bound_on_age,
     single_dead_letters_are_restored_by_id,
     restore_does_not_overwrite_existing_rows,
     a_dead_letter_that_is_no_longer_finished_is_not_purged,
     evidence_that_a_message_ran_is_kept_while_needed,
     purging_a_possibly_foreign_dead_letter_needs_a_flag,
-    a_dead_letter_that_could_not_be_restored_is_not_purged,
 );
 
 fn dlq(db: &TestDatabase, args: &[&str]) -> Output {

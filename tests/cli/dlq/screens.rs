@@ -79,6 +79,7 @@ async fn lists_have_a_line_for_each_item_and_end_with_totals() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_list_suggests_the_first_dead_letter_that_needs_a_decision() {
     let incident = Incident::new().await;
     let list = incident.show("dlq list");

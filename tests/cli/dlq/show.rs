@@ -13,10 +13,8 @@ use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(
-    bodies_are_shown_redacted_or_verbatim_on_request_only,
-    show_says_which_ids_are_unknown_and_does_the_rest,
-);
+on_two_eras!(quick: bodies_are_shown_redacted_or_verbatim_on_request_only);
+on_two_eras!(show_says_which_ids_are_unknown_and_does_the_rest);
 on_every_era!(
     show_gives_all_incarnations_of_a_message_newest_first,
     show_names_what_the_recovery_policy_will_do,

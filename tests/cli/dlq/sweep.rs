@@ -10,12 +10,12 @@ use crate::support::era::Era;
 use crate::support::row::time;
 use crate::{on_every_era, on_two_eras};
 
+on_two_eras!(quick: what_the_service_would_run_twice_is_not_swept);
 on_two_eras!(
     a_sweep_takes_only_what_matches_the_filter,
-    what_the_service_would_run_twice_is_not_swept,
     a_planned_sweep_is_applied_later,
 );
-on_every_era!(a_sweep_has_the_same_result_as_that_of_the_service);
+on_every_era!(quick: a_sweep_has_the_same_result_as_that_of_the_service);
 
 const NEXT: &str = "2.0.0+next";
 

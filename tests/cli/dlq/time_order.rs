@@ -57,6 +57,7 @@ fn fetch_all_pages(db: &TestDatabase, flags: &[&str], mut cursor: Option<String>
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_new_match_beyond_the_first_page_is_reported() {
     let db = TestDatabase::new(Era::C).await;
     let old = db.insert(DeadLetter::outbox().at("-2days")).await;
@@ -141,6 +142,7 @@ async fn the_newest_dead_letter_of_a_message_is_shown_first(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_truncated_list_of_ids_warns_even_when_quiet() {
     let db = TestDatabase::new(Era::C).await;
     insert_old_dead_letters(&db, 3).await;

@@ -64,6 +64,7 @@ async fn every_command_agrees_on_the_state_of_each_dead_letter(db: TestDatabase)
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_page_of_a_large_table_has_no_totals() {
     let db = TestDatabase::new(Era::EPlus).await;
     for _ in 0..2 {

@@ -279,6 +279,7 @@ fn normalize(text: &str) -> String {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn normalizing_removes_only_ids_and_times() {
     assert_eq!(
         normalize("30 rows,  the oldest for 1h 58m; 'x'=71s;5"),
@@ -335,10 +336,11 @@ async fn examples_are_what_the_program_prints(name: &str) {
 
 /// The pages that have examples, each with its test. Paths are relative to the repository.
 macro_rules! examples {
-    ($($test:ident $page:literal)+) => {
+    ($($(#[$attribute:meta])? $test:ident $page:literal)+) => {
         const WITH_EXAMPLES: &[&str] = &[$($page),+];
         $(
             #[tokio::test]
+            $(#[$attribute])?
             async fn $test() {
                 examples_are_what_the_program_prints($page).await;
             }
@@ -348,11 +350,17 @@ macro_rules! examples {
 
 examples! {
     the_examples_of_the_readme_are_true "README.md"
+    #[ignore = "full suite"]
     the_examples_of_the_guide_are_true "docs/guide.md"
+    #[ignore = "full suite"]
     the_examples_of_access_are_true "docs/reference/access.md"
+    #[ignore = "full suite"]
     the_examples_of_changes_are_true "docs/reference/changes.md"
+    #[ignore = "full suite"]
     the_examples_of_monitoring_are_true "docs/reference/monitoring.md"
+    #[ignore = "full suite"]
     the_examples_of_replay_are_true "docs/reference/replay.md"
+    #[ignore = "full suite"]
     the_examples_of_sagas_are_true "docs/reference/sagas.md"
 }
 

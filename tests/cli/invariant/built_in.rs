@@ -10,8 +10,8 @@ use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::{on_every_era, on_two_eras};
 
+on_two_eras!(quick: a_healthy_service_violates_nothing);
 on_two_eras!(
-    a_healthy_service_violates_nothing,
     a_recovered_projection_that_left_no_trace_is_found,
     a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found,
     a_lease_of_an_instance_that_is_gone_is_found,
@@ -21,10 +21,8 @@ on_two_eras!(
     a_stream_that_an_at_most_once_row_blocks_indefinitely_is_found,
     an_inbox_row_that_is_about_to_be_deleted_is_found,
 );
-on_every_era!(
-    a_park_that_is_past_its_end_is_found,
-    built_in_invariants_know_their_eras
-);
+on_every_era!(quick: built_in_invariants_know_their_eras);
+on_every_era!(a_park_that_is_past_its_end_is_found);
 
 fn check(db: &TestDatabase, args: &[&str]) -> Output {
     let fixed = ["invariant", "check", "--no-record", "-o", "json"];
@@ -240,6 +238,7 @@ async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDa
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_dead_letter_in_two_places_is_found() {
     for era in [Era::C, Era::D] {
         let db = TestDatabase::new(era).await;
@@ -282,6 +281,7 @@ async fn a_dead_letter_in_two_places_is_found() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_inbox_row_without_a_state_row_is_found() {
     let db = TestDatabase::new(Era::D).await;
     db.insert(Row::inbox()).await;
@@ -472,6 +472,7 @@ async fn a_stream_that_an_at_most_once_row_blocks_indefinitely_is_found(db: Test
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn unread_violations_do_not_count_as_gone() {
     let db = TestDatabase::new(Era::C).await;
     // Fill the read limit with rows of a repeatable schedule, so that any other rows go unread.
@@ -492,6 +493,7 @@ async fn unread_violations_do_not_count_as_gone() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_short_retention_makes_no_fresh_row_a_violation() {
     let db = TestDatabase::new(Era::C).await;
     db.execute(
@@ -548,6 +550,7 @@ async fn built_in_invariants_know_their_eras(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_era_without_dead_letters_is_checked_for_the_rest() {
     let db = TestDatabase::new(Era::A).await;
     let output = check(&db, &[]).expect_status(0);

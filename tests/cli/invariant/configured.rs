@@ -155,6 +155,7 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn long_query_output_is_truncated() {
     let db = TestDatabase::new(Era::C).await;
     let long =
@@ -174,6 +175,7 @@ async fn long_query_output_is_truncated() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_unknown_name_lists_the_valid_ones() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -187,6 +189,7 @@ async fn an_unknown_name_lists_the_valid_ones() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_invariant_of_other_profiles_does_not_hold_here() {
     let db = TestDatabase::new(Era::C).await;
     let config = format!(
@@ -220,6 +223,7 @@ async fn an_invariant_of_other_profiles_does_not_hold_here() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn invariants_in_a_broken_configuration_are_not_silently_skipped() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -233,6 +237,7 @@ async fn invariants_in_a_broken_configuration_are_not_silently_skipped() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn people_see_the_worst_result_first() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;

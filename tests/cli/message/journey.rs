@@ -133,6 +133,7 @@ async fn a_correlation_id_leads_from_the_origin_to_the_dead_letter() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
     let shop = Shop::new(Era::A, Era::D).await;
     let traced = |span: u32| {
@@ -162,6 +163,7 @@ async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn without_a_correlation_the_id_is_followed_and_an_old_event_proves_no_origin() {
     let mut screens = Screens::new();
     let shop = Shop::new(Era::C, Era::E).await;
@@ -183,6 +185,7 @@ async fn without_a_correlation_the_id_is_followed_and_an_old_event_proves_no_ori
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_unknown_id_exits_6_and_bodies_are_refused() {
     let shop = Shop::new(Era::B, Era::E).await;
 

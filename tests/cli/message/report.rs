@@ -7,7 +7,7 @@ use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-on_two_eras!(a_report_has_all_that_a_ticket_needs_and_no_secret);
+on_two_eras!(quick: a_report_has_all_that_a_ticket_needs_and_no_secret);
 
 async fn a_report_has_all_that_a_ticket_needs_and_no_secret(db: TestDatabase) {
     let body = json!({"p": {"orderNumber": "SO-7", "password": "hunter2"}});

@@ -14,8 +14,8 @@ use crate::support::services::{BILLING, add_billing_service};
 use crate::support::worker::Worker;
 use crate::{on_eras, on_every_era, on_two_eras};
 
+on_every_era!(quick: a_waiting_message_shows_its_row_and_what_comes_next);
 on_every_era!(
-    a_waiting_message_shows_its_row_and_what_comes_next,
     a_large_table_without_an_index_is_skipped_with_a_warning,
     a_message_is_found_in_the_service_that_has_it,
 );
@@ -24,7 +24,7 @@ on_two_eras!(
     odd_work_rows_are_shown,
     a_lease_without_an_expiry_is_reported_with_its_remedy,
 );
-on_eras!([era_d D, era_e_plus EPlus] an_inbox_row_without_state_can_never_be_claimed);
+on_eras!([D, EPlus] an_inbox_row_without_state_can_never_be_claimed);
 
 async fn a_waiting_message_shows_its_row_and_what_comes_next(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D]);

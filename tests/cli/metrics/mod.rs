@@ -16,7 +16,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::services::{BILLING, add_billing_service};
 
-on_two_eras!(metrics_count_the_same_as_the_overview);
+on_two_eras!(quick: metrics_count_the_same_as_the_overview);
 
 #[track_caller]
 fn metrics(db: &TestDatabase, args: &[&str]) -> Metrics {
@@ -166,6 +166,7 @@ async fn metrics_count_the_same_as_the_overview(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_number_of_type_labels_is_limited() {
     let db = TestDatabase::new(Era::C).await;
     for (name, count) in [("A", 3), ("B", 2), ("C", 1), ("D", 1)] {
@@ -186,6 +187,7 @@ async fn the_number_of_type_labels_is_limited() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn missing_tables_have_no_samples() {
     let db = TestDatabase::new(Era::A).await;
     db.execute("DROP SCHEMA IF EXISTS whizbang_operator CASCADE")
@@ -204,6 +206,7 @@ async fn missing_tables_have_no_samples() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn several_services_share_a_metric_family() {
     let db = TestDatabase::new(Era::C).await;
     add_billing_service(&db).await;
@@ -217,6 +220,7 @@ async fn several_services_share_a_metric_family() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run() {
     let db = TestDatabase::new(Era::C).await;
     let dir = tempfile::tempdir().unwrap();
@@ -263,6 +267,7 @@ async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run() {
 
 /// A mistyped metric name means an alert that never fires.
 #[test]
+#[ignore = "full suite"]
 fn rules_and_dashboard_name_only_existing_metrics() {
     let known: BTreeSet<&str> = whizbang::testing::metrics::names().collect();
     let dir = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("monitoring");
@@ -284,6 +289,7 @@ fn rules_and_dashboard_name_only_existing_metrics() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn services_of_the_same_name_are_told_apart_by_their_database() {
     let one = TestDatabase::new(Era::C).await;
     let other = TestDatabase::new(Era::C).await;

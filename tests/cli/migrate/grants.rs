@@ -17,11 +17,13 @@ use crate::support::screens::Screens;
 use crate::support::template;
 use crate::{on_era_e, on_eras, on_every_era, on_every_era_and_e};
 
-on_every_era!(slow: an_operator_can_do_everything_to_dead_letters);
-on_every_era!(slow: an_operator_can_do_everything_to_work_rows);
-on_every_era!(a_reader_can_change_nothing);
-on_every_era!(slow: a_reader_can_see_what_a_filter_would_change);
-on_eras!([era_b B, era_c C, era_d D] slow: a_role_with_the_grants_of_0_1_0_acts_as_before);
+on_every_era!(
+    an_operator_can_do_everything_to_dead_letters,
+    an_operator_can_do_everything_to_work_rows,
+    a_reader_can_see_what_a_filter_would_change,
+    a_reader_can_change_nothing,
+);
+on_eras!([B, C, D] a_role_with_the_grants_of_0_1_0_acts_as_before);
 on_every_era_and_e!(read_only_commands_need_the_read_only_grants);
 on_era_e!(an_operator_replays_through_the_services_functions);
 
@@ -261,6 +263,7 @@ async fn a_role_with_the_grants_of_0_1_0_acts_as_before(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
     let db = TestDatabase::new(Era::D).await;
     let (role, url) = create_role_of_0_1_0(&db).await;
@@ -396,6 +399,7 @@ async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_operator_can_repair_sagas() {
     let (db, to_undo) = database_with_checkout("PAID").await;
     let to_complete = insert_captured_checkout(&db, 2, "WAITING").await;

@@ -27,6 +27,7 @@ fn migration_count() -> u64 {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn commands_that_print_sql_take_no_format() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -145,6 +146,7 @@ async fn run_is_idempotent() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn concurrent_runs_apply_each_migration_once() {
     let db = TestDatabase::empty().await;
     let program = || {
@@ -174,6 +176,7 @@ async fn concurrent_runs_apply_each_migration_once() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn run_is_a_change_and_takes_a_reason_and_approval() {
     let db = TestDatabase::empty().await;
     migrate(&db, &["run", "--yes"]).expect_status(2);
@@ -259,6 +262,7 @@ async fn downgrade_to_first_migration(db: &TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_older_schema_is_upgraded_with_its_records() {
     let db = TestDatabase::new(Era::C).await;
     downgrade_to_first_migration(&db).await;
@@ -362,6 +366,7 @@ async fn run_refuses_a_pooler() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_dry_run_suggests_yes_only_if_the_real_run_would_change_something() {
     let mut screens = Screens::new();
     let mut preview = |db: &TestDatabase, args: &[&str]| {
@@ -391,6 +396,7 @@ async fn a_dry_run_suggests_yes_only_if_the_real_run_would_change_something() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_run_whose_commit_is_lost_asks_the_server_for_the_outcome() {
     let db = TestDatabase::new(Era::C).await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
@@ -412,6 +418,7 @@ async fn a_run_whose_commit_is_lost_asks_the_server_for_the_outcome() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn run_without_the_privilege_names_the_plan() {
     let db = TestDatabase::empty().await;
     let (_, url) = db.create_role().await;
@@ -425,6 +432,7 @@ async fn run_without_the_privilege_names_the_plan() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn grants_quote_what_they_name() {
     let db = TestDatabase::new(Era::C).await;
     let output = migrate(&db, &["grants", "--role", "on\"call; --"]).expect_status(0);

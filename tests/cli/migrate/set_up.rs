@@ -117,6 +117,7 @@ fn the_documented_steps_need_no_superuser() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn the_grants_pipe_fails_unless_the_role_gets_every_privilege() {
     const PIPE: &str = "whizbang migrate grants --role ada | psql -1 -v ON_ERROR_STOP=1";
     const SCRIPT_FAILED: i32 = 3;

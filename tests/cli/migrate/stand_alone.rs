@@ -10,6 +10,7 @@ use crate::support::release::Release;
 use crate::support::screens::Screens;
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn psql_can_run_a_stand_alone_plan() {
     let db = TestDatabase::empty().await;
     let plan = migrate(&db, &["plan", "--stand-alone", "--schema", "Odd \"name"]).expect_status(0);
@@ -40,6 +41,7 @@ async fn a_stand_alone_run_serves_an_empty_database() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_stand_alone_run_is_refused_where_a_whizbang_table_exists() {
     let db = TestDatabase::new(Era::C).await;
     let before = db.checksum_wh_tables().await;
@@ -112,6 +114,7 @@ async fn count_lost_rows(db: &TestDatabase, table: &str) -> i64 {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
     let mut screens = Screens::new();
     for by_plan in [false, true] {

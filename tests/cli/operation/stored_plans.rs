@@ -66,6 +66,7 @@ fn operation_ids(rows: &[Value]) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_plan_is_found_by_when_and_by_whom_it_was_applied() {
     let db = TestDatabase::new(Era::C).await;
     let plan = plan_hold(&db).await;
@@ -116,6 +117,7 @@ async fn a_plan_is_found_by_when_and_by_whom_it_was_applied() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_new_rule_of_the_policy_applies_to_a_stored_plan() {
     let db = TestDatabase::new(Era::C).await;
     let plan = plan_hold(&db).await;

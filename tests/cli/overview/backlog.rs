@@ -10,7 +10,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(the_backlog_explains_delays_by_the_back_off_rule);
+on_two_eras!(quick: the_backlog_explains_delays_by_the_back_off_rule);
 on_every_era!(the_backlog_keeps_parked_rows_apart);
 
 async fn the_backlog_explains_delays_by_the_back_off_rule(db: TestDatabase) {

@@ -170,6 +170,7 @@ async fn overview_and_check_take_six_round_trips_at_most(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_service_without_dead_letters_has_an_overview() {
     let db = TestDatabase::new(Era::A).await;
     db.insert(Row::outbox().attempts(11).failed("boom").scheduled_in("5m"))
@@ -190,6 +191,7 @@ async fn a_service_without_dead_letters_has_an_overview() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn several_services_have_a_record_each() {
     let db = TestDatabase::new(Era::C).await;
     db.execute(

@@ -12,8 +12,8 @@ use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::{on_every_era, on_two_eras};
 
+on_two_eras!(quick: the_overview_begins_with_what_needs_attention);
 on_two_eras!(
-    the_overview_begins_with_what_needs_attention,
     overview_watch_metrics_and_check_agree,
     automatic_recoveries_need_no_operator,
 );
@@ -172,6 +172,7 @@ async fn an_unreadable_table_is_named_and_the_rest_is_shown(db: TestDatabase) {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn without_a_database_it_explains_setup_and_offers_the_demo() {
     let mut screens = Screens::new();
     // A port at which nothing listens, whatever runs on this machine.
@@ -182,6 +183,7 @@ fn without_a_database_it_explains_setup_and_offers_the_demo() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_abandoned_operation_is_flagged_for_resuming() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
@@ -226,6 +228,7 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_starving_inbox_is_urgent_and_check_agrees() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;

@@ -48,6 +48,7 @@ fn run_suggestion(demo: &Demo, output: &Output, start: &str) -> Output {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn each_count_equals_the_rows_of_its_command() {
     let demo = started_demo();
     let overview = &fetch_rows(&demo, "overview")[0];
@@ -192,6 +193,7 @@ fn the_overview_and_a_preview_fit_a_small_terminal() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn scheduled_runs_do_not_bury_what_people_did() {
     let db = TestDatabase::new(Era::EPlus).await;
     let run = |line: &str| {

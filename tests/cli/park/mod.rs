@@ -15,10 +15,13 @@ use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, Worker};
 
 on_every_era_and_e!(
+    quick:
     a_parked_outbox_row_blocks_its_followers_until_it_is_unparked,
+    an_inbox_row_is_not_parked_past_its_deletion,
+);
+on_every_era_and_e!(
     a_parked_projection_row_blocks_its_perspective_alone,
     a_parked_inbox_row_does_not_block_its_stream,
-    an_inbox_row_is_not_parked_past_its_deletion,
     a_timed_park_is_not_permanent,
     a_time_that_has_passed_is_a_usage_error,
     a_parked_row_is_not_parked_again,

@@ -9,8 +9,8 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
+on_two_eras!(quick: the_histogram_counts_failed_rows_only);
 on_two_eras!(
-    the_histogram_counts_failed_rows_only,
     the_histogram_groups_by_each_dimension,
     errors_that_differ_by_numbers_have_one_signature,
 );

@@ -30,6 +30,7 @@ async fn assert_all_settled(db: &TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_reconciler_killed_within_a_statement_leaves_it_to_the_next() {
     let (db, _) = database_with_checkout("PAID").await;
     insert_captured_checkout(&db, 2, "PAID").await;
@@ -91,6 +92,7 @@ async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_saga_that_lost_its_completion_event_is_completed_only_if_the_probes_confirm_it() {
     let (db, id) = database_with_checkout("WAITING").await;
     let unpaid = checkout(2, "WAITING").times("-3h", "-2h").insert(&db).await;
@@ -110,6 +112,7 @@ async fn a_saga_that_lost_its_completion_event_is_completed_only_if_the_probes_c
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("COMPENSATING").await;
@@ -141,6 +144,7 @@ async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn messages_held_by_a_killed_reconciler_are_released_if_the_saga_moves_again() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
@@ -162,6 +166,7 @@ async fn messages_held_by_a_killed_reconciler_are_released_if_the_saga_moves_aga
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn messages_held_by_a_killed_reconciler_stay_held_if_the_saga_has_ended() {
     let (db, id) = database_with_checkout("PAID").await;
     kill_while_holding_messages(&db, &id, &[]).await;

@@ -98,6 +98,7 @@ async fn a_participant_that_is_down_stops_all_repairs() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn max_repairs_limits_the_repairs() {
     let (db, _) = database_with_checkout("PAID").await;
     insert_captured_checkout(&db, 2, "PAID").await;
@@ -125,6 +126,7 @@ async fn max_repairs_limits_the_repairs() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn concurrent_reconcilers_repair_once() {
     let (db, _) = database_with_checkout("PAID").await;
     let sql = REFUND.replace(
@@ -160,6 +162,7 @@ query = """SELECT id AS saga_id, state FROM checkouts AS c \
 "#;
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_open_finding_is_repaired_by_the_policy_of_its_invariant_unless_resolved() {
     let (db, _) = database_with_checkout("COMPLETED").await;
     let id = checkout(2, "SHIPPED").insert(&db).await;
@@ -201,6 +204,7 @@ async fn an_open_finding_is_repaired_by_the_policy_of_its_invariant_unless_resol
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_uncheckable_invariant_prevents_repairs_it_might_govern() {
     let (db, _) = database_with_checkout("PAID").await;
     let broken = SHIPPED
@@ -219,6 +223,7 @@ async fn an_uncheckable_invariant_prevents_repairs_it_might_govern() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_duplicated_saga_is_skipped_without_blocking_others() {
     let mut screens = Screens::new();
     let (db, twice) = database_with_checkout("PAID").await;
@@ -247,6 +252,7 @@ async fn a_duplicated_saga_is_skipped_without_blocking_others() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_saga_without_an_id_harms_no_other() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
@@ -268,6 +274,7 @@ async fn a_saga_without_an_id_harms_no_other() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn on_a_terminal_repairs_need_a_yes() {
     let (db, _) = database_with_checkout("PAID").await;
     for (answer, status, refunds) in [("n", 5, 0), ("y", 0, 1)] {
@@ -287,6 +294,7 @@ async fn on_a_terminal_repairs_need_a_yes() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_prompt_counts_the_repairs_that_exceed_the_limit() {
     let (db, _) = database_with_checkout("PAID").await;
     insert_captured_checkout(&db, 2, "PAID").await;
@@ -312,6 +320,7 @@ async fn the_prompt_counts_the_repairs_that_exceed_the_limit() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_audit_log_lists_a_repair_under_its_own_action_too() {
     let (db, _) = database_with_checkout("PAID").await;
     reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(0);

@@ -15,6 +15,7 @@ fn classify_error(text: &str, extra_args: &[&str]) -> Value {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_transient_step_error_is_retried_within_its_deadline() {
     let unavailable = "System.Net.Http.HttpRequestException: 503 (Service Unavailable)";
     assert_eq!(classify_error(unavailable, &["--attempts", "2"]), "retry");
@@ -26,12 +27,14 @@ fn a_transient_step_error_is_retried_within_its_deadline() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_business_reject_is_compensated_at_once() {
     let declined = "System.Net.Http.HttpRequestException: 402 (Payment Required): card declined";
     assert_eq!(classify_error(declined, &["--attempts", "1"]), "compensate");
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_poison_payload_is_quarantined() {
     let wrong = "System.Net.Http.HttpRequestException: 400 (Bad Request)";
     assert_eq!(
@@ -41,6 +44,7 @@ fn a_poison_payload_is_quarantined() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_partial_completion_is_compensated_by_policy() {
     let (db, id) = database_with_checkout("PAID").await;
 
@@ -54,6 +58,7 @@ async fn a_partial_completion_is_compensated_by_policy() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_compensation_failure_is_recorded_as_such_and_pages() {
     let mut screens = Screens::new();
     let (db, _) = database_with_checkout("PAID").await;
@@ -73,6 +78,7 @@ async fn a_compensation_failure_is_recorded_as_such_and_pages() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_duplicate_delivery_causes_no_second_repair() {
     let (db, id) = database_with_checkout("PAID").await;
     let args = ["saga", "compensate", &id, "--reason", "r", "--yes"];
@@ -95,6 +101,7 @@ async fn a_duplicate_delivery_causes_no_second_repair() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_lost_event_is_found_by_time_and_settled_by_probes() {
     let (db, id) = database_with_checkout("WAITING").await;
     let stuck = Whizbang::new(&db)
@@ -108,6 +115,7 @@ async fn a_lost_event_is_found_by_time_and_settled_by_probes() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_lease_skew_is_refused_by_the_version() {
     let (db, id) = database_with_checkout("PAID").await;
     // Another driver writes while the participants are asked.
@@ -143,6 +151,7 @@ async fn a_lease_skew_is_refused_by_the_version() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_zombie_is_swept() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("RUNNING").await;
@@ -155,6 +164,7 @@ async fn a_zombie_is_swept() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_timeout_sweeper_leaves_a_saga_its_settle_time() {
     let (db, _) = database_with_checkout("PAID").await;
     let patient = config_with_policy("compensate").replace("settle = \"1ms\"", "settle = \"1d\"");
@@ -165,6 +175,7 @@ async fn the_timeout_sweeper_leaves_a_saga_its_settle_time() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_probe_decides_rather_than_the_age() {
     let (db, _) = database_with_checkout("WAITING").await;
     let config = format!("{}{COMPLETE}", config_with_policy("probe-and-complete"));
@@ -180,6 +191,7 @@ async fn the_probe_decides_rather_than_the_age() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_orphaned_participant_row_is_left_to_a_person() {
     let (db, _) = database_with_checkout("COMPLETED").await;
     let orphan = checkout_id(77);
@@ -207,6 +219,7 @@ query = "SELECT checkout AS saga_id FROM captures WHERE checkout NOT IN (SELECT 
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_manual_compensation_is_audited() {
     let (db, id) = database_with_checkout("ON_HOLD").await;
     let args = [

@@ -32,6 +32,7 @@ fn command(db: &TestDatabase) -> Whizbang {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_proposal_and_the_result_give_totals_by_currency() {
     let mut screens = Screens::new();
     let db = database_with_cases().await;
@@ -48,6 +49,7 @@ async fn the_proposal_and_the_result_give_totals_by_currency() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_prompt_follows_the_amounts_and_what_will_be_undone() {
     let mut screens = Screens::new();
     let db = database_with_cases().await;
@@ -66,6 +68,7 @@ async fn the_prompt_follows_the_amounts_and_what_will_be_undone() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn only_the_named_sagas_are_repaired() {
     let db = database_with_cases().await;
     let proposed = command(&db).args(["-o", "json"]).run().json();

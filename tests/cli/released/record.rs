@@ -12,16 +12,19 @@ macro_rules! on_every_release {
     ($($name:ident),+ $(,)?) => {
         $(mod $name {
             #[tokio::test]
+            #[ignore = "full suite"]
             async fn release_130171d() {
                 super::$name(super::Fixture::open(&super::recorded::FIRST).await).await;
             }
 
             #[tokio::test]
+            #[ignore = "full suite"]
             async fn release_1f0b279() {
                 super::$name(super::Fixture::open(&super::recorded::SECOND).await).await;
             }
 
             #[tokio::test]
+            #[ignore = "full suite"]
             async fn release_c641d06() {
                 super::$name(super::Fixture::open(&super::recorded::THIRD).await).await;
             }
@@ -336,6 +339,7 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_finished_request_keeps_its_reply_and_its_requester() {
     for recorded in [&recorded::THIRD, &recorded::FOURTH] {
         let fixture = Fixture::open(recorded).await;

@@ -15,9 +15,9 @@ use crate::support::message::{BrokerImport, Message, MessageKind};
 use crate::support::worker::Worker;
 use crate::{on_era_e, on_eras, on_every_era, on_newer_eras};
 
-on_eras!([era_b B, era_c C, era_d D] columns_that_the_service_made_up_are_not_restored);
+on_eras!([B, C, D] columns_that_the_service_made_up_are_not_restored);
+on_newer_eras!(quick: an_import_from_a_broker_gets_its_stream_and_its_type);
 on_newer_eras!(
-    an_import_from_a_broker_gets_its_stream_and_its_type,
     an_import_is_listed_under_the_type_of_its_message,
     an_import_is_shown_and_counted_in_its_stream,
 );

@@ -18,16 +18,19 @@ use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 on_era_e!(
+    quick:
     an_outbox_message_comes_back_as_it_was,
     a_message_goes_back_to_its_place_in_the_stream,
+    an_inbox_message_is_handed_to_the_service,
+    promote_undo_and_replay_run_a_message_once,
+);
+on_era_e!(
     messages_of_one_call_keep_their_order,
     a_projection_item_comes_back_and_runs,
     a_replay_that_needs_the_service_is_refused_without_a_live_instance,
-    an_inbox_message_is_handed_to_the_service,
     a_message_that_the_service_refuses_is_reported,
     without_an_instance_an_inbox_message_is_restored_in_full,
     a_message_that_waits_in_its_queue_is_left_alone,
-    promote_undo_and_replay_run_a_message_once,
     an_undone_replay_leaves_the_dead_letter_as_it_was,
     a_message_whose_dead_letter_a_sweep_reset_has_probably_run,
     a_restore_request_is_left_to_the_service,

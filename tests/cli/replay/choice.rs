@@ -10,12 +10,12 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
+on_two_eras!(quick: a_plan_never_changes_what_the_preview_skipped);
 on_two_eras!(
     the_operator_chooses_all_only_the_safe_ones_or_none,
     accepting_the_risk_does_not_include_what_is_known_to_be_out_of_order,
     the_choice_holds_for_a_plan_and_for_whole_streams,
     a_plan_notices_what_changed_during_the_prompt,
-    a_plan_never_changes_what_the_preview_skipped,
     a_hold_during_the_prompt_is_drift_or_draws_a_warning,
     a_plan_leaves_out_what_was_declined,
     no_reason_is_asked_for_if_nothing_can_be_changed,

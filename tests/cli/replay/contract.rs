@@ -19,16 +19,17 @@ pub const ENVELOPE_TYPE: &str = "Whizbang.Core.Observability.MessageEnvelope`1\
     [[Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts]], Whizbang.Core";
 
 on_every_era_and_e!(
+    quick:
     an_outbox_row_equals_a_recovered_one,
-    a_projection_item_equals_a_recovered_one
+    a_projection_item_equals_a_recovered_one,
 );
 on_eras!(
-    [era_c C, era_d D]
+    [C, D]
     a_broker_message_equals_a_recovered_one,
     redeliveries_are_counted_where_recovery_counts_them,
 );
 // From era E on, only the service requeues inbox messages.
-on_eras!([era_b B, era_c C, era_d D]  an_inbox_row_equals_a_recovered_one);
+on_eras!([B, C, D] quick: an_inbox_row_equals_a_recovered_one);
 
 /// Inserts the same dead letter into `db` and a second database, so that a replay in the first can
 /// be compared with the service's recovery in the second.
@@ -177,6 +178,7 @@ async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
 
 /// The recovery of era B can't handle broker messages, so there is nothing to compare with.
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_broker_message_gets_its_handler_in_era_b() {
     let db = TestDatabase::new(Era::B).await;
     let message = Uuid::now_v7();

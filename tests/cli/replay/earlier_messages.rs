@@ -13,8 +13,8 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era_and_e, on_two_eras};
 
-on_every_era_and_e!(a_filter_that_misses_the_first_event_replays_none);
-on_eras!([era_e_plus EPlus] a_former_position_is_not_used_ahead_of_a_requeued_message);
+on_every_era_and_e!(quick: a_filter_that_misses_the_first_event_replays_none);
+on_eras!([EPlus] a_former_position_is_not_used_ahead_of_a_requeued_message);
 on_two_eras!(
     a_whole_stream_is_replayed_in_any_order_and_in_chunks,
     a_dead_letter_that_was_given_up_holds_nothing_back,
@@ -273,6 +273,7 @@ async fn projections_and_received_events_wait_too(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_preview_follows_a_stream_from_one_batch_to_the_next() {
     let db = TestDatabase::new(Era::C).await;
     let template = db.insert(DeadLetter::perspective()).await;
@@ -310,6 +311,7 @@ async fn a_preview_follows_a_stream_from_one_batch_to_the_next() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_item_that_the_server_refuses_keeps_its_followers_back() {
     let db = TestDatabase::new(Era::C).await;
     let [first, second, third] = insert_dead_lettered_stream(&db).await;

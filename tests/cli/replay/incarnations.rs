@@ -17,12 +17,15 @@ use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 on_every_era_and_e!(
+    quick:
+    a_message_that_died_twice_and_then_ran_is_never_replayed,
+    a_message_that_ran_since_needs_the_again_flag,
+);
+on_every_era_and_e!(
     older_incarnations_are_superseded_in_the_same_transaction,
     an_older_incarnation_is_not_replayed_past_a_newer_one,
-    a_message_that_died_twice_and_then_ran_is_never_replayed,
     a_message_that_died_again_needs_the_again_flag,
     only_an_incarnation_that_was_given_up_needs_no_flag,
-    a_message_that_ran_since_needs_the_again_flag,
 );
 
 async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatabase) {

@@ -13,12 +13,15 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 on_every_era_and_e!(
+    quick:
     a_later_version_that_no_longer_waits_ran,
+    without_evidence_it_is_unknown_and_a_person_is_asked,
+);
+on_every_era_and_e!(
     later_versions_that_wait_or_are_dead_did_not_run,
     a_later_row_that_is_leased_runs_now,
     a_later_row_of_a_vanished_instance_may_have_run,
     a_stream_that_carries_more_than_events_leaves_it_unknown,
-    without_evidence_it_is_unknown_and_a_person_is_asked,
     a_cursor_past_the_event_rewinds,
     a_cursor_before_the_event_needs_no_flag,
     a_lone_inbox_or_streamless_row_needs_no_order_flag,

@@ -17,7 +17,11 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 on_every_era_and_e!(
+    quick:
     a_message_that_is_back_already_is_refused,
+    at_most_once_needs_its_own_flag,
+);
+on_every_era_and_e!(
     a_projection_item_that_is_there_under_another_id_is_refused,
     a_projection_item_without_stream_or_event_is_refused,
     a_given_up_dead_letter_needs_override_disposition,
@@ -25,7 +29,6 @@ on_every_era_and_e!(
     a_replay_says_who_holds_a_dead_letter_and_why,
     an_unknown_source_table_is_refused_by_name,
     a_missing_body_is_refused_by_name,
-    at_most_once_needs_its_own_flag,
     a_refusal_changes_nothing_and_leaves_a_record,
     an_event_that_is_not_stamped_is_reported,
     refusing_a_recovered_dead_letter_says_where_its_message_is,

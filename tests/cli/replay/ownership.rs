@@ -16,17 +16,17 @@ use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 use crate::{on_eras, on_every_era_and_e};
 
+on_every_era_and_e!(quick: another_services_dead_letter_is_refused);
 on_every_era_and_e!(
     another_services_incarnation_is_never_superseded,
     what_another_service_promoted_is_foreign,
     what_we_promoted_is_ours_whoever_else_has_a_copy,
-    another_services_dead_letter_is_refused,
     an_unknown_owner_needs_assume_own_among_several_services,
 );
-on_eras!([era_c C, era_d D, era_e E, era_e_plus EPlus] a_copy_elsewhere_is_named);
+on_eras!([C, D, E, EPlus] a_copy_elsewhere_is_named);
 // From era E on, only the service requeues inbox messages.
 on_eras!(
-    [era_b B, era_c C, era_d D]
+    [B, C, D]
     a_message_that_only_another_service_received_is_refused,
     a_message_that_this_service_received_is_its_own,
 );

@@ -14,10 +14,10 @@ use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 use crate::{on_eras, on_every_era_and_e};
 
+on_every_era_and_e!(quick: a_worker_takes_it_between_its_neighbours);
 on_every_era_and_e!(
     a_message_is_placed_between_its_waiting_neighbours,
     a_recorded_place_is_free_again,
-    a_worker_takes_it_between_its_neighbours,
     it_never_jumps_over_a_predecessor_in_back_off,
     a_message_with_a_random_id_goes_to_the_tail_and_says_so,
     at_tail_puts_a_message_at_the_end_of_its_stream,
@@ -27,12 +27,9 @@ on_every_era_and_e!(
     an_all_zero_stream_counts_as_no_stream,
     extreme_timestamps_do_not_prevent_a_replay,
 );
-on_eras!([era_b B, era_c C, era_e_plus EPlus] without_a_gap_it_goes_to_the_tail_and_says_so);
-on_eras!([era_d D, era_e E] without_a_gap_its_id_places_it_among_rows_of_the_same_time);
-on_eras!(
-    [era_c C, era_d D, era_e E, era_e_plus EPlus]
-    rows_that_wait_for_coalescing_are_neighbours,
-);
+on_eras!([B, C, EPlus] without_a_gap_it_goes_to_the_tail_and_says_so);
+on_eras!([D, E] without_a_gap_its_id_places_it_among_rows_of_the_same_time);
+on_eras!([C, D, E, EPlus] rows_that_wait_for_coalescing_are_neighbours);
 
 /// Generates ascending ids that are at least a millisecond apart.
 pub fn ascending_ids<const N: usize>() -> [Uuid; N] {

@@ -18,13 +18,16 @@ use crate::support::row::Row;
 use crate::support::worker::Worker;
 
 on_every_era_and_e!(
+    quick:
     two_operators_at_once_replay_a_message_once,
+    the_services_own_recovery_and_an_operator_replay_a_message_once,
+);
+on_every_era_and_e!(
     the_service_does_not_recover_what_an_operator_replays,
     a_locked_dead_letter_ends_in_a_conflict,
     a_row_that_the_server_refuses_stops_no_other,
     the_owner_of_the_stream_is_notified,
     operators_at_once_place_messages_of_one_stream_apart,
-    the_services_own_recovery_and_an_operator_replay_a_message_once,
     an_item_that_appears_meanwhile_is_not_marked_recovered,
 );
 

@@ -16,24 +16,24 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era_and_e};
 
+on_every_era_and_e!(quick: a_lost_tenant_scope_needs_allow_lossy);
 on_every_era_and_e!(
     json_null_and_sql_null_stay_distinct,
     the_event_store_restores_scope_flags_and_a_missing_body,
     what_the_envelope_holds_is_restored,
-    the_text_of_a_body_never_changes,
     a_promoted_outbox_row_comes_back_as_it_was,
     a_promoted_projection_item_comes_back_as_it_was,
     a_schedule_and_a_coalesce_group_do_not_come_back,
     what_kept_a_promoted_row_from_running_is_reported_before_it_runs,
-    a_lost_tenant_scope_needs_allow_lossy,
-);
-on_eras!(
-    [era_b B, era_c C, era_d D]
-    a_promoted_inbox_row_comes_back_as_it_was,
-    an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time,
+    the_text_of_a_body_never_changes,
 );
 // From era E on, only the service requeues inbox messages.
-on_eras!([era_b B, era_c C, era_d D] the_type_decides_whether_an_inbox_message_is_an_event);
+on_eras!(
+    [B, C, D]
+    a_promoted_inbox_row_comes_back_as_it_was,
+    an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time,
+    the_type_decides_whether_an_inbox_message_is_an_event,
+);
 
 async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     let original = Row::outbox()
@@ -337,6 +337,7 @@ async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabas
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_table() {
     let db = TestDatabase::new(Era::C).await;
     let whole = json!({"p": {"from": "the store"}, "h": []});

@@ -14,8 +14,8 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, Worker};
 
+on_every_era_and_e!(quick: a_retried_row_is_claimable_at_once);
 on_every_era_and_e!(
-    a_retried_row_is_claimable_at_once,
     a_row_that_another_one_blocks_is_not_said_to_run,
     a_retry_at_a_later_time_keeps_the_stream_waiting,
     a_row_at_the_cap_is_refused_and_would_die,
@@ -153,6 +153,7 @@ async fn reset_attempts_gives_a_row_at_the_cap_another_try(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn retry_gives_an_inbox_row_its_missing_state_row() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::D).await;

@@ -13,6 +13,7 @@ use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, Worker};
 
 on_every_era_and_e!(
+    quick:
     release_frees_what_a_vanished_instance_holds,
     release_refuses_a_live_lease_and_a_row_without_one,
 );

@@ -63,6 +63,7 @@ async fn a_requester_cannot_reach_another_service() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn row_security_cannot_be_bypassed_through_a_runner() {
     let team = Team::new().await;
     team.insert_dead_letters(2).await;
@@ -90,6 +91,7 @@ async fn row_security_cannot_be_bypassed_through_a_runner() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn grants_from_before_the_library_added_a_table_still_suffice() {
     let team = Team::new().await;
     let upgrade = template::upgrade_sql(SchemaShape::C, SchemaShape::Complete);
@@ -101,11 +103,13 @@ async fn grants_from_before_the_library_added_a_table_still_suffice() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_requester_and_a_runner_of_c641d06_keep_working() {
     assert_requester_and_runner_keep_working(Release::THIRD).await;
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_requester_and_a_runner_of_bb15ff6_keep_working() {
     assert_requester_and_runner_keep_working(Release::FOURTH).await;
 }
@@ -143,6 +147,7 @@ async fn assert_requester_and_runner_keep_working(release: Release) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn public_may_not_execute_a_trigger_function_that_runs_as_its_owner() {
     let db = TestDatabase::empty().await;
 

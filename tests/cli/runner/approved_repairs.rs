@@ -27,6 +27,7 @@ fn run_directly(team: &Team, args: &[&str]) -> Output {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_approved_compensation_holds_its_messages() {
     let (team, id) = strict_team(&sql_compensation_config()).await;
     let _runner = team.start_runner().await;
@@ -41,6 +42,7 @@ async fn an_approved_compensation_holds_its_messages() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_message_that_the_approver_did_not_see_is_not_held() {
     let (team, id) = strict_team(&sql_compensation_config()).await;
     let _runner = team.start_runner().await;
@@ -61,6 +63,7 @@ async fn a_message_that_the_approver_did_not_see_is_not_held() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_compensation_needs_approval_if_its_holds_do_and_break_glass_covers_them() {
     let (team, id) = strict_team(&sql_compensation_config()).await;
 
@@ -72,6 +75,7 @@ async fn a_compensation_needs_approval_if_its_holds_do_and_break_glass_covers_th
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_job_asks_once_for_the_approval_of_its_holds_and_then_goes_on() {
     let config = sql_compensation_config().replace("settle =", "repair = \"compensate\"\nsettle =");
     let (team, _) = strict_team(&config).await;
@@ -94,6 +98,7 @@ async fn a_job_asks_once_for_the_approval_of_its_holds_and_then_goes_on() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_requester_does_not_continue_a_repair_under_a_colleagues_approval() {
     let (db, id) = database_with_checkout("PAID").await;
     db.execute(

@@ -31,6 +31,7 @@ async fn wait_for_paused(team: &Team, count: usize) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_requester_can_stop_a_running_operation() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -51,6 +52,7 @@ async fn a_requester_can_stop_a_running_operation() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_colleague_sees_that_a_replay_is_paused_and_can_stop_it() {
     let team = Team::new().await;
     let colleague = create_role(&team.db, "", &["--requester"]).await;
@@ -85,6 +87,7 @@ async fn a_colleague_sees_that_a_replay_is_paused_and_can_stop_it() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_cancellation_ends_the_wait_for_a_canary() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -105,6 +108,7 @@ async fn a_cancellation_ends_the_wait_for_a_canary() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_colleague_cannot_cancel_a_plan_that_is_not_being_applied() {
     let team = Team::new().await;
     let colleague = create_role(&team.db, "", &["--requester"]).await;
@@ -137,6 +141,7 @@ async fn a_colleague_cannot_cancel_a_plan_that_is_not_being_applied() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_operation_is_cancelled_without_a_runner_and_nobody_takes_it_over() {
     for signal in [Signal::SIGTERM, Signal::SIGKILL] {
         let team = Team::new().await;
@@ -162,6 +167,7 @@ async fn an_operation_is_cancelled_without_a_runner_and_nobody_takes_it_over() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
     let team = Team::new().await;
     let runner = team.start_runner().await;
@@ -194,6 +200,7 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn paused_replays_block_no_other_role_and_free_their_slots_when_cancelled() {
     let team = Team::new().await;
     let other = create_role(&team.db, "", &["--requester"]).await;
@@ -222,6 +229,7 @@ async fn paused_replays_block_no_other_role_and_free_their_slots_when_cancelled(
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_request_that_waits_for_cron_can_be_looked_up_and_cancelled() {
     let team = Team::new().await;
     let once = |interval: &str| {

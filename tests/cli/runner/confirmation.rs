@@ -7,6 +7,7 @@ use crate::support::data::DeadLetter;
 use crate::support::row::Row;
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn only_what_the_preview_showed_as_ready_is_changed() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -31,6 +32,7 @@ async fn only_what_the_preview_showed_as_ready_is_changed() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_refused_item_stays_out_of_a_plan_that_runs_in_chunks() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -50,6 +52,7 @@ async fn a_refused_item_stays_out_of_a_plan_that_runs_in_chunks() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn declining_the_prompt_submits_nothing() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -69,6 +72,7 @@ async fn declining_the_prompt_submits_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_row_that_arrives_in_another_table_during_the_prompt_stays_unchanged() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -89,6 +93,7 @@ async fn a_row_that_arrives_in_another_table_during_the_prompt_stays_unchanged()
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_hold_during_the_prompt_is_not_overridden() {
     for selection in ["IDS", "--all", "--all --chunk 1"] {
         let team = Team::new().await;
@@ -110,6 +115,7 @@ async fn a_hold_during_the_prompt_is_not_overridden() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_override_that_was_granted_at_the_prompt_is_recorded_as_such() {
     for flags in [&[][..], &["--chunk", "1"]] {
         let team = Team::new().await;

@@ -7,6 +7,7 @@ use crate::support::command::Whizbang;
 use crate::support::screens::Screens;
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn monitoring_shows_the_runner_once_one_has_registered() {
     let team = Team::new().await;
     let run = |args: &[&str]| team.command(&team.requester, args).run();
@@ -65,6 +66,7 @@ async fn monitoring_shows_the_runner_once_one_has_registered() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_example_manifest_starts_a_production_runner() {
     let team = Team::new().await;
     let manifest = include_str!("../../../packaging/kubernetes/runner.yaml");

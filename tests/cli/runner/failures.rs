@@ -65,6 +65,7 @@ async fn assert_each_was_replayed_once(team: &Team) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn without_a_runner_nothing_is_left_to_run_later() {
     let team = Team::new().await;
     let id = team.insert_dead_letters(1).await.remove(0);
@@ -80,6 +81,7 @@ async fn without_a_runner_nothing_is_left_to_run_later() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_request_is_withdrawn_when_the_runner_turns_out_to_be_dead() {
     let team = Team::new().await;
     drop(team.start_runner().await);
@@ -99,6 +101,7 @@ async fn a_request_is_withdrawn_when_the_runner_turns_out_to_be_dead() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
     let team = Team::new().await;
 
@@ -142,6 +145,7 @@ async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_operation_continues_without_its_requester() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -156,6 +160,7 @@ async fn the_operation_continues_without_its_requester() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_second_runner_finishes_what_a_killed_one_started() {
     let team = Team::new().await;
     let first = team.start_runner().await;
@@ -180,6 +185,7 @@ async fn a_second_runner_finishes_what_a_killed_one_started() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
     let team = Team::new().await;
     let first = team.start_runner().await;
@@ -217,6 +223,7 @@ async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_runner_hands_over_at_once_when_it_is_terminated() {
     let team = Team::new().await;
     let first = team.start_runner().await;
@@ -260,6 +267,7 @@ async fn two_runners_execute_each_request_once() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_runner_reconnects_and_continues() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -302,6 +310,7 @@ async fn a_runner_works_through_a_transaction_pooler() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_runner_without_its_grants_says_which_it_needs() {
     let team = Team::new().await;
 
@@ -314,6 +323,7 @@ async fn a_runner_without_its_grants_says_which_it_needs() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_takeover_does_not_get_past_a_canary_that_failed() {
     let team = Team::new().await;
     team.insert_dead_letters(6).await;
@@ -322,6 +332,7 @@ async fn a_takeover_does_not_get_past_a_canary_that_failed() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_takeover_of_a_plan_does_not_start_another_canary() {
     let team = Team::new().await;
     team.insert_dead_letters(6).await;
@@ -375,6 +386,7 @@ async fn assert_canary_fails_between_runners(team: &Team, first: Process, change
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -411,6 +423,7 @@ async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_request_waits_for_a_free_connection_without_using_up_its_attempts() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -438,6 +451,7 @@ async fn a_request_waits_for_a_free_connection_without_using_up_its_attempts() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_runner_with_a_broken_configuration_says_so_until_it_is_fixed() {
     let team = Team::new().await;
     let dir = tempfile::tempdir().unwrap();
@@ -477,6 +491,7 @@ async fn a_runner_with_a_broken_configuration_says_so_until_it_is_fixed() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_request_that_is_still_reading_the_configuration_does_not_miss_sigterm() {
     let team = Team::new().await;
     let dir = tempfile::tempdir().unwrap();

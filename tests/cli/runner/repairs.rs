@@ -8,6 +8,7 @@ use crate::saga;
 use crate::support::row::Row;
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_requester_is_told_once_that_findings_are_not_recorded() {
     let (db, _) = saga::repair::database_with_checkout("PAID").await;
     let invariant = |name: &str| {
@@ -39,6 +40,7 @@ async fn a_requester_is_told_once_that_findings_are_not_recorded() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_repair_runs_with_the_runners_configuration() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let mut team = Team::for_database(db, &saga::repair::sql_compensation_config()).await;
@@ -65,6 +67,7 @@ async fn a_repair_runs_with_the_runners_configuration() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_applies_it() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let mut team = Team::for_database(db, &saga::repair::sql_compensation_config()).await;
@@ -94,6 +97,7 @@ async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_app
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_saga_that_changes_during_the_prompt_is_not_repaired() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let team = Team::for_database(db, &saga::repair::sql_compensation_config()).await;
@@ -125,6 +129,7 @@ async fn a_saga_that_changes_during_the_prompt_is_not_repaired() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_repair_that_the_runners_preview_refuses_is_not_submitted() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let config = saga::repair::sql_compensation_config();
@@ -154,6 +159,7 @@ fn with_keyed_probe(config: &str, dir: &std::path::Path) -> String {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn probes_run_only_on_the_runner_and_its_keys_stay_there() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -190,6 +196,7 @@ async fn probes_run_only_on_the_runner_and_its_keys_stay_there() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_terminated_runner_finishes_its_repair_and_hands_over_the_rest() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -213,6 +220,7 @@ async fn a_terminated_runner_finishes_its_repair_and_hands_over_the_rest() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_takeover_asks_the_participants_and_never_repeats_the_script() {
     for needs_approval in [false, true] {
         let (db, id) = saga::repair::database_with_checkout("PAID").await;

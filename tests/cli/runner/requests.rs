@@ -12,7 +12,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::triage::TriageScreen;
 
-on_newer_eras!(a_requested_replay_has_the_result_of_a_direct_one);
+on_newer_eras!(quick: a_requested_replay_has_the_result_of_a_direct_one);
 
 #[tokio::test]
 async fn a_requester_has_no_write_privilege_on_any_table() {
@@ -64,6 +64,7 @@ async fn a_requested_replay_has_the_result_of_a_direct_one(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_audit_log_names_the_requesters_role_and_the_runner() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -141,6 +142,7 @@ async fn every_kind_of_change_can_be_requested_and_undone() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn id_lists_are_read_on_the_requesters_side() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -158,6 +160,7 @@ async fn id_lists_are_read_on_the_requesters_side() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_local_time_is_in_the_requesters_time_zone() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -187,6 +190,7 @@ async fn a_local_time_is_in_the_requesters_time_zone() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_dry_run_checks_each_match_without_a_runner() {
     let team = Team::new().await;
     team.insert_dead_letters(3).await;
@@ -200,6 +204,7 @@ async fn a_dry_run_checks_each_match_without_a_runner() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_triage_screen_works_for_a_requester() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -224,6 +229,7 @@ async fn the_triage_screen_works_for_a_requester() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn on_the_triage_screen_only_another_role_is_offered_the_approval() {
     let team = Team::new().await;
     team.db
@@ -261,6 +267,7 @@ async fn on_the_triage_screen_only_another_role_is_offered_the_approval() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_request_that_needs_approval_waits_for_another_person() {
     let team = Team::new().await;
     team.db
@@ -295,6 +302,7 @@ async fn a_request_that_needs_approval_waits_for_another_person() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_plan_is_applied_only_when_its_requester_asks() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -328,6 +336,7 @@ async fn a_plan_is_applied_only_when_its_requester_asks() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn commands_that_need_direct_access_say_so() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -354,6 +363,7 @@ async fn commands_that_need_direct_access_say_so() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_requester_can_acknowledge_a_check() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;

@@ -27,6 +27,7 @@ async fn submit_and_get_reply(team: &Team, command: &Value) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_runner_refuses_what_the_command_line_would_not_send() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -100,6 +101,7 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_request_cannot_hide_which_operation_it_applies() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -149,6 +151,7 @@ async fn guards_apply_whatever_a_request_says_was_confirmed() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_runner_decides_which_environment_this_is() {
     let team = Team::new().await;
     let policy_sql = "INSERT INTO whizbang_operator.policy (action, environment, over_items) \
@@ -185,6 +188,7 @@ async fn the_runner_decides_which_environment_this_is() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_runner_without_an_environment_adopts_that_of_another() {
     let team = Team::new().await;
     team.db
@@ -208,6 +212,7 @@ async fn a_runner_without_an_environment_adopts_that_of_another() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_requester_cannot_silence_a_check_for_long() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -224,6 +229,7 @@ async fn a_requester_cannot_silence_a_check_for_long() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_requester_controls_only_their_own_requests() {
     let team = Team::new().await;
     let other = create_role(&team.db, "", &["--requester"]).await;
@@ -279,6 +285,7 @@ async fn a_requester_controls_only_their_own_requests() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn one_role_cannot_flood_the_runner() {
     let team = Team::new().await;
     team.command(&team.runner, &["runner", "--once"])
@@ -302,6 +309,7 @@ async fn one_role_cannot_flood_the_runner() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_limit_of_open_requests_cannot_be_raced() {
     let team = Team::new().await;
     team.command(&team.runner, &["runner", "--once"])
@@ -341,6 +349,7 @@ async fn the_limit_of_open_requests_cannot_be_raced() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_claimed_name_does_not_redirect_somebody_elses_undo() {
     let team = Team::new().await;
     let bob = create_role(&team.db, "", &["--requester"]).await;

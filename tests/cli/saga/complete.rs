@@ -105,6 +105,7 @@ async fn completing_a_saga_needs_approval() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_compensation_warns_if_the_saga_could_be_completed_or_is_about_to_be() {
     let (db, id) = database_with_checkout("WAITING").await;
     let warnings = || {
@@ -135,6 +136,7 @@ async fn a_compensation_warns_if_the_saga_could_be_completed_or_is_about_to_be()
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn reconcile_warns_before_it_makes_a_planned_completion_obsolete() {
     let (db, id) = database_with_checkout("WAITING").await;
     let operation = plan_completion(&db, &id).await;
@@ -151,6 +153,7 @@ async fn reconcile_warns_before_it_makes_a_planned_completion_obsolete() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_approval_covers_only_the_saga_version_that_was_planned() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("WAITING").await;
@@ -168,6 +171,7 @@ async fn an_approval_covers_only_the_saga_version_that_was_planned() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_approval_does_not_cover_a_saga_that_changed_without_a_new_version() {
     let (db, id) = database_with_checkout("WAITING").await;
     let operation = plan_and_approve(&db, &id).await;
@@ -185,6 +189,7 @@ async fn an_approval_does_not_cover_a_saga_that_changed_without_a_new_version() 
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
     for is_too_late in [false, true] {
         let (db, id) = database_with_checkout("PAID").await;
@@ -254,6 +259,7 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("WAITING").await;
@@ -276,6 +282,7 @@ async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn break_glass_completes_a_saga_without_approval_and_is_recorded() {
     let (db, id) = database_with_checkout("WAITING").await;
     run(
@@ -295,6 +302,7 @@ async fn break_glass_completes_a_saga_without_approval_and_is_recorded() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_compensation_needs_approval_if_the_policy_requires_it() {
     let (db, id) = database_with_checkout("PAID").await;
     let set = [
@@ -359,6 +367,7 @@ async fn count_refunds(db: &TestDatabase) -> i64 {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_job_that_needs_approval_repairs_nothing() {
     let mut screens = Screens::new();
     let (db, _) = database_with_checkout("PAID").await;

@@ -11,7 +11,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_two_eras!(only_abandoned_unwatched_and_motionless_sagas_are_stuck);
+on_two_eras!(quick: only_abandoned_unwatched_and_motionless_sagas_are_stuck);
 
 const TICK: &str = "Whizbang.Sagas.SagaCompletionWatchdogTickEvent, Whizbang.Sagas";
 
@@ -183,6 +183,7 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn show_counts_the_items_and_names_what_blocks_them() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
@@ -238,6 +239,7 @@ async fn show_counts_the_items_and_names_what_blocks_them() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_configured() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
@@ -321,6 +323,7 @@ fn show(db: &TestDatabase, saga: Uuid) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_saga_has_ended_once_it_is_rolled_back_or_its_completion_is_dispatched() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
@@ -371,6 +374,7 @@ async fn a_saga_has_ended_once_it_is_rolled_back_or_its_completion_is_dispatched
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn each_kind_of_stuck_saga_gets_advice_that_can_be_followed() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
@@ -414,6 +418,7 @@ async fn each_kind_of_stuck_saga_gets_advice_that_can_be_followed() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_large_saga_is_not_stuck_before_its_first_tick() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
@@ -434,6 +439,7 @@ async fn a_large_saga_is_not_stuck_before_its_first_tick() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_registry_names_further_tables_and_a_configured_query_wins() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.execute(
@@ -484,6 +490,7 @@ async fn the_registry_names_further_tables_and_a_configured_query_wins() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn unreadable_or_locked_read_models_break_nothing() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;

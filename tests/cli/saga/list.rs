@@ -14,6 +14,7 @@ fn saga_ids(rows: &[Value]) -> Vec<String> {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
     let db = database().await;
     checkout(1, "PAID").times("-3h", "-1m").insert(&db).await;
@@ -77,6 +78,7 @@ async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_saga_shows_what_the_query_gives_and_null_for_what_it_does_not() {
     let db = database().await;
     checkout(1, "COMPENSATION_FAILED")
@@ -112,6 +114,7 @@ async fn a_saga_shows_what_the_query_gives_and_null_for_what_it_does_not() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn states_and_standings_narrow_the_list() {
     let db = database().await;
     for (n, state) in [
@@ -149,6 +152,7 @@ async fn states_and_standings_narrow_the_list() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_value_that_cannot_be_read_is_reported_and_hides_no_saga() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -168,6 +172,7 @@ query = """SELECT 1 AS saga_id, 'soon' AS deadline, '2026-11-30 12:00'::timestam
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_failing_query_does_not_hide_the_other_sagas() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -203,6 +208,7 @@ async fn a_configured_query_is_read_only_and_has_its_own_timeout() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_configured_query_may_read_tables_named_like_our_own_subqueries() {
     let db = database().await;
     db.execute("CREATE TABLE orders_svc.events AS SELECT 'mine' AS saga_id")
@@ -218,6 +224,7 @@ async fn a_configured_query_may_read_tables_named_like_our_own_subqueries() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn without_a_saga_in_the_configuration_the_error_says_what_to_write() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -231,6 +238,7 @@ async fn without_a_saga_in_the_configuration_the_error_says_what_to_write() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_saga_section_applies_only_to_its_profiles() {
     let db = database().await;
     checkout(1, "PAID").insert(&db).await;

@@ -61,6 +61,7 @@ async fn a_statement_answers_with_one_row() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_statement_that_says_neither_yes_nor_no_is_unknown() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -99,6 +100,7 @@ async fn a_statement_that_says_neither_yes_nor_no_is_unknown() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_command_answers_with_exit_0_and_json_and_everything_else_is_unknown() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -127,6 +129,7 @@ async fn a_command_answers_with_exit_0_and_json_and_everything_else_is_unknown()
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_probe_that_is_not_configured_is_an_error() {
     let db = database().await;
     let id = checkout(1, "PAID").insert(&db).await;

@@ -11,7 +11,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-on_two_eras!(messages_of_closed_sagas_stay_dead);
+on_two_eras!(quick: messages_of_closed_sagas_stay_dead);
 
 const INCLUDE: &str = "--include-closed-sagas";
 
@@ -117,6 +117,7 @@ fn unreadable_configurations() -> [(String, i32, &'static str); 4] {
 // If a guard cannot read what it needs, the change fails, whether it came from ids, a filter or an
 // earlier plan.
 #[tokio::test]
+#[ignore = "full suite"]
 async fn unreadable_sagas_stop_the_replay() {
     let db = database().await;
     checkout(1, "COMPENSATING").insert(&db).await;
@@ -182,6 +183,7 @@ async fn unreadable_sagas_stop_the_replay() {
 
 // Replay hands some inbox messages to the service, which would run them regardless of the saga.
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
     let db = database().await;
     let stream: Uuid = checkout(1, "COMPENSATING")
@@ -223,6 +225,7 @@ async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_metadata_path_also_identifies_the_saga() {
     let db = database().await;
     db.execute(
@@ -244,6 +247,7 @@ async fn a_metadata_path_also_identifies_the_saga() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_message_that_a_compensation_holds_stays_dead_while_the_service_knows_nothing_of_it() {
     let (db, id) = database_with_checkout("PAID").await;
     db.insert(Row::outbox().stream(id.parse().unwrap())).await;

@@ -87,6 +87,7 @@ async fn a_report_shows_success_durations_late_sagas_and_money_at_risk() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_report_groups_by_start_time_and_since_never_hides_open_sagas() {
     let db = database().await;
     checkout(1, "COMPLETED")

@@ -42,6 +42,7 @@ async fn lists_show_the_money_and_put_a_failed_compensation_first() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_id_is_short_only_if_every_kind_of_saga_was_read() {
     let (db, id) = database_with_checkout("PAID").await;
 
@@ -70,6 +71,7 @@ async fn a_saga_is_shown_with_what_holds_it_up() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_repair_names_its_amount_before_and_after() {
     let (db, id) = database_with_checkout("PAID").await;
     let without_amount = checkout(2, "PAID").insert(&db).await;
@@ -86,6 +88,7 @@ async fn a_repair_names_its_amount_before_and_after() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn stuck_suggests_no_repair_for_sagas_that_the_filter_excludes() {
     let db = database().await;
     checkout(1, "PAID").times("-3h", "-2h").insert(&db).await;

@@ -109,6 +109,7 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn findings_are_on_the_timeline() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -154,6 +155,7 @@ async fn findings_are_on_the_timeline() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn completion_names_the_missing_steps() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -169,6 +171,7 @@ async fn completion_names_the_missing_steps() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn messages_are_found_by_their_metadata() {
     let db = database().await;
     db.execute(
@@ -196,6 +199,7 @@ async fn messages_are_found_by_their_metadata() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn unknown_sagas_and_unreadable_steps_are_reported() {
     let db = database().await;
     let id = checkout(1, "PAID").insert(&db).await;

@@ -12,9 +12,9 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
+on_two_eras!(quick: an_unknown_id_is_not_reported_as_unblocked);
 on_two_eras!(
     any_id_leads_to_its_stream,
-    an_unknown_id_is_not_reported_as_unblocked,
     a_table_in_which_the_stream_is_not_blocked_is_only_mentioned,
     commands_name_the_schema_that_was_given,
     the_where_flag_leads_from_an_order_to_its_stream,
@@ -204,6 +204,7 @@ async fn the_where_flag_leads_from_an_order_to_its_stream(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn streams_are_explained_without_dead_letters() {
     let db = TestDatabase::new(Era::A).await;
     let stream = Uuid::now_v7();

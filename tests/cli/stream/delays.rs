@@ -13,7 +13,7 @@ use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era};
 
 on_every_era!(a_message_that_starves_the_inbox_is_named);
-on_eras!([era_c C, era_d D, era_e_plus EPlus] messages_that_are_late_to_be_grouped_are_named);
+on_eras!([C, D, EPlus] messages_that_are_late_to_be_grouped_are_named);
 
 async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {
     let mut screens = Screens::new();
@@ -86,6 +86,7 @@ fn mentioned_by(db: &TestDatabase, message: Uuid, words: &str) -> [bool; 4] {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn messages_that_wait_for_their_commit_sequence_are_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;
@@ -118,6 +119,7 @@ async fn messages_that_wait_for_their_commit_sequence_are_named() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn partitions_without_a_live_owner_are_named() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;

@@ -13,9 +13,9 @@ use crate::support::era::Era;
 use crate::support::message::{BrokerImport, Message};
 use crate::support::row::Row;
 
+on_eras!([EPlus] quick: dead_letters_and_saved_rows_of_purged_streams_are_deleted);
 on_eras!(
-    [era_e_plus EPlus]
-    dead_letters_and_saved_rows_of_purged_streams_are_deleted,
+    [EPlus]
     a_stream_that_was_not_purged_is_not_erased,
     an_erasure_can_be_planned,
 );
@@ -149,6 +149,7 @@ async fn an_erasure_can_be_planned(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_import_is_erased_with_the_stream_that_its_envelope_names() {
     let db = TestDatabase::new(Era::EPlus).await;
     let [message] = Message::events();

@@ -19,10 +19,7 @@ on_two_eras!(
     an_inbox_runs_past_a_parked_row,
     each_cause_of_an_inbox_row_is_reported_in_words
 );
-on_eras!(
-    [era_d D, era_e E, era_e_plus EPlus]
-    a_message_that_starves_the_inbox_is_named_with_its_remedy,
-);
+on_eras!([D, E, EPlus] a_message_that_starves_the_inbox_is_named_with_its_remedy);
 
 /// The delivery guarantee of a schedule whose occurrences are delivered at most once.
 const AT_MOST_ONCE: i32 = 1;
@@ -107,6 +104,7 @@ async fn an_inbox_runs_past_a_parked_row(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_inbox_row_without_state_is_never_claimed_until_retried() {
     let db = TestDatabase::new(Era::D).await;
     let mut worker = Worker::start(&db).await;
@@ -129,6 +127,7 @@ async fn an_inbox_row_without_state_is_never_claimed_until_retried() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any() {
     let db = TestDatabase::new(Era::D).await;
     let mut worker = Worker::start(&db).await;

@@ -13,10 +13,10 @@ use crate::support::message::{Message, MessageKind};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
+on_era_e!(quick: a_stream_that_is_promoted_whole_returns_in_order);
 on_era_e!(
     a_parked_event_blocks_its_stream_and_every_report_says_so,
     an_event_that_was_overtaken_returns_only_with_a_flag,
-    a_stream_that_is_promoted_whole_returns_in_order,
     a_stored_event_blocks_nothing,
     followers_that_wait_with_a_lease_are_promoted_with_their_head,
     stored_events_that_died_together_are_requeued_directly,
@@ -206,6 +206,7 @@ async fn a_stored_event_blocks_nothing(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_event_that_its_stream_refused_never_ran() {
     let db = TestDatabase::new(Era::EPlus).await;
     let mut screens = Screens::new();

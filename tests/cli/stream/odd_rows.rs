@@ -80,6 +80,7 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_where_flag_says_when_it_hits_its_limit() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;

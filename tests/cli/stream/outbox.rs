@@ -16,8 +16,8 @@ use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 use crate::{on_eras, on_two_eras};
 
+on_two_eras!(quick: a_parked_outbox_row_blocks_its_followers);
 on_two_eras!(
-    a_parked_outbox_row_blocks_its_followers,
     a_retrying_outbox_row_blocks_until_its_time,
     further_blockers_keep_blocking,
     a_mere_lease_does_not_block_an_outbox,
@@ -25,7 +25,7 @@ on_two_eras!(
     an_at_most_once_occurrence_names_its_schedule,
     a_row_without_stream_is_never_blocked,
 );
-on_eras!([era_c C, era_d D] a_row_that_waits_to_be_grouped_blocks_in_era_c_alone);
+on_eras!([C, D] a_row_that_waits_to_be_grouped_blocks_in_era_c_alone);
 
 async fn a_parked_outbox_row_blocks_its_followers(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
@@ -309,6 +309,7 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_head_is_shown_even_when_counting_runs_into_its_limit() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;

@@ -82,6 +82,7 @@ async fn the_list_leads_to_the_stuck_stream_and_its_remedies() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_stuck_order_is_found_listed_and_traced() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -102,6 +103,7 @@ async fn a_stuck_order_is_found_listed_and_traced() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_id_that_is_only_in_the_event_store_stays_whole() {
     let db = TestDatabase::new(Era::C).await;
     let stream = Uuid::now_v7();
@@ -116,6 +118,7 @@ async fn an_id_that_is_only_in_the_event_store_stays_whole() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_service_without_dead_letters_is_not_said_to_dead_letter() {
     let db = TestDatabase::new(Era::A).await;
     db.insert(Row::live_instance()).await;

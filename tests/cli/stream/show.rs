@@ -12,10 +12,8 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 
-on_two_eras!(
-    a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them,
-    the_states_shown_are_what_a_claim_takes,
-);
+on_two_eras!(quick: a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them);
+on_two_eras!(the_states_shown_are_what_a_claim_takes);
 
 async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: TestDatabase) {
     let stream = Uuid::now_v7();

@@ -7,10 +7,8 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era_and_e!(
-    a_bare_undo_takes_the_last_change_of_the_same_actor,
-    undo_stops_at_a_change_that_cannot_be_undone,
-);
+on_every_era_and_e!(quick: a_bare_undo_takes_the_last_change_of_the_same_actor);
+on_every_era_and_e!(undo_stops_at_a_change_that_cannot_be_undone);
 
 async fn a_bare_undo_takes_the_last_change_of_the_same_actor(db: TestDatabase) {
     let mut screens = Screens::new();

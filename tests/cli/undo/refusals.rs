@@ -17,10 +17,13 @@ use crate::support::worker::Worker;
 use crate::{on_every_era, on_two_eras};
 
 on_two_eras!(
-    an_edit_or_import_that_changed_since_is_not_undone,
-    rows_that_changed_since_are_skipped_and_reported,
+    quick:
     an_undo_that_would_run_a_message_twice_is_refused,
     an_operation_is_undone_once,
+);
+on_two_eras!(
+    an_edit_or_import_that_changed_since_is_not_undone,
+    rows_that_changed_since_are_skipped_and_reported,
     what_cannot_be_undone_is_refused,
 );
 on_every_era!(a_row_that_a_worker_touched_stays_in_its_table);

@@ -14,6 +14,7 @@ use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::{on_every_era, on_every_era_and_e};
 
+on_every_era!(quick: an_undone_replay_leaves_every_table_as_it_was);
 on_every_era!(
     an_undone_edit_leaves_every_table_as_it_was,
     a_dead_letter_that_the_service_deleted_is_recreated,
@@ -23,10 +24,9 @@ on_every_era_and_e!(
     an_undone_decision_leaves_every_table_as_it_was,
     an_undone_import_leaves_every_table_as_it_was,
     an_undone_sweep_leaves_every_table_as_it_was,
+    an_undone_change_of_work_rows_leaves_every_table_as_it_was,
+    an_undone_promote_leaves_every_table_as_it_was,
 );
-on_every_era_and_e!(slow: an_undone_change_of_work_rows_leaves_every_table_as_it_was);
-on_every_era_and_e!(slow: an_undone_promote_leaves_every_table_as_it_was);
-on_every_era!(an_undone_replay_leaves_every_table_as_it_was);
 
 /// Asserts that a change has an effect, and that undoing it leaves no trace.
 async fn assert_undo_restores(db: &TestDatabase, args: &[&str]) {
@@ -413,6 +413,7 @@ async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_undo_needs_no_dead_letters() {
     let db = TestDatabase::new(Era::A).await;
     let id = db.insert(Row::outbox()).await.to_string();

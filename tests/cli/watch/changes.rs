@@ -72,6 +72,7 @@ async fn a_key_runs_the_command_in_a_dialog_and_can_be_undone() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_key_that_its_command_would_refuse_is_not_offered() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(Row::live_instance()).await;
@@ -91,6 +92,7 @@ async fn a_key_that_its_command_would_refuse_is_not_offered() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn in_production_the_dialog_has_the_same_guards_as_the_prompt() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(Row::live_instance()).await;
@@ -121,6 +123,7 @@ async fn in_production_the_dialog_has_the_same_guards_as_the_prompt() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_typed_command_prints_into_a_dialog_unless_the_screen_is_read_only() {
     let db = TestDatabase::new(Era::C).await;
     insert_blocked_stream(&db).await;
@@ -149,6 +152,7 @@ async fn a_typed_command_prints_into_a_dialog_unless_the_screen_is_read_only() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_dead_letter_on_hold_shows_why_before_any_key_is_pressed() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(Row::live_instance()).await;

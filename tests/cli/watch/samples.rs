@@ -10,7 +10,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_two_eras!(samples_show_totals_arrivals_and_departures);
+on_two_eras!(quick: samples_show_totals_arrivals_and_departures);
 
 async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
     let stream = insert_blocked_stream(&db).await;
@@ -65,6 +65,7 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn without_a_terminal_watch_can_only_print_samples() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;

@@ -28,6 +28,7 @@ fn assert_terminal_is_restored(output: &Output) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_screen_follows_what_happens() {
     let db = TestDatabase::new(Era::C).await;
     let screen = open_screen(&db, &[]);
@@ -41,6 +42,7 @@ async fn the_screen_follows_what_happens() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_terminal_is_restored_on_every_exit() {
     let db = TestDatabase::new(Era::C).await;
     insert_blocked_stream(&db).await;
@@ -66,6 +68,7 @@ async fn the_terminal_is_restored_on_every_exit() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_signal_does_not_hide_what_was_changed() {
     let db = TestDatabase::new(Era::C).await;
     insert_blocked_stream(&db).await;
@@ -96,6 +99,7 @@ async fn pasted_text_is_not_taken_for_keys() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn keys_work_while_the_database_is_slow() {
     let db = TestDatabase::new(Era::C).await;
     insert_blocked_stream(&db).await;
@@ -123,6 +127,7 @@ async fn keys_work_while_the_database_is_slow() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_server_that_goes_away_is_reported_on_the_screen() {
     let db = TestDatabase::on_private_server(Era::C).await;
     let screen = open_screen(&db, &[]);

@@ -20,7 +20,7 @@ use crate::support::seeds::{generate, seeds};
 /// The number of scenarios for each era. It is small because most steps start a process.
 const RUNS: u64 = 4;
 
-on_every_era_and_e!(requeued_messages_arrive_in_order_and_whole);
+on_every_era_and_e!(quick: requeued_messages_arrive_in_order_and_whole);
 
 async fn requeued_messages_arrive_in_order_and_whole(db: TestDatabase) {
     let mut requeued_count = 0;

@@ -11,6 +11,7 @@ use crate::support::row::{Row, time};
 use crate::{on_eras, on_every_era_and_e};
 
 on_every_era_and_e!(
+    quick:
     a_scheduled_row_blocks_its_stream,
     rows_with_equal_times_do_not_block_each_other,
     nothing_blocks_an_inbox_row,
@@ -21,8 +22,8 @@ on_every_era_and_e!(
     an_urgent_inbox_row_without_stream_stops_the_inbox_from_d_on,
     maintenance_deletes_what_is_parked_in_the_inbox,
 );
-on_eras!([era_d D, era_e E, era_e_plus EPlus] an_inbox_row_without_state_is_lost_when_it_is_moved);
-on_eras!([era_e_plus EPlus] a_row_without_position_comes_last);
+on_eras!([D, E, EPlus] quick: an_inbox_row_without_state_is_lost_when_it_is_moved);
+on_eras!([EPlus] quick: a_row_without_position_comes_last);
 
 async fn a_scheduled_row_blocks_its_stream(db: TestDatabase) {
     let mut scene = Scene::new(db).await;

@@ -11,6 +11,7 @@ use crate::support::row::Row;
 use crate::{on_eras, on_every_era_and_e};
 
 on_every_era_and_e!(
+    quick:
     a_dead_letter_is_due_at_once_and_comes_back,
     a_message_that_is_already_queued_is_not_inserted_again,
     an_inbox_message_comes_back_through_its_function_until_d,
@@ -22,7 +23,7 @@ on_every_era_and_e!(
     a_message_that_is_dead_lettered_again_has_two_dead_letters,
     a_message_that_must_run_only_once_comes_back_parked_from_e_on,
 );
-on_eras!([era_e_plus EPlus] a_recovered_message_can_be_given_its_place);
+on_eras!([EPlus] quick: a_recovered_message_can_be_given_its_place);
 
 async fn a_dead_letter_is_due_at_once_and_comes_back(db: TestDatabase) {
     let mut scene = Scene::new(db).await;

@@ -10,6 +10,7 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
 on_era_e!(
+    quick:
     a_dead_letter_recovers_until_its_message_is_done,
     changing_a_recovering_dead_letter_breaks_the_link,
     the_sweep_breaks_the_link_and_the_message_runs_twice,

@@ -12,11 +12,14 @@ use crate::support::screens::Screens;
 use crate::{on_every_era, on_two_eras};
 
 on_two_eras!(
+    quick:
+    a_dry_run_changes_nothing_and_lists_the_flags_that_are_needed,
+    an_expectation_that_is_not_met_changes_nothing,
+);
+on_two_eras!(
     usage_comes_before_approval_and_approval_before_refusals,
     one_unknown_id_among_good_ones_is_partial_and_totals_add_up,
     a_row_outcome_fits_the_terminal_width,
-    a_dry_run_changes_nothing_and_lists_the_flags_that_are_needed,
-    an_expectation_that_is_not_met_changes_nothing,
     a_dry_run_checks_the_expectation,
     reason_and_ticket_of_the_incident_come_from_the_environment,
     ids_of_a_list_feed_a_change,
@@ -251,6 +254,7 @@ async fn reason_and_ticket_of_the_incident_come_from_the_environment(db: TestDat
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn control_characters_and_nul_are_refused() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;

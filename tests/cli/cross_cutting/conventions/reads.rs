@@ -11,9 +11,12 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 on_two_eras!(
+    quick:
     every_format_carries_the_same_rows,
-    an_empty_list_succeeds_without_fail_if_empty,
     pages_follow_each_other_without_gap_or_repetition,
+);
+on_two_eras!(
+    an_empty_list_succeeds_without_fail_if_empty,
     the_error_for_a_too_small_number_names_the_minimum,
     a_list_fits_the_terminal_and_is_whole_in_a_pipe,
     an_unknown_id_exits_6_alone_and_3_among_known_ones,

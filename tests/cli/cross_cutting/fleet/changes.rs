@@ -85,6 +85,7 @@ async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
     let mut shop = Shop::new().await;
     add_billing_service(&shop.orders).await;
@@ -132,6 +133,7 @@ async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_change_of_an_operation_finds_the_service_that_has_it() {
     let shop = Shop::new().await;
     shop.payments
@@ -159,6 +161,7 @@ async fn a_change_of_an_operation_finds_the_service_that_has_it() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_edit_opens_no_editor_shows_no_value_and_records_no_look() {
     let shop = Shop::new().await;
     let letter = shop
@@ -188,6 +191,7 @@ async fn an_edit_opens_no_editor_shows_no_value_and_records_no_look() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_repair_starts_no_program() {
     let mut shop = Shop::new().await;
     let dir = tempfile::tempdir().unwrap();
@@ -207,6 +211,7 @@ async fn a_repair_starts_no_program() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn on_a_terminal_it_asks_nothing() {
     let shop = Shop::new().await;
     shop.orders

@@ -10,6 +10,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_list_has_one_order_and_one_cursor_even_if_rows_tie() {
     let shop = Shop::new().await;
     let id = Uuid::from_u128;
@@ -138,6 +139,7 @@ async fn every_read_names_the_database_that_fails_and_shows_the_others() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn found_means_in_any_database_and_empty_means_in_all() {
     let shop = Shop::new().await;
     let stream = Uuid::now_v7();
@@ -157,6 +159,7 @@ async fn found_means_in_any_database_and_empty_means_in_all() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn sagas_are_listed_from_the_services_that_have_them() {
     let mut shop = Shop::new().await;
     shop.config += "[saga.checkout]\nterminal = ['DONE']\nsla = '30m'\n\
@@ -175,6 +178,7 @@ async fn sagas_are_listed_from_the_services_that_have_them() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn databases_are_queried_concurrently() {
     let shop = Shop::new().await;
     let mut holders = Vec::new();
@@ -202,6 +206,7 @@ async fn databases_are_queried_concurrently() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_server_that_hangs_holds_back_no_other() {
     let mut shop = Shop::new().await;
     let letter = shop.payments.insert(DeadLetter::outbox()).await;
@@ -267,6 +272,7 @@ async fn check_and_metrics_tell_the_profiles_apart() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn one_error_in_several_services_is_one_group_even_if_it_is_the_largest_in_none() {
     let shop = Shop::new().await;
     for (db, own) in [
@@ -306,6 +312,7 @@ async fn one_error_in_several_services_is_one_group_even_if_it_is_the_largest_in
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn each_verdict_of_a_report_names_its_profile() {
     let mut screens = Screens::new();
     let shop = Shop::new().await;

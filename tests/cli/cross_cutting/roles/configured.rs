@@ -62,6 +62,7 @@ async fn database() -> TestDatabase {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_operator_can_check_replay_and_repair() {
     let db = database().await;
     let operator = Role::new(&db, CONFIG, OPERATOR).await;
@@ -91,6 +92,7 @@ async fn an_operator_can_check_replay_and_repair() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_reader_gets_only_what_the_queries_read() {
     let db = database().await;
     let reader = Role::new(&db, CONFIG, READER).await;
@@ -114,6 +116,7 @@ async fn a_reader_gets_only_what_the_queries_read() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn doctor_prints_the_grants_that_a_new_saga_needs() {
     let db = database().await;
     let operator = Role {

@@ -154,6 +154,7 @@ async fn an_operator_of_1f0b279_keeps_working() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_operator_of_c641d06_keeps_working() {
     assert_operator_needs_no_new_grants(Release::THIRD).await;
 }
@@ -183,11 +184,13 @@ async fn a_reader_of_1f0b279_keeps_working() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_reader_of_c641d06_keeps_working() {
     assert_reader_needs_no_new_grants(Release::THIRD).await;
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_reader_of_bb15ff6_keeps_working() {
     assert_reader_needs_no_new_grants(Release::FOURTH).await;
 }
@@ -201,16 +204,19 @@ async fn assert_reader_needs_no_new_grants(release: Release) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_approver_of_1f0b279_keeps_working() {
     assert_approver_keeps_working(Release::SECOND).await;
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_approver_of_c641d06_keeps_working() {
     assert_approver_keeps_working(Release::THIRD).await;
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_approver_of_bb15ff6_keeps_working() {
     assert_approver_keeps_working(Release::FOURTH).await;
 }

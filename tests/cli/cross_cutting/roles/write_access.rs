@@ -27,6 +27,7 @@ fn is_listed(findings: &[Value], check: &str, role: &Role<'_>) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_requester_that_can_write_gets_a_warning() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -83,6 +84,7 @@ async fn a_requester_that_can_write_gets_a_warning() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_reader_that_can_delete_shared_dead_letters_gets_a_warning() {
     let db = TestDatabase::new(Era::B).await;
     let reader = Role::new(&db, "", READER).await;
@@ -99,6 +101,7 @@ async fn a_reader_that_can_delete_shared_dead_letters_gets_a_warning() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn each_role_is_listed_for_what_it_can_do() {
     const CHECKS: [&str; 4] = ["writers", "approvers", "requesters", "runners"];
 

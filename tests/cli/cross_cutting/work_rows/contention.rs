@@ -13,10 +13,13 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 on_every_era_and_e!(
+    quick:
     two_operators_at_one_row_move_it_once,
+    killed_in_the_middle_leaves_nothing_half_done,
+);
+on_every_era_and_e!(
     a_dead_letter_that_arrives_during_the_wait_is_left_alone,
     a_row_that_a_worker_locks_is_waited_for_or_skipped,
-    killed_in_the_middle_leaves_nothing_half_done,
     a_dry_run_of_a_locked_row_shows_only_the_plan,
     a_commit_that_the_server_refuses_is_recorded_as_failed,
 );

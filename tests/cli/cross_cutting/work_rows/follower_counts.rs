@@ -11,7 +11,7 @@ use crate::{on_eras, on_two_eras};
 
 on_two_eras!(a_count_that_is_too_large_is_unknown);
 // This test is slow, so it runs on only two eras.
-on_eras!([era_c C, era_e_plus EPlus] a_count_that_takes_over_half_a_second_is_unknown);
+on_eras!([C, EPlus] a_count_that_takes_over_half_a_second_is_unknown);
 
 /// Makes `now()`, which the counts call, outlast their timeout. Other statements keep their speed.
 const SLOW_COUNTS: &str = "

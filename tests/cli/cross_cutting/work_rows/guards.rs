@@ -22,10 +22,9 @@ const VERBS: [&[&str]; 5] = [
     &["release"],
 ];
 
+on_every_era_and_e!(quick: at_most_once_occurrences_need_their_own_flag);
 on_every_era_and_e!(
     finished_rows_are_left_alone,
-    rows_of_a_live_instance_need_steal,
-    at_most_once_occurrences_need_their_own_flag,
     an_id_in_two_tables_needs_the_table,
     a_refusal_that_no_flag_helps_names_none,
     a_dead_letter_id_gets_the_right_command,
@@ -33,6 +32,7 @@ on_every_era_and_e!(
     a_dry_run_changes_nothing_and_names_the_flags,
     unknown_and_malformed_ids_do_not_stop_the_rest,
     approval_and_usage_come_first_and_leave_no_record,
+    rows_of_a_live_instance_need_steal,
 );
 
 fn command_line<'a>(verb: &[&'a str], id: &'a str, flags: &[&'a str]) -> Vec<&'a str> {
@@ -386,6 +386,7 @@ async fn approval_and_usage_come_first_and_leave_no_record(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_reason_that_lost_its_quotes_is_refused() {
     let db = TestDatabase::new(Era::C).await;
     let id = text(db.insert(Row::outbox()).await);
@@ -417,6 +418,7 @@ async fn a_reason_that_lost_its_quotes_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
     let mut screens = Screens::new();
     for era in [Era::C, Era::D] {
@@ -465,6 +467,7 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_operation_records_only_the_table_that_the_operator_named() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(Row::outbox()).await;

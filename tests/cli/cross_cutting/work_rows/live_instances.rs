@@ -12,9 +12,9 @@ use crate::support::operator::only_grants;
 use crate::support::row::{Row, time};
 
 on_two_eras!(
-    a_row_of_an_instance_that_the_service_calls_alive_is_left_alone,
     without_the_function_the_window_of_the_instance_counts,
     liveness_is_not_guessed_if_the_function_fails,
+    a_row_of_an_instance_that_the_service_calls_alive_is_left_alone,
 );
 
 const VERBS: [&[&str]; 4] = [

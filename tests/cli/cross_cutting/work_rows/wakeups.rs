@@ -18,7 +18,7 @@ on_two_eras!(
     the_owner_of_the_stream_is_notified,
     promoting_a_row_that_blocks_nothing_notifies_no_worker,
 );
-on_eras!([era_d D, era_e E, era_e_plus EPlus] what_the_service_queued_is_sent_after_the_commit);
+on_eras!([D, E, EPlus] what_the_service_queued_is_sent_after_the_commit);
 
 /// Listens for notifications to some instances.
 struct Wakeups {

@@ -9,10 +9,8 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
 
-on_two_eras!(
-    a_given_up_dead_letter_needs_override_disposition,
-    the_row_before_can_be_restored_from_the_record,
-);
+on_two_eras!(quick: the_row_before_can_be_restored_from_the_record);
+on_two_eras!(a_given_up_dead_letter_needs_override_disposition);
 
 async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     let mut screens = Screens::new();
@@ -69,6 +67,7 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn shared_dead_letters_of_several_services_have_no_known_owner() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::B).await;

@@ -13,10 +13,10 @@ use crate::support::services::add_billing_service;
 
 on_two_eras!(
     an_occurrence_that_runs_at_most_once_is_kept_from_the_service,
-    what_the_service_would_run_twice_is_not_handed_over,
     an_earlier_recovery_does_not_prevent_a_handover,
     another_services_dead_letter_is_not_handed_to_this_one,
     handing_over_a_dead_letter_of_unknown_owner_needs_assume_own,
+    what_the_service_would_run_twice_is_not_handed_over,
 );
 
 async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestDatabase) {
@@ -67,6 +67,7 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
     let db = TestDatabase::new(Era::EPlus).await;
     let message = Uuid::now_v7();
@@ -92,6 +93,7 @@ async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn one_change_revives_only_the_newest_dead_letter_of_a_message() {
     for verb in ["unhold", "retry-by-service"] {
         let db = TestDatabase::new(Era::EPlus).await;

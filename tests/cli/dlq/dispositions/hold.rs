@@ -12,8 +12,8 @@ use crate::support::era::Era;
 use crate::support::screens::Screens;
 use crate::{on_every_era, on_two_eras};
 
+on_two_eras!(quick: a_hold_outlasts_deploys);
 on_two_eras!(
-    a_hold_outlasts_deploys,
     only_one_of_two_concurrent_holds_succeeds,
     a_locked_dead_letter_is_a_conflict,
 );

@@ -6,7 +6,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
-on_two_eras!(notes_are_appended_with_time_and_actor);
+on_two_eras!(quick: notes_are_appended_with_time_and_actor);
 
 async fn notes_are_appended_with_time_and_actor(db: TestDatabase) {
     let mut screens = Screens::new();

@@ -14,7 +14,7 @@ on_two_eras!(
     usage_and_missing_approval_leave_no_record,
     a_broken_audit_stops_every_change,
 );
-on_every_era!(a_change_that_cannot_be_recorded_is_not_made);
+on_every_era!(quick: a_change_that_cannot_be_recorded_is_not_made);
 
 async fn a_dry_run_changes_and_records_nothing(db: TestDatabase) {
     let open = db.insert(DeadLetter::outbox()).await.to_string();

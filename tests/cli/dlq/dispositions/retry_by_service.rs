@@ -11,9 +11,9 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
+on_two_eras!(quick: retry_by_service_at_a_time_leaves_it_until_then);
 on_two_eras!(
     retry_by_service_notifies_the_live_instances,
-    retry_by_service_at_a_time_leaves_it_until_then,
     retry_by_service_uses_the_server_clock,
 );
 

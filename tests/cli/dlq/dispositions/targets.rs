@@ -120,6 +120,7 @@ async fn unknown_and_malformed_ids_are_named_and_the_rest_is_done(db: TestDataba
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn without_dead_letters_the_missing_table_is_named() {
     let db = TestDatabase::new(Era::A).await;
     let id = Uuid::now_v7().to_string();

@@ -8,10 +8,8 @@ use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(
-    unhold_brings_back_the_recovery_time_from_before_the_hold,
-    a_recovery_time_from_before_another_hold_is_not_brought_back,
-);
+on_two_eras!(quick: unhold_brings_back_the_recovery_time_from_before_the_hold);
+on_two_eras!(a_recovery_time_from_before_another_hold_is_not_brought_back);
 on_every_era!(
     unhold_warns_of_a_lossy_recovery_and_offers_replay,
     a_hold_by_another_service_is_ignored,
@@ -84,6 +82,7 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
 
 /// A summary has no room for the effect on each dead letter, and shows only some of the warnings.
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_summary_says_that_the_service_retries_what_needed_a_decision() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
@@ -104,6 +103,7 @@ async fn a_summary_says_that_the_service_retries_what_needed_a_decision() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn without_retries_the_effect_is_the_end_that_the_policy_has() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;

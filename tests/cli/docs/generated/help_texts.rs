@@ -9,6 +9,7 @@ use crate::support::command::Whizbang;
 
 /// A help heading also captures later flags unless something resets it.
 #[test]
+#[ignore = "full suite"]
 fn the_many_items_heading_has_only_the_shared_bulk_flags() {
     fn collect_flags(
         command: &clap::Command,
@@ -41,6 +42,7 @@ fn the_many_items_heading_has_only_the_shared_bulk_flags() {
 
 /// Without possible values, a shell would complete file names.
 #[test]
+#[ignore = "full suite"]
 fn a_flag_whose_values_are_known_offers_them() {
     let root = Cli::full_command();
     let mut commands = vec![&root];

@@ -70,6 +70,7 @@ async fn a_skipped_approval_is_recorded_permanently() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;

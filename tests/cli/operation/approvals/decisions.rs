@@ -65,6 +65,7 @@ async fn a_guarded_change_waits_for_a_second_persons_approval() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_approval_expires_and_can_be_given_again() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
@@ -116,6 +117,7 @@ async fn rejection_ends_an_operation() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
     let guarded = GuardedDatabase::new(3).await;
     for more in ["", "expires_at = now() - interval '1 second'"] {
@@ -159,6 +161,7 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_planner_may_cancel_a_waiting_operation() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();

@@ -10,6 +10,7 @@ use crate::support::screens::Screens;
 on_two_eras!(a_reservation_starts_only_after_approval);
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_small_change_needs_no_approval() {
     let guarded = GuardedDatabase::new(2).await;
 
@@ -77,6 +78,7 @@ async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_rejection_says_which_reservations_it_leaves() {
     let guarded = GuardedDatabase::new(3).await;
     let policy = "UPDATE whizbang_operator.policy SET over_items = 2 WHERE action = 'replay'";
@@ -98,6 +100,7 @@ async fn a_rejection_says_which_reservations_it_leaves() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
@@ -139,6 +142,7 @@ async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(1).await;
@@ -199,6 +203,7 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn any_amount_but_zero_is_money_at_risk() {
     let guarded = GuardedDatabase::new(0).await;
 
@@ -230,6 +235,7 @@ async fn any_amount_but_zero_is_money_at_risk() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
     let guarded = GuardedDatabase::new(0).await;
     let ids: Vec<String> = sqlx::query_scalar(
@@ -296,6 +302,7 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_import_continues_only_from_the_approved_file() {
     let guarded = GuardedDatabase::new(3).await;
     let lines = Whizbang::new(&guarded.db)

@@ -12,6 +12,7 @@ fn plan_with_rate(guarded: &GuardedDatabase) -> String {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn flags_cannot_weaken_an_approved_pace() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
@@ -35,6 +36,7 @@ async fn flags_cannot_weaken_an_approved_pace() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn weakening_an_approved_pace_with_break_glass_is_recorded() {
     let guarded = GuardedDatabase::new(3).await;
     let id = plan_with_rate(&guarded);

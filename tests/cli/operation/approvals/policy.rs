@@ -90,6 +90,7 @@ async fn only_the_owner_sets_the_policy() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn rules_are_suggested_until_recovery_needs_approval_like_a_replay() {
     let db = TestDatabase::new(Era::C).await;
     let suggestion = || {

@@ -6,6 +6,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::screens::Screens;
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_approver_sees_the_selection_and_every_override() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
@@ -71,6 +72,7 @@ fn before_reason_prompt(output: &Output) -> &str {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_approver_sees_the_items_as_they_are_now_before_giving_a_reason() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(6).await;
@@ -85,6 +87,7 @@ async fn an_approver_sees_the_items_as_they_are_now_before_giving_a_reason() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_approver_sees_the_recorded_plan_if_its_items_cannot_be_read() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;

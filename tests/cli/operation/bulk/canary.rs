@@ -10,8 +10,8 @@ use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 use crate::support::worker::RowOutcome;
 
+on_two_eras!(quick: a_canary_that_fails_again_stops_the_rest);
 on_two_eras!(
-    a_canary_that_fails_again_stops_the_rest,
     a_canary_that_settles_lets_the_rest_go,
     a_canary_that_nobody_runs_stops_the_rest,
     a_canary_is_spread_over_streams_and_signatures,

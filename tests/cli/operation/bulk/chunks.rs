@@ -21,12 +21,10 @@ on_two_eras!(
     what_a_chunk_recorded_cannot_be_changed_unnoticed,
     ids_beyond_a_chunk_are_one_operation,
     a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it,
+    every_decision_about_dead_letters_takes_a_selection,
 );
-on_two_eras!(slow: every_decision_about_dead_letters_takes_a_selection);
-on_newer_eras!(
-    the_printed_command_undoes_a_selection,
-    a_selection_is_replayed_chunk_by_chunk
-);
+on_newer_eras!(quick: a_selection_is_replayed_chunk_by_chunk);
+on_newer_eras!(the_printed_command_undoes_a_selection);
 
 async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     insert_dead_letters(&db, 130).await;

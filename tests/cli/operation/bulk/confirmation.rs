@@ -15,8 +15,8 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::{on_every_era, on_two_eras};
 
+on_two_eras!(quick: an_unattended_selection_needs_an_expected_count);
 on_two_eras!(
-    an_unattended_selection_needs_an_expected_count,
     a_selection_that_finds_nothing_leaves_no_record,
     a_person_sees_the_plan_and_may_decline,
 );

@@ -40,6 +40,7 @@ async fn assert_bodies_match_dead_letters(db: &TestDatabase) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_next_era_arrives_in_the_middle_of_a_replay() {
     let db = TestDatabase::new(Era::C).await;
     let deploy = deploy_script(Era::C, Era::D).await;
@@ -77,6 +78,7 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
     let db = TestDatabase::new(Era::D).await;
     let deploy = deploy_script(Era::D, Era::EPlus).await;
@@ -114,6 +116,7 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_unmappable_schema_stops_the_run_between_chunks() {
     let db = TestDatabase::new(Era::C).await;
     insert_dead_letters(&db, 40).await;

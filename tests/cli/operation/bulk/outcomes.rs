@@ -20,7 +20,7 @@ on_two_eras!(
     what_failed_again_is_reported_with_its_error_and_the_next_command,
     operation_watch_waits_until_the_messages_are_processed,
 );
-on_newer_eras!(message_outcomes_are_reported_with_evidence);
+on_newer_eras!(quick: message_outcomes_are_reported_with_evidence);
 
 /// Gives each replayed outbox message another outcome; the sixth keeps waiting. Returns the ids of
 /// the messages.

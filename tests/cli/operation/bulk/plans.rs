@@ -15,12 +15,15 @@ use crate::support::row::Row;
 use crate::{on_newer_eras, on_two_eras};
 
 on_two_eras!(
+    quick:
     a_plan_is_applied_later_and_by_another_person,
-    resuming_reuses_the_reason_of_the_operation,
     cancelled_items_are_not_applied,
+);
+on_two_eras!(
+    resuming_reuses_the_reason_of_the_operation,
     two_processes_that_apply_the_same_operation_share_the_work,
 );
-on_newer_eras!(a_killed_replay_resumes_where_it_stopped);
+on_newer_eras!(quick: a_killed_replay_resumes_where_it_stopped);
 
 async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
     insert_dead_letters(&db, 30).await;

@@ -11,7 +11,7 @@ use crate::support::database::TestDatabase;
 use crate::support::worker::Worker;
 use crate::{on_newer_eras, on_two_eras};
 
-on_newer_eras!(neither_the_service_nor_a_deploy_takes_what_is_reserved);
+on_newer_eras!(quick: neither_the_service_nor_a_deploy_takes_what_is_reserved);
 on_two_eras!(
     a_cancel_releases_what_was_reserved,
     a_later_decision_is_kept,

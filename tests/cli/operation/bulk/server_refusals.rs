@@ -11,7 +11,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::{on_newer_eras, on_two_eras};
 
-on_newer_eras!(an_item_that_the_server_refuses_halfway_is_rolled_back_completely);
+on_newer_eras!(quick: an_item_that_the_server_refuses_halfway_is_rolled_back_completely);
 on_two_eras!(
     a_decision_that_the_server_refuses_stops_no_other_of_its_chunk,
     a_replay_that_the_server_refuses_stops_no_other_of_its_chunk,

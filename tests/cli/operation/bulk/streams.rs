@@ -14,16 +14,19 @@ use crate::support::row::Row;
 use crate::support::worker::{RowOutcome, Worker};
 use crate::{on_newer_eras, on_two_eras};
 
+on_newer_eras!(quick: messages_keep_their_order_however_they_are_selected);
 on_newer_eras!(
     nothing_behind_a_head_runs_while_its_promote_is_undone,
-    messages_keep_their_order_however_they_are_selected,
     work_of_projections_goes_back_in_the_order_of_its_events,
+);
+on_two_eras!(
+    quick:
+    nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way,
+    a_stream_is_parked_and_freed_as_one_operation,
 );
 on_two_eras!(
     a_head_is_promoted_with_all_that_is_behind_it,
     nothing_behind_a_head_runs_while_its_tail_is_promoted,
-    nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way,
-    a_stream_is_parked_and_freed_as_one_operation,
     a_second_release_frees_what_the_first_skipped,
     a_separately_parked_row_stays_parked,
 );

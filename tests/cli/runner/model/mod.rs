@@ -80,6 +80,7 @@ async fn run_scenario(seed: u64) {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_lifecycle_holds_in_one_scenario() {
     run_scenario(0).await;
 }

@@ -14,6 +14,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_compensation_stays_failed_until_an_operator_finishes_it() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -68,6 +69,7 @@ async fn a_compensation_stays_failed_until_an_operator_finishes_it() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_command_that_cannot_start_is_not_a_failed_compensation() {
     let (db, id) = database_with_checkout("PAID").await;
     let row = db.insert(Row::outbox().stream(id.parse().unwrap())).await;
@@ -90,6 +92,7 @@ async fn a_command_that_cannot_start_is_not_a_failed_compensation() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_retry_that_did_nothing_keeps_the_effects_of_earlier_tries() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -121,6 +124,7 @@ async fn a_retry_that_did_nothing_keeps_the_effects_of_earlier_tries() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_interrupted_statement_has_no_effect_and_the_next_run_repeats_it() {
     let (db, id) = database_with_checkout("PAID").await;
     let program = Whizbang::new(&db).config(&slow_config(1.0));
@@ -147,6 +151,7 @@ async fn an_interrupted_statement_has_no_effect_and_the_next_run_repeats_it() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_interrupted_command_is_unknown_and_never_repeated_automatically() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -173,6 +178,7 @@ async fn an_interrupted_command_is_unknown_and_never_repeated_automatically() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_interrupted_repair_does_not_claim_that_nothing_changed() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;

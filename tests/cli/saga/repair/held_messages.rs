@@ -15,9 +15,10 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_two_eras!(the_pending_messages_of_a_saga_are_held_before_it_is_compensated);
+on_two_eras!(quick: the_pending_messages_of_a_saga_are_held_before_it_is_compensated);
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn without_dead_letters_pending_messages_are_parked() {
     let db = TestDatabase::new(Era::A).await;
     create_tables(&db).await;
@@ -39,6 +40,7 @@ async fn without_dead_letters_pending_messages_are_parked() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_leased_message_stops_the_repair() {
     let (db, id) = database_with_checkout("PAID").await;
     let stream: Uuid = id.parse().unwrap();
@@ -57,6 +59,7 @@ async fn a_leased_message_stops_the_repair() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn held_messages_are_released_if_the_repair_is_not_made() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
@@ -133,6 +136,7 @@ async fn the_pending_messages_of_a_saga_are_held_before_it_is_compensated(db: Te
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_repair_interrupted_while_holding_messages_is_resumed() {
     let (db, id) = database_with_checkout("PAID").await;
     kill_while_holding_messages(&db, &id, &[]).await;
@@ -149,6 +153,7 @@ async fn a_repair_interrupted_while_holding_messages_is_resumed() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_abandoned_repair_releases_its_held_messages() {
     let (db, id) = database_with_checkout("PAID").await;
     let row = kill_while_holding_messages(&db, &id, &[]).await;

@@ -38,6 +38,7 @@ async fn kill_during_script(db: &TestDatabase, dir: &Path, id: &str, extra_args:
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_script_that_has_begun_finishes_despite_sigterm() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -57,6 +58,7 @@ async fn a_script_that_has_begun_finishes_despite_sigterm() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_second_ctrl_c_kills_the_script() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -74,6 +76,7 @@ async fn a_second_ctrl_c_kills_the_script() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn reconcile_finishes_its_repair_after_sigterm_and_starts_no_other() {
     let (db, _) = database_with_checkout("PAID").await;
     insert_captured_checkout(&db, 2, "PAID").await;
@@ -93,6 +96,7 @@ async fn reconcile_finishes_its_repair_after_sigterm_and_starts_no_other() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_operation_that_made_a_repair_gets_its_result_whoever_confirms_it() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
@@ -121,6 +125,7 @@ async fn the_operation_that_made_a_repair_gets_its_result_whoever_confirms_it() 
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn resuming_never_repeats_a_script_even_if_the_operation_was_a_repetition() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -132,6 +137,7 @@ async fn resuming_never_repeats_a_script_even_if_the_operation_was_a_repetition(
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_interrupted_script_is_neither_failed_nor_repeated_within_its_timeout() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
@@ -157,6 +163,7 @@ async fn an_interrupted_script_is_neither_failed_nor_repeated_within_its_timeout
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_repetition_is_refused_after_an_attempt_that_its_preview_did_not_show() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -179,6 +186,7 @@ async fn a_repetition_is_refused_after_an_attempt_that_its_preview_did_not_show(
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_compensation_warns_about_a_parked_message_and_leaves_it() {
     let (db, id) = database_with_checkout("PAID").await;
     let parked = Row::outbox().stream(id.parse().unwrap()).parked();
@@ -194,6 +202,7 @@ async fn a_compensation_warns_about_a_parked_message_and_leaves_it() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_repetition_ends_the_unconfirmed_operation_without_claiming_its_result() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -210,6 +219,7 @@ async fn a_repetition_ends_the_unconfirmed_operation_without_claiming_its_result
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_repair_that_was_interrupted_before_its_effect_is_continued_by_its_operation() {
     let (db, id) = database_with_checkout("PAID").await;
     kill_while_holding_messages(&db, &id, &[]).await;
@@ -222,6 +232,7 @@ async fn a_repair_that_was_interrupted_before_its_effect_is_continued_by_its_ope
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn cancelling_an_interrupted_repair_says_how_to_release_its_messages() {
     let (db, id) = database_with_checkout("PAID").await;
     let config = sql_compensation_config();
@@ -238,6 +249,7 @@ async fn cancelling_an_interrupted_repair_says_how_to_release_its_messages() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_repair_gets_its_result_after_the_service_has_deleted_the_saga() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -250,6 +262,7 @@ async fn a_repair_gets_its_result_after_the_service_has_deleted_the_saga() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_secret_in_the_error_of_a_script_is_not_recorded() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -265,6 +278,7 @@ async fn a_secret_in_the_error_of_a_script_is_not_recorded() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_new_rule_reaches_a_repair_that_was_interrupted_before_its_effect() {
     let (db, id) = database_with_checkout("PAID").await;
     let config = sql_compensation_config();
@@ -283,6 +297,7 @@ async fn a_new_rule_reaches_a_repair_that_was_interrupted_before_its_effect() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_job_takes_over_the_holds_of_an_interrupted_repair_without_releasing_them() {
     let (db, id) = database_with_checkout("PAID").await;
     kill_while_holding_messages(&db, &id, &[]).await;
@@ -300,6 +315,7 @@ async fn a_job_takes_over_the_holds_of_an_interrupted_repair_without_releasing_t
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_operation_ends_unconfirmed_if_a_participant_never_answers_again() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -316,6 +332,7 @@ async fn an_operation_ends_unconfirmed_if_a_participant_never_answers_again() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn the_schema_keeps_an_earlier_version_from_repeating_or_moving_a_repair() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();

@@ -53,6 +53,7 @@ async fn a_compensation_is_made_once_with_its_record_and_confirmed_by_the_probes
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_stale_writer_is_rejected_by_the_version_of_the_saga() {
     let (db, id) = database_with_checkout("PAID").await;
     let config = slow_config(1.5);
@@ -102,6 +103,7 @@ async fn concurrent_repairs_run_once() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_repeated_repair_uses_the_same_key() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -116,6 +118,7 @@ async fn a_repeated_repair_uses_the_same_key() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn unknown_or_unconfirmable_sagas_are_not_repaired() {
     let (db, id) = database_with_checkout("PAID").await;
     let silent =
@@ -147,6 +150,7 @@ async fn unknown_or_unconfirmable_sagas_are_not_repaired() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_dry_run_probes_and_changes_nothing() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
@@ -169,6 +173,7 @@ async fn a_dry_run_probes_and_changes_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_compensation_undoes_no_step_that_took_effect_after_its_preview() {
     for is_first_capture in [true, false] {
         let (db, id) = database_with_checkout("WAITING").await;
