@@ -353,6 +353,7 @@ fn with_first_run_hints(error: Error, target: &ConnectTarget) -> Error {
 
 /// Logs each statement with its row count and duration for `-v`, and the driver's messages too for
 /// `-vv`.
+#[expect(clippy::disallowed_methods, reason = "the log outlives the console")]
 fn init_logging(verbose: u8) {
     let level = match verbose {
         0 => return,

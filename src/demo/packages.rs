@@ -149,6 +149,7 @@ impl Installation {
     }
 
     /// Runs one command. Its output goes to standard error, because standard output is for reports.
+    #[expect(clippy::disallowed_methods, reason = "the child process prints")]
     fn run_command(&self, argv: &[&str]) -> io::Result<process::ExitStatus> {
         let (program, arguments) = argv.split_first().ok_or(io::ErrorKind::InvalidInput)?;
         let mut command = Command::new(program);

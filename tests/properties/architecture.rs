@@ -1,4 +1,5 @@
-//! Checks the source code: which modules may use which, which may print, and where SQL is kept.
+//! Checks the source code: which modules may use which, where SQL is kept, and what comments refer
+//! to. Rules that Clippy can check are in Cargo.toml and clippy.toml instead.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -55,7 +56,7 @@ const STORE_LAYERS: [&str; 3] = ["postgres", "service", "operator"];
 struct Source {
     /// The path of the module below `src`, such as `store/service/streams`.
     name: String,
-    /// The text without comment lines.
+    /// The text without comment lines and without the code that is compiled only for tests.
     code: String,
 }
 
@@ -63,20 +64,13 @@ impl Source {
     fn module(&self) -> &str {
         self.name.split('/').next().unwrap()
     }
-
-    fn without_tests(&self) -> &str {
-        if self.name.split('/').any(|module| module == "tests") {
-            return "";
-        }
-        self.code.split("#[cfg(test)]").next().unwrap()
-    }
 }
 
-pub fn root() -> PathBuf {
+fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("src")
 }
 
-pub fn files(folder: &Path, extension: &str) -> Vec<PathBuf> {
+fn files(folder: &Path, extension: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
@@ -91,29 +85,65 @@ pub fn files(folder: &Path, extension: &str) -> Vec<PathBuf> {
     found
 }
 
+/// The program's source files. A unit test may do what the code under test must not.
 fn sources() -> Vec<Source> {
     let sources: Vec<Source> = files(&root(), "rs")
         .into_iter()
         .map(|path| {
             let file = path.strip_prefix(root()).unwrap().to_str().unwrap();
-            let name = file
-                .trim_end_matches("/mod.rs")
-                .trim_end_matches(".rs")
-                .to_owned();
-            let text = fs::read_to_string(&path).unwrap();
-            let code: Vec<&str> = text
-                .lines()
-                .filter(|line| !line.trim_start().starts_with("//"))
-                .collect();
+            let name = file.trim_end_matches("/mod.rs").trim_end_matches(".rs");
 
             Source {
-                name,
-                code: code.join("\n"),
+                name: name.to_owned(),
+                code: without_comments_and_tests(&fs::read_to_string(&path).unwrap()),
             }
         })
+        .filter(|source| !source.name.split('/').any(|module| module == "tests"))
         .collect();
     assert!(sources.len() > 50);
     sources
+}
+
+/// Removes comment lines, and each item that is marked `#[cfg(test)]`. After rustfmt, an item's
+/// last line has the same indentation as its attribute.
+fn without_comments_and_tests(text: &str) -> String {
+    let indentation = |line: &str| line.len() - line.trim_start().len();
+    let mut lines = text
+        .lines()
+        .filter(|line| !line.trim_start().starts_with("//"));
+
+    let mut code = Vec::new();
+    while let Some(line) = lines.next() {
+        if line.trim() == "#[cfg(test)]" {
+            lines.find(|later| {
+                indentation(later) == indentation(line) && later.ends_with([';', '}', ','])
+            });
+        } else {
+            code.push(line);
+        }
+    }
+    code.join("\n")
+}
+
+#[test]
+fn the_code_after_a_test_item_is_still_checked() {
+    let text = [
+        "#[cfg(test)]",
+        "mod tests;",
+        "use first;",
+        "impl Second {",
+        "    #[cfg(test)]",
+        "    fn only_for_tests() {",
+        "        call();",
+        "    }",
+        "    fn third() {}",
+        "}",
+    ];
+
+    assert_eq!(
+        without_comments_and_tests(&text.join("\n")),
+        "use first;\nimpl Second {\n    fn third() {}\n}"
+    );
 }
 
 fn named_modules(code: &str) -> BTreeSet<&str> {
@@ -125,25 +155,6 @@ fn named_modules(code: &str) -> BTreeSet<&str> {
                 .unwrap_or(rest.len())]
         })
         .collect()
-}
-
-#[test]
-fn a_module_with_submodules_is_a_mod_rs() {
-    let beside_its_folder = |file: &PathBuf| {
-        let folder = file.with_extension("");
-        folder.is_dir() && !files(&folder, "rs").is_empty()
-    };
-    let all = [
-        files(&root(), "rs"),
-        files(&root().with_file_name("tests"), "rs"),
-    ]
-    .concat();
-    assert_eq!(
-        all.into_iter()
-            .filter(beside_its_folder)
-            .collect::<Vec<_>>(),
-        Vec::<PathBuf>::new()
-    );
 }
 
 #[test]
@@ -162,7 +173,7 @@ fn only_the_platform_module_depends_on_the_operating_system() {
                 .iter()
                 .any(|name| source.name.starts_with(name))
         })
-        .filter(|source| specific.is_match(source.without_tests()))
+        .filter(|source| specific.is_match(&source.code))
         .map(|source| source.name)
         .collect();
     assert_eq!(offenders, Vec::<String>::new());
@@ -191,8 +202,7 @@ fn dependencies_point_one_way() {
             continue;
         };
 
-        // A unit test may use modules that the code under test must not use.
-        for named in named_modules(source.without_tests()) {
+        for named in named_modules(&source.code) {
             if named != module && !allowed.contains(&named) {
                 wrong.push(format!("{} uses {named}", source.name));
             }
@@ -471,37 +481,6 @@ fn calls_a_change(sql: &str) -> bool {
 }
 
 #[test]
-fn only_the_terminal_layer_prints() {
-    let words = [
-        "println!",
-        "eprintln!",
-        "print!(",
-        "dbg!",
-        "io::stdout()",
-        "io::stderr()",
-        "process::exit",
-    ];
-
-    for source in sources() {
-        for word in words {
-            // The package manager's output is redirected to standard error.
-            let hands_over = source.name == "demo/packages" && word == "io::stderr()";
-            // Windows has no call that runs the default action of Ctrl-C.
-            let acts_for_signal =
-                source.name == "platform/windows/signals" && word == "process::exit";
-            let allowed = source.name.starts_with("output/terminal") && word.starts_with("io::")
-                || hands_over
-                || acts_for_signal;
-            assert!(
-                allowed || !source.code.contains(word),
-                "{} has {word}",
-                source.name
-            );
-        }
-    }
-}
-
-#[test]
 fn sql_is_written_only_in_declarations() {
     // Advice and scripts for a DBA are printed, never run.
     let printed = [
@@ -524,11 +503,7 @@ fn sql_is_written_only_in_declarations() {
     ];
 
     for source in sources() {
-        let tests = source
-            .code
-            .find("#[cfg(test)]")
-            .unwrap_or(source.code.len());
-        let code = &source.code[..tests];
+        let code = source.code.as_str();
         let declared = code
             .split_once("\nqueries! {")
             .and_then(|(before, rest)| Some((before, rest.split_once("\n}")?.1)));
@@ -610,14 +585,13 @@ fn every_query_is_sent() {
         let words = source
             .code
             .split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
-        let imported = sources
-            .iter()
-            .any(|other| other.code.contains(&format!("::{constant};")));
-        assert!(
-            imported || words.filter(|word| *word == constant).count() > 1,
-            "{}",
-            query.name
-        );
+        if words.filter(|word| *word == constant).count() > 1 {
+            continue;
+        }
+
+        let import = format!("::{constant};");
+        let is_imported = sources.iter().any(|other| other.code.contains(&import));
+        assert!(is_imported, "{}", query.name);
     }
 }
 
@@ -648,4 +622,32 @@ fn tables_of(sql: &str) -> BTreeSet<String> {
                 .then(|| name.to_owned())
         })
         .collect()
+}
+
+#[test]
+fn comments_name_only_files_that_exist() {
+    let comment = Regex::new(r"(?m)^ *(//|--).*$").unwrap();
+    let file_name = Regex::new(r"[ `(]([\w/]+\.(?:rs|sql))\b").unwrap();
+
+    let mut all_files = Vec::new();
+    for dir in ["src", "tests", "benches", "migrations"] {
+        let dir = root().with_file_name(dir);
+        all_files.extend(files(&dir, "rs"));
+        all_files.extend(files(&dir, "sql"));
+    }
+
+    let mut missing = Vec::new();
+    for file in all_files.iter().filter(|file| file.starts_with(root())) {
+        let code = fs::read_to_string(file).unwrap();
+        for line in comment.find_iter(&code) {
+            for captures in file_name.captures_iter(line.as_str()) {
+                let name = &captures[1];
+                if !all_files.iter().any(|path| path.ends_with(name)) {
+                    missing.push(format!("{} names {name}", file.display()));
+                }
+            }
+        }
+    }
+
+    assert_eq!(missing, Vec::<String>::new());
 }

@@ -6,7 +6,6 @@ mod conservation;
 mod counts;
 mod delivery;
 mod harness;
-mod naming;
 mod storm;
 #[allow(dead_code)]
 #[path = "../support/mod.rs"]

@@ -197,6 +197,10 @@ impl Cluster {
     clippy::exit,
     reason = "a panic would end one test, and the next would say the same"
 )]
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the harness would hold back `eprintln!`"
+)]
 pub fn require_postgres() {
     static CHECKED: OnceLock<()> = OnceLock::new();
 
@@ -217,6 +221,10 @@ pub fn find_or_install<T>(packages: &[Package], find: impl Fn() -> Result<Option
 }
 
 /// Installation must be allowed in advance, because tests may run unattended.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the harness would hold back `eprintln!`"
+)]
 fn may_install(installation: &Installation) -> Result<bool> {
     let allowed = packages::is_preapproved();
     if allowed {

@@ -66,12 +66,15 @@ pub fn start_timeout() {
     GUARD.with(|_| ());
 }
 
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the harness would hold back `eprintln!`"
+)]
 fn run_watchdog() {
     loop {
         thread::sleep(Duration::from_secs(10));
         let running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(name) = find_overdue_test(&running, Instant::now()) {
-            // Bypass the harness, which would hold the output until the test ends.
             let _ = writeln!(
                 std::io::stderr(),
                 "\ntest {name} still runs after {TEST_TIMEOUT:?}: it hangs"

@@ -1,4 +1,5 @@
 //! The terminal and output files: streams, notes, prompts and progress. Only this module prints.
+#![expect(clippy::disallowed_methods, reason = "this module prints")]
 
 mod console;
 mod destination;

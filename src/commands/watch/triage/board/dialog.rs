@@ -26,7 +26,7 @@ pub enum DialogContent {
     /// The output of a command. It has a form while the command waits for an answer.
     Job(JobId, Option<Box<FormState>>),
     /// A question of the screen's own.
-    Question(ScreenQuestion),
+    Question(Box<ScreenQuestion>),
 }
 
 /// A yes-or-no question. As at a prompt, it takes a whole answer and Enter.
@@ -53,11 +53,11 @@ impl Board {
     }
 
     pub(super) fn open_question(&mut self, text: String, action: PendingAction) {
-        self.open_dialog(DialogContent::Question(ScreenQuestion {
+        self.open_dialog(DialogContent::Question(Box::new(ScreenQuestion {
             text,
             answer: TextField::default(),
             action,
-        }));
+        })));
     }
 
     /// Whether the dialog has been open for long enough that a key is an answer to it.
