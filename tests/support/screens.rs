@@ -1,8 +1,7 @@
 //! Compares what commands print with snapshots. A test has one snapshot, which shows each command
 //! line with its output.
 //!
-//! After a change of wording, run `INSTA_UPDATE=always cargo test -- --include-ignored` and review
-//! the diff.
+//! After a change of wording, run `.ci/run regenerate` and review the diff.
 
 use std::fmt::Display;
 use std::path::Path;

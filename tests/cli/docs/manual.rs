@@ -1,7 +1,7 @@
 //! Checks the manual, which is README.md and `docs/`: it has every command and every exit code,
 //! every link works, and every example is what whizbang prints on a terminal of 100 columns.
 //!
-//! `WHIZBANG_BLESS=1 cargo test --test cli manual` rewrites the examples and the picture.
+//! `.ci/run regenerate docs` rewrites the examples that are stale.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -326,12 +326,14 @@ async fn examples_are_what_the_program_prints(name: &str) {
         }
     }
 
-    if is_blessing() {
-        std::fs::write(path, page).unwrap();
-    } else {
-        let remedy = "run `WHIZBANG_BLESS=1 cargo test --test cli manual`";
-        assert!(different.is_empty(), "{remedy}\n{}", different.join("\n"));
+    // Ids and ages differ in every run, so a page that is still true is left alone.
+    if different.is_empty() {
+        return;
     }
+
+    let remedy = "run `.ci/run regenerate docs`";
+    assert!(is_blessing(), "{remedy}\n{}", different.join("\n"));
+    std::fs::write(path, page).unwrap();
 }
 
 /// The pages that have examples, each with its test. Paths are relative to the repository.

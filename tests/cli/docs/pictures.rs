@@ -78,12 +78,18 @@ fn the_pictures_show_what_the_program_prints() {
 
     let still = render_svg(&scenes[..1]);
     let still_path = root().join("docs/reference/triage.svg");
-    if is_blessing() {
-        std::fs::write(still_path, still).unwrap();
-        std::fs::write(root().join("docs/incident.svg"), render_svg(&scenes)).unwrap();
-    } else {
-        let stored = std::fs::read_to_string(still_path).unwrap();
-        let hint = "run `WHIZBANG_BLESS=1 cargo test --test cli -- --ignored pictures`";
-        assert_eq!(words(&stored), words(&still), "{hint}");
+    let stored = std::fs::read_to_string(&still_path).unwrap();
+    if !is_blessing() {
+        let remedy = "run `.ci/run regenerate docs`";
+        assert_eq!(words(&stored), words(&still), "{remedy}");
+        return;
+    }
+
+    let film_path = root().join("docs/incident.svg");
+    for (path, picture) in [(still_path, still), (film_path, render_svg(&scenes))] {
+        // Ids and ages differ in every run, so a picture that is still true is left alone.
+        if words(&std::fs::read_to_string(&path).unwrap()) != words(&picture) {
+            std::fs::write(path, picture).unwrap();
+        }
     }
 }

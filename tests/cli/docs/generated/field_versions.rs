@@ -92,7 +92,7 @@ fn no_field_is_removed_without_a_new_version() {
     } else {
         assert!(
             before == record,
-            "new fields; run `WHIZBANG_BLESS=1 cargo test --test cli generated`"
+            "new fields; run `.ci/run regenerate docs`"
         );
     }
 }

@@ -1,6 +1,6 @@
 //! The files that whizbang generates, completions and docs/reference/fields.md, must be up to date.
 //!
-//! `WHIZBANG_BLESS=1 cargo test --test cli generated` rewrites them.
+//! `.ci/run regenerate docs` rewrites them.
 
 pub mod field_versions;
 mod help_texts;
@@ -48,7 +48,7 @@ fn generated_files_are_fresh() {
         .collect();
     assert!(
         stale.is_empty(),
-        "stale: {stale:?}; run `WHIZBANG_BLESS=1 cargo test --test cli generated`"
+        "stale: {stale:?}; run `.ci/run regenerate docs`"
     );
 }
 
