@@ -12,6 +12,7 @@ use crate::error::{Error, Result};
 use crate::flags::filters::{DeadLetterFilterArgs, MessageFilterArgs, WorkFilterArgs};
 use crate::flags::ids::{IdArgs, parse_id_argument};
 use crate::flags::reason::ChangeArgs;
+use crate::input::id_list::comment_in_arguments_error;
 use crate::invocation::suggest::command;
 use crate::invocation::unquoted_reason;
 use crate::session::context::Context;
@@ -119,13 +120,22 @@ impl ItemFilter for WorkFilterArgs {
     }
 }
 
-/// Detects an unquoted reason whose words ended up among the ids. The error shows how to quote it.
-pub fn check_unquoted_reason(context: &Context<'_>, ids: &[String]) -> Result<()> {
+/// Refuses ids that the shell has mixed up with other words: those of an unquoted reason, or those
+/// of a `--` comment in a list, which the parser takes for the end of the flags.
+pub fn check_id_arguments(context: &Context<'_>, ids: &[String]) -> Result<()> {
     let is_id = |argument: &str| ids.iter().any(|id| id == argument);
-    match unquoted_reason::detect(&context.argv, is_id) {
-        Some(error) => Err(error),
-        None => Ok(()),
+    if let Some(error) = unquoted_reason::detect(&context.argv, is_id) {
+        return Err(error);
     }
+
+    if let Some(dashes) = context.argv.iter().position(|word| word == "--") {
+        let (before, after) = context.argv.split_at(dashes);
+        let has_id = |words: &[String]| words.iter().any(|word| is_id(word));
+        if has_id(before) && has_id(after) {
+            return Err(comment_in_arguments_error());
+        }
+    }
+    Ok(())
 }
 
 // Ids or a filter, with the flags for many items.
@@ -176,7 +186,7 @@ impl<F: ItemFilter> SelectionArgs<F> {
         let Self {
             ids, filter, all, ..
         } = self;
-        check_unquoted_reason(context, &ids)?;
+        check_id_arguments(context, &ids)?;
 
         let has_filter = !filter.conditions_by_flag().is_empty();
         // `--table` alone is not a filter, because it is also valid with ids, and a script may have
@@ -245,7 +255,7 @@ impl SelectionArgs<WorkFilterArgs> {
             all,
             bulk,
         } = self;
-        check_unquoted_reason(context, &ids)?;
+        check_id_arguments(context, &ids)?;
 
         if ids.is_empty() || all || !filter.conditions_by_flag().is_empty() {
             return Err(Error::usage(

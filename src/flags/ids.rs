@@ -7,7 +7,7 @@ use clap::Args;
 use uuid::Uuid;
 
 use crate::base::ids::ShortId;
-use crate::base::text::{counted, escape_terminal};
+use crate::base::text::escape_terminal;
 use crate::domain::redact::command_line::has_credentials;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::blocking::interruptible;
@@ -76,10 +76,7 @@ impl IdArgs {
             }
         }
 
-        if list.commented_out_count > 0 {
-            let comments = counted(list.commented_out_count, "comment", "comments");
-            console.note(&format!("ignoring the ids in {comments}"));
-        }
+        warn_about_comments(&list.commented_out_lines, console);
 
         let malformed = std::mem::take(&mut list.malformed);
         let (ids, duplicate_count) = list.into_distinct();
@@ -165,6 +162,17 @@ pub fn open_id_source<'c>(
 
     let file = interruptible(|| File::open(path)).map_err(|error| read_error(path, error))?;
     Ok(Some((path, Box::new(file))))
+}
+
+fn warn_about_comments(lines: &[u64], console: &mut Console) {
+    match lines {
+        [] => {}
+        [line] => console.warn(&format!("ignoring the commented-out ids on line {line}")),
+        [first, ..] => console.warn(&format!(
+            "ignoring the commented-out ids on {} lines, starting with line {first}",
+            lines.len()
+        )),
+    }
 }
 
 fn warn_about_malformed_lines(malformed: &[MalformedEntry], console: &mut Console) {

@@ -1,13 +1,17 @@
 //! Recognizes comments in id lists, so that an id that was commented out is never acted on.
 
+use super::records::error_at;
+use crate::error::Error;
+
 /// The openers of comments that may span lines, in SQL and C#, in HTML and Markdown, and in
 /// PowerShell.
 const BLOCK_OPENERS: [&str; 3] = ["/*", "<!--", "<#"];
 
-/// Splits a line into its content and its comment, which starts with `#`, `--` or `//`.
+/// Splits a line into its content and its comment, which starts with `#`, `--` or `//`. Text that a
+/// chat program strikes through with `~` counts as a comment too.
 pub fn split_comment(line: &str) -> (&str, Option<&str>) {
     let start = line
-        .match_indices(['#', '-', '/'])
+        .match_indices(['#', '-', '/', '~'])
         .map(|(index, _)| index)
         .find(|&index| is_comment_start(line, index));
 
@@ -33,6 +37,18 @@ pub fn find_block_opener(line: &str) -> Option<&'static str> {
         .find(|opener| line.find(opener).is_some_and(|index| index < content.len()))
 }
 
+/// Whether a row starts like `#1042`. That is either its first value, or a commented-out row whose
+/// first value is a number.
+pub fn starts_with_number_sign(row: &str) -> bool {
+    row.trim_start().starts_with('#') && !is_comment(row)
+}
+
+/// The error for a comment that may span lines.
+pub fn block_comment_error(name: &str, line: u64, opener: &str) -> Error {
+    let problem = format!("comments that start with `{opener}` are not supported");
+    error_at(name, line, None, &problem).hint("start each line that should be ignored with `# `")
+}
+
 fn is_comment_start(line: &str, index: usize) -> bool {
     let (before, rest) = line.split_at(index);
     if let Some(after_sign) = rest.strip_prefix('#') {
@@ -40,7 +56,7 @@ fn is_comment_start(line: &str, index: usize) -> bool {
     }
 
     let is_in_url = before.ends_with(':');
-    rest.starts_with("--") || (rest.starts_with("//") && !is_in_url)
+    rest.starts_with("--") || rest.starts_with('~') || (rest.starts_with("//") && !is_in_url)
 }
 
 /// Whether the first word or field is a number, such as that of the ticket or order `#1042`.
@@ -63,6 +79,7 @@ mod tests {
             ("a # b -- c", "a "),
             ("a, --b", "a, "),
             ("- // a", "- "),
+            ("a ~skip b~", "a "),
         ] {
             assert_eq!(split_comment(line).0, content, "{line}");
         }

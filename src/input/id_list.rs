@@ -4,10 +4,9 @@ use std::io::Read;
 
 use uuid::Uuid;
 
-use super::comments::{find_block_opener, split_comment};
+use super::comments::{block_comment_error, find_block_opener, split_comment};
 use super::ids::{IdEntry, REPORT_ID_FIELDS, for_each_entry};
 use super::limits::MAX_MALFORMED_IDS;
-use super::records::error_at;
 use crate::base::ids::parse_uuid;
 use crate::error::{Error, Result};
 
@@ -17,10 +16,11 @@ fn is_list_number(word: &str) -> bool {
     !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Whether a character may surround an id. Chat programs strike text through with `~`, so such an
-/// id counts as malformed and isn't used.
-fn is_list_punctuation(character: char) -> bool {
-    !character.is_alphanumeric() && character != '~'
+/// The error for a list whose line breaks the shell has removed, as in `$(cat FILE)`. It is unknown
+/// where its comments end.
+pub fn comment_in_arguments_error() -> Error {
+    Error::usage("the ids on the command line contain a comment")
+        .hint("pass a list that has comments as `@FILE`, or on standard input with `-`")
 }
 
 /// Ids given by an operator. There may be a million, so no per-id metadata is kept.
@@ -29,8 +29,8 @@ pub struct IdList {
     ids: Vec<Uuid>,
     /// The entries that are not ids, in input order.
     pub malformed: Vec<MalformedEntry>,
-    /// The number of comments that contain an id.
-    pub commented_out_count: usize,
+    /// The lines that have an id in a comment, or struck through.
+    pub commented_out_lines: Vec<u64>,
 }
 
 /// Text found where an id was expected.
@@ -56,9 +56,7 @@ impl IdList {
         })?;
 
         if let Some((line, opener)) = block_comment {
-            let problem = format!("comments that start with `{opener}` are not supported");
-            return Err(error_at(name, line, None, &problem)
-                .hint("start each line that should be ignored with `#`"));
+            return Err(block_comment_error(name, line, opener));
         }
         if self.has_too_many_malformed() {
             return Err(Error::usage(format!(
@@ -70,15 +68,9 @@ impl IdList {
 
     /// Adds the ids in one command-line argument.
     pub fn add_argument(&mut self, argument: &str) -> Result<()> {
-        // The shell has removed the line breaks, as in `$(cat FILE)`, so the end of a comment is
-        // unknown.
         let (_, comment) = split_comment(argument);
         if comment.is_some() || find_block_opener(argument).is_some() {
-            return Err(
-                Error::usage("the ids on the command line contain a comment").hint(
-                    "pass a list that has comments as `@FILE`, or on standard input with `-`",
-                ),
-            );
+            return Err(comment_in_arguments_error());
         }
 
         self.add_words(None, argument);
@@ -92,7 +84,7 @@ impl IdList {
 
         match entry {
             IdEntry::Text(text) => self.add_text(line, text),
-            IdEntry::Comment(comment) => self.add_comment(comment),
+            IdEntry::Comment(comment) => self.add_comment(line, comment),
             IdEntry::NoId => self.add_missing_id(line),
         }
     }
@@ -103,7 +95,7 @@ impl IdList {
         self.add_words(Some(line), content);
 
         if let Some(comment) = comment {
-            self.add_comment(comment);
+            self.add_comment(line, comment);
             return;
         }
 
@@ -114,10 +106,10 @@ impl IdList {
         }
     }
 
-    fn add_comment(&mut self, comment: &str) {
+    fn add_comment(&mut self, line: u64, comment: &str) {
         let mut words = comment.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
         if words.any(|word| parse_uuid(word.trim_matches('-')).is_ok()) {
-            self.commented_out_count += 1;
+            self.commented_out_lines.push(line);
         }
     }
 
@@ -144,7 +136,7 @@ impl IdList {
 
             let ids: Result<Vec<Uuid>, _> = word
                 .split([',', ';', '|'])
-                .map(|part| part.trim_matches(is_list_punctuation))
+                .map(|part| part.trim_matches(|c: char| !c.is_alphanumeric()))
                 .filter(|part| !part.is_empty())
                 .map(parse_uuid)
                 .collect();
@@ -267,6 +259,7 @@ mod tests {
             format!("'{A}',\n// '{B}',\n"),
             format!("{A}  # the same as {B}\n"),
             format!("- {A}\n- # {B}\n"),
+            format!("{A}\n~~- {B} (duplicate)~~\n"),
             format!("{A}\n\"# {B}\"\n"),
             format!("# from the report\ntable,id\noutbox,{A}\n#inbox,{B}\n"),
             format!("#,id\n#1,{A}\n# 2,{B}\n"),
@@ -276,7 +269,7 @@ mod tests {
             list.read("ids.txt", text.as_bytes()).unwrap();
 
             assert_eq!(list.malformed, [], "{text}");
-            assert_eq!(list.commented_out_count, 1, "{text}");
+            assert_eq!(list.commented_out_lines.len(), 1, "{text}");
             assert_eq!(list.ids, [A.parse::<Uuid>().unwrap()], "{text}");
         }
     }
@@ -285,6 +278,8 @@ mod tests {
     fn a_comment_whose_end_is_unclear_is_refused() {
         for text in [
             format!("{A}\n/*\n{B}\n*/\n"),
+            format!("attempts,id\n1,{A}\n/* 2,{B} */\n"),
+            format!("attempts,id\n1,{A}\n#10,{B}\n"),
             format!("<!--\n{B}\n-->\n{A}\n"),
             format!("id,size\n# 5\" wide\n{A},1\n"),
         ] {
@@ -309,7 +304,6 @@ mod tests {
             (format!("{A}\n\"\"\n"), vec![2]),
             (format!("[\"{A}\",\n\"\"]"), vec![2]),
             (format!("{A} 12\n3.\n"), vec![1, 2]),
-            (format!("{A}\n~~{B}~~\n"), vec![2]),
         ] {
             assert_eq!(
                 read(text.as_bytes()).unwrap(),

@@ -10,7 +10,9 @@ use serde::Deserializer;
 use serde::de::{DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
 
 use super::blocking::interruptible;
-use super::comments::is_comment;
+use super::comments::{
+    block_comment_error, find_block_opener, is_comment, starts_with_number_sign,
+};
 use super::limits::{MAX_MESSAGE_BYTES, describe_exceeded_limit};
 use super::records::{RecordReader, error_at, read_error};
 use super::table::{TableHeader, is_same_name};
@@ -94,6 +96,9 @@ fn read_table<R: BufRead>(
     id_column: usize,
     on_entry: &mut dyn FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
+    let mut first_number_sign = None;
+    let mut has_other_rows = false;
+
     while records.next_record()? {
         let text = records
             .text()
@@ -107,6 +112,19 @@ fn read_table<R: BufRead>(
             continue;
         }
 
+        // A later field may have any text, such as an error's.
+        if let Some(opener) = find_block_opener(text)
+            && text.trim_start().starts_with(opener)
+        {
+            return Err(block_comment_error(records.name(), records.line(), opener));
+        }
+
+        if starts_with_number_sign(text) {
+            first_number_sign.get_or_insert(records.line());
+        } else {
+            has_other_rows = true;
+        }
+
         let row = header
             .parse_row(text)
             .map_err(|reason| records.error(None, &reason))?;
@@ -116,6 +134,12 @@ fn read_table<R: BufRead>(
                 .map_or(IdEntry::NoId, IdEntry::Text);
             on_entry(records.line(), entry);
         }
+    }
+
+    if has_other_rows && let Some(line) = first_number_sign {
+        let problem = "can't tell whether the row is commented out";
+        return Err(error_at(records.name(), line, None, problem)
+            .hint("put a space after `#` to ignore the row, or quote its first field to use it"));
     }
     Ok(())
 }

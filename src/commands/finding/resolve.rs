@@ -3,7 +3,7 @@
 use clap::Args;
 
 use crate::changes::engine::bulk::BulkArgs;
-use crate::changes::selection::check_unquoted_reason;
+use crate::changes::selection::check_id_arguments;
 use crate::changes::verbs::resolve_finding::ResolveFindingVerb;
 use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
@@ -37,7 +37,7 @@ impl FindingResolveArgs {
         }
         AuditText::Evidence.validate(&evidence)?;
 
-        check_unquoted_reason(context, &self.ids.ids)?;
+        check_id_arguments(context, &self.ids.ids)?;
         let items = SelectedItems::from_ids(self.ids.read(context.console)?);
 
         // Resolve all findings in one transaction, however many there are.

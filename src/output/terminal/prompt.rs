@@ -26,14 +26,15 @@ pub fn confirm(question: &str) -> Result<bool> {
 /// Asks a yes-or-no question until it gets one of those answers, or an empty one for `default`.
 pub fn confirm_with_default(question: &str, default: bool) -> Result<bool> {
     let choices = if default { "Y/n" } else { "y/N" };
-    let mut question = question;
 
     loop {
         let answer = ask_for_word(question, choices)?;
         if let Some(is_yes) = parse_yes_or_no(&answer, default) {
             return Ok(is_yes);
         }
-        question = "Answer yes or no.";
+        Term::stderr()
+            .write_line("Answer yes or no.")
+            .map_err(prompt_error)?;
     }
 }
 
@@ -115,7 +116,8 @@ fn ask_question(question: &str) -> Result<String> {
 
 /// Asks the user to type `word`, and returns whether they did.
 pub fn type_to_confirm(instruction: &str, word: &str) -> Result<bool> {
-    Ok(ask_question(&format!("{instruction}:"))? == word)
+    let answer = ask_question(&format!("{instruction}:"))?;
+    Ok(answer.trim() == word)
 }
 
 /// Asks a question with `hint` in brackets after it, and returns the answer in lower case.

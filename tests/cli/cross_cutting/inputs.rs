@@ -60,6 +60,10 @@ async fn an_id_that_is_commented_out_is_left_alone() {
     // This is what `xargs` and `$(cat FILE)` make of the list.
     let as_arguments = replay().args(list.split_whitespace()).run();
     screens.add(&as_arguments.expect_status(2));
+    replay()
+        .args(list.replace('#', "--").split_whitespace())
+        .run()
+        .expect_status(2);
 
     let as_input = replay().args(["-"]).stdin(list).run().expect_status(0);
     screens.add(&as_input);

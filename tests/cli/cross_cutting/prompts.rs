@@ -26,9 +26,8 @@ async fn only_a_whole_answer_confirms() {
         terminal.expect("Continue? [y/N] ");
         for answer in ["why", "yes, but not now"] {
             terminal.send_line(answer);
-            // The question is printed again with its answer, so wait for the end of that line.
-            terminal.expect(&format!("[y/N] {answer}\r\n"));
-            terminal.expect("Answer yes or no. [y/N] ");
+            terminal.expect("Answer yes or no.");
+            terminal.expect("Continue? [y/N] ");
         }
         terminal.send_line(last_answer);
 

@@ -370,11 +370,9 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
         &output.stderr,
     );
 
-    // Any JSON is accepted: as the payload, or as the whole body if the old one is not an envelope.
-    let null = edit_from_stdin(&db, id, "null", &[OUT_OF_ORDER]).expect_status(0);
-    let body = fetch_row(&db, "wh_outbox", new_message(&null)).await["event_data"].clone();
-    assert!(body["p"].is_null() && !body["h"].is_null(), "{body}");
+    edit_from_stdin(&db, id, "null", &[OUT_OF_ORDER]).expect_status(2);
 
+    // Any JSON is accepted if the old body is not an envelope.
     let bare = db
         .insert(DeadLetter::outbox().body(json!({"sku": "A-1"})))
         .await;
@@ -512,7 +510,7 @@ async fn a_dry_run_sends_nothing(db: TestDatabase) {
 
 async fn a_brokers_message_can_be_edited(db: TestDatabase) {
     let broker = db.insert(DeadLetter::broker()).await;
-    edit_from_stdin(&db, broker, r#""raw""#, &["--allow-lossy"]).expect_status(0);
+    edit_from_stdin(&db, broker, r#"{"sku": "B-2"}"#, &["--allow-lossy"]).expect_status(0);
 }
 
 /// Creates a fake editor that runs `script`, with the file to edit in `$1`.
@@ -677,8 +675,6 @@ async fn a_body_that_was_copied_from_redacted_output_is_refused(db: TestDatabase
 
     screens.add_stderr(&edit_what_is_shown("--payload").expect_status(2));
 
-    let whole = fetch_dead_letter(&db, id).await["envelope"].to_string();
-    screens.add_stderr(&edit_from_stdin(&db, id, &whole, &["--allow-lossy"]).expect_status(2));
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 
     let message = new_message(&edit_what_is_shown("--raw").expect_status(0));

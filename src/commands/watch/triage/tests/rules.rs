@@ -557,7 +557,7 @@ fn a_running_change_is_stopped_from_the_selection_that_it_began_on() {
     assert_eq!(tester.press("why\r"), [], "only a whole answer counts");
     assert_eq!(tester.send("y\r", true), [], "a pasted answer doesn't");
     assert_eq!(tester.press("yes"), []);
-    tester.assert_shows("[y/N] yes");
+    tester.assert_shows("Type yes or no: yes");
     assert_eq!(tester.press("\r"), [BoardEffect::Stop(job)]);
 }
 

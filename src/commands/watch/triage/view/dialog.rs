@@ -67,13 +67,13 @@ impl<'d> DialogParts<'d> {
             DialogContent::Question(question) => {
                 let mut screen = Screen::default();
                 screen.line(question.text.as_str());
-                screen.line(format!("[y/N] {}", question.answer.text()));
+                screen.line(format!("Type yes or no: {}", question.answer.text()));
 
                 parts.title = board.settings.service.clone();
                 parts.is_change = true;
                 parts.text = pane::screen_lines(&screen, &layout);
-                parts.keys.extend(is_ready.then(|| hint("y Enter", "yes")));
-                parts.keys.push(hint("Esc", "no"));
+                parts.keys.extend(is_ready.then(|| hint("Enter", "answer")));
+                parts.keys.push(hint("Esc", "close"));
             }
             DialogContent::Job(id, form) => {
                 if let Some(job) = board.job(*id) {

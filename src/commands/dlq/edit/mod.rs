@@ -1,26 +1,27 @@
 //! `whizbang dlq edit`: supersedes a dead letter with a new message that has a corrected body.
 
+mod body;
+
 use std::ops::ControlFlow;
 
 use clap::Args;
 use serde_json::Value;
 use uuid::Uuid;
 
+use self::body::{complete_body, describe_path, parse_body};
 use crate::base::ids::parse_uuid;
 use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differences};
-use crate::base::json_path::format_path;
-use crate::base::text::{abbreviate, escape_terminal, truncate_width};
+use crate::base::text::{escape_terminal, truncate_width};
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::replay::{EditVerb, ReplayOptions, ReplayVerb, object_to_uneditable};
 use crate::changes::{self, ItemBatch, SelectedItems, Verb};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
-use crate::domain::redact::{REDACTED, Redactor, find_new_placeholders};
+use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
 use crate::flags::ids::NamedIds;
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::input::limits::{MAX_MESSAGE_BYTES, read_file, read_text};
-use crate::input::unicode::without_byte_order_mark;
-use crate::invocation::suggest::{command, quote};
+use crate::invocation::suggest::quote;
 use crate::output::terminal::{self, EditorDraft};
 use crate::reporting::payload::load_redactor;
 use crate::reporting::view_log::{ViewReasonArgs, ViewedMessages};
@@ -176,9 +177,7 @@ impl DlqEditArgs {
             Error::conflict("the body is too deeply nested to edit").because(error)
         })?;
         let given = self.obtain_new_body(context, &original.text, draft)?;
-        refuse_whole_dead_letter(&before, &given)?;
-        let after = ensure_envelope(&before, given)?;
-        refuse_placeholders(self.id, &before, &after)?;
+        let after = complete_body(&before, given).map_err(|problem| problem.into_error(self.id))?;
 
         let differences = compare(&before, &after, redactor);
         if differences.is_empty() {
@@ -309,91 +308,6 @@ fn read_body(context: &mut Context<'_>, file: &str) -> Result<Value> {
         .map_err(|problem| Error::usage(format!("the body is not valid JSON: {problem}")))
 }
 
-fn parse_body(text: &str) -> Result<Value, String> {
-    let text = without_byte_order_mark(text);
-    let body: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
-    if has_nul(&body) {
-        Err("a string contains a NUL character".to_owned())
-    } else {
-        Ok(body)
-    }
-}
-
-/// Refuses the whole envelope that `dlq show --raw` prints, which would be taken for a payload.
-fn refuse_whole_dead_letter(before: &Value, given: &Value) -> Result<()> {
-    let has_wrapper = |body: &Value| body.get("event_data").is_some();
-    if !has_wrapper(given) || has_wrapper(before) || has_wrapper(&before["p"]) {
-        return Ok(());
-    }
-
-    Err(
-        Error::usage("the new body is a whole dead letter, but only its message can be edited")
-            .hint("provide only the value of `event_data`"),
-    )
-}
-
-/// Wraps a bare payload in the old envelope, because receivers cannot read it otherwise
-/// (facts §3.6).
-fn ensure_envelope(before: &Value, after: Value) -> Result<Value> {
-    const ENVELOPE_KEYS: [&str; 3] = ["id", "p", "h"];
-
-    if ENVELOPE_KEYS.iter().any(|key| before.get(key).is_none()) {
-        return Ok(after);
-    }
-
-    let missing: Vec<&str> = ENVELOPE_KEYS
-        .into_iter()
-        .filter(|key| after.get(key).is_none())
-        .collect();
-
-    match missing.first() {
-        None => Ok(after),
-        Some(_) if missing.len() == ENVELOPE_KEYS.len() => {
-            let mut envelope = before.clone();
-            envelope["p"] = after;
-            Ok(envelope)
-        }
-        Some(key) => Err(Error::usage(format!(
-            "the new body is missing `{key}`, which receivers need in order to read it"
-        ))
-        .hint(format!(
-            "provide `event_data` as shown by {}, or only the payload (the value of `p`)",
-            command!("dlq show ID --raw")
-        ))),
-    }
-}
-
-/// Refuses a body that was copied from redacted output, because receivers would take the
-/// placeholders for real values.
-fn refuse_placeholders(id: Uuid, before: &Value, after: &Value) -> Result<()> {
-    let paths = find_new_placeholders(before, after);
-    if paths.is_empty() {
-        return Ok(());
-    }
-
-    let places: Vec<String> = paths.iter().map(|path| describe_path(path)).collect();
-    let problem = format!(
-        "the new body has {REDACTED} instead of real data in {}",
-        abbreviate(&escape_terminal(&places.join(", ")))
-    );
-    Err(Error::usage(problem).hint(format!(
-        "copy `event_data` from {}, which isn't redacted",
-        command!("dlq show {id} --raw")
-    )))
-}
-
-/// Returns whether any key or string contains a NUL, which PostgreSQL cannot store in text.
-fn has_nul(value: &Value) -> bool {
-    match value {
-        Value::String(text) => text.contains('\0'),
-        Value::Array(items) => items.iter().any(has_nul),
-        Value::Object(fields) => fields
-            .iter()
-            .any(|(key, value)| key.contains('\0') || has_nul(value)),
-        _ => false,
-    }
-}
-
 fn compare(before: &Value, after: &Value, redactor: &Redactor) -> Vec<JsonDifference> {
     differences(
         DiffSide {
@@ -418,15 +332,6 @@ fn changed_path(difference: &JsonDifference) -> String {
     describe_path(&difference.path)
 }
 
-/// Formats a JSON path. The root is called `body`.
-fn describe_path(path: &[String]) -> String {
-    if path.is_empty() {
-        "body".to_owned()
-    } else {
-        format_path(path)
-    }
-}
-
 fn describe_difference(difference: &JsonDifference) -> String {
     let format_value = |value: &Option<Value>| match value {
         None => "nothing".to_owned(),
@@ -437,8 +342,11 @@ fn describe_difference(difference: &JsonDifference) -> String {
     let before = format_value(&difference.left);
     let after = format_value(&difference.right);
 
-    format!(
-        "{}: {before} -> {after}",
-        escape_terminal(&changed_path(difference))
-    )
+    let path = changed_path(difference);
+    let path = escape_terminal(&path);
+    if difference.left == difference.right {
+        format!("{path}: changed, but its value is hidden")
+    } else {
+        format!("{path}: {before} -> {after}")
+    }
 }

@@ -1,0 +1,163 @@
+//! Checks the body that the operator provides, and completes it with the original's envelope.
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use crate::base::json_path::format_path;
+use crate::base::text::{abbreviate, escape_terminal};
+use crate::domain::redact::{REDACTED, find_new_placeholders};
+use crate::error::Error;
+use crate::input::unicode::without_byte_order_mark;
+use crate::invocation::suggest::command;
+
+/// The key under which a dead letter keeps its message.
+const MESSAGE_KEY: &str = "event_data";
+
+/// Why a body can't be sent. Most of these come from copying the wrong part of `dlq show`.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum BodyProblem {
+    /// It is the dead letter or the report around the message.
+    SurroundsMessage,
+    /// It is an envelope without this key.
+    MissingKey(&'static str),
+    /// `jq` prints `null` for a path that doesn't exist.
+    PayloadIsNoObject,
+    /// It was copied from redacted output, and has placeholders at these paths.
+    Redacted(Vec<Vec<String>>),
+}
+
+impl BodyProblem {
+    pub fn into_error(self, id: Uuid) -> Error {
+        let message = match self {
+            Self::SurroundsMessage => {
+                format!("the new body must be the value of `{MESSAGE_KEY}`, not what surrounds it")
+            }
+            Self::MissingKey(key) => {
+                format!("the new body is missing `{key}`, which receivers need in order to read it")
+            }
+            Self::PayloadIsNoObject => {
+                "the new payload must be a JSON object, like the original".to_owned()
+            }
+            Self::Redacted(paths) => {
+                let places: Vec<String> = paths.iter().map(|path| describe_path(path)).collect();
+                format!(
+                    "the new body has {REDACTED} instead of real data in {}",
+                    abbreviate(&escape_terminal(&places.join(", ")))
+                )
+            }
+        };
+
+        Error::usage(message).hint(format!(
+            "start from the stored body, which is `.data[0].envelope.{MESSAGE_KEY}` in {}",
+            command!("dlq show {id} --raw -o json")
+        ))
+    }
+}
+
+pub(super) fn parse_body(text: &str) -> Result<Value, String> {
+    let text = without_byte_order_mark(text);
+    let body: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
+    if has_nul(&body) {
+        Err("a string contains a NUL character".to_owned())
+    } else {
+        Ok(body)
+    }
+}
+
+/// Returns whether any key or string contains a NUL, which PostgreSQL cannot store in text.
+fn has_nul(value: &Value) -> bool {
+    match value {
+        Value::String(text) => text.contains('\0'),
+        Value::Array(items) => items.iter().any(has_nul),
+        Value::Object(fields) => fields
+            .iter()
+            .any(|(key, value)| key.contains('\0') || has_nul(value)),
+        _ => false,
+    }
+}
+
+/// Returns the body to send instead of `original`. `given` is a whole body, or only its payload.
+pub(super) fn complete_body(original: &Value, given: Value) -> Result<Value, BodyProblem> {
+    if has_key(&given, MESSAGE_KEY) && !has_key(original, MESSAGE_KEY) {
+        return Err(BodyProblem::SurroundsMessage);
+    }
+
+    let body = ensure_envelope(original, given)?;
+    if original["p"].is_object() && !body["p"].is_object() {
+        return Err(BodyProblem::PayloadIsNoObject);
+    }
+
+    let placeholders = find_new_placeholders(original, &body);
+    if !placeholders.is_empty() {
+        return Err(BodyProblem::Redacted(placeholders));
+    }
+    Ok(body)
+}
+
+/// Whether an object at any depth has this key.
+fn has_key(value: &Value, key: &str) -> bool {
+    match value {
+        Value::Array(items) => items.iter().any(|item| has_key(item, key)),
+        Value::Object(fields) => {
+            fields.contains_key(key) || fields.values().any(|field| has_key(field, key))
+        }
+        _ => false,
+    }
+}
+
+/// Wraps a bare payload in the old envelope, because receivers cannot read it otherwise
+/// (facts §3.6).
+fn ensure_envelope(original: &Value, given: Value) -> Result<Value, BodyProblem> {
+    const ENVELOPE_KEYS: [&str; 3] = ["id", "p", "h"];
+
+    if ENVELOPE_KEYS.iter().any(|key| original.get(key).is_none()) {
+        return Ok(given);
+    }
+
+    let missing: Vec<&str> = ENVELOPE_KEYS
+        .into_iter()
+        .filter(|key| given.get(key).is_none())
+        .collect();
+
+    match missing.first() {
+        None => Ok(given),
+        Some(_) if missing.len() == ENVELOPE_KEYS.len() => {
+            let mut envelope = original.clone();
+            envelope["p"] = given;
+            Ok(envelope)
+        }
+        Some(key) => Err(BodyProblem::MissingKey(key)),
+    }
+}
+
+/// Formats a JSON path. The root is called `body`.
+pub(super) fn describe_path(path: &[String]) -> String {
+    if path.is_empty() {
+        "body".to_owned()
+    } else {
+        format_path(path)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_wrong_part_of_a_report_is_refused() {
+        let original = json!({"id": "1", "p": {"Total": 12}, "h": []});
+        let dead_letter = json!({"event_data": original, "metadata": {}});
+        let report = json!({"kind": "dead-letter", "data": [{"envelope": dead_letter}]});
+
+        for (given, problem) in [
+            (dead_letter, BodyProblem::SurroundsMessage),
+            (report, BodyProblem::SurroundsMessage),
+            (Value::Null, BodyProblem::PayloadIsNoObject),
+            (json!(original.to_string()), BodyProblem::PayloadIsNoObject),
+        ] {
+            assert_eq!(complete_body(&original, given), Err(problem));
+        }
+    }
+}
