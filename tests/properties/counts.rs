@@ -15,7 +15,7 @@ use crate::support::row::Row;
 
 // These eras differ in where they keep dead letters, the inbox and the bodies of events.
 on_eras!(
-    [B, C, EPlus] quick:
+    [B, C, EPlus]
     dead_letters_are_counted_alike,
     work_rows_are_counted_alike,
 );

@@ -69,9 +69,11 @@ storms!(
     outbox_in_era_e_plus: Outbox EPlus,
     #[ignore = "full suite"]
     inbox_in_era_c: Inbox C,
+    #[ignore = "full suite"]
     inbox_in_era_d: Inbox D,
     #[ignore = "full suite"]
     inbox_in_era_e_plus: Inbox EPlus,
+    #[ignore = "full suite"]
     projections_in_era_c: Perspective C,
     #[ignore = "full suite"]
     projections_in_era_d: Perspective D,

@@ -11,7 +11,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
 
-on_two_eras!(quick: whatever_shows_a_body_in_production_leaves_a_record);
+on_two_eras!(whatever_shows_a_body_in_production_leaves_a_record);
 
 /// The program with a profile for `environment`.
 fn command_in_environment(
@@ -227,7 +227,6 @@ async fn an_export_is_recorded_by_its_filter_and_its_number() {
 }
 
 #[tokio::test]
-#[ignore = "full suite"]
 async fn the_policy_says_where_looks_are_recorded() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;

@@ -65,6 +65,7 @@ async fn a_saga_past_its_deadline_is_proposed_and_then_repaired_once() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn a_participant_that_is_down_stops_all_repairs() {
     let mut screens = Screens::new();
     let (db, _) = database_with_checkout("PAID").await;

@@ -160,6 +160,7 @@ async fn an_operator_of_c641d06_keeps_working() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_operator_of_bb15ff6_keeps_working() {
     assert_operator_needs_no_new_grants(Release::FOURTH).await;
 }
@@ -216,7 +217,6 @@ async fn an_approver_of_c641d06_keeps_working() {
 }
 
 #[tokio::test]
-#[ignore = "full suite"]
 async fn an_approver_of_bb15ff6_keeps_working() {
     assert_approver_keeps_working(Release::FOURTH).await;
 }

@@ -23,7 +23,7 @@ on_two_eras!(
     resuming_reuses_the_reason_of_the_operation,
     two_processes_that_apply_the_same_operation_share_the_work,
 );
-on_newer_eras!(quick: a_killed_replay_resumes_where_it_stopped);
+on_newer_eras!(a_killed_replay_resumes_where_it_stopped);
 
 async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
     insert_dead_letters(&db, 30).await;

@@ -150,7 +150,6 @@ async fn unknown_or_unconfirmable_sagas_are_not_repaired() {
 }
 
 #[tokio::test]
-#[ignore = "full suite"]
 async fn a_dry_run_probes_and_changes_nothing() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
