@@ -61,7 +61,7 @@ fn is_comment_start(line: &str, index: usize) -> bool {
 
 /// Whether the first word or field is a number, such as that of the ticket or order `#1042`.
 fn starts_with_number(text: &str) -> bool {
-    let is_separator = |c: char| c.is_whitespace() || matches!(c, ',' | ';' | '|' | '"');
+    let is_separator = |c: char| c.is_whitespace() || matches!(c, ',' | ';' | ':' | '|' | '"');
     let word = text.split(is_separator).next().unwrap_or_default();
     !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_digit())
 }

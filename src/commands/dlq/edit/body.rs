@@ -3,6 +3,7 @@
 use serde_json::Value;
 use uuid::Uuid;
 
+use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differences};
 use crate::base::json_path::format_path;
 use crate::base::text::{abbreviate, escape_terminal};
 use crate::domain::redact::{REDACTED, find_new_placeholders};
@@ -10,8 +11,9 @@ use crate::error::Error;
 use crate::input::unicode::without_byte_order_mark;
 use crate::invocation::suggest::command;
 
-/// The key under which a dead letter keeps its message.
-const MESSAGE_KEY: &str = "event_data";
+const ENVELOPE_KEYS: [&str; 3] = ["id", "p", "h"];
+/// Keys that the output of `dlq show` has outside of the message.
+const REPORT_KEYS: [&str; 2] = ["dead_letter_id", "event_data"];
 
 /// Why a body can't be sent. Most of these come from copying the wrong part of `dlq show`.
 #[derive(Debug, PartialEq, Eq)]
@@ -24,13 +26,16 @@ pub(super) enum BodyProblem {
     PayloadIsNoObject,
     /// It was copied from redacted output, and has placeholders at these paths.
     Redacted(Vec<Vec<String>>),
+    /// A program that stores numbers as doubles, such as jq before 1.7, has rounded this one.
+    Rounded(Vec<String>),
 }
 
 impl BodyProblem {
     pub fn into_error(self, id: Uuid) -> Error {
         let message = match self {
             Self::SurroundsMessage => {
-                format!("the new body must be the value of `{MESSAGE_KEY}`, not what surrounds it")
+                "the new body is the whole dead letter, but only its `event_data` is needed"
+                    .to_owned()
             }
             Self::MissingKey(key) => {
                 format!("the new body is missing `{key}`, which receivers need in order to read it")
@@ -45,10 +50,16 @@ impl BodyProblem {
                     abbreviate(&escape_terminal(&places.join(", ")))
                 )
             }
+            Self::Rounded(path) => {
+                let path = describe_path(&path);
+                let message = format!("the number in {} was rounded", escape_terminal(&path));
+                return Error::usage(message)
+                    .hint("use jq 1.7 or later, or leave out `--body` to use your editor");
+            }
         };
 
         Error::usage(message).hint(format!(
-            "start from the stored body, which is `.data[0].envelope.{MESSAGE_KEY}` in {}",
+            "start from the stored body, which is `.data[0].envelope.event_data` in {}",
             command!("dlq show {id} --raw -o json")
         ))
     }
@@ -78,12 +89,13 @@ fn has_nul(value: &Value) -> bool {
 
 /// Returns the body to send instead of `original`. `given` is a whole body, or only its payload.
 pub(super) fn complete_body(original: &Value, given: Value) -> Result<Value, BodyProblem> {
-    if has_key(&given, MESSAGE_KEY) && !has_key(original, MESSAGE_KEY) {
+    let is_new_key = |key| has_key(&given, key) && !has_key(original, key);
+    if REPORT_KEYS.into_iter().any(is_new_key) {
         return Err(BodyProblem::SurroundsMessage);
     }
 
     let body = ensure_envelope(original, given)?;
-    if original["p"].is_object() && !body["p"].is_object() {
+    if is_envelope(original) && original["p"].is_object() && !body["p"].is_object() {
         return Err(BodyProblem::PayloadIsNoObject);
     }
 
@@ -91,7 +103,29 @@ pub(super) fn complete_body(original: &Value, given: Value) -> Result<Value, Bod
     if !placeholders.is_empty() {
         return Err(BodyProblem::Redacted(placeholders));
     }
+    if let Some(path) = find_rounded_number(original, &body) {
+        return Err(BodyProblem::Rounded(path));
+    }
     Ok(body)
+}
+
+/// Finds a number whose new value is exactly what a double keeps of the old one.
+fn find_rounded_number(original: &Value, body: &Value) -> Option<Vec<String>> {
+    let side = |value| DiffSide {
+        value,
+        redacted: value,
+    };
+    let is_rounded = |difference: &JsonDifference| match (&difference.left, &difference.right) {
+        (Some(Value::Number(old)), Some(Value::Number(new))) => old
+            .as_f64()
+            .is_some_and(|double| double.to_string() == new.to_string()),
+        _ => false,
+    };
+
+    differences(side(original), side(body), NumberComparison::ByValue)
+        .into_iter()
+        .find(is_rounded)
+        .map(|difference| difference.path)
 }
 
 /// Whether an object at any depth has this key.
@@ -105,12 +139,14 @@ fn has_key(value: &Value, key: &str) -> bool {
     }
 }
 
+fn is_envelope(body: &Value) -> bool {
+    ENVELOPE_KEYS.iter().all(|key| body.get(key).is_some())
+}
+
 /// Wraps a bare payload in the old envelope, because receivers cannot read it otherwise
 /// (facts §3.6).
 fn ensure_envelope(original: &Value, given: Value) -> Result<Value, BodyProblem> {
-    const ENVELOPE_KEYS: [&str; 3] = ["id", "p", "h"];
-
-    if ENVELOPE_KEYS.iter().any(|key| original.get(key).is_none()) {
+    if !is_envelope(original) {
         return Ok(given);
     }
 
@@ -154,10 +190,26 @@ mod tests {
         for (given, problem) in [
             (dead_letter, BodyProblem::SurroundsMessage),
             (report, BodyProblem::SurroundsMessage),
+            (
+                json!({"dead_letter_id": "2", "envelope": null}),
+                BodyProblem::SurroundsMessage,
+            ),
             (Value::Null, BodyProblem::PayloadIsNoObject),
             (json!(original.to_string()), BodyProblem::PayloadIsNoObject),
         ] {
             assert_eq!(complete_body(&original, given), Err(problem));
         }
+    }
+
+    #[test]
+    fn a_number_may_be_changed_but_not_rounded() {
+        let body = |ticks: u64| json!({"Ticks": ticks});
+        let original = body(639_012_345_678_901_234);
+
+        assert_eq!(
+            complete_body(&original, body(639_012_345_678_901_200)),
+            Err(BodyProblem::Rounded(vec!["Ticks".to_owned()]))
+        );
+        assert!(complete_body(&original, body(639_012_345_678_901_235)).is_ok());
     }
 }

@@ -72,7 +72,7 @@ impl<'d> DialogParts<'d> {
                 parts.title = board.settings.service.clone();
                 parts.is_change = true;
                 parts.text = pane::screen_lines(&screen, &layout);
-                parts.keys.extend(is_ready.then(|| hint("Enter", "answer")));
+                parts.keys.extend(is_ready.then(|| hint("Enter", "submit")));
                 parts.keys.push(hint("Esc", "close"));
             }
             DialogContent::Job(id, form) => {
