@@ -7,11 +7,11 @@ use crate::error::Error;
 /// PowerShell.
 const BLOCK_OPENERS: [&str; 3] = ["/*", "<!--", "<#"];
 
-/// Splits a line into its content and its comment, which starts with `#`, `--` or `//`. Text that a
-/// chat program strikes through with `~` counts as a comment too.
+/// Splits a line into its content and its comment, which starts with `#`, `--` or `//`, or with
+/// `;` as in an INI file. Text that a chat program strikes through with `~` counts as one too.
 pub fn split_comment(line: &str) -> (&str, Option<&str>) {
     let start = line
-        .match_indices(['#', '-', '/', '~'])
+        .match_indices(['#', '-', '/', '~', ';'])
         .map(|(index, _)| index)
         .find(|&index| is_comment_start(line, index));
 
@@ -55,6 +55,11 @@ fn is_comment_start(line: &str, index: usize) -> bool {
         return !starts_with_number(after_sign);
     }
 
+    // Elsewhere, a semicolon separates ids or fields.
+    if rest.starts_with("; ") {
+        return before.trim().is_empty();
+    }
+
     let is_in_url = before.ends_with(':');
     rest.starts_with("--") || rest.starts_with('~') || (rest.starts_with("//") && !is_in_url)
 }
@@ -79,6 +84,7 @@ mod tests {
             ("a # b -- c", "a "),
             ("a, --b", "a, "),
             ("- // a", "- "),
+            ("; a", ""),
             ("a ~skip b~", "a "),
         ] {
             assert_eq!(split_comment(line).0, content, "{line}");
@@ -87,7 +93,14 @@ mod tests {
 
     #[test]
     fn numbers_urls_and_bullets_are_not_comments() {
-        for line in ["#1042", "#1042,a", "https://a.example/b", "- a-b"] {
+        for line in [
+            "#1042",
+            "#1042,a",
+            "https://a.example/b",
+            "- a-b",
+            "a; b",
+            ";a",
+        ] {
             assert_eq!(split_comment(line), (line, None));
         }
     }

@@ -22,6 +22,8 @@ pub(super) enum BodyProblem {
     SurroundsMessage,
     /// It is an envelope without this key.
     MissingKey(&'static str),
+    /// It has another id, as a file that is left from an earlier edit would.
+    OtherMessage,
     /// `jq` prints `null` for a path that doesn't exist.
     PayloadIsNoObject,
     /// It was copied from redacted output, and has placeholders at these paths.
@@ -39,6 +41,9 @@ impl BodyProblem {
             }
             Self::MissingKey(key) => {
                 format!("the new body is missing `{key}`, which receivers need in order to read it")
+            }
+            Self::OtherMessage => {
+                "the new body has a different `id`, so it may belong to another message".to_owned()
             }
             Self::PayloadIsNoObject => {
                 "the new payload must be a JSON object, like the original".to_owned()
@@ -156,6 +161,7 @@ fn ensure_envelope(original: &Value, given: Value) -> Result<Value, BodyProblem>
         .collect();
 
     match missing.first() {
+        None if given["id"] != original["id"] => Err(BodyProblem::OtherMessage),
         None => Ok(given),
         Some(_) if missing.len() == ENVELOPE_KEYS.len() => {
             let mut envelope = original.clone();
@@ -193,6 +199,10 @@ mod tests {
             (
                 json!({"dead_letter_id": "2", "envelope": null}),
                 BodyProblem::SurroundsMessage,
+            ),
+            (
+                json!({"id": "2", "p": {}, "h": []}),
+                BodyProblem::OtherMessage,
             ),
             (Value::Null, BodyProblem::PayloadIsNoObject),
             (json!(original.to_string()), BodyProblem::PayloadIsNoObject),

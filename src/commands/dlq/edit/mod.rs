@@ -253,7 +253,7 @@ impl DlqEditArgs {
             };
             context.console.warn(&problem);
 
-            if !terminal::confirm("Edit it again?")? {
+            if !terminal::confirm_with_default("Edit it again?", true)? {
                 return Err(terminal::declined_error());
             }
         }
