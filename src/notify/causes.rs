@@ -76,7 +76,7 @@ impl CauseDescriber<'_> {
 
         let mut message_types = CountsByValue::default();
         for (name, count) in cause.message_types.most_frequent_first() {
-            message_types.add(Some(short_type(&name).to_owned()), count);
+            message_types.add(Some(short_type(&name)), count);
         }
 
         let example = cause.example.as_deref().unwrap_or_default();

@@ -70,6 +70,9 @@
 //! or takes their images (whole rows as JSON), must therefore name the work table directly or
 //! through `{table}`. A test lists the statements that name a work table directly.
 //!
+//! `service::schema::macros` has the expressions that statements share. Compare type names only
+//! through `unversioned_type(name)` or `type_is_like(name, patterns)`.
+//!
 //! In other tables, a column that some schemas lack is named without its table, inside of
 //! `FROM (SELECT NULL::int AS flags) AS absent CROSS JOIN LATERAL (..)`. If the table has no such
 //! column, the name resolves to the outer null. A table that some schemas lack needs its own query.

@@ -17,6 +17,7 @@ mod finding;
 mod harness;
 mod help;
 mod invariant;
+mod library_rows;
 mod message;
 mod metrics;
 mod migrate;

@@ -8,6 +8,7 @@ pub mod data;
 pub mod database;
 pub mod era;
 pub mod inbox_chain;
+pub mod library;
 pub mod limit;
 pub mod message;
 pub mod operator;

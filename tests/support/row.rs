@@ -62,6 +62,14 @@ impl Row {
         serde_json::from_value(self.columns[self.key].clone()).unwrap()
     }
 
+    /// The id of a work row, or of the message that a dead letter keeps.
+    pub fn message_id(&self) -> Uuid {
+        match self.columns.get("source_id") {
+            Some(id) => serde_json::from_value(id.clone()).unwrap(),
+            None => self.key(),
+        }
+    }
+
     pub fn stream(self, stream: Uuid) -> Self {
         self.set("stream_id", json!(stream))
     }

@@ -156,7 +156,7 @@ impl ChangePreview {
         let name = subject.and_then(ItemSubject::short_name);
         format!(
             "{} {}",
-            name.unwrap_or(self.wording.noun),
+            name.as_deref().unwrap_or(self.wording.noun),
             item.requested_id
         )
     }
@@ -267,7 +267,7 @@ impl ChangePreview {
 
 /// Lists the types and errors of the items, and the effects that all of them share.
 fn describe_members(assessment: &Assessment, show_all: bool) -> Vec<Entry> {
-    let describe = |mut counts: Vec<(u64, &str)>, others: &str| -> Vec<String> {
+    let describe = |mut counts: Vec<(u64, String)>, others: &str| -> Vec<String> {
         let omitted = (!show_all).then(|| truncate(&mut counts)).flatten();
         let listed = counts.iter().map(|(count, text)| format!("{count} {text}"));
         listed

@@ -37,7 +37,7 @@ impl ItemSubject {
     }
 
     /// The type without its namespace and assembly, if it is known.
-    pub fn short_name(&self) -> Option<&str> {
+    pub fn short_name(&self) -> Option<String> {
         Some(short_type(&self.name)).filter(|name| !name.is_empty())
     }
 
@@ -64,7 +64,7 @@ mod tests {
             name: "Shop.Orders.OrderPlaced, Shop.Orders".to_owned(),
             error: Some("\nSystem.TimeoutException: no answer\n   at Shop.Send()".to_owned()),
         };
-        assert_eq!(subject.short_name(), Some("OrderPlaced"));
+        assert_eq!(subject.short_name().as_deref(), Some("OrderPlaced"));
         assert_eq!(
             subject.short_error().unwrap(),
             "TimeoutException: no answer"

@@ -397,7 +397,7 @@ impl HitGroup {
 
     /// Names the message types if there are one or two, and otherwise counts them.
     pub fn describe_types(&self) -> String {
-        let types: BTreeSet<&str> = self
+        let types: BTreeSet<String> = self
             .hits
             .iter()
             .filter_map(|hit| hit.message_type.as_deref())

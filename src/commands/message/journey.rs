@@ -166,7 +166,7 @@ fn headline(steps: &[JourneyStep], worst: Option<&(JourneyProblem, String)>) -> 
         .iter()
         .filter(|step| step.is_requested)
         .find_map(|step| step.message_type.as_deref())
-        .map_or("This message", short_type);
+        .map_or_else(|| "This message".to_owned(), short_type);
 
     match worst {
         Some((problem, profile)) if problem.is_other_message => {

@@ -39,12 +39,12 @@ struct MessagePlace {
 
 pub(super) fn draw(message: &InService<MessageDetails>, layout: &Layout) -> Screen {
     let trace = &message.trace;
-    let name = trace.message_type().map_or("The message", short_type);
+    let name = short_type(trace.message_type().unwrap_or("The message"));
     let places = list_places(message, layout);
 
     let mut screen = match places.first() {
-        Some(place) => draw_main_place(name, place),
-        None => draw_absence(name, trace),
+        Some(place) => draw_main_place(&name, place),
+        None => draw_absence(&name, trace),
     };
 
     screen.gap().indented(|others| {

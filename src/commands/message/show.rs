@@ -409,7 +409,7 @@ impl MessageDetails {
         let name = self.trace.message_type();
         format!(
             "{}: {}",
-            name.map_or("Message", short_type),
+            short_type(name.unwrap_or("Message")),
             self.trace.locations().join("; ")
         )
     }

@@ -69,6 +69,11 @@ pub(super) static FAMILIES: &[MetricFamily] = &[
          types are grouped as other.",
     ),
     MetricFamily::gauge(
+        "whizbang_unrecovered_dead_letters_by_type_name",
+        "Like whizbang_unrecovered_dead_letters_by_type, but without the assembly's version, so \
+         that a series continues when the version changes.",
+    ),
+    MetricFamily::gauge(
         "whizbang_instances",
         "Registered service instances, live or gone.",
     ),

@@ -11,7 +11,9 @@ pub use self::families::names;
 
 use self::families::FAMILIES;
 use self::samples::OTHER_LABEL;
+use crate::base::message_type::MessageType;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::cause::CountsByValue;
 use crate::domain::filter::DeadLetterFilter;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
@@ -59,6 +61,8 @@ struct ServiceMetrics {
 struct TypeCounts {
     /// The most frequent types, which get a label of their own.
     top_types: Vec<(String, i64)>,
+    /// The same, if the versions of a type count as one.
+    top_names: Vec<(String, i64)>,
     /// The count of all types.
     total: i64,
 }
@@ -213,24 +217,37 @@ impl MetricsArgs {
             statuses: unrecovered_statuses(tx.capabilities().recovery_rules()),
             ..DeadLetterFilter::default()
         };
-        // The total comes with each row, so at least one row is needed.
-        let limit = Some(self.types.max(1));
 
-        let mut top_types = Vec::new();
+        let mut types = CountsByValue::default();
+        let mut names = CountsByValue::default();
         let mut total = 0;
-        counts::count(tx, &filter, DeadLetterCountBy::Type, limit, |counted| {
-            total = counted.total;
-            // A type that is literally named "other" joins the catch-all label.
-            if let Some(name) = counted.key
-                && name != OTHER_LABEL
-            {
-                top_types.push((name, counted.count));
-            }
-        })
+        counts::count(
+            tx,
+            &filter,
+            DeadLetterCountBy::VersionedType,
+            None,
+            |counted| {
+                total = counted.total;
+
+                // A type that is literally named "other" joins the catch-all label.
+                let stored = counted.key.filter(|name| name != OTHER_LABEL);
+                let name = stored.as_deref().map(MessageType::new);
+                names.add(name.map(MessageType::without_version), counted.count);
+                types.add(stored, counted.count);
+            },
+        )
         .await?;
 
-        top_types.truncate(usize::try_from(self.types).unwrap_or(usize::MAX));
-        Ok(TypeCounts { top_types, total })
+        let top = |counts: CountsByValue<String>| {
+            let mut counts = counts.most_frequent_first();
+            counts.truncate(usize::try_from(self.types).unwrap_or(usize::MAX));
+            counts
+        };
+        Ok(TypeCounts {
+            top_types: top(types),
+            top_names: top(names),
+            total,
+        })
     }
 }
 

@@ -8,6 +8,7 @@ use super::condition::LaneCondition;
 use super::lane::LaneDiagnosis;
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
+use crate::base::message_type::MessageType;
 use crate::base::sentences::as_sentence;
 use crate::domain::backoff;
 use crate::domain::tables::WorkTable;
@@ -41,10 +42,8 @@ pub(super) fn describe_expiry(expires: Instant, now: Instant) -> String {
 /// Formats a message's id and short type name: `0198.. (OrderPlaced)`.
 fn format_id_with_type(facts: &RowFacts) -> String {
     let id = facts.row.message_id;
-    let short_name = facts.row.message_type.as_deref().and_then(|qualified| {
-        let full_name = qualified.split(',').next().unwrap_or(qualified).trim();
-        full_name.rsplit(['.', '+']).next()
-    });
+    let name = facts.row.message_type.as_deref();
+    let short_name = name.map(|name| MessageType::new(name).short());
 
     match short_name.filter(|name| !name.is_empty()) {
         Some(name) => format!("{id} ({name})"),

@@ -7,6 +7,7 @@ use std::str::FromStr;
 use super::rules::limit_retry;
 use super::{FailureCase, Judgement, JudgementLimits, TriedRule, Verdict};
 use crate::base::glob::{Glob, MAX_PATTERN_BYTES};
+use crate::base::message_type::MessageType;
 use crate::domain::error_text::simple_name;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::{ErrorGroupKey, ErrorSignature, group_keys};
@@ -167,8 +168,9 @@ impl ConfiguredRule {
 
     /// Returns the configuration key of the first condition that does not match.
     fn first_mismatch(&self, case: &FailureCase<'_>) -> Option<&'static str> {
-        if is_unmet(&self.message_types, |glob| {
-            case.message_type.is_some_and(|name| glob.matches(name))
+        let message_type = case.message_type.map(MessageType::new);
+        if is_unmet(&self.message_types, |pattern| {
+            message_type.is_some_and(|name| name.matches(pattern))
         }) {
             return Some("message_type");
         }

@@ -22,6 +22,7 @@ pub use self::configured::{ConfiguredRule, ErrorPattern, ExceptionName, StatusCo
 pub use self::prospects::VerdictProspects;
 pub use self::rules::BUILT_IN_RULES;
 use crate::base::glob::Glob;
+use crate::base::message_type::MessageType;
 
 /// What to do about an error.
 #[derive(
@@ -166,10 +167,11 @@ pub struct Judge {
 
 impl Judge {
     pub fn limits_for(&self, message_type: Option<&str>) -> JudgementLimits {
+        let message_type = message_type.map(MessageType::new);
         let mut limits = self.limits;
         // In reverse, so that the first matching override wins.
         for limit_override in self.overrides.iter().rev() {
-            if message_type.is_some_and(|name| limit_override.message_type.matches(name)) {
+            if message_type.is_some_and(|name| name.matches(&limit_override.message_type)) {
                 limits.attempts = limit_override.attempts.unwrap_or(limits.attempts);
                 limits.same_error = limit_override.same_error.unwrap_or(limits.same_error);
                 limits.after_retries = limit_override.after_retries.unwrap_or(limits.after_retries);

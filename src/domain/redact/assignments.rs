@@ -31,6 +31,8 @@ pub(super) fn find_sensitive_value(
 
     let in_url = separator == '=' && before.ends_with(['?', '&']);
     let sensitive = match separator {
+        // Every full name of a .NET type ends with this attribute.
+        '=' if key == "PublicKeyToken" => false,
         '=' => {
             let is_credential_parameter =
                 in_url && CREDENTIAL_URL_PARAMETERS.contains(&key.to_ascii_lowercase().as_str());

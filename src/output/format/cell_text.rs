@@ -21,7 +21,7 @@ pub(super) fn format_abbreviated(column: &Column, cell: &Cell, layout: &Layout) 
             if layout.width.is_none() && !column.is_for_people {
                 line.into_owned()
             } else if column.is_type_name {
-                short_type(&line).to_owned()
+                short_type(&line)
             } else {
                 short_error(&line).to_owned()
             }

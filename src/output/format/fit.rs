@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use unicode_width::UnicodeWidthStr;
 
 use super::column::ColumnPriority;
+use crate::base::message_type::MessageType;
 use crate::invocation::suggest::PROGRAM_NAMES;
 
 /// The number of spaces between two columns.
@@ -131,21 +132,9 @@ fn must_stay_together(word: &str, next: &str) -> bool {
     }
 }
 
-/// Strips the namespace and assembly from a .NET type, leaving `OrderPlaced`.
-pub fn short_type(name: &str) -> &str {
-    let qualified_name = name.split(',').next().unwrap_or(name).trim();
-    // The argument of a generic type has dots of its own.
-    let end = qualified_name
-        .find(['[', '<', '`'])
-        .unwrap_or(qualified_name.len());
-    let start = qualified_name[..end]
-        .rfind(['.', '+'])
-        .map_or(0, |dot| dot + 1);
-    if start < end {
-        &qualified_name[start..end]
-    } else {
-        name
-    }
+/// The name of a .NET type on screens, such as `OrderPlaced`.
+pub fn short_type(name: &str) -> String {
+    MessageType::new(name).short()
 }
 
 /// Strips the namespace from a .NET exception, leaving `TimeoutException: no answer`.
@@ -296,18 +285,5 @@ mod tests {
         assert!(lines.iter().all(|line| line.width() <= 45), "{lines:?}");
         assert_eq!(lines.join(" "), text);
         assert!(lines.iter().any(|line| line.contains(id)));
-    }
-
-    #[test]
-    fn a_short_type_has_no_namespace_or_assembly() {
-        for (name, short) in [
-            ("Shop.Orders.OrderPlaced, Shop.Orders", "OrderPlaced"),
-            ("Shop.Orders+Placed, Shop", "Placed"),
-            ("Shop.Envelope`1[[Shop.Order, Shop]], Core", "Envelope"),
-            ("perspective_event", "perspective_event"),
-            ("odd.", "odd."),
-        ] {
-            assert_eq!(short_type(name), short);
-        }
     }
 }

@@ -18,21 +18,33 @@ impl Assessment {
             .filter(move |group| group.property == key)
     }
 
-    /// The members by message type, the most frequent first.
-    pub fn type_counts(&self) -> Vec<(u64, &str)> {
-        self.groups_by("type")
+    /// The members by message type, the most frequent first. The versions of a type count as one.
+    pub fn type_counts(&self) -> Vec<(u64, String)> {
+        let mut counts: Vec<(u64, String)> = Vec::new();
+        for group in self
+            .groups_by("type")
             .filter(|group| !group.value.is_empty())
-            .map(|group| (group.span.count.unsigned_abs(), short_type(&group.value)))
-            .collect()
+        {
+            let name = short_type(&group.value);
+            let count = group.span.count.unsigned_abs();
+
+            match counts.iter_mut().find(|(_, known)| *known == name) {
+                Some((total, _)) => *total += count,
+                None => counts.push((count, name)),
+            }
+        }
+
+        counts.sort_by_key(|(count, _)| Reverse(*count));
+        counts
     }
 
     /// The members by error, the most frequent first.
-    pub fn error_counts(&self) -> Vec<(u64, &str)> {
+    pub fn error_counts(&self) -> Vec<(u64, String)> {
         self.groups_by("signature")
             .map(|group| {
                 let error = self.errors.get(&group.value);
                 let error = error.map_or("(no error text)", |text| short_error(text));
-                (group.span.count.unsigned_abs(), error)
+                (group.span.count.unsigned_abs(), error.to_owned())
             })
             .collect()
     }

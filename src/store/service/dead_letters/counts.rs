@@ -25,7 +25,9 @@ queries! {
 pub enum DeadLetterCountBy {
     /// failure_reason, as its number.
     Reason,
+    /// The message's type, without its assembly's version.
     Type,
+    VersionedType,
     /// recovery_status, as its number.
     Status,
     /// The build of the service.

@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use super::replay_owners::ReplayCandidates;
 use crate::base::instant::Instant;
+use crate::base::message_type::MessageType;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::message;
 use crate::domain::replay::facts::{
@@ -42,11 +43,12 @@ queries! {
     TYPICAL_COLUMNS = [include_str!("replay_facts/habits.sql")];
 
     // Which of these types are events, because projections follow them.
-    // $1 message types
+    // $1 message types without their versions
     PROJECTED = ["
-        SELECT DISTINCT a.message_type::text AS message_type, true AS is_event, NULL::int AS flags
+        SELECT DISTINCT unversioned_type(a.message_type) AS message_type, true AS is_event,
+               NULL::int AS flags
         FROM wh_message_associations AS a
-        WHERE a.message_type = ANY ($1) AND a.association_type = 'perspective'"],
+        WHERE unversioned_type(a.message_type) = ANY ($1) AND a.association_type = 'perspective'"],
         needs: ["wh_message_associations"];
 
     // Reads error texts, to check whether a message that was dead-lettered more than once failed
@@ -400,15 +402,18 @@ pub async fn infer_typical_columns(
         return Ok(BTreeMap::new());
     }
 
+    let unversioned = |name: &String| MessageType::new(name).without_version();
+    let names: BTreeSet<String> = types.iter().map(unversioned).collect();
+
     let query = statement(TYPICAL_COLUMNS)
-        .bind(types.iter().cloned().collect::<Vec<_>>())
+        .bind(names.iter().cloned().collect::<Vec<_>>())
         .bind(SAMPLE_ROWS);
     let mut rows: Vec<TypicalColumnsRow> = tx
         .fetch_all("read existing rows of this type", query)
         .await?;
 
-    if rows.len() < types.len() && tx.capabilities().has_table("wh_message_associations") {
-        let unsampled: Vec<String> = types
+    if rows.len() < names.len() && tx.capabilities().has_table("wh_message_associations") {
+        let unsampled: Vec<String> = names
             .iter()
             .filter(|name| rows.iter().all(|row| row.message_type != **name))
             .cloned()
@@ -421,12 +426,15 @@ pub async fn infer_typical_columns(
     }
 
     let mut by_type = BTreeMap::new();
-    for row in rows {
-        let typical = TypicalColumns {
-            is_event: row.is_event,
-            flags: row.flags,
-        };
-        by_type.insert(row.message_type, typical);
+    for stored in types {
+        let name = unversioned(stored);
+        if let Some(row) = rows.iter().find(|row| row.message_type == name) {
+            let typical = TypicalColumns {
+                is_event: row.is_event,
+                flags: row.flags,
+            };
+            by_type.insert(stored.clone(), typical);
+        }
     }
     Ok(by_type)
 }

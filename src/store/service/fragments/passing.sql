@@ -12,13 +12,11 @@ WITH passing AS NOT MATERIALIZED (
     SELECT d.*
     FROM dead_letters_part AS d
     WHERE ($1::int[] IS NULL OR d.failure_reason = ANY ($1))
-      -- A type matches in full, without its assembly, or by its last part.
       AND ($2::text[] IS NULL OR d.message_type COLLATE "default" LIKE ANY ($2) OR (
-          SELECT sent.type LIKE ANY ($2) OR split_part(sent.type, ',', 1) LIKE ANY ($2)
-                 OR split_part(translate(split_part(sent.type, ',', 1), '+', '.'), '.', -1) LIKE ANY ($2)
+          SELECT type_is_like(sent.type, $2)
           FROM (
               SELECT CASE
-                  WHEN d.message_type COLLATE "default" LIKE '%MessageEnvelope`1[[%'
+                  WHEN is_wrapper_type(d.message_type)
                   THEN (SELECT s.sent_type FROM dead_letters_as_sent AS s WHERE s.dead_letter_id = d.dead_letter_id)
                   ELSE d.message_type
               END COLLATE "default"

@@ -14,9 +14,7 @@
     WHERE w.processed_at IS NULL
       AND ($8::int IS NULL OR w.attempts >= $8)
       AND ($1::int[] IS NULL OR w.failure_reason = ANY ($1))
-      AND ($2::text[] IS NULL OR w.message_type COLLATE "default" LIKE ANY ($2)
-          OR split_part(w.message_type COLLATE "default", ',', 1) LIKE ANY ($2)
-          OR split_part(translate(split_part(w.message_type COLLATE "default", ',', 1), '+', '.'), '.', -1) LIKE ANY ($2))
+      AND ($2::text[] IS NULL OR type_is_like(w.message_type, $2))
       AND $3::text[] IS NULL
       AND $4::text[] IS NULL
       AND ($5::uuid[] IS NULL OR w.stream_id = ANY ($5))

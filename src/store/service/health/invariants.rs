@@ -74,7 +74,7 @@ queries! {
     // Lists the message types that have a handler. A registry with only perspectives says nothing
     // about what receptors handle.
     HANDLED = ["
-        SELECT DISTINCT a.message_type AS text
+        SELECT DISTINCT unversioned_type(a.message_type) AS text
         FROM wh_message_associations AS a
         WHERE EXISTS (SELECT FROM wh_message_associations AS other
                       WHERE other.association_type <> 'perspective')"],

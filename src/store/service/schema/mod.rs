@@ -2,6 +2,7 @@
 
 pub mod capabilities;
 pub(in crate::store) mod columns;
+mod macros;
 pub mod privileges;
 mod query_text;
 pub mod shapes;

@@ -6,7 +6,7 @@
 //! volatile function.
 
 use super::capabilities::Capabilities;
-use crate::domain::error_text::MAX_CHARS_READ;
+use super::macros;
 use crate::store::postgres::depth::ScanCutoff;
 use crate::store::postgres::quoting::quote_identifier;
 
@@ -197,13 +197,13 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
 }
 
 /// Replaces the shapes that a statement names after `FROM` or `JOIN` by their definitions, and
-/// expands `error_start(..)`.
+/// expands its macros.
 pub(in crate::store) fn rewrite(
     statement: &str,
     schema: &Capabilities,
     cutoff: Option<ScanCutoff>,
 ) -> String {
-    let statement = &expand_error_starts(statement);
+    let statement = &macros::expand(statement);
     let mut rewritten = String::with_capacity(statement.len());
 
     let mut rest = statement.as_str();
@@ -255,31 +255,6 @@ fn find_relation(sql: &str) -> Option<usize> {
             [] => return None,
         }
     }
-}
-
-/// Replaces each `error_start(text)` by an expression for the part of an error that whizbang reads.
-fn expand_error_starts(statement: &str) -> String {
-    let mut expanded = String::with_capacity(statement.len());
-
-    let mut rest = statement;
-    while let Some((before, after)) = rest.split_once('(') {
-        rest = after;
-        let Some(before) = before.strip_suffix("error_start") else {
-            expanded.push_str(before);
-            expanded.push('(');
-            continue;
-        };
-
-        let text;
-        (text, rest) = after.split_once(')').unwrap_or((after, ""));
-        // left() counts characters even in a text that is short enough, which is slow.
-        expanded += &format!(
-            "{before}CASE WHEN octet_length({text}) > {MAX_CHARS_READ} \
-             THEN left({text}, {MAX_CHARS_READ}) ELSE {text} END"
-        );
-    }
-
-    expanded + rest
 }
 
 /// Returns a relation with all columns of `table` that the statement may read. This is the table

@@ -82,10 +82,10 @@ fn cause_cell(group: &ListedGroup) -> Cell {
 }
 
 /// The value that all members have, or else the number of different ones.
-fn common_value<'v>(values: impl Iterator<Item = &'v str>, plural: &str) -> Cell {
-    let values = BTreeSet::from_iter(values);
+fn common_value(values: impl Iterator<Item = impl Into<String>>, plural: &str) -> Cell {
+    let values = BTreeSet::<String>::from_iter(values.map(Into::into));
     match values.len() {
-        0 | 1 => values.first().copied().into(),
+        0 | 1 => values.first().cloned().into(),
         count => Cell::text(format!("{count} {plural}")).toned(Tone::Muted),
     }
 }

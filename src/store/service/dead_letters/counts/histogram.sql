@@ -19,7 +19,12 @@ FROM (
             END AS number,
             CASE $20
                 WHEN 'type' THEN CASE
-                    WHEN d.message_type COLLATE "default" LIKE '%MessageEnvelope`1[[%'
+                    WHEN is_wrapper_type(d.message_type)
+                    THEN (SELECT unversioned_type(s.sent_type) FROM dead_letters_as_sent AS s WHERE s.dead_letter_id = d.dead_letter_id)
+                    ELSE unversioned_type(d.message_type)
+                END
+                WHEN 'versioned-type' THEN CASE
+                    WHEN is_wrapper_type(d.message_type)
                     THEN (SELECT s.sent_type FROM dead_letters_as_sent AS s WHERE s.dead_letter_id = d.dead_letter_id)
                     ELSE d.message_type COLLATE "default"
                 END

@@ -11,7 +11,7 @@ WHERE d.dead_letter_id = ANY ($1)
               SELECT i.service_name FROM wh_service_instances AS i
           )
         AND (
-            a.message_type = d.sent_type
+            unversioned_type(a.message_type) = unversioned_type(d.sent_type)
             OR (a.association_type = 'perspective' AND a.target_name = d.perspective_name)
         )
   )

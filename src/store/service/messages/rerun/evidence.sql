@@ -78,8 +78,8 @@ LEFT JOIN LATERAL (
           AND w.metadata ->> 'sk' = known.key
     ) AS newer
     WHERE known.key IS NOT NULL AND NOT kind.is_item
-      AND coalesce(newer.supersede_group, newer.event_type)
-          = coalesce(event.supersede_group, m.metadata ->> 'sg', m.envelope #>> '{metadata,sg}', m.message_type)
+      AND coalesce(newer.supersede_group, unversioned_type(newer.event_type))
+          = coalesce(event.supersede_group, m.metadata ->> 'sg', m.envelope #>> '{metadata,sg}', unversioned_type(m.message_type))
     ORDER BY newer.waits
     LIMIT 1
 ) AS successor ON true

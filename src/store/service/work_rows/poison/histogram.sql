@@ -11,7 +11,7 @@ FROM (
             WHEN 'age' THEN width_bucket(p.created_at, $19::timestamptz[])
         END AS number,
         CASE $18
-            WHEN 'type' THEN coalesce(p.message_type, p.perspective_name)
+            WHEN 'type' THEN coalesce(unversioned_type(p.message_type), p.perspective_name)
             WHEN 'destination' THEN p.destination
             WHEN 'table' THEN p.source_table
             WHEN 'tenant' THEN p.tenant

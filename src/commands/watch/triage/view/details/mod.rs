@@ -132,7 +132,7 @@ impl DetailsInput<'_> {
 
 /// Counts equal values, as in `PaymentConfirmed 2, StockAllocated 1`. Returns `None` if there are
 /// none.
-fn count_values<'v>(values: impl Iterator<Item = &'v str>) -> Option<Text> {
+fn count_values(values: impl Iterator<Item = impl Ord + std::fmt::Display>) -> Option<Text> {
     let mut counts = BTreeMap::new();
     for value in values {
         *counts.entry(value).or_insert(0_u64) += 1;

@@ -1,0 +1,127 @@
+//! Expressions that many statements share.
+//!
+//! A statement calls a macro like a function, and [`expand`] substitutes its definition just before
+//! the statement is sent. They can't be functions in the database, because read-only commands need
+//! no set-up. An argument must not contain parentheses, and may be evaluated several times.
+//!
+//! Text is compared in the default collation, because patterns fail in a nondeterministic one.
+
+use crate::domain::error_text::MAX_CHARS_READ;
+
+/// Returns the function that expands the macro `name`, or `None` if there is no such macro.
+fn find_macro(name: &str) -> Option<fn(&str) -> String> {
+    Some(match name {
+        "error_start" => error_start,
+        "unversioned_type" => unversioned_type,
+        "type_is_like" => type_is_like,
+        "is_wrapper_type" => is_wrapper_type,
+        _ => return None,
+    })
+}
+
+pub(super) fn expand(statement: &str) -> String {
+    let mut expanded = String::with_capacity(statement.len());
+
+    let mut rest = statement;
+    while let Some((before, after)) = rest.split_once('(') {
+        let before_name = before.trim_end_matches(|c: char| c.is_ascii_lowercase() || c == '_');
+        let Some(define) = find_macro(&before[before_name.len()..]) else {
+            expanded.extend([before, "("]);
+            rest = after;
+            continue;
+        };
+
+        let (arguments, after_call) = after.split_once(')').unwrap_or((after, ""));
+        expanded.extend([before_name, &define(arguments)]);
+        rest = after_call;
+    }
+
+    expanded + rest
+}
+
+/// The part of an error that whizbang reads.
+fn error_start(text: &str) -> String {
+    // left() counts characters even in a text that is short enough, which is slow.
+    format!(
+        "CASE WHEN octet_length({text}) > {MAX_CHARS_READ} \
+         THEN left({text}, {MAX_CHARS_READ}) ELSE {text} END"
+    )
+}
+
+/// Like [`MessageType::without_version`](crate::base::message_type::MessageType::without_version).
+fn unversioned_type(name: &str) -> String {
+    let name = collated(name);
+
+    // A regular expression is slow, and only a generic type needs one.
+    format!(
+        "CASE WHEN strpos({name}, '[') = 0 THEN split_part({name}, ', Version=', 1) \
+         ELSE regexp_replace({name}, ', ?(Version|Culture|PublicKeyToken)=[^],]*', '', 'g') END"
+    )
+}
+
+/// Like [`MessageType::short`](crate::base::message_type::MessageType::short).
+fn short_type(name: &str) -> String {
+    let name = collated(name);
+
+    let mut generic = format!("regexp_replace({name}, ',[^][]*(?=]|$)', '', 'g')");
+    generic = format!("regexp_replace({generic}, '[^][,]*[.]|`[0-9]*', '', 'g')");
+    for (from, to) in [
+        ("[]", "{}"),
+        ("],[", ","),
+        ("[[", "<"),
+        ("]]", ">"),
+        ("{}", "[]"),
+    ] {
+        generic = format!("replace({generic}, '{from}', '{to}')");
+    }
+
+    format!(
+        "CASE WHEN strpos({name}, '[') = 0 THEN split_part(split_part({name}, ',', 1), '.', -1) \
+         ELSE {generic} END"
+    )
+}
+
+/// `type_is_like(name, patterns)` tells whether a LIKE pattern matches any form of a type's name.
+fn type_is_like(arguments: &str) -> String {
+    let (name, patterns) = arguments.split_once(", ").unwrap_or((arguments, "NULL"));
+    let stored = collated(name);
+    let without_assembly = format!("split_part({stored}, ',', 1)");
+
+    let forms = [
+        unversioned_type(name),
+        // The last part alone, which is `Created` for `Orders+Created`.
+        format!("split_part(translate({without_assembly}, '+', '.'), '.', -1)"),
+        // `Batch` for `Batch<OrderPlaced>`.
+        format!("split_part(split_part({without_assembly}, '`', 1), '.', -1)"),
+        short_type(name),
+        without_assembly,
+        stored,
+    ];
+    let tests = forms.map(|form| format!("{form} LIKE ANY ({patterns})"));
+    format!("({})", tests.join(" OR "))
+}
+
+/// Whether a dead letter's type may wrap that of its message. `dead_letters_as_sent` unwraps it.
+fn is_wrapper_type(name: &str) -> String {
+    format!("({} LIKE '%MessageEnvelope`1[[%')", collated(name))
+}
+
+fn collated(text: &str) -> String {
+    format!("{text} COLLATE \"default\"")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_whole_name_is_a_macro() {
+        let other = "SELECT my_error_start(a), count(*), error_start FROM t";
+        assert_eq!(expand(other), other);
+
+        assert_eq!(
+            expand("SELECT md5(error_start(t.error)) FROM t"),
+            format!("SELECT md5({}) FROM t", error_start("t.error"))
+        );
+    }
+}
