@@ -70,7 +70,8 @@ impl WhereClause {
         }
         Some(
             "no message has these values. --tenant and --where are case-sensitive. A --where \
-             condition looks like `payload.orderNumber=4711` or `scope.user=ada`",
+             condition looks like `scope.user=ada` or `payload.OrderNumber=4711`, whose key is \
+             spelled like the C# property",
         )
     }
 }

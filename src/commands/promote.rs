@@ -34,7 +34,7 @@ pub struct PromoteArgs {
         hide_possible_values = true
     )]
     failure_reason: Option<FailureReason>,
-    /// Service build (generation) to record [default: the generation of the newest dead letter]
+    /// Generation to record [default: the generation of the newest dead letter]
     #[arg(long, value_name = "TEXT")]
     generation: Option<String>,
     /// The service's maximum number of attempts

@@ -102,7 +102,7 @@ impl HeldCohort {
     /// Describes the campaign's state and its next step, in whole sentences.
     pub fn describe(&self) -> String {
         let Some(campaign) = &self.campaign else {
-            return "The service will retry a sample when a new build starts.".to_owned();
+            return "The service will retry a sample when a new generation starts.".to_owned();
         };
 
         let next_step = match campaign.verdict {

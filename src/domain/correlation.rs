@@ -1,9 +1,11 @@
 //! Finds the correlation and trace ids that link the messages of one request.
 //!
-//! We do not know where a service stores them, so any key with a matching name counts, in metadata
-//! or hops.
+//! The library keeps them in a message's hops. Other producers spell their keys out, so those
+//! names count anywhere in the metadata.
 
 use serde_json::Value;
+
+use super::envelope::Hop;
 
 /// The number of hexadecimal digits in a W3C trace id.
 const TRACE_ID_LENGTH: usize = 32;
@@ -38,10 +40,18 @@ impl Correlation {
         Some(url)
     }
 
-    /// Finds all correlations in a document, at any depth.
+    /// Finds all correlations in metadata and hops, at any depth. `document` must have no payload.
     pub fn find_all(document: &Value) -> Vec<Self> {
         match document {
-            Value::Array(items) => items.iter().flat_map(Self::find_all).collect(),
+            Value::Array(items) => {
+                let in_hops = items
+                    .iter()
+                    .filter_map(Hop::current)
+                    .flat_map(Self::from_hop);
+                in_hops
+                    .chain(items.iter().flat_map(Self::find_all))
+                    .collect()
+            }
             Value::Object(fields) => {
                 let top_level = fields
                     .iter()
@@ -80,18 +90,29 @@ impl Correlation {
             .chars()
             .filter(|c| c.is_alphanumeric())
             .collect();
-        let (id, is_trace) = match key.as_str() {
-            "correlationid" | "xcorrelationid" => (text.as_str(), false),
-            // The format is `version-traceid-parentid-flags`.
-            "traceparent" => (
-                text.split('-')
-                    .nth(1)
-                    .filter(|id| id.len() == TRACE_ID_LENGTH)?,
-                true,
-            ),
-            _ => return None,
-        };
+        match key.as_str() {
+            "correlationid" | "xcorrelationid" => Self::new(&text, false),
+            "traceparent" => Self::from_traceparent(&text),
+            _ => None,
+        }
+    }
 
+    fn from_hop(hop: Hop<'_>) -> impl Iterator<Item = Self> + use<> {
+        let correlation = hop.correlation_id().and_then(|id| Self::new(id, false));
+        let trace = hop.traceparent().and_then(Self::from_traceparent);
+        correlation.into_iter().chain(trace)
+    }
+
+    /// The format is `version-traceid-parentid-flags`.
+    fn from_traceparent(header: &str) -> Option<Self> {
+        let id = header.split('-').nth(1)?;
+        if id.len() != TRACE_ID_LENGTH {
+            return None;
+        }
+        Self::new(id, true)
+    }
+
+    fn new(id: &str, is_trace: bool) -> Option<Self> {
         // An id of zeros means "not set", and would tie unrelated messages together.
         if id.chars().all(|c| matches!(c, '0' | '-')) {
             return None;

@@ -13,6 +13,12 @@ pub fn is_build(generation: &str) -> bool {
     generation != "whizbang/event-store-copy"
 }
 
+/// Whether a generation is the library's own version, which an ordinary deploy doesn't change
+/// (facts §15.5).
+pub fn is_default_generation(generation: &str) -> bool {
+    generation.starts_with("whizbang/")
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeadLetter {
     /// Usually a UUIDv7, but random if its stream refused the event (facts §1.9).
@@ -41,7 +47,7 @@ pub struct DeadLetter {
     /// When the service will recover the message. `None` means immediately.
     pub next_recovery_at: Option<Instant>,
     pub recovered_at: Option<Instant>,
-    /// The build of the service that was running when the message was dead-lettered.
+    /// The generation of the service when the message was dead-lettered.
     pub generation: String,
     pub disposition: Disposition,
     /// The service's own fingerprint of the error.
@@ -66,7 +72,7 @@ pub enum NextRecovery {
     Service(Option<Instant>),
     /// Held until an operator acts.
     Held,
-    /// Held until the next deploy, whose sweep releases it.
+    /// Held until the next generation, whose sweep releases it.
     HeldUntilDeploy,
     /// Held across deploys, until an operator or a canary campaign acts.
     HeldUntilCampaign,

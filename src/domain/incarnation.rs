@@ -62,7 +62,7 @@ impl DeadLetter {
                 "nothing; it is held until an operator acts, even after a deploy".to_owned()
             }
             NextRecovery::HeldUntilDeploy => format!(
-                "held until the next deploy makes it due again; then {}",
+                "held until a new generation makes it due again; then {}",
                 self.describe_policy()
             ),
             NextRecovery::HeldUntilCampaign => {

@@ -14,6 +14,7 @@ pub mod correlation;
 pub mod dead_letter;
 pub mod dead_letter_state;
 pub mod diagnosis;
+pub mod envelope;
 pub mod error_text;
 pub mod failure_reason;
 pub mod filter;

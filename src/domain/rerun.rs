@@ -43,6 +43,9 @@ pub struct RerunEvidence {
     pub successor: Option<SupersedingEvent>,
     /// The message is a projection item whose event has lost its body (facts §6.37).
     pub is_body_missing: bool,
+    /// The provider and key of the message's body, if the message has only a claim on it
+    /// (facts §15.4). Empty if the claim names neither.
+    pub offloaded_to: Option<String>,
     /// The message was dead-lettered to wait for its stream to be restored from the archive.
     pub awaits_restore: bool,
 }
@@ -91,7 +94,9 @@ pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection>
     let futility = if route == RerunRoute::InPlace {
         None
     } else {
-        closed_stream_objection(evidence).or_else(|| missing_body_objection(evidence))
+        offloaded_body_objection(evidence)
+            .or_else(|| closed_stream_objection(evidence))
+            .or_else(|| missing_body_objection(evidence))
     };
 
     [
@@ -199,6 +204,21 @@ fn archived_stream_objection(stream: &StreamLifecycle) -> Objection {
             format!("its stream is archived; {advice}"),
         ),
     }
+}
+
+/// Only the broker's consumer fetches an offloaded body. In the inbox, the claim would complete
+/// without reaching a handler, and the message would be lost.
+fn offloaded_body_objection(evidence: &RerunEvidence) -> Option<Objection> {
+    let place = match evidence.offloaded_to.as_deref()? {
+        "" => String::new(),
+        place => format!(" ({place})"),
+    };
+
+    let message = format!(
+        "its body is offloaded{place}, and no handler would receive it from the inbox; resend it \
+         through the broker"
+    );
+    Some(Objection::new("body-offloaded", message))
 }
 
 fn missing_body_objection(evidence: &RerunEvidence) -> Option<Objection> {

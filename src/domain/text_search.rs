@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 use uuid::Uuid;
 
+use super::envelope::{self, EnvelopeKeys};
 use crate::base::json_escape::escape_layers;
 use crate::base::json_path::format_path;
 use crate::base::time_input::TimeInput;
@@ -69,16 +70,9 @@ impl ContentSearch {
 /// Finds the tenant in a message's saved scope, or else in the last current hop of its envelope
 /// (facts §3.6).
 pub fn find_tenant(scope: Option<&Value>, envelope: Option<&Value>) -> Option<String> {
-    // The envelope's keys are abbreviated: `h` is the hops, `ty` a hop's type (1 is a causation
-    // hop, which isn't current), `sc` its scope, and `t` the tenant.
     let scope = match scope {
         Some(scope) if !scope.is_null() => scope,
-        _ => envelope?["h"]
-            .as_array()?
-            .iter()
-            .rev()
-            .filter(|hop| hop["ty"] != 1)
-            .find_map(|hop| hop.pointer("/sc/v/Sc"))?,
+        _ => envelope::scope(envelope?)?,
     };
 
     scope["t"].as_str().map(str::to_owned)
@@ -331,7 +325,9 @@ fn is_id_or_time(text: &str) -> bool {
 fn where_path(document: MessageDocument, path: Vec<String>) -> Option<Vec<String>> {
     let keys: Vec<&str> = path.iter().map(String::as_str).collect();
     let (root, rest) = match (document, keys.as_slice()) {
-        (MessageDocument::Envelope, ["p", ..]) => ("payload", &path[1..]),
+        (MessageDocument::Envelope, [key, ..]) if EnvelopeKeys::is_payload_key(key) => {
+            ("payload", &path[1..])
+        }
         (MessageDocument::Envelope, ["h", _, "sc", "v", "Sc", ..]) => ("scope", &path[5..]),
         // The message, stream and service ids are either columns already or not useful.
         (MessageDocument::Envelope, ["id" | "sid", ..]) => return None,

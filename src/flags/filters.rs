@@ -79,7 +79,7 @@ pub struct MessageFilterArgs {
     /// --since)
     #[arg(long, alias = "since", value_name = "TIME|DURATION")]
     newer_than: Option<String>,
-    /// Match a value in the message, such as `payload.orderNumber=4711`
+    /// Match a value in the message, such as `payload.OrderNumber=4711`
     #[arg(long = "where", value_name = "PATH=VALUE")]
     conditions: Vec<WhereClause>,
 }

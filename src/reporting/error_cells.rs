@@ -2,7 +2,7 @@
 //! that the field documents.
 
 use crate::base::text::{first_chars, first_line, truncate_width};
-use crate::domain::error_text::headline;
+use crate::domain::error_text::{brief_headline, headline};
 use crate::domain::signature::{normalize_error, signature};
 use crate::output::format::{Cell, short_error};
 
@@ -40,7 +40,7 @@ pub fn group_error_cell(example: Option<&str>) -> Cell {
 
     Cell::Summarized {
         value: pattern,
-        summary: truncate_width(&short_headline(example), EXAMPLE_WIDTH).into_owned(),
+        summary: truncate_width(&brief_headline(example), EXAMPLE_WIDTH).into_owned(),
     }
 }
 
@@ -59,6 +59,6 @@ pub fn short_headline(error: &str) -> String {
 fn summarize(error: &str, value: &str) -> Cell {
     Cell::Summarized {
         value: value.to_owned(),
-        summary: headline(error),
+        summary: brief_headline(error),
     }
 }

@@ -427,7 +427,7 @@ async fn without_a_generation_one_must_be_given(db: TestDatabase) {
 
     assert_eq!(before, db.checksum_wh_tables().await);
 
-    db.execute("UPDATE wh_schema_versions SET application_version = '3.1'")
+    db.execute("UPDATE wh_schema_versions SET library_version = '0.900.0'")
         .await;
     for by_id in [true, false] {
         db.execute("DELETE FROM wh_dead_letters").await;
@@ -438,7 +438,7 @@ async fn without_a_generation_one_must_be_given(db: TestDatabase) {
         };
         let selection = if by_id { text(id) } else { "--all".to_owned() };
         run_change(&db, 0, &["promote", &selection]);
-        assert_eq!(generation_of(&db, id).await, "3.1");
+        assert_eq!(generation_of(&db, id).await, "whizbang/0.900.0");
     }
 }
 

@@ -23,15 +23,15 @@ pub(super) fn draw(rows: &[ClassificationRow], layout: &Layout) -> Screen {
             continue;
         };
 
-        let verdict = judgement.verdict;
-        let cause = format!("{} (--verdict {verdict})", verdict.cause());
+        let shown = judgement.shown_verdict();
+        let cause = format!("{} (--verdict {})", shown.cause(), judgement.verdict);
         let reasons = [
             ("Cause", Some(Text::from(cause))),
             ("Evidence", Some(Text::data(&judgement.why))),
             ("Rule", Some(Text::data(describe_rule(row, judgement)))),
         ];
 
-        screen.heading(verdict.advice());
+        screen.heading(shown.advice());
         screen.gap().indented(|body| {
             body.append(error_excerpt::draw(row.error.as_deref()))
                 .gap()

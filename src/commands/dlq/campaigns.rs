@@ -98,7 +98,7 @@ impl DlqCampaignsArgs {
         if context.console.layout().shows_screen() && rows.iter().any(|row| row.campaign.is_none())
         {
             context.console.note(
-                "When a new build starts, the service retries a few dead letters of each error \
+                "When a new generation starts, the service retries a few dead letters of each error \
                  (the probes). If they succeed, it releases the rest.",
             );
         }
@@ -192,7 +192,7 @@ pub static KIND: ReportKind<InService<HeldCohort>> = ReportKind {
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.wave)),
         Column::new("started_at", "when the campaign started")
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.started_at)),
-        Column::new("generation", "service build that runs the campaign")
+        Column::new("generation", "generation that runs the campaign")
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.generation.clone())),
         Column::new(
             "running",

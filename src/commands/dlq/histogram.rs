@@ -45,7 +45,7 @@ enum DeadLetterGroupBy {
     Type,
     /// Recovery status
     Status,
-    /// Service build that dead-lettered the message
+    /// Generation of the service that dead-lettered the message
     Generation,
     /// Time since the message was dead-lettered
     Age,

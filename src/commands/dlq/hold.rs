@@ -15,7 +15,7 @@ use crate::session::context::Context;
 #[derive(Args, Clone, Debug)]
 pub struct DlqHoldArgs {
     // Must come before the flattened flags, whose help heading carries over to later fields.
-    /// Hold them only until the next deploy of the service
+    /// Hold them only until a deploy changes the service's generation
     #[arg(long)]
     until_deploy: bool,
     #[command(flatten)]

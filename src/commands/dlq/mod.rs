@@ -73,7 +73,7 @@ pub enum DlqCommand {
     Import(import::DlqImportArgs),
     /// Add a note to a dead letter
     Note(note::DlqNoteArgs),
-    /// Trigger the recovery that the service runs after a deploy
+    /// Trigger the recovery that the service runs when its generation changes
     Sweep(sweep::DlqSweepArgs),
     /// Release dead letters the service holds for an error
     ReleaseCohort(release_cohort::DlqReleaseCohortArgs),

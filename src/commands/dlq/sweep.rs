@@ -23,7 +23,7 @@ use crate::store::operator::bulk::MemberSelection;
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("generations", |arg| arg.long("died-under")))]
 pub struct DlqSweepArgs {
-    /// Service build to run the sweep for; dead letters already swept for this build are left
+    /// Generation to run the sweep for; dead letters that were already swept for it are left
     /// unchanged
     #[arg(long, value_name = "TAG")]
     generation: String,
@@ -45,8 +45,9 @@ impl DlqSweepArgs {
         if generation.is_empty() || contains_control(&generation) {
             let histogram = command!("dlq histogram --by generation");
             return Err(
-                Error::usage("the generation is empty or contains control characters")
-                    .hint(format!("specify a build tag; run {histogram} to list them")),
+                Error::usage("the generation is empty or contains control characters").hint(
+                    format!("specify a generation; run {histogram} to list them"),
+                ),
             );
         }
 

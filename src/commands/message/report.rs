@@ -195,7 +195,7 @@ fn summary_fields(message: &TracedMessage, error: Option<&str>) -> Vec<(&'static
         fields.extend([
             ("dead letter", letter.dead_letter_id.to_string()),
             ("dead-lettered", format!("{time} after {attempts}")),
-            ("service build", letter.generation.clone()),
+            ("generation", letter.generation.clone()),
             ("reason", letter.failure_reason.to_string()),
         ]);
     }

@@ -54,10 +54,10 @@ pub struct ReportArgs {
     /// Overwrite the file if it exists
     #[arg(long, requires = "to")]
     force: bool,
-    /// Total the amounts at this path in the dead letters, such as `payload.total.amount`
+    /// Total the amounts at this path in the dead letters, such as `payload.Total.Amount`
     #[arg(long, value_name = "PATH", value_parser = BodyPath::parse)]
     amount: Option<BodyPath>,
-    /// Path to the currency, such as `payload.total.currency`
+    /// Path to the currency, such as `payload.Total.Currency`
     #[arg(long, value_name = "PATH", value_parser = BodyPath::parse, requires = "amount")]
     currency: Option<BodyPath>,
     /// Timeout for each scan; the report notes what was omitted [default: 2s]

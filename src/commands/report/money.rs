@@ -17,7 +17,7 @@ use crate::store::service::sagas;
 
 const NO_PATH_NOTE: &str = "Dead letter amounts are unknown. \
                             Specify the amount's path in the message body, for example \
-                            `--amount payload.total.amount --currency payload.total.currency`.";
+                            `--amount payload.Total.Amount --currency payload.Total.Currency`.";
 const NO_SAGAS_NOTE: &str = "Saga amounts are unknown. Configure a `[saga.NAME]` whose query \
                              returns `amount` and `currency` columns.";
 
@@ -33,7 +33,7 @@ impl BodyPath {
             .ok()
             .filter(|clause| clause.value.is_empty());
         let mut path = clause
-            .ok_or("expected keys separated by dots, such as `payload.total.amount`")?
+            .ok_or("expected keys separated by dots, such as `payload.Total.Amount`")?
             .path;
 
         match path[0].as_str() {

@@ -50,7 +50,7 @@ pub struct StreamShowArgs {
     )]
     id: Option<Uuid>,
     /// Only messages with this value in their metadata, scope or body, such as
-    /// `payload.orderNumber=4711`; without ID, show each matching stream in full
+    /// `payload.OrderNumber=4711`; without ID, show each matching stream in full
     #[arg(long = "where", value_name = "PATH=VALUE")]
     conditions: Vec<WhereClause>,
     /// Only this tenant's messages; without ID, show each matching stream in full

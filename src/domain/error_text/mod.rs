@@ -1,6 +1,7 @@
 //! Reads the error texts that a service stores: what .NET's `Exception.ToString()` printed or, for
 //! a projection, only the exception's message.
 
+mod brief;
 mod chain;
 pub(super) mod exception;
 mod frames;
@@ -10,11 +11,14 @@ mod standard_messages;
 pub(super) mod status;
 #[cfg(test)]
 mod tests;
+mod worker_text;
 
 pub(super) use self::chain::ExceptionChain;
 pub(super) use self::exception::DotNetException;
 pub use self::frames::StackFrame;
 pub(super) use self::message::useful_parts;
+pub(super) use self::worker_text::last_error;
+use self::worker_text::unwrap_error;
 use crate::base::text::{counted, first_chars};
 
 /// How many characters of an error are read. The application's first frame may follow several
@@ -22,8 +26,6 @@ use crate::base::text::{counted, first_chars};
 pub const MAX_CHARS_READ: usize = 20_000;
 /// The length limit of a headline.
 const MAX_HEADLINE_CHARS: usize = 400;
-/// The separators, by era, between the worker's own text and the row's last error (facts §3.1).
-const LAST_ERROR_SEPARATORS: [&str; 2] = [" — last error: ", ", last error: "];
 
 /// A parsed error text.
 pub(super) struct ErrorText<'a> {
@@ -34,9 +36,14 @@ pub(super) struct ErrorText<'a> {
 }
 
 impl<'a> ErrorText<'a> {
-    /// Parses any text. If it quotes a row's last error, only that error counts, so that a work row
-    /// and its dead letter are read alike.
+    /// Parses any text. What a worker wrote around the error doesn't count, so that a work row and
+    /// its dead letter are read alike.
     pub fn parse(text: &'a str) -> Self {
+        chain::parse(unwrap_error(first_chars(text, MAX_CHARS_READ)))
+    }
+
+    /// Parses a text as whizbang 0.3.0 did, which took a worker's prefix for part of the error.
+    pub fn parse_with_prefix(text: &'a str) -> Self {
         chain::parse(last_error(first_chars(text, MAX_CHARS_READ)))
     }
 }
@@ -46,22 +53,37 @@ impl<'a> ErrorText<'a> {
 ///
 /// It contains the error's real values, and is not escaped for a terminal.
 pub fn headline(text: &str) -> String {
+    summarize(text, |chain, message| {
+        join_type_and_message(chain.cause().type_name, message)
+    })
+}
+
+/// Like [`headline`], but worded for a list, in which only its beginning may be visible.
+pub fn brief_headline(text: &str) -> String {
+    summarize(text, brief::describe)
+}
+
+/// `describe` gets the first chain, and the useful part of its cause's message.
+fn summarize(text: &str, describe: impl Fn(&ExceptionChain<'_>, &str) -> String) -> String {
     let error = ErrorText::parse(text);
-    let mut causes = error.chains.iter().map(ExceptionChain::cause);
-    let Some(cause) = causes.next() else {
+    let Some((chain, other_chains)) = error.chains.split_first() else {
         return String::new();
     };
 
+    let cause = chain.cause();
     let message = useful_parts(cause).join(" ");
     let words: Vec<&str> = message.split_whitespace().collect();
-    let line = join_type_and_message(cause.type_name, &words.join(" "));
+    let line = describe(chain, &words.join(" "));
 
     let mut headline = first_chars(&line, MAX_HEADLINE_CHARS).to_owned();
     if headline.len() < line.len() {
         headline.push('…');
     }
 
-    let other_count = causes.filter(|other| *other != cause).count();
+    let other_count = other_chains
+        .iter()
+        .filter(|other| other.cause() != cause)
+        .count();
     headline + &mention_other_errors(other_count)
 }
 
@@ -86,21 +108,6 @@ pub(super) fn mention_other_errors(count: usize) -> String {
         return String::new();
     }
     format!(" (and {})", counted(count, "other error", "other errors"))
-}
-
-/// Extracts the row's last error if the worker quoted it. Otherwise returns the whole text.
-pub(super) fn last_error(text: &str) -> &str {
-    // Searching forwards is much faster, and most texts have no separator.
-    let last = LAST_ERROR_SEPARATORS
-        .into_iter()
-        .filter(|separator| text.contains(separator))
-        .filter_map(|separator| text.rfind(separator).map(|at| at + separator.len()))
-        .max();
-    let rest = last.map_or(text, |at| &text[at..]);
-
-    // If the row had no error, nothing follows the separator, and only the worker's own text is
-    // left.
-    if rest.trim().is_empty() { text } else { rest }
 }
 
 /// The last part of a type's name, without generic parameters.

@@ -38,7 +38,7 @@ pub enum Verdict {
     Quarantine,
     /// Check with the other system, because it is unknown whether the step took effect
     Probe,
-    /// Page someone, because no rule matches the error
+    /// Page someone, because something must be repaired or no rule matches the error
     Page,
 }
 
@@ -141,6 +141,18 @@ pub struct Judgement {
     /// Whether [`JudgementLimits::attempts`] is reached. This says nothing about the error, so it
     /// never changes the verdict.
     pub attempts_used_up: bool,
+}
+
+impl Judgement {
+    /// The verdict whose [cause](Verdict::cause) and advice people see. `page` is released for two
+    /// things: an unknown error, and one that a rule knows to need a fix.
+    pub fn shown_verdict(&self) -> Verdict {
+        if self.verdict == Verdict::Page && self.rule != rules::LAST_RULE {
+            Verdict::Quarantine
+        } else {
+            self.verdict
+        }
+    }
 }
 
 /// A rule that was evaluated.

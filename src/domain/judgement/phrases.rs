@@ -13,8 +13,20 @@ pub(super) const DECLINED: &[&str] = &[
     "do_not_honor",
 ];
 
-/// The message is too large for its broker, so retrying cannot help.
-pub(super) const TOO_LARGE: &[&str] = &["messagesizeexceeded"];
+/// The message is too large for its broker, or a stored document can't be read, so retrying cannot
+/// help.
+pub(super) const UNREADABLE: &[&str] = &[
+    "messagesizeexceeded",
+    "message size too large",
+    "is larger than configured max size",
+    "is larger than max size",
+    "frame_too_large",
+    "serialized envelope is ",
+    "stored form unreadable at ",
+];
+
+/// A lease ran out. A dead letter has only this text to tell, because it loses the row's reason.
+pub(super) const NO_OUTCOME: &[&str] = &["ended without a reported outcome"];
 
 /// The body of a projection item's event was deleted.
 pub(super) const BODY_MISSING: &[&str] = &["event body missing", "event body is missing"];
@@ -29,10 +41,12 @@ pub(super) const BROKEN: &[&str] = &[
     "precondition_failed - inequivalent",
     "put token failed",
     "remote certificate is invalid",
+    "remote certificate was rejected",
     "certificate has expired",
     "access to the path '",
     "could not load file or assembly",
     "unable to resolve service for type",
+    "a receptor interceptor denied ",
 ];
 
 /// Transient errors.

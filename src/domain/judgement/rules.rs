@@ -12,6 +12,9 @@ pub struct BuiltInRule {
     evaluate: fn(&FailureCase<'_>, JudgementLimits) -> Option<(Verdict, String)>,
 }
 
+/// The rule that decides if no other one matches.
+pub(super) const LAST_RULE: &str = "unknown";
+
 pub static BUILT_IN_RULES: &[BuiltInRule] = &[
     BuiltInRule {
         name: "duplicate",
@@ -80,7 +83,7 @@ pub static BUILT_IN_RULES: &[BuiltInRule] = &[
         evaluate: check_rejected,
     },
     BuiltInRule {
-        name: "unknown",
+        name: LAST_RULE,
         description: "no other rule matches",
         evaluate: check_unknown,
     },
@@ -208,7 +211,7 @@ fn check_unreadable(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdi
         _ => case
             .find_exception(&UNREADABLE_EXCEPTIONS)
             .or_else(|| find_sqlstate(case, &UNREADABLE_SQLSTATES))
-            .or_else(|| case.find_phrase(phrases::TOO_LARGE))?
+            .or_else(|| case.find_phrase(phrases::UNREADABLE))?
             .to_owned(),
     };
 
@@ -348,7 +351,10 @@ fn check_no_outcome(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdi
     let reported_nothing = case.error.is_none()
         && case.reason.is_none_or(|reason| reason == Reason::UNKNOWN)
         && !case.is_dead_lettered;
-    let why = if case.reason == Some(Reason::LEASE_EXPIRED) {
+    let has_lost_lease = case.reason == Some(Reason::LEASE_EXPIRED)
+        || case.find_phrase(phrases::NO_OUTCOME).is_some();
+
+    let why = if has_lost_lease {
         "its lease expired before an outcome was reported"
     } else if reported_nothing {
         "it was claimed repeatedly without reporting a failure"

@@ -1,9 +1,10 @@
 //! Error signatures: one short value for all errors that have the same cause.
 //!
 //! Scripts, rules and requests contain signatures, and those must keep selecting the same errors.
-//! Once a [`VERSION`] is released, a change to its results needs a new version, and the old one
-//! must be kept like [`version_1`]. The tests pin the values.
+//! So the rules of each release are kept, as [`version_1`] or as a case of [`SignatureRules`]. The
+//! tests pin the values.
 
+mod dates_and_pods;
 mod identifiers;
 mod json_answer;
 mod pattern;
@@ -24,8 +25,17 @@ use self::pattern::MaskedChain;
 pub use self::template::{ErrorTemplateCache, SignatureCache};
 use super::error_text::{ErrorText, mention_other_errors};
 
-/// The version of the signature rules. It is part of the hashed input.
+/// Part of the hashed input. It stays the same when a rule is added, so that the errors that the
+/// rule doesn't affect keep their signatures, and with them their alerts and acknowledgements.
 const VERSION: u8 = 2;
+
+#[derive(Clone, Copy)]
+enum SignatureRules {
+    /// Those of whizbang 0.3.0.
+    Version2,
+    /// These also ignore a worker's prefix, the words in a date, and the end of a pod's name.
+    Current,
+}
 
 /// How many of the application's frames are hashed.
 const HASHED_FRAMES: usize = 3;
@@ -53,8 +63,18 @@ impl ErrorSignature {
 /// It covers the exception of the [headline](super::error_text::headline), with the values in its
 /// message masked, and the application's innermost frames.
 pub fn signature(text: &str) -> Option<ErrorSignature> {
-    let error = ErrorText::parse(text);
-    let mut causes = distinct_causes(&error);
+    compute(&ErrorText::parse(text), SignatureRules::Current)
+}
+
+fn version_2_signature(text: &str) -> Option<ErrorSignature> {
+    compute(
+        &ErrorText::parse_with_prefix(text),
+        SignatureRules::Version2,
+    )
+}
+
+fn compute(error: &ErrorText<'_>, rules: SignatureRules) -> Option<ErrorSignature> {
+    let mut causes = distinct_causes(error, rules);
 
     // The order of an aggregate's errors may be a matter of timing, and only the first is followed
     // by the frames of the caller.
@@ -73,8 +93,9 @@ pub fn signature(text: &str) -> Option<ErrorSignature> {
 
 /// Lists the values of `--signature` that select an error: its group in this version, and in
 /// earlier releases.
-pub fn group_keys(text: Option<&str>) -> [ErrorGroupKey; 2] {
-    [signature, version_1::signature].map(|compute| ErrorGroupKey(text.and_then(compute)))
+pub fn group_keys(text: Option<&str>) -> [ErrorGroupKey; 3] {
+    [signature, version_2_signature, version_1::signature]
+        .map(|hash| ErrorGroupKey(text.and_then(hash)))
 }
 
 /// The readable part of the signature: the headline with its values masked. It keeps what
@@ -83,7 +104,7 @@ pub fn group_keys(text: Option<&str>) -> [ErrorGroupKey; 2] {
 /// It is empty for blank text, and is not escaped for a terminal.
 pub fn normalize_error(text: &str) -> String {
     let error = ErrorText::parse(text);
-    let mut patterns: Vec<String> = distinct_causes(&error)
+    let mut patterns: Vec<String> = distinct_causes(&error, SignatureRules::Current)
         .into_iter()
         .map(|cause| cause.pattern)
         .collect();
@@ -106,9 +127,13 @@ pub fn exception_type(text: &str) -> Option<&str> {
 }
 
 /// Masks the chains of an error, leaving out those that repeat an earlier one's cause.
-fn distinct_causes<'e, 'a>(error: &'e ErrorText<'a>) -> Vec<MaskedChain<'e, 'a>> {
+fn distinct_causes<'e, 'a>(
+    error: &'e ErrorText<'a>,
+    rules: SignatureRules,
+) -> Vec<MaskedChain<'e, 'a>> {
     let mut causes: Vec<MaskedChain<'_, '_>> = Vec::new();
-    for cause in error.chains.iter().map(MaskedChain::new) {
+    for chain in &error.chains {
+        let cause = MaskedChain::new(chain, rules);
         if causes.iter().all(|earlier| earlier.key != cause.key) {
             causes.push(cause);
         }

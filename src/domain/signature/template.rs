@@ -190,6 +190,7 @@ mod tests {
                              |System.Net.Http.HttpRequestException: |Shop.Error\
                              |status |statuscode=|http/|http |not found\
                              |net_http_message_not_success_statuscode, |timed out|, last error: \
+                             |Lifecycle stage PostInbox failed: |BrokerDeadLetter: x — |PM|Dec \
                              | ---> |\n ---> |\n   at |\n   bei |\n|\r\n\
                              |(Inner Exception #|(内部例外 \
                              |error code|error\ncode|errno:\n|hresult - |Error Number:|{\"code\":|}|constraint \"|Path: $.|IDX\

@@ -82,14 +82,31 @@ const PINNED: &[(&str, &str, &str)] = &[
 fn released_signatures_keep_their_values() {
     for (text, version_1, version_2) in PINNED {
         let keys = group_keys(Some(text)).map(|key| key.to_string());
-        assert_eq!(keys, [*version_2, *version_1], "{text}");
+        assert_eq!(keys, [*version_2, *version_2, *version_1], "{text}");
+    }
+}
+
+#[test]
+fn a_signature_of_0_3_0_still_selects_an_error_whose_group_has_changed() {
+    for (text, released) in [
+        (
+            "Lifecycle stage PostInbox failed: A.BException: no",
+            "2a1d23003f9dbd3d",
+        ),
+        ("BrokerDeadLetter: Expired — too late", "82ba183c2c92e16c"),
+        ("No rate on 12/28/2026 11:59:00 PM", "32b8fb736d87a3fd"),
+    ] {
+        let [current, version_2, _] = group_keys(Some(text)).map(|key| key.to_string());
+
+        assert_eq!(version_2, released, "{text}");
+        assert_ne!(current, released, "{text}");
     }
 }
 
 #[test]
 fn version_1_reads_only_as_much_as_it_did() {
-    let [current, released] = group_keys(Some(&after_framework_frames("Shop.A.Run")));
-    let [other, other_released] = group_keys(Some(&after_framework_frames("Shop.B.Run")));
+    let [current, _, released] = group_keys(Some(&after_framework_frames("Shop.A.Run")));
+    let [other, _, other_released] = group_keys(Some(&after_framework_frames("Shop.B.Run")));
     assert_ne!(current, other);
     assert_eq!(released, other_released);
 }

@@ -1,5 +1,8 @@
 //! Commands understand the contents that the library really writes into its rows (facts §15).
 
+mod envelopes;
+mod errors;
+mod generations;
 mod types;
 
 use serde_json::Value;

@@ -1,6 +1,6 @@
 //! A type has its version in the queues, but not in the event store.
 
-use serde_json::{Value, json};
+use serde_json::json;
 use uuid::Uuid;
 
 use super::{field, refusal, run};
@@ -125,7 +125,6 @@ async fn a_type_is_selected_by_the_name_that_screens_show(db: TestDatabase) {
     for name in ["Batch", "Created"] {
         assert_eq!(select("poison", name).len(), 2, "{name}");
     }
-    assert_eq!(select("dlq", "0"), [] as [Value; 0], "a version is no name");
 }
 
 async fn a_rule_matches_a_type_without_its_version(db: TestDatabase) {

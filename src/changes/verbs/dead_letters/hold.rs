@@ -10,7 +10,7 @@ use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::changes::verbs::guards::other_incarnations;
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
-use crate::domain::dead_letter::DeadLetter;
+use crate::domain::dead_letter::{DeadLetter, is_default_generation};
 use crate::domain::no_op::NoOp;
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -94,7 +94,7 @@ impl DeadLetterRule for HoldVerb {
         } else if stays_held {
             "The service won't retry it, even after a deploy."
         } else {
-            "It stays on hold until the next deploy. Then the service retries it."
+            "It stays on hold until the service's generation changes. Then the service retries it."
         };
 
         for item in &mut planned {
@@ -115,6 +115,12 @@ impl DeadLetterRule for HoldVerb {
                 item.warnings.push(
                     "this service doesn't release held dead letters on deploy, so it stays held \
                      until an operator or one of the service's canary campaigns releases it"
+                        .to_owned(),
+                );
+            } else if self.options.until_deploy && is_default_generation(&letter.generation) {
+                item.warnings.push(
+                    "an ordinary deploy won't release it, because this service's generation \
+                     changes only when Whizbang is upgraded"
                         .to_owned(),
                 );
             }

@@ -9,6 +9,7 @@ use uuid::Uuid;
 use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differences};
 use crate::base::json_path::format_path;
+use crate::domain::envelope::EnvelopeKeys;
 use crate::domain::incarnation::Incarnation;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
@@ -220,11 +221,8 @@ fn to_document(letter: &ComparedDeadLetter) -> Result<Map<String, Value>> {
 
 /// Reduces a message to its payload, which is all that the event store keeps (facts §3.6).
 fn strip_envelope(message: &mut Value) {
-    // An envelope has `h` (hops) and `p` (payload) fields.
-    if message.get("h").is_some()
-        && let Some(payload) = message.get_mut("p")
-    {
-        *message = payload.take();
+    if let Some(keys) = EnvelopeKeys::of(message) {
+        *message = message[keys.payload].take();
     }
 }
 

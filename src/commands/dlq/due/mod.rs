@@ -368,7 +368,7 @@ pub static KIND: ReportKind<InService<DueDeadLetterRow>> = ReportKind {
         Column::new("stream_id", "stream ID").with_cell(|due| due.letter.stream_id.into()),
         Column::new(
             "generation",
-            "service build that was running when it was dead-lettered",
+            "generation of the service when it was dead-lettered",
         )
         .with_cell(|due| due.letter.generation.clone().into()),
         Column::new("error", "first 4,000 characters of the error")

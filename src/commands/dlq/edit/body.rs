@@ -1,17 +1,21 @@
 //! Checks the body that the operator provides, and completes it with the original's envelope.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differences};
+use crate::base::json_diff::{
+    DiffSide, DifferenceKind, JsonDifference, NumberComparison, differences,
+};
 use crate::base::json_path::format_path;
 use crate::base::text::{abbreviate, escape_terminal};
+use crate::domain::envelope::EnvelopeKeys;
 use crate::domain::redact::{REDACTED, find_new_placeholders};
 use crate::error::Error;
 use crate::input::unicode::without_byte_order_mark;
 use crate::invocation::suggest::command;
 
-const ENVELOPE_KEYS: [&str; 3] = ["id", "p", "h"];
 /// Keys that the output of `dlq show` has outside of the message.
 const REPORT_KEYS: [&str; 2] = ["dead_letter_id", "event_data"];
 
@@ -30,6 +34,8 @@ pub(super) enum BodyProblem {
     Redacted(Vec<Vec<String>>),
     /// A program that stores numbers as doubles, such as jq before 1.7, has rounded this one.
     Rounded(Vec<String>),
+    /// This key is now in another case, which most versions of the service ignore (facts §15.3).
+    KeyCase(Vec<String>),
 }
 
 impl BodyProblem {
@@ -55,6 +61,10 @@ impl BodyProblem {
                     abbreviate(&escape_terminal(&places.join(", ")))
                 )
             }
+            Self::KeyCase(path) => format!(
+                "the new body spells {} in another case, so the service may ignore its value",
+                escape_terminal(&describe_path(&path))
+            ),
             Self::Rounded(path) => {
                 let path = describe_path(&path);
                 let message = format!("the number in {} was rounded", escape_terminal(&path));
@@ -99,38 +109,54 @@ pub(super) fn complete_body(original: &Value, given: Value) -> Result<Value, Bod
         return Err(BodyProblem::SurroundsMessage);
     }
 
-    let body = ensure_envelope(original, given)?;
-    if is_envelope(original) && original["p"].is_object() && !body["p"].is_object() {
-        return Err(BodyProblem::PayloadIsNoObject);
-    }
+    let body = match EnvelopeKeys::of(original) {
+        Some(keys) if original.get(EnvelopeKeys::ID).is_some() => {
+            ensure_envelope(original, keys, given)?
+        }
+        _ => given,
+    };
 
     let placeholders = find_new_placeholders(original, &body);
     if !placeholders.is_empty() {
         return Err(BodyProblem::Redacted(placeholders));
     }
-    if let Some(path) = find_rounded_number(original, &body) {
-        return Err(BodyProblem::Rounded(path));
-    }
-    Ok(body)
-}
-
-/// Finds a number whose new value is exactly what a double keeps of the old one.
-fn find_rounded_number(original: &Value, body: &Value) -> Option<Vec<String>> {
     let side = |value| DiffSide {
         value,
         redacted: value,
     };
-    let is_rounded = |difference: &JsonDifference| match (&difference.left, &difference.right) {
+    let changes = differences(side(original), side(&body), NumberComparison::ByValue);
+
+    if let Some(change) = changes.iter().find(|change| is_rounding(change)) {
+        return Err(BodyProblem::Rounded(change.path.clone()));
+    }
+    if let Some(change) = find_respelled_key(&changes) {
+        return Err(BodyProblem::KeyCase(change.path.clone()));
+    }
+    Ok(body)
+}
+
+/// Whether a number's new value is exactly what a double keeps of the old one.
+fn is_rounding(change: &JsonDifference) -> bool {
+    match (&change.left, &change.right) {
         (Some(Value::Number(old)), Some(Value::Number(new))) => old
             .as_f64()
             .is_some_and(|double| double.to_string() == new.to_string()),
         _ => false,
-    };
+    }
+}
 
-    differences(side(original), side(body), NumberComparison::ByValue)
-        .into_iter()
-        .find(is_rounded)
-        .map(|difference| difference.path)
+/// Finds a property's key that was replaced by one in another case. The opposite is allowed,
+/// because it corrects the key of another producer.
+fn find_respelled_key(changes: &[JsonDifference]) -> Option<&JsonDifference> {
+    let of_kind = |kind| changes.iter().filter(move |change| change.kind == kind);
+    let lower_case = |change: &JsonDifference| format_path(&change.path).to_lowercase();
+
+    let added: BTreeSet<String> = of_kind(DifferenceKind::Added).map(lower_case).collect();
+    of_kind(DifferenceKind::Removed).find(|removed| {
+        let key = removed.path.last();
+        key.is_some_and(|key| key.starts_with(char::is_uppercase))
+            && added.contains(&lower_case(removed))
+    })
 }
 
 /// Whether an object at any depth has this key.
@@ -144,32 +170,36 @@ fn has_key(value: &Value, key: &str) -> bool {
     }
 }
 
-fn is_envelope(body: &Value) -> bool {
-    ENVELOPE_KEYS.iter().all(|key| body.get(key).is_some())
-}
-
 /// Wraps a bare payload in the old envelope, because receivers cannot read it otherwise
 /// (facts §3.6).
-fn ensure_envelope(original: &Value, given: Value) -> Result<Value, BodyProblem> {
-    if !is_envelope(original) {
-        return Ok(given);
-    }
-
-    let missing: Vec<&str> = ENVELOPE_KEYS
+fn ensure_envelope(
+    original: &Value,
+    keys: EnvelopeKeys,
+    given: Value,
+) -> Result<Value, BodyProblem> {
+    let required = [EnvelopeKeys::ID, keys.payload, keys.hops];
+    let missing: Vec<&str> = required
         .into_iter()
         .filter(|key| given.get(key).is_none())
         .collect();
 
-    match missing.first() {
-        None if given["id"] != original["id"] => Err(BodyProblem::OtherMessage),
-        None => Ok(given),
-        Some(_) if missing.len() == ENVELOPE_KEYS.len() => {
+    let body = match missing.first() {
+        None => given,
+        Some(_) if missing.len() == required.len() => {
             let mut envelope = original.clone();
-            envelope["p"] = given;
-            Ok(envelope)
+            envelope[keys.payload] = given;
+            envelope
         }
-        Some(key) => Err(BodyProblem::MissingKey(key)),
+        Some(key) => return Err(BodyProblem::MissingKey(key)),
+    };
+
+    if body[EnvelopeKeys::ID] != original[EnvelopeKeys::ID] {
+        return Err(BodyProblem::OtherMessage);
     }
+    if original[keys.payload].is_object() && !body[keys.payload].is_object() {
+        return Err(BodyProblem::PayloadIsNoObject);
+    }
+    Ok(body)
 }
 
 /// Formats a JSON path. The root is called `body`.
@@ -209,6 +239,21 @@ mod tests {
         ] {
             assert_eq!(complete_body(&original, given), Err(problem));
         }
+    }
+
+    #[test]
+    fn a_key_may_be_corrected_to_the_case_of_a_property_but_not_from_it() {
+        let property = json!({"Order": {"Total": 12}});
+        let other = json!({"Order": {"total": 12}});
+
+        assert_eq!(
+            complete_body(&property, other.clone()),
+            Err(BodyProblem::KeyCase(vec![
+                "Order".to_owned(),
+                "Total".to_owned()
+            ]))
+        );
+        assert!(complete_body(&other, property).is_ok());
     }
 
     #[test]

@@ -379,7 +379,7 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
         .with_cell(|line| line.dead_letters_cell(is_new)),
         Column::new(
             "new_in",
-            "service build in which the error first appeared, across all remaining dead letters \
+            "generation in which the error first appeared, across all remaining dead letters \
              regardless of the filter",
         )
         .with_cell(|line| line.dead_letters_cell(|group| group.new_in.clone())),

@@ -1,11 +1,11 @@
 //! The table of `dlq groups` for people, and the warning below it.
 
 use super::ErrorLine;
+use crate::domain::error_text::brief_headline;
 use crate::domain::judgement::Verdict;
 use crate::domain::signature::ErrorGroupKey;
 use crate::output::format::{Cell, Column, Field, InService, Tone};
 use crate::reporting::columns::{ERROR, TO_DECIDE, decision_count_cell};
-use crate::reporting::error_cells::short_headline;
 use crate::store::service::dead_letters::groups::SignatureGroup;
 
 /// The whole signature, because `--signature` selects what a change acts on and takes no prefix.
@@ -30,7 +30,7 @@ pub(super) const TABLE: &[Field<InService<ErrorLine>>] = &[
 pub fn cause(group: &SignatureGroup) -> Option<&'static str> {
     match group.verdicts[..] {
         [] => None,
-        [(verdict, _)] => Some(verdict.cause()),
+        [(verdict, _)] => Some(group.shown_verdict(verdict).cause()),
         _ => Some("mixed"),
     }
 }
@@ -38,8 +38,11 @@ pub fn cause(group: &SignatureGroup) -> Option<&'static str> {
 /// The group's newest error. An error that came with the latest build is marked here, because a
 /// column for that would leave a narrow terminal no room for the errors.
 pub(super) fn error_summary_cell(line: &ErrorLine) -> Cell {
-    let headline = short_headline(line.error.as_deref().unwrap_or_default());
-    let is_new = line.dead_letters.as_ref().is_some_and(|group| group.is_new);
+    let headline = brief_headline(line.error.as_deref().unwrap_or_default());
+    let is_new = line
+        .dead_letters
+        .as_ref()
+        .is_some_and(SignatureGroup::came_with_deploy);
 
     if headline.is_empty() {
         Cell::Absent("(no error text)")
@@ -58,8 +61,12 @@ pub(super) fn describe_mixed_groups(rows: &[InService<ErrorLine>]) -> Option<Str
         .filter(|group| group.verdicts.len() > 1);
     let first = mixed.next()?;
 
-    let describe_flag =
-        |(verdict, _): &(Verdict, i64)| format!("`--verdict {verdict}` ({})", verdict.cause());
+    let describe_flag = |&(verdict, _): &(Verdict, i64)| {
+        format!(
+            "`--verdict {verdict}` ({})",
+            first.shown_verdict(verdict).cause()
+        )
+    };
     let flags: Vec<String> = first.verdicts.iter().map(describe_flag).collect();
     let flags = flags.join(" or ");
     let key = ErrorGroupKey(first.signature);

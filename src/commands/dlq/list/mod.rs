@@ -391,7 +391,7 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
             .with_cell(|row| row.letter.perspective_name.clone().into()),
         Column::new(
             "generation",
-            "service build that was running when it was dead-lettered",
+            "generation of the service when it was dead-lettered",
         )
         .with_cell(|row| row.letter.generation.clone().into()),
         Column::new("recovery_attempts", "number of recovery attempts")

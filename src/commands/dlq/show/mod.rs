@@ -14,6 +14,7 @@ use crate::base::ids::IdSpace;
 use crate::base::text::counted;
 use crate::changes::verbs::replay::{ReplayOutlook, predict_replays};
 use crate::domain::campaign::HeldCohort;
+use crate::domain::correlation::Correlation;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::filter::MessageFilter;
@@ -36,7 +37,7 @@ use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
 use crate::store::service::dead_letters::incarnations::{self, OtherSchemaCopies, OtherSchemaCopy};
 use crate::store::service::messages::bodies::StoredBody;
-use crate::store::service::messages::tenants;
+use crate::store::service::messages::{journey, tenants};
 use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
@@ -62,6 +63,7 @@ struct ServiceDeadLetters {
     /// Read only for the screen, like `verdicts`.
     tenants: BTreeMap<Uuid, String>,
     verdicts: BTreeMap<Uuid, Verdict>,
+    trace_urls: BTreeMap<Uuid, String>,
 }
 
 impl ServiceDeadLetters {
@@ -89,8 +91,18 @@ impl ServiceDeadLetters {
             self.verdicts = ids
                 .into_iter()
                 .zip(judgements)
-                .filter_map(|(id, judgement)| Some((id, judgement?.verdict)))
+                .filter_map(|(id, judgement)| Some((id, judgement?.shown_verdict())))
                 .collect();
+        }
+        Ok(())
+    }
+
+    async fn read_trace_urls(&mut self, tx: &mut ReadTx<'_>, template: &str) -> Result<()> {
+        for row in self.incarnations.iter().filter_map(DecodedRow::as_read) {
+            let correlations = journey::fetch_dead_letter_correlations(tx, row).await?;
+            if let Some(url) = Correlation::format_url(template, &correlations) {
+                self.trace_urls.insert(row.letter.dead_letter_id, url);
+            }
         }
         Ok(())
     }
@@ -110,12 +122,18 @@ impl DlqShowArgs {
             ..MessageFilter::default()
         });
 
+        let trace_url = context.settings.trace_url.as_ref();
+        let url_template = trace_url.map(|template| template.value.clone());
+
         let services = context
             .store
             .read_each(async |tx| {
                 let mut letters = read_dead_letters(tx, ids, with_bodies).await?;
                 if shows_screen {
                     letters.read_screen_facts(tx, rules.as_ref()).await?;
+                    if let Some(template) = &url_template {
+                        letters.read_trace_urls(tx, template).await?;
+                    }
                 }
                 Ok(letters)
             })
@@ -317,6 +335,7 @@ async fn read_dead_letters(
             .await?,
         tenants: BTreeMap::new(),
         verdicts: BTreeMap::new(),
+        trace_urls: BTreeMap::new(),
         incarnations,
         stacks,
         envelopes: if with_bodies {
@@ -341,6 +360,7 @@ pub struct DeadLetterDetails {
     state: DeadLetterState,
     tenant: Option<String>,
     verdict: Option<Verdict>,
+    trace_url: Option<String>,
     replay: Option<ReplayOutlook>,
     copies: Option<Vec<OtherSchemaCopy>>,
     campaign: Option<(HeldCohort, bool)>,
@@ -368,6 +388,7 @@ impl DeadLetterDetails {
             state: incarnation.letter.state(letters.recovery),
             tenant: letters.tenants.remove(&id),
             verdict: letters.verdicts.remove(&id),
+            trace_url: letters.trace_urls.remove(&id),
             replay: replay.cloned(),
             copies: letters.other_schemas.copies.get(&id).cloned(),
             campaign: letters.campaigns.get(&id).cloned(),
@@ -513,7 +534,7 @@ pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
         .with_cell(|row| row.letter().dead_lettered_by.into()),
         Column::new(
             "generation",
-            "service build that was running when it was dead-lettered",
+            "generation of the service when it was dead-lettered",
         )
         .with_cell(|row| row.letter().generation.clone().into()),
         Column::new("status", "pending, recovering, held, recovered or given-up")
@@ -562,7 +583,7 @@ pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
             .with_cell(|row| row.letter().recovered_at.into()),
         Column::new(
             "retried_on_generations",
-            "service builds on which it was retried",
+            "generations in which it was retried",
         )
         .with_label("Retried on")
         .with_cell(|row| row.incarnation.retried_on_generations.clone().into()),

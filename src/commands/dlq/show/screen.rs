@@ -9,6 +9,7 @@ use crate::base::text::counted;
 use crate::domain::campaign::HeldCohort;
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::envelope;
 use crate::domain::judgement::Verdict;
 use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step};
 use crate::domain::signature::signature;
@@ -148,12 +149,12 @@ fn explain_decision(details: &DeadLetterDetails, layout: &Layout) -> String {
         }
         (NextRecovery::HeldUntilCampaign, _) => "Only a canary campaign would retry it.",
         (NextRecovery::HeldUntilDeploy, PolicyStep::Recover { .. }) => {
-            "The service won't retry it before the next deploy."
+            "The service won't retry it until its generation changes."
         }
         (NextRecovery::HeldUntilDeploy, PolicyStep::End { policy })
             if policy.end_state == RecoveryEndState::GivenUp =>
         {
-            "The service will give it up after the next deploy."
+            "The service will give it up when its generation changes."
         }
         (NextRecovery::Interrupted, _) => "The service began to requeue it, but never finished.",
         (NextRecovery::Unknown, _) => {
@@ -210,11 +211,12 @@ fn facts(details: &DeadLetterDetails, service: Option<&str>) -> Vec<Entry> {
         ("From", Some(Text::data(origin))),
         ("Failure", Some(Text::data(letter.failure_reason))),
         ("Tenant", details.tenant.as_ref().map(Text::data)),
-        ("Build", Some(Text::data(&letter.generation))),
+        ("Generation", Some(Text::data(&letter.generation))),
         ("Group", group.map(Text::data)),
         ("Message", Some(Text::data(letter.source_id))),
         ("Event", incarnation.event_id.map(Text::data)),
         ("Stream", letter.stream().map(Text::data)),
+        ("Trace", details.trace_url.as_ref().map(Text::data)),
         (
             "Operator",
             incarnation.operator_actor.as_ref().map(Text::data),
@@ -276,9 +278,5 @@ fn draw_payload(details: &DeadLetterDetails) -> Screen {
 
 /// Unwraps a message from its stored row, and from the envelope with its hops (facts §3.6).
 fn find_payload(stored: &Value) -> &Value {
-    let message = stored.get("event_data").unwrap_or(stored);
-    match (message.get("h"), message.get("p")) {
-        (Some(_), Some(payload)) => payload,
-        _ => message,
-    }
+    envelope::payload(stored.get("event_data").unwrap_or(stored))
 }

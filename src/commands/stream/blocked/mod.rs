@@ -65,7 +65,7 @@ pub struct StreamBlockedArgs {
     #[arg(long = "table", value_enum, value_name = "TABLE")]
     tables: Vec<WorkTable>,
     /// Only streams with a message that has this value in its metadata, scope or body, such as
-    /// `payload.orderNumber=4711`
+    /// `payload.OrderNumber=4711`
     #[arg(long = "where", value_name = "PATH=VALUE", conflicts_with = "id")]
     conditions: Vec<WhereClause>,
     /// Only streams with messages for this tenant

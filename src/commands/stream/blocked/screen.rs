@@ -6,7 +6,7 @@ use super::explain::{LaneFilter, StreamDiagnosis};
 use super::queue::{describe_backlog, describe_lane, draw_lane, only_awaits_claim, remedy_steps};
 use crate::base::text::counted;
 use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis};
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::{Judgement, Verdict};
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
 use crate::output::format::{Layout, NextStep, Screen, Text};
@@ -35,7 +35,7 @@ impl<'a> StreamScreen<'a> {
         for (index, (lane, judgement)) in lanes.into_iter().enumerate() {
             let is_worst = index == 0;
             if is_worst || lane.is_about(id) || lane.condition < LaneCondition::Delayed {
-                drawn.push((lane, judgement.as_ref().map(|judgement| judgement.verdict)));
+                drawn.push((lane, judgement.as_ref().map(Judgement::shown_verdict)));
             } else if lane.condition == LaneCondition::Delayed {
                 delayed.push(lane);
             }

@@ -9,9 +9,9 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::domain::dead_letter::is_build;
+use crate::domain::dead_letter::{is_build, is_default_generation};
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::{FailureCase, Judge, Verdict};
 use crate::domain::signature::{ErrorSignature, SignatureCache, exception_type};
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
@@ -54,6 +54,36 @@ pub struct SignatureGroup {
     pub fingerprints: Vec<String>,
     /// Counts by verdict, most frequent first, of as many rows as were requested.
     pub verdicts: Vec<(Verdict, i64)>,
+    /// Whether a rule recognizes the error as one that needs a fix, although its verdict is `page`.
+    pub needs_repair: bool,
+}
+
+impl SignatureGroup {
+    /// The application's build in which the error first appeared. The default generation names
+    /// none, and may be many deploys old.
+    pub fn first_application_build(&self) -> Option<&str> {
+        self.new_in
+            .as_deref()
+            .filter(|generation| !is_default_generation(generation))
+    }
+
+    pub fn came_with_deploy(&self) -> bool {
+        self.is_new && self.first_application_build().is_some()
+    }
+
+    /// The verdict whose cause people see for the members that have `verdict`.
+    pub fn shown_verdict(&self, verdict: Verdict) -> Verdict {
+        if verdict == Verdict::Page && self.needs_repair {
+            Verdict::Quarantine
+        } else {
+            verdict
+        }
+    }
+
+    pub fn shown_verdicts(&self) -> impl Iterator<Item = (Verdict, i64)> {
+        let counts = self.verdicts.iter();
+        counts.map(|&(verdict, count)| (self.shown_verdict(verdict), count))
+    }
 }
 
 /// Selects which of the expensive fields of a [`SignatureGroup`] to fill in.
@@ -279,6 +309,7 @@ pub async fn group_by_signature(
             is_new: new_in.is_some() && new_in == newest_generation,
             new_in,
             sample_id: row.sample_id,
+            needs_repair: needs_repair(&filter.messages.judge, row.error.as_deref(), tx.now()),
             error: row.error,
             fingerprints: row.fingerprints.unwrap_or_default(),
             verdicts: admitted_verdicts(&filter.messages, verdicts.remove(&signature)),
@@ -286,6 +317,11 @@ pub async fn group_by_signature(
     }
 
     Ok(result)
+}
+
+fn needs_repair(judge: &Judge, error: Option<&str>, now: Instant) -> bool {
+    let judgement = judge.judge(&FailureCase::from_error(error, now));
+    judgement.is_some_and(|judgement| judgement.shown_verdict() != judgement.verdict)
 }
 
 /// Returns the verdicts that pass the filter, most frequent first.

@@ -58,7 +58,7 @@ WITH passing AS NOT MATERIALIZED (
           WHERE d.metadata #>> wanted.path IS DISTINCT FROM wanted.value
             AND d.envelope -> 'event_data' #>> wanted.path IS DISTINCT FROM wanted.value
             AND d.envelope -> 'metadata' #>> wanted.path IS DISTINCT FROM wanted.value
-            AND CASE wanted.path[1] WHEN 'metadata' THEN d.metadata WHEN 'body' THEN d.envelope -> 'event_data' WHEN 'payload' THEN d.envelope #> '{event_data,p}' END
+            AND CASE wanted.path[1] WHEN 'metadata' THEN d.metadata WHEN 'body' THEN d.envelope -> 'event_data' WHEN 'payload' THEN payload_of(d.envelope -> 'event_data') END
                 #>> wanted.path[2:] IS DISTINCT FROM wanted.value
             AND CASE wanted.path[1] WHEN 'metadata' THEN d.envelope -> 'metadata' END
                 #>> wanted.path[2:] IS DISTINCT FROM wanted.value

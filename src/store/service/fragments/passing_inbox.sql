@@ -29,7 +29,7 @@
           WHERE w.metadata #>> wanted.path IS DISTINCT FROM wanted.value
             AND w.scope #>> wanted.path IS DISTINCT FROM wanted.value
             AND w.event_data #>> wanted.path IS DISTINCT FROM wanted.value
-            AND CASE wanted.path[1] WHEN 'metadata' THEN w.metadata WHEN 'scope' THEN w.scope WHEN 'body' THEN w.event_data WHEN 'payload' THEN w.event_data -> 'p' END
+            AND CASE wanted.path[1] WHEN 'metadata' THEN w.metadata WHEN 'scope' THEN w.scope WHEN 'body' THEN w.event_data WHEN 'payload' THEN payload_of(w.event_data) END
                 #>> wanted.path[2:] IS DISTINCT FROM wanted.value
       ))
       AND ($14::text[] IS NULL OR 'wh_inbox' = ANY ($14))

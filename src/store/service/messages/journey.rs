@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::correlation::Correlation;
+use crate::domain::incarnation::Incarnation;
 use crate::domain::journey::{JourneyEvent, JourneyEvidence};
 use crate::domain::trace::MessageTrace;
 use crate::error::Result;
@@ -99,8 +100,30 @@ pub async fn fetch_correlations(
         sources.push((CorrelationSource::DeadLetters, dead.letter.dead_letter_id));
     }
 
+    read_correlations(tx, &sources).await
+}
+
+/// Like [`fetch_correlations`], for one dead letter.
+pub async fn fetch_dead_letter_correlations(
+    tx: &mut ReadTx<'_>,
+    dead_letter: &Incarnation,
+) -> Result<Vec<Correlation>> {
+    let source = match dead_letter.event_id {
+        Some(event) => (CorrelationSource::Messages, event),
+        None => (
+            CorrelationSource::DeadLetters,
+            dead_letter.letter.dead_letter_id,
+        ),
+    };
+    read_correlations(tx, &[source]).await
+}
+
+async fn read_correlations(
+    tx: &mut ReadTx<'_>,
+    sources: &[(CorrelationSource, Uuid)],
+) -> Result<Vec<Correlation>> {
     let mut correlations = Vec::new();
-    for (source, id) in sources {
+    for &(source, id) in sources {
         let query = headers_query(source, [id, id], "");
         let rows: Vec<Headers> = tx.fetch_all("read the correlation", query).await?;
         for (_, headers) in rows {

@@ -143,6 +143,7 @@ struct RerunEvidenceRow {
     restore_state: Option<String>,
     restore_error: Option<String>,
     completed: Option<bool>,
+    offloaded_to: Option<String>,
     successor: Option<Uuid>,
     successor_waits: Option<bool>,
 }
@@ -179,6 +180,7 @@ impl RerunEvidenceRow {
                     is_waiting: waits,
                 }),
             is_body_missing: self.body_gone,
+            offloaded_to: self.offloaded_to,
             awaits_restore: self.failure_reason == Some(FailureReason::AWAITING_RESTORE.as_i32()),
         }
     }

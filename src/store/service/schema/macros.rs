@@ -15,6 +15,8 @@ fn find_macro(name: &str) -> Option<fn(&str) -> String> {
         "unversioned_type" => unversioned_type,
         "type_is_like" => type_is_like,
         "is_wrapper_type" => is_wrapper_type,
+        "is_claim_type" => is_claim_type,
+        "payload_of" => payload_of,
         _ => return None,
     })
 }
@@ -103,7 +105,24 @@ fn type_is_like(arguments: &str) -> String {
 
 /// Whether a dead letter's type may wrap that of its message. `dead_letters_as_sent` unwraps it.
 fn is_wrapper_type(name: &str) -> String {
-    format!("({} LIKE '%MessageEnvelope`1[[%')", collated(name))
+    format!(
+        "({} LIKE '%MessageEnvelope`1[[%' OR {})",
+        collated(name),
+        is_claim_type(name)
+    )
+}
+
+/// Whether a message only refers to a body that was offloaded (facts §15.4).
+fn is_claim_type(name: &str) -> String {
+    format!(
+        "({} LIKE '%Whizbang.Core.Offloads.BodyClaimEnvelopePayload%')",
+        collated(name)
+    )
+}
+
+/// Like [`envelope::payload`](crate::domain::envelope::payload), but null without an envelope.
+fn payload_of(body: &str) -> String {
+    format!("coalesce({body} -> 'p', {body} -> 'Payload')")
 }
 
 fn collated(text: &str) -> String {

@@ -34,11 +34,11 @@ queries! {
         ORDER BY d.dead_letter_id DESC LIMIT 1"],
         needs: ["wh_dead_letters"];
 
-    // The application that last migrated the schema (facts §0). Used if no dead letter supplies a
-    // generation.
+    // The default generation of the library that last migrated the schema (facts §15.5). Used if no
+    // dead letter supplies a generation.
     GENERATION_OF_SCHEMA = ["
-        SELECT v.application_version::text AS generation FROM wh_schema_versions AS v
-        WHERE v.application_version IS NOT NULL ORDER BY v.id DESC LIMIT 1"],
+        SELECT 'whizbang/' || v.library_version AS generation FROM wh_schema_versions AS v
+        WHERE v.library_version COLLATE \"default\" ~ '^[0-9]' ORDER BY v.id DESC LIMIT 1"],
         needs: ["wh_schema_versions"];
 
     // The Whizbang versions that instances report, with null for any that report none.
@@ -99,12 +99,12 @@ struct GenerationRow {
 }
 
 /// Finds the generation for new dead letters: that of the service's newest dead letter, or else the
-/// application that last migrated the schema.
+/// library's default.
 pub async fn find_generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let capabilities = tx.capabilities();
     let has_several_services = capabilities.services.len() > 1;
     let is_shared = capabilities.dead_letters_in_public && has_several_services;
-    let has_versions = capabilities.has_column("wh_schema_versions", "application_version");
+    let has_versions = capabilities.has_column("wh_schema_versions", "library_version");
 
     let error_context = "look up the generation";
     let mut latest: Option<GenerationRow> = None;

@@ -124,7 +124,7 @@ async fn add_message_facts(
     let (judged, lane) = context.store.read(read).await?;
 
     let verdicts = judged.into_iter().filter_map(|row| row.judgement);
-    facts.verdicts = tally(verdicts.map(|judgement| (judgement.verdict, 1)));
+    facts.verdicts = tally(verdicts.map(|judgement| (judgement.shown_verdict(), 1)));
     if let Some(lane) = lane {
         let followers = lane.first_followers.iter().map(|(row, _)| row);
         let rows = lane.subject_row().into_iter().chain(followers);
@@ -158,7 +158,7 @@ async fn add_dead_letter_facts(
         async |tx: &mut ReadTx<'_>| judge_dead_letters(tx, &rules, needs_verdicts, &rows).await;
 
     let verdicts = context.store.read(judge).await?.into_iter().flatten();
-    facts.verdicts = tally(verdicts.map(|judgement| (judgement.verdict, 1)));
+    facts.verdicts = tally(verdicts.map(|judgement| (judgement.shown_verdict(), 1)));
     if let [only] = letters {
         facts.hold_note = fetch_hold_note(context, only).await?;
     }
@@ -192,7 +192,7 @@ async fn add_group_facts(
     groups: &[&ListedGroup],
     facts: &mut SelectionFacts,
 ) -> Result<()> {
-    facts.verdicts = tally(groups.iter().flat_map(|group| group.group.verdicts.clone()));
+    facts.verdicts = tally(groups.iter().flat_map(|group| group.group.shown_verdicts()));
 
     let total: i64 = groups.iter().map(|group| group.group.count).sum();
     let mut members: Vec<ListedLetter> = groups

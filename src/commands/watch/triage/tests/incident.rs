@@ -218,6 +218,7 @@ fn group(verdict: Verdict, members: Vec<ListedLetter>) -> Item {
         error: newest.error_text.clone(),
         fingerprints: Vec::new(),
         verdicts: vec![(verdict, count)],
+        needs_repair: false,
     };
 
     Item::Group(ListedGroup {

@@ -11,13 +11,13 @@ use crate::commands::watch::triage::model::change::ChangeSummary;
 use crate::commands::watch::triage::model::figures::QueueFigures;
 use crate::commands::watch::triage::model::item::{Item, ListSource, ListedGroup, ListedSaga};
 use crate::commands::{finding, overview};
+use crate::domain::error_text::brief_headline;
 use crate::domain::finding::InvariantFinding;
 use crate::domain::judgement::Verdict;
 use crate::domain::operation::OperationState;
 use crate::domain::work_row::WorkState;
 use crate::output::format::{Cell, Column, Field, NestedRows, Tone, short_type};
 use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell, queue_name};
-use crate::reporting::error_cells::short_headline;
 use crate::store::operator::activity::OpenOperation;
 
 pub fn of_items(items: &[Rc<Item>], source: Option<ListSource>, width: usize) -> NestedRows {
@@ -91,7 +91,7 @@ fn common_value(values: impl Iterator<Item = impl Into<String>>, plural: &str) -
 }
 
 fn error_cell(error: Option<&str>) -> Cell {
-    match short_headline(error.unwrap_or_default()) {
+    match brief_headline(error.unwrap_or_default()) {
         headline if headline.is_empty() => Cell::Absent("(no error text)"),
         headline => headline.into(),
     }
@@ -136,7 +136,7 @@ const WAITING_MESSAGES: &[Field<Item>] = &[
     Column::titled("Status").with_cell(status_cell),
     ERROR
         .low_priority()
-        .with_cell(|item| item.error().map(short_headline).into()),
+        .with_cell(|item| item.error().map(brief_headline).into()),
 ];
 
 const GROUP_MEMBERS: &[Field<Item>] = &[

@@ -27,6 +27,10 @@ SELECT
             (SELECT false FROM applied_events AS a WHERE m.last_recovery_at > now() - interval '55 minutes' LIMIT 1)
         )
     END AS completed,
+    -- The type may already have been replaced by that of the original message (facts §15.4).
+    CASE WHEN kind.is_received AND (is_claim_type(m.message_type) OR m.envelope #> '{event_data,p}' ?& '{Claim,OriginalTypeName}') THEN
+        concat_ws(', ', m.envelope #>> '{event_data,p,Claim,ProviderName}', m.envelope #>> '{event_data,p,Claim,StorageKey}')
+    END AS offloaded_to,
     successor.event_id AS successor, successor.waits AS successor_waits
 FROM message AS m
 CROSS JOIN LATERAL (

@@ -2,10 +2,16 @@
 --
 -- Older imports from a broker have the type of the envelope, which wraps that of the message. An import has a stream
 -- only if it came with a session. Otherwise the stream is the one that the service would have given it on arrival. The
--- inbox inherits both faults if the service recovers an import and the message fails again.
+-- inbox inherits both faults if the service recovers an import and the message fails again. An offloaded message has the
+-- type of its claim, whose payload names the original envelope (facts §15.4).
 SELECT d.*,
        CASE WHEN d.source_table IN ('wh_inbox', 'broker') THEN coalesce(
-           substring(d.message_type COLLATE "default" FROM '^(?:[^,[]*[.])?MessageEnvelope`1[[][[](.+)[]][]]'), d.message_type COLLATE "default"
+           substring(
+               coalesce(CASE WHEN is_claim_type(d.message_type) THEN d.envelope #>> '{event_data,p,OriginalTypeName}' END, d.message_type)
+                   COLLATE "default"
+               FROM '^(?:[^,[]*[.])?MessageEnvelope`1[[][[](.+)[]][]]'
+           ),
+           d.message_type COLLATE "default"
        ) ELSE d.message_type COLLATE "default" END AS sent_type,
        CASE
            WHEN d.source_table = 'wh_perspective_events' THEN d.stream_id

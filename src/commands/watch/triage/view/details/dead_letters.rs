@@ -61,7 +61,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
     details.appendix.fields([
         ("From", Some(Text::data(queue_name(&letter.source_table)))),
         ("To", letter.destination.as_ref().map(Text::data)),
-        ("Build", Some(Text::data(&letter.generation))),
+        ("Generation", Some(Text::data(&letter.generation))),
         ("Message", Some(Text::data(letter.source_id))),
         ("Stream", letter.stream().map(Text::data)),
     ]);
@@ -111,7 +111,7 @@ pub(super) fn describe_group(input: &DetailsInput<'_>, group: &ListedGroup) -> D
     };
     details
         .title
-        .extend(summary.is_new.then(|| "new".to_owned()));
+        .extend(summary.came_with_deploy().then(|| "new".to_owned()));
 
     let members = match input.facts.map(|facts| &facts.background) {
         Some(SelectionBackground::Members(members)) => members,
@@ -180,7 +180,7 @@ fn describe_period(group: &ListedGroup, members: &[ListedLetter], layout: &Layou
         Some(age) if summary.count > 1 => format!("for {}", format_largest_unit(age)),
         _ => layout.format_past(summary.oldest),
     };
-    if let Some(build) = &summary.new_in {
+    if let Some(build) = summary.first_application_build() {
         text += &format!(", since build {build}");
     }
 
