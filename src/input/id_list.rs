@@ -19,7 +19,7 @@ fn is_list_number(word: &str) -> bool {
 /// The error for a list whose line breaks the shell has removed, as in `$(cat FILE)`. It is unknown
 /// where its comments end.
 pub fn comment_in_arguments_error() -> Error {
-    Error::usage("the ids on the command line contain a comment sign, such as `#` or `--`")
+    Error::usage("the ids on the command line contain a comment marker, such as `#` or `--`")
         .hint("pass a list that has comments as `@FILE`, or on standard input with `-`")
 }
 

@@ -267,6 +267,7 @@ impl SagaIds {
         };
 
         let mut lines_without_id = Vec::new();
+        let mut comment_lines = Vec::new();
         for id in &self.ids {
             if id != "-" {
                 add(id);
@@ -274,11 +275,17 @@ impl SagaIds {
                 for_each_entry(name, text, &["saga_id", "id"], |line, entry| match entry {
                     IdEntry::Text(text) => add(strip_json_quotes(text)),
                     IdEntry::NoId => lines_without_id.push(line),
-                    IdEntry::Comment(_) => {}
+                    IdEntry::Comment(_) => comment_lines.push(line),
                 })?;
             }
         }
 
+        // A saga's id can be any text, so it is unknown whether a comment contains one.
+        for line in comment_lines {
+            context
+                .console
+                .warn(&format!("ignoring the comment on line {line}"));
+        }
         for line in lines_without_id {
             context.console.warn(&format!("line {line} has no saga id"));
         }

@@ -11,6 +11,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::base::message_type::MessageType;
 use crate::domain::incarnation::NEVER_RAN;
 use crate::domain::outcome::{FateEvidence, MessageFate, OutcomeEvidence};
 use crate::domain::status::RecoveryStatus;
@@ -26,8 +27,10 @@ queries! {
     INBOX = [include_str!("outcomes/inbox.sql")];
     PERSPECTIVE = [include_str!("outcomes/perspective.sql")];
 
-    // The message types that have a handler.
-    HANDLED_TYPES = ["SELECT DISTINCT a.message_type AS text FROM wh_message_associations AS a"],
+    // The message types that have a handler, without their versions.
+    HANDLED_TYPES = ["
+        SELECT DISTINCT unversioned_type(a.message_type) AS text
+        FROM wh_message_associations AS a"],
         needs: ["wh_message_associations"];
 }
 
@@ -249,7 +252,9 @@ impl DeletionRules {
     fn may_have_deleted(&self, item: &ReleasedItem) -> bool {
         let may_lack_handler = match (&item.message_type, &self.handled_types) {
             (None, _) => true,
-            (Some(message_type), Some(handled_types)) => !handled_types.contains(message_type),
+            (Some(name), Some(handled_types)) => {
+                !handled_types.contains(&MessageType::new(name).without_version())
+            }
             (Some(_), None) => false,
         };
         item.is_in_inbox() && (item.started_at < self.expired_before || may_lack_handler)

@@ -128,7 +128,7 @@ async fn names_from_the_database_stay_text_in_a_message_report() {
     let projection = Row::perspective_event().perspective(NAME).failed("boom");
 
     for (row, prefixes) in [
-        (letter, &["- type: ", "- service build: "][..]),
+        (letter, &["- type: ", "- generation: "][..]),
         (projection, &["**Error (projection "]),
     ] {
         let id = db.insert(row).await.to_string();

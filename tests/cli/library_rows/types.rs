@@ -13,6 +13,7 @@ use crate::{on_eras, on_two_eras};
 
 on_eras!([EPlus] quick: a_superseded_event_is_refused);
 on_eras!([C, EPlus] an_import_is_an_event_if_the_event_store_has_its_type);
+on_eras!([C] a_replayed_message_with_a_handler_is_not_taken_for_deleted);
 on_two_eras!(
     the_versions_of_a_type_count_as_one,
     a_type_is_selected_by_the_name_that_screens_show,
@@ -158,4 +159,35 @@ async fn the_name_of_a_type_is_not_redacted(db: TestDatabase) {
 
     report.assert_stdout_contains("PublicKeyToken=null");
     assert!(!report.stdout.contains("PublicKeyToken=[") && !report.stdout.contains("hunter2"));
+}
+
+async fn a_replayed_message_with_a_handler_is_not_taken_for_deleted(db: TestDatabase) {
+    db.execute(&format!(
+        "INSERT INTO wh_message_associations
+           (message_type, association_type, target_name, service_name)
+         VALUES ('{}', 'receptor', 'ChargeCardHandler', 'orders')",
+        stored_type("ChargeCard")
+    ))
+    .await;
+    let letter = DeadLetter::inbox().real_message("ChargeCard", json!({}));
+    let id = db.insert(letter).await.to_string();
+
+    let flags = [
+        "--allow-lossy",
+        "--allow-out-of-order",
+        "--reason",
+        "r",
+        "--yes",
+    ];
+    let replayed = run(&db, &[&["replay", &id, "-o", "json"], &flags[..]].concat());
+    let summary = replayed.expect_status(0).json()["summary"].clone();
+    db.execute("DELETE FROM wh_inbox").await;
+
+    let operation = summary["operation_id"].as_str().unwrap();
+    let fates = field(
+        &db,
+        &["operation", "show", operation, "--outcomes"],
+        "outcome",
+    );
+    assert_eq!(fates, ["settled"]);
 }

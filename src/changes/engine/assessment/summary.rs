@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::{Assessment, PlanGroup};
+use crate::base::message_type::MessageType;
 use crate::base::text::counted;
 use crate::domain::group_example::GroupExample;
 use crate::output::format::{short_error, short_type};
@@ -25,7 +26,7 @@ impl Assessment {
             .groups_by("type")
             .filter(|group| !group.value.is_empty())
         {
-            let name = short_type(&group.value);
+            let name = MessageType::new(&group.value).without_version();
             let count = group.span.count.unsigned_abs();
 
             match counts.iter_mut().find(|(_, known)| *known == name) {
@@ -36,6 +37,9 @@ impl Assessment {
 
         counts.sort_by_key(|(count, _)| Reverse(*count));
         counts
+            .into_iter()
+            .map(|(count, name)| (count, short_type(&name)))
+            .collect()
     }
 
     /// The members by error, the most frequent first.

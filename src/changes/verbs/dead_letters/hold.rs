@@ -10,10 +10,11 @@ use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::changes::verbs::guards::other_incarnations;
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
-use crate::domain::dead_letter::{DeadLetter, is_default_generation};
+use crate::domain::dead_letter::{DeadLetter, is_build, is_default_generation};
 use crate::domain::no_op::NoOp;
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::tables::SourceTable;
 use crate::error::Result;
 use crate::store::operator::bulk::{MemberSelection, find_reserved};
 use crate::store::service::dead_letters::ResolvedLetter;
@@ -117,7 +118,7 @@ impl DeadLetterRule for HoldVerb {
                      until an operator or one of the service's canary campaigns releases it"
                         .to_owned(),
                 );
-            } else if self.options.until_deploy && is_default_generation(&letter.generation) {
+            } else if self.options.until_deploy && shows_default_generation(letter) {
                 item.warnings.push(
                     "an ordinary deploy won't release it, because this service's generation \
                      changes only when Whizbang is upgraded"
@@ -155,4 +156,11 @@ impl DeadLetterRule for HoldVerb {
         let decision = OperatorDecision::Hold;
         dead_letters::apply_decision(tx, items, decision, disposition, &self.author, |_| None).await
     }
+}
+
+/// Whether a dead letter shows that its service has no generation of its own. An import can have
+/// the default in any service (facts §15.5).
+fn shows_default_generation(letter: &DeadLetter) -> bool {
+    let is_import = SourceTable::from_wh_name(&letter.source_table) == Some(SourceTable::Broker);
+    !is_import && is_build(&letter.generation) && is_default_generation(&letter.generation)
 }

@@ -62,7 +62,7 @@ impl BodyProblem {
                 )
             }
             Self::KeyCase(path) => format!(
-                "the new body spells {} in another case, so the service may ignore its value",
+                "the new body changes the capitalization of {}, so the service may ignore it",
                 escape_terminal(&describe_path(&path))
             ),
             Self::Rounded(path) => {
@@ -145,18 +145,22 @@ fn is_rounding(change: &JsonDifference) -> bool {
     }
 }
 
-/// Finds a property's key that was replaced by one in another case. The opposite is allowed,
-/// because it corrects the key of another producer.
+/// Finds a key that began with a capital, like a C# property, and now doesn't. Other changes of
+/// case are allowed, because they may correct the key of another producer.
 fn find_respelled_key(changes: &[JsonDifference]) -> Option<&JsonDifference> {
     let of_kind = |kind| changes.iter().filter(move |change| change.kind == kind);
     let lower_case = |change: &JsonDifference| format_path(&change.path).to_lowercase();
-
-    let added: BTreeSet<String> = of_kind(DifferenceKind::Added).map(lower_case).collect();
-    of_kind(DifferenceKind::Removed).find(|removed| {
-        let key = removed.path.last();
+    let is_capitalized = |change: &JsonDifference| {
+        let key = change.path.last();
         key.is_some_and(|key| key.starts_with(char::is_uppercase))
-            && added.contains(&lower_case(removed))
-    })
+    };
+
+    let added: BTreeSet<String> = of_kind(DifferenceKind::Added)
+        .filter(|added| !is_capitalized(added))
+        .map(lower_case)
+        .collect();
+    of_kind(DifferenceKind::Removed)
+        .find(|removed| is_capitalized(removed) && added.contains(&lower_case(removed)))
 }
 
 /// Whether an object at any depth has this key.
@@ -254,6 +258,7 @@ mod tests {
             ]))
         );
         assert!(complete_body(&other, property).is_ok());
+        assert!(complete_body(&json!({"SKU": 1}), json!({"Sku": 1})).is_ok());
     }
 
     #[test]

@@ -59,7 +59,9 @@ pub fn status_warnings(kinds: &MemberKinds, recovery: RecoveryRules) -> PlanWarn
         let description = match next {
             NextRecovery::Service(None) => "due for automatic recovery now",
             NextRecovery::Service(_) => "due for automatic recovery later",
-            NextRecovery::HeldUntilDeploy => "due for automatic recovery at the next deploy",
+            NextRecovery::HeldUntilDeploy => {
+                "due for automatic recovery when the generation changes"
+            }
             NextRecovery::Held => "held by an operator",
             NextRecovery::Interrupted => "in a recovery that started but did not finish",
             NextRecovery::InQueue => "already requeued, so their messages will run",

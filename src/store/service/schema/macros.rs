@@ -61,8 +61,9 @@ fn unversioned_type(name: &str) -> String {
     )
 }
 
-/// Like [`MessageType::short`](crate::base::message_type::MessageType::short).
-fn short_type(name: &str) -> String {
+/// Like [`MessageType::short`](crate::base::message_type::MessageType::short), for a generic type.
+/// Null for any other type.
+fn short_generic_type(name: &str) -> String {
     let name = collated(name);
 
     let mut generic = format!("regexp_replace({name}, ',[^][]*(?=]|$)', '', 'g')");
@@ -77,10 +78,7 @@ fn short_type(name: &str) -> String {
         generic = format!("replace({generic}, '{from}', '{to}')");
     }
 
-    format!(
-        "CASE WHEN strpos({name}, '[') = 0 THEN split_part(split_part({name}, ',', 1), '.', -1) \
-         ELSE {generic} END"
-    )
+    format!("CASE WHEN strpos({name}, '[') > 0 THEN {generic} END")
 }
 
 /// `type_is_like(name, patterns)` tells whether a LIKE pattern matches any form of a type's name.
@@ -95,7 +93,7 @@ fn type_is_like(arguments: &str) -> String {
         format!("split_part(translate({without_assembly}, '+', '.'), '.', -1)"),
         // `Batch` for `Batch<OrderPlaced>`.
         format!("split_part(split_part({without_assembly}, '`', 1), '.', -1)"),
-        short_type(name),
+        short_generic_type(name),
         without_assembly,
         stored,
     ];
