@@ -92,7 +92,10 @@ fn type_is_like(arguments: &str) -> String {
         // The last part alone, which is `Created` for `Orders+Created`.
         format!("split_part(translate({without_assembly}, '+', '.'), '.', -1)"),
         // `Batch` for `Batch<OrderPlaced>`.
-        format!("split_part(split_part({without_assembly}, '`', 1), '.', -1)"),
+        format!(
+            "CASE WHEN strpos({stored}, '`') > 0 \
+             THEN split_part(split_part({stored}, '`', 1), '.', -1) END"
+        ),
         short_generic_type(name),
         without_assembly,
         stored,
