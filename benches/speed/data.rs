@@ -147,7 +147,7 @@ impl Bench {
         let shape = match era {
             "c" => SchemaShape::C,
             "d" => SchemaShape::D,
-            _ => SchemaShape::Complete,
+            _ => SchemaShape::NEWEST,
         };
 
         for (file, _) in whizbang_schema::files(shape) {

@@ -257,6 +257,39 @@ impl Worker {
             .await
     }
 
+    /// Dead-letters a row that has used up its attempts, with the text that the library's worker
+    /// passes (facts §15.2). Returns the id of the dead letter, or `None` if the row is gone.
+    pub async fn give_up(&mut self, table: WorkTable, id: Uuid) -> Result<Option<Uuid>> {
+        let sql = match table {
+            WorkTable::Outbox => "SELECT attempts, error FROM wh_outbox WHERE message_id = $1",
+            WorkTable::Inbox if self.shape >= SchemaShape::D => {
+                "SELECT attempts, error FROM wh_inbox_state WHERE message_id = $1"
+            }
+            WorkTable::Inbox => "SELECT attempts, error FROM wh_inbox WHERE message_id = $1",
+            WorkTable::Perspective => {
+                "SELECT attempts, error FROM wh_perspective_events WHERE event_work_id = $1"
+            }
+        };
+        let row: Option<(i32, Option<String>)> = sqlx::query_as(sql)
+            .bind(id)
+            .fetch_optional(&mut self.connection)
+            .await?;
+        let Some((attempts, error)) = row else {
+            return Ok(None);
+        };
+
+        let counts = format!("attempts={attempts} > max={MAX_ATTEMPTS}");
+        let text = match (table, error) {
+            (WorkTable::Perspective, _) => {
+                format!("PerspectiveWorker dead-lettered perspective event: {counts}")
+            }
+            (_, Some(error)) => error,
+            (WorkTable::Outbox, None) => format!("OutboxDrainWorker dead-lettered: {counts}"),
+            (WorkTable::Inbox, None) => format!("InboxDispatchWorker dead-lettered: {counts}"),
+        };
+        self.move_to_dead_letters(table, id, Some(&text)).await
+    }
+
     /// Finds the rows that have used up their attempts, and so are dead-lettered without running.
     ///
     /// The outbox gives up at `MAX_ATTEMPTS`, and the other tables above it. Projections count

@@ -173,13 +173,7 @@ async fn run_worker(
             // Give the operators time to interfere.
             tokio::time::sleep(Duration::from_millis(dice.below(20))).await;
             if worker.is_past_cap(table, id).await {
-                worker
-                    .dead_letter(
-                        table,
-                        id,
-                        Some("MaxAttemptsExceeded: given up by the worker"),
-                    )
-                    .await;
+                worker.give_up(table, id).await;
                 continue;
             }
 

@@ -5,17 +5,29 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::era::Era;
+use super::library::{self, ORIGIN, OWN_ID, envelope_type, metadata, scope};
 use super::row::{Row, time};
 
-/// The default message type of test rows.
-pub const MESSAGE_TYPE: &str = "Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts";
-/// The default generation of dead letters.
-pub const GENERATION: &str = "1.4.2+8f3c1d0";
+/// The default message type of test rows, as the queues spell it.
+pub const MESSAGE_TYPE: &str = "Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts, \
+                                Version=1.0.0.0, Culture=neutral, PublicKeyToken=null";
+/// The same type, as the event store and the associations spell it.
+pub const STORED_TYPE: &str = "Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts";
+/// The generation of dead letters, unless the application supplies its own.
+pub const GENERATION: &str = "whizbang/0.900.0+8c1f2e7";
+/// A generation that an application supplies, which changes with each deploy.
+pub const CUSTOM_GENERATION: &str = "1.4.2+8f3c1d0";
 /// The default projection of test rows.
 pub const PERSPECTIVE: &str = "OrderSummary";
-/// The default error of dead letters.
-const ERROR: &str =
-    "System.TimeoutException: the broker did not answer\n   at Shop.Orders.Publisher.Send()";
+
+// The default errors of dead letters (facts §15.2). They are all transient.
+const OUTBOX_ERROR: &str = "TimeoutException: the broker did not answer";
+const RECEPTOR_ERROR: &str = "Lifecycle stage PostInbox failed: System.TimeoutException: the \
+                              warehouse did not answer\n   at Shop.Orders.Warehouse.Reserve()";
+const PERSPECTIVE_ERROR: &str = "PerspectiveWorker dead-lettered perspective event: attempts=11 > \
+                                 max=10, last error: 40P01: deadlock detected";
+const BROKER_ERROR: &str = "BrokerDeadLetter: MaxDeliveryAttemptsExceeded — The operation has \
+                            timed out.";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WorkTable {
@@ -81,9 +93,9 @@ impl Row {
         let columns = json!({
             "destination": "orders",
             "message_type": MESSAGE_TYPE,
-            "envelope_type": "MessageEnvelope",
+            "envelope_type": envelope_type(MESSAGE_TYPE),
             "event_data": body(),
-            "metadata": {"hops": 1},
+            "metadata": metadata(),
             "scope": scope(),
             "stream_id": stream,
             "partition_number": 0,
@@ -100,10 +112,10 @@ impl Row {
     /// It has passed the service's inbox chain, so it blocks nothing. See [`Row::unstored`].
     pub fn inbox() -> Self {
         let columns = json!({
-            "handler_name": "PlaceOrderHandler",
+            "handler_name": "OrderPlacedHandler",
             "message_type": MESSAGE_TYPE,
             "event_data": body(),
-            "metadata": {"hops": 1},
+            "metadata": metadata(),
             "scope": scope(),
             "stream_id": Uuid::now_v7(),
             "partition_number": 0,
@@ -112,7 +124,7 @@ impl Row {
             "attempts": 0,
             "failure_reason": 99,
             "received_at": time("0s"),
-            "source_service_id": Uuid::from_u128(0x5e71ce),
+            "source_service_id": ORIGIN,
             "priority": 150,
             "chain_emitted_at": time("0s"),
         });
@@ -146,9 +158,9 @@ impl Row {
             "stream_id": stream,
             "aggregate_id": stream,
             "aggregate_type": "Shop.Orders.Order",
-            "event_type": MESSAGE_TYPE,
+            "event_type": STORED_TYPE,
             "event_data": payload(),
-            "metadata": {"hops": 1},
+            "metadata": metadata(),
             "version": version,
             "commit_sequence": version,
         });
@@ -214,8 +226,8 @@ impl Row {
             "interval_ms": 3_600_000,
             "next_fire_at": time("1h"),
             "delivery_guarantee": delivery_guarantee,
-            "event_type": MESSAGE_TYPE,
-            "event_data": body(),
+            "event_type": STORED_TYPE,
+            "event_data": payload(),
             "version": 1,
         });
         Self::new(&["wh_schedules"], "schedule_id", columns)
@@ -232,9 +244,15 @@ impl Row {
         Self::new(&["wh_schedule_runs"], "occurrence_id", columns)
     }
 
-    /// Sets the metadata of an occurrence of `schedule`. Delivery guarantee 1 means at most once.
+    /// Makes the row an occurrence of `schedule`. Delivery guarantee 1 means at most once.
     pub fn occurrence_of(self, schedule: Uuid, delivery_guarantee: i32) -> Self {
-        self.metadata(json!({"scheduleId": schedule, "deliveryGuarantee": delivery_guarantee}))
+        let metadata = json!({
+            "scheduleId": schedule,
+            "occurrence": 3,
+            "deliveryGuarantee": delivery_guarantee,
+        });
+        self.body(json!({"id": OWN_ID, "Payload": payload(), "hops": []}))
+            .metadata(metadata)
     }
 }
 
@@ -243,12 +261,10 @@ pub struct DeadLetter;
 
 impl DeadLetter {
     pub fn outbox() -> Row {
-        Self::from_envelope(
-            "wh_outbox",
-            json!({"event_data": body(), "metadata": {"hops": 1}}),
-        )
-        .message_type(MESSAGE_TYPE)
-        .destination("orders")
+        let envelope = json!({"event_data": body(), "metadata": metadata()});
+        Self::from_envelope("wh_outbox", envelope, OUTBOX_ERROR)
+            .message_type(MESSAGE_TYPE)
+            .destination("orders")
     }
 
     /// An outbox dead letter without a stream. Every era can replay it, and no other row
@@ -262,8 +278,8 @@ impl DeadLetter {
     pub fn outbox_in_era_e() -> Row {
         let envelope = json!({
             "event_data": body(),
-            "metadata": {"hops": 1},
-            "envelope_type": "MessageEnvelope",
+            "metadata": metadata(),
+            "envelope_type": envelope_type(MESSAGE_TYPE),
             "is_event": true,
             "flags": 0,
             "scope": scope(),
@@ -271,21 +287,17 @@ impl DeadLetter {
             "scheduled_for": null,
             "coalesce_group": null,
         });
-        Self::from_envelope("wh_outbox", envelope)
-            .message_type(MESSAGE_TYPE)
-            .destination("orders")
+        Self::outbox().set("envelope", envelope)
     }
 
     pub fn inbox() -> Row {
-        Self::from_envelope(
-            "wh_inbox",
-            json!({"event_data": body(), "metadata": {"hops": 1}}),
-        )
-        .message_type(MESSAGE_TYPE)
+        let envelope = json!({"event_data": body(), "metadata": metadata()});
+        let error = format!("{RECEPTOR_ERROR}, last error: {RECEPTOR_ERROR}");
+        Self::from_envelope("wh_inbox", envelope, &error).message_type(MESSAGE_TYPE)
     }
 
     pub fn perspective() -> Row {
-        Self::from_envelope("wh_perspective_events", json!({}))
+        Self::from_envelope("wh_perspective_events", json!({}), PERSPECTIVE_ERROR)
             .message_type("perspective_event")
             .event(Uuid::now_v7())
             .perspective(PERSPECTIVE)
@@ -293,21 +305,27 @@ impl DeadLetter {
 
     /// A dead letter imported from the broker (from era C on). Its body may be any JSON.
     pub fn broker() -> Row {
-        Self::from_envelope("broker", json!({"event_data": body(), "metadata": {}}))
+        let envelope = json!({"event_data": body(), "metadata": {}});
+        let import = json!({
+            "broker_reason": "MaxDeliveryAttemptsExceeded",
+            "broker_delivery_count": 10,
+        });
+        Self::from_envelope("broker", envelope, BROKER_ERROR)
+            .set("metadata", import)
             .message_type(MESSAGE_TYPE)
             .reason(17)
     }
 
-    fn from_envelope(source_table: &str, envelope: Value) -> Row {
+    fn from_envelope(source_table: &str, envelope: Value, error: &str) -> Row {
         let columns = json!({
             "source_table": source_table,
             "source_id": Uuid::now_v7(),
             "stream_id": Uuid::now_v7(),
+            "metadata": envelope.get("metadata").unwrap_or(&json!({})),
             "envelope": envelope,
-            "metadata": {},
             "failure_reason": 5,
             "attempts_when_dlq": 10,
-            "error_text": ERROR,
+            "error_text": error,
             "generation": GENERATION,
             "recovery_status": 0,
         });
@@ -315,18 +333,11 @@ impl DeadLetter {
     }
 }
 
-/// A message in its envelope, with a hop that names the tenant (facts §3.6).
 fn body() -> Value {
-    let hop = json!({"ts": "2026-11-30T10:00:00Z", "to": "orders", "sc": {"v": {"Sc": scope()}}});
-    json!({"id": "0193822c-8c00-7d9e-b2ce-f82e38f81d1b", "p": payload(), "h": [hop]})
-}
-
-/// The default scope, which holds the tenant and the user.
-fn scope() -> Value {
-    json!({"t": "acme", "u": "u-7001"})
+    library::envelope(payload())
 }
 
 /// The default payload. The event store keeps only this part of a message.
 fn payload() -> Value {
-    json!({"orderId": "4711", "total": 12.50})
+    json!({"OrderId": "4711", "Total": 12.50})
 }

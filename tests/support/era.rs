@@ -53,7 +53,7 @@ impl Era {
             Self::A | Self::B | Self::C => SchemaShape::C,
             Self::D => SchemaShape::D,
             Self::E => SchemaShape::E,
-            Self::EPlus => SchemaShape::Complete,
+            Self::EPlus => SchemaShape::NEWEST,
         }
     }
 

@@ -160,7 +160,8 @@ async fn store(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -
         "INSERT INTO wh_event_store (event_id, stream_id, aggregate_id, aggregate_type, event_type,
            scope, flags, version,
                                      origin_service_id, origin_commit_sequence{body_columns})
-         SELECT message_id, stream_id, stream_id, 'Stock', message_type, scope, flags,
+         SELECT message_id, stream_id, stream_id, 'Stock', normalize_event_type(message_type),
+                scope, flags,
                 (SELECT coalesce(max(e.version), 0) + 1 FROM wh_event_store AS e
                   WHERE e.stream_id = i.stream_id), $2, $3{body}
          FROM wh_inbox AS i WHERE message_id = $1"

@@ -5,10 +5,13 @@ use uuid::Uuid;
 
 use super::row::Row;
 
-/// The generation of a service that doesn't supply its own.
-pub const DEFAULT_GENERATION: &str = "whizbang/0.900.0+8c1f2e7";
 pub const TRACE_ID: &str = "5c0a11d7e94b42f3a6d81b27c39e04f5";
 pub const CORRELATION_ID: Uuid = Uuid::from_u128(0x019b_0000_0000_7000_8000_0000_0000_c077);
+/// The service that received messages come from.
+pub const ORIGIN: Uuid = Uuid::from_u128(0x5e71ce);
+
+/// Stands for the id of a row's message, which is known only when the row is inserted.
+pub const OWN_ID: Uuid = Uuid::from_u128(0x019b_0000_0000_7000_8000_0000_0000_01d0);
 
 /// A type's name in the event store and in the associations.
 pub fn stored_type(name: &str) -> String {
@@ -21,33 +24,55 @@ pub fn queued_type(name: &str, version: &str) -> String {
     format!("{stored}, Version={version}, Culture=neutral, PublicKeyToken=null")
 }
 
+/// Turns the name of a type in the queues into its name in the event store.
+pub fn without_version(message_type: &str) -> String {
+    let version = regex_lite::Regex::new(r", Version=[^\]]*").unwrap();
+    version.replace_all(message_type, "").into_owned()
+}
+
 pub fn envelope_type(message_type: &str) -> String {
     format!("Whizbang.Core.Observability.MessageEnvelope`1[[{message_type}]], Whizbang.Core")
 }
 
-fn hops() -> Value {
-    json!([{
+/// The default scope, which holds the tenant and the user.
+pub fn scope() -> Value {
+    json!({"t": "acme", "u": "u-7001"})
+}
+
+/// The hop that a dispatcher writes.
+pub fn hop() -> Value {
+    json!({
         "co": CORRELATION_ID,
         "tp": format!("00-{TRACE_ID}-7d3f19c2a4e6b805-01"),
         "si": {"sn": "Shop.Orders", "ii": Uuid::from_u128(0x1d), "hn": "orders-1", "pi": 1},
         "ts": "2026-12-01T12:00:00.0000000+00:00",
-        "to": "shop.orders",
-        "sc": {"v": {"Sc": {"t": "acme"}}},
-    }])
+        "to": "orders",
+        "sc": {"v": {"Sc": scope()}},
+    })
+}
+
+/// The envelope of a message that hasn't been published.
+pub fn envelope(payload: Value) -> Value {
+    json!({
+        "v": 1,
+        "dc": {"m": 2, "s": 1, "d": false},
+        "id": OWN_ID,
+        "p": payload,
+        "h": [hop()],
+        "sid": Uuid::nil(),
+        "sseq": 0,
+    })
 }
 
 /// The metadata of a work row, which its dead letter keeps.
-pub fn metadata(id: Uuid) -> Value {
-    json!({"MessageId": id, "Hops": hops()})
+pub fn metadata() -> Value {
+    json!({"MessageId": OWN_ID, "Hops": [hop()]})
 }
 
 impl Row {
-    /// Gives a work row or a dead letter the type, envelope and metadata of a real message.
-    pub fn real_message(self, name: &str, payload: Value) -> Self {
-        let id = self.message_id();
+    /// Makes a work row or a dead letter a message of this type, with this payload.
+    pub fn message(self, name: &str, payload: Value) -> Self {
         self.message_type(&queued_type(name, "1.0.0.0"))
-            .body(json!({"v": 1, "id": id, "p": payload, "h": hops()}))
-            .metadata(metadata(id))
-            .generation(DEFAULT_GENERATION)
+            .body(envelope(payload))
     }
 }

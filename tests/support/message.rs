@@ -3,12 +3,12 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::data::GENERATION;
 use super::database::TestDatabase;
 use super::era::Era;
+use super::library::{self, ORIGIN, envelope_type};
 use super::row::Row;
 
-/// The service that received messages come from.
-pub const ORIGIN: Uuid = Uuid::from_u128(0x5e71ce);
 const EPHEMERAL_FLAG: i32 = 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,9 +22,16 @@ impl MessageKind {
     /// Returns the .NET type name. The simulated service infers the kind from the name's suffix.
     pub fn type_name(self) -> &'static str {
         match self {
-            Self::Event => "Shop.Stock.StockReserved, Shop.Stock",
+            Self::Event => {
+                "Shop.Stock.StockReserved, Shop.Stock, Version=1.0.0.0, Culture=neutral, \
+                 PublicKeyToken=null"
+            }
+            // Some work rows have the short form.
             Self::EphemeralEvent => "Shop.Stock.TypingSignal, Shop.Stock",
-            Self::Command => "Shop.Stock.ReserveCommand, Shop.Stock",
+            Self::Command => {
+                "Shop.Stock.ReserveCommand, Shop.Stock, Version=1.0.0.0, Culture=neutral, \
+                 PublicKeyToken=null"
+            }
         }
     }
 }
@@ -108,9 +115,10 @@ impl Message {
 
     /// Builds the envelope that wraps the payload (facts §3.6).
     fn envelope(&self) -> Value {
-        let hop = json!({"md": {"AggregateId": self.stream}, "sc": {"v": {"Sc": {"t": "acme"}}}});
-        let mut envelope =
-            json!({"id": self.id, "p": {"n": self.number}, "h": [hop], "sid": ORIGIN});
+        let mut envelope = library::envelope(json!({"Number": self.number}));
+        envelope["id"] = json!(self.id);
+        envelope["sid"] = json!(ORIGIN);
+        envelope["h"][0]["md"] = json!({"AggregateId": self.stream});
         if self.is_sequenced {
             envelope["sseq"] = json!(self.number);
         }
@@ -130,7 +138,7 @@ impl Message {
             .id(self.id)
             .stream(self.stream)
             .message_type(&message_type)
-            .scope(json!({"t": "acme"}));
+            .set("envelope_type", json!(envelope_type(&message_type)));
         row.set("is_event", json!(is_event))
             .set("flags", json!(flags))
     }
@@ -164,7 +172,7 @@ impl Message {
 
         let name = self.kind.type_name();
         let message_type = if options.has_envelope_type {
-            format!("Whizbang.Core.Observability.MessageEnvelope`1[[{name}]], Whizbang.Core")
+            envelope_type(name)
         } else {
             name.to_owned()
         };
@@ -172,13 +180,14 @@ impl Message {
         let dead_letter = Uuid::now_v7();
         sqlx::query(
             "SELECT wh_import_dead_letter($1, $2, $3, $4, 'stock', $5, 'MaxDeliveryCountExceeded', \
-             NULL, now(), 10, NULL, 'g1')",
+             NULL, now(), 10, NULL, $6)",
         )
         .bind(dead_letter)
         .bind(self.id)
         .bind(options.has_session.then_some(self.stream))
         .bind(message_type)
         .bind(self.envelope().to_string())
+        .bind(GENERATION)
         .execute(&mut db.connect().await)
         .await
         .unwrap();

@@ -6,6 +6,7 @@ use sqlx::postgres::PgConnection;
 use uuid::Uuid;
 
 use super::database::SCHEMA;
+use super::library::{OWN_ID, without_version};
 
 /// The work row status with the Stored and Failed bits set (facts §2).
 const STORED_AND_FAILED: i32 = 32_769;
@@ -143,9 +144,10 @@ impl Row {
         self.set("processed_at", json!(time(when)))
     }
 
+    /// Sets the type. A stored event has it without its version.
     pub fn message_type(self, name: &str) -> Self {
         self.set("message_type", json!(name))
-            .set("event_type", json!(name))
+            .set("event_type", json!(without_version(name)))
     }
 
     pub fn destination(self, name: &str) -> Self {
@@ -203,6 +205,9 @@ impl Row {
 
     /// Inserts the row into the service's tables and returns its key.
     pub async fn insert(self, connection: &mut PgConnection) -> Uuid {
+        let mut values = Value::Object(self.columns.clone());
+        fill_in_own_id(&mut values, self.message_id());
+
         let mut missing_columns = self.required_columns.clone();
         for (position, table) in self.tables.iter().enumerate() {
             let Some((schema, columns)) = fetch_columns(connection, table).await else {
@@ -226,7 +231,7 @@ impl Row {
             );
 
             sqlx::query(sqlx::AssertSqlSafe(sql.as_str()))
-                .bind(Value::Object(self.columns.clone()))
+                .bind(&values)
                 .execute(&mut *connection)
                 .await
                 .unwrap_or_else(|error| panic!("cannot insert {:?}: {error}", self.columns));
@@ -239,6 +244,19 @@ impl Row {
         );
 
         self.key()
+    }
+}
+
+/// Replaces [`OWN_ID`] in the envelope and the metadata.
+fn fill_in_own_id(value: &mut Value, id: Uuid) {
+    match value {
+        Value::Object(fields) => {
+            for field in fields.values_mut() {
+                fill_in_own_id(field, id);
+            }
+        }
+        Value::String(text) if text.parse() == Ok(OWN_ID) => *text = id.to_string(),
+        _ => {}
     }
 }
 

@@ -28,6 +28,9 @@ const REVOKE_EXECUTE: &str = r"DO $$ DECLARE name text; BEGIN
     END LOOP;
 END $$";
 
+/// Makes the functions of any era write the same contents as the library's.
+const ROW_CONTENTS: &str = include_str!("../../migrations/whizbang/37_row_contents.sql");
+
 /// Builds the template of `era`, with the operator's grants, if necessary. Returns its name.
 pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era) -> String {
     if let Some(name) = cluster.template(era).get() {
@@ -191,6 +194,10 @@ async fn create_era_schema(connection: &mut PgConnection, era: Era) {
         execute_file(connection, &era_fixture).await;
     }
 
+    if era.shape() < SchemaShape::RealContents {
+        execute(connection, ROW_CONTENTS).await;
+    }
+
     migrate::apply(connection).await.unwrap();
 
     // The default message type is an event that another service's projection follows.
@@ -204,8 +211,10 @@ async fn create_era_schema(connection: &mut PgConnection, era: Era) {
 
 /// The SQL that a deploy runs to upgrade a service between two shapes.
 pub fn upgrade_sql(from: SchemaShape, to: SchemaShape) -> String {
+    let corrections = (to < SchemaShape::RealContents).then_some(ROW_CONTENTS);
     files_between(Some(from), to)
         .map(|(_, text)| text)
+        .chain(corrections)
         .collect()
 }
 

@@ -118,6 +118,11 @@ impl Worker {
             .unwrap()
     }
 
+    /// Like [`Worker::dead_letter`], with the text that the library's worker passes.
+    pub async fn give_up(&mut self, table: WorkTable, id: Uuid) -> Option<Uuid> {
+        self.0.give_up(to_crate_table(table), id).await.unwrap()
+    }
+
     /// Claims and processes one batch of rows. Rows that have run out of attempts are dead-lettered
     /// without running, and `step` chooses the outcome of the others. Returns the rows that ran, in
     /// order.
@@ -129,12 +134,7 @@ impl Worker {
         let mut ran = Vec::new();
         for id in self.claim(table).await {
             if self.is_past_cap(table, id).await {
-                self.dead_letter(
-                    table,
-                    id,
-                    Some("MaxAttemptsExceeded: given up by the worker"),
-                )
-                .await;
+                self.give_up(table, id).await;
                 continue;
             }
 

@@ -30,7 +30,7 @@ async fn an_offloaded_message_is_not_requeued(db: TestDatabase) {
     // Older imports have the type of the envelope.
     for stored_type in [envelope_type(CLAIM_TYPE), CLAIM_TYPE.to_owned()] {
         let letter = DeadLetter::broker()
-            .real_message("CatalogImported", claim.clone())
+            .message("CatalogImported", claim.clone())
             .message_type(&stored_type)
             .column("recovery_status", 2);
         let id = db.insert(letter).await.to_string();
@@ -57,7 +57,7 @@ async fn an_offloaded_message_is_not_requeued(db: TestDatabase) {
 }
 
 async fn a_message_links_to_the_trace_in_its_hops(db: TestDatabase) {
-    let letter = DeadLetter::outbox().real_message("OrderPlaced", json!({"co": "Acme Ltd"}));
+    let letter = DeadLetter::outbox().message("OrderPlaced", json!({"co": "Acme Ltd"}));
     let id = db.insert(letter).await.to_string();
     let config = format!(
         "[profile.p]\nurl = '{}'\n\
@@ -78,10 +78,10 @@ async fn a_message_links_to_the_trace_in_its_hops(db: TestDatabase) {
 
 async fn the_correlation_id_in_the_hops_joins_a_journey(db: TestDatabase) {
     let cause = db
-        .insert(Row::inbox().real_message("PlaceOrder", json!({})))
+        .insert(Row::inbox().message("PlaceOrder", json!({})))
         .await;
     let effect = db
-        .insert(Row::outbox().real_message("OrderPlaced", json!({})))
+        .insert(Row::outbox().message("OrderPlaced", json!({})))
         .await;
 
     let config = format!(

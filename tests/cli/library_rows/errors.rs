@@ -94,7 +94,7 @@ async fn different_causes_look_different_at_80_columns(db: TestDatabase) {
     ];
     for (index, exception) in exceptions.iter().enumerate() {
         let letter = DeadLetter::inbox()
-            .real_message("ChargeCard", json!({}))
+            .message("ChargeCard", json!({}))
             .error(&from_receptor(exception))
             .at(&format!("-{}h", index + 1));
         db.insert(letter).await;

@@ -2,16 +2,15 @@
 
 use super::{field, run};
 use crate::on_eras;
-use crate::support::data::{DeadLetter, GENERATION};
+use crate::support::data::{CUSTOM_GENERATION, DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
-use crate::support::library::DEFAULT_GENERATION;
 
 on_eras!([EPlus] only_a_generation_of_the_application_makes_an_error_new);
 // On newer schemas, no sweep releases a held dead letter.
 on_eras!([B] a_hold_until_deploy_warns_if_no_ordinary_deploy_would_end_it);
 
 async fn only_a_generation_of_the_application_makes_an_error_new(db: TestDatabase) {
-    for (generation, is_new) in [(DEFAULT_GENERATION, false), (GENERATION, true)] {
+    for (generation, is_new) in [(GENERATION, false), (CUSTOM_GENERATION, true)] {
         db.execute("DELETE FROM wh_dead_letters").await;
         db.insert(DeadLetter::outbox().generation(generation)).await;
 
@@ -22,7 +21,7 @@ async fn only_a_generation_of_the_application_makes_an_error_new(db: TestDatabas
 }
 
 async fn a_hold_until_deploy_warns_if_no_ordinary_deploy_would_end_it(db: TestDatabase) {
-    for (generation, warns) in [(DEFAULT_GENERATION, true), (GENERATION, false)] {
+    for (generation, warns) in [(GENERATION, true), (CUSTOM_GENERATION, false)] {
         let letter = DeadLetter::outbox_without_stream().generation(generation);
         let id = db.insert(letter).await.to_string();
 

@@ -25,8 +25,8 @@ async fn a_superseded_event_is_refused(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = DeadLetter::inbox()
         .stream(stream)
-        .real_message("PriceSet", json!({"Price": 10}));
-    let mut metadata = library::metadata(letter.message_id());
+        .message("PriceSet", json!({"Price": 10}));
+    let mut metadata = library::metadata();
     metadata["sk"] = json!("sku-1");
     let id = db.insert(letter.metadata(metadata)).await;
 
@@ -46,7 +46,7 @@ async fn an_import_is_an_event_if_the_event_store_has_its_type(db: TestDatabase)
     db.insert(event).await;
 
     let import = DeadLetter::broker()
-        .real_message("StockReserved", json!({}))
+        .message("StockReserved", json!({}))
         .message_type(&envelope_type(&queued_type("StockReserved", "1.0.0.0")));
     let id = db.insert(import).await.to_string();
 
@@ -134,9 +134,9 @@ async fn a_rule_matches_a_type_without_its_version(db: TestDatabase) {
         stored_type("ChargeCard")
     );
     let id = db
-        .insert(DeadLetter::inbox().real_message("ChargeCard", json!({})))
+        .insert(DeadLetter::inbox().message("ChargeCard", json!({})))
         .await;
-    db.insert(DeadLetter::inbox().real_message("ShipParcel", json!({})))
+    db.insert(DeadLetter::inbox().message("ShipParcel", json!({})))
         .await;
 
     let listed = Whizbang::new(&db)
@@ -151,7 +151,7 @@ async fn a_rule_matches_a_type_without_its_version(db: TestDatabase) {
 async fn the_name_of_a_type_is_not_redacted(db: TestDatabase) {
     let name = queued_type("OrderPlaced", "1.0.0.0");
     let letter = DeadLetter::outbox()
-        .real_message("OrderPlaced", json!({"Token": "hunter2"}))
+        .message("OrderPlaced", json!({"Token": "hunter2"}))
         .error(&format!("No receptor for {name}"));
     let id = db.insert(letter).await.to_string();
 
@@ -169,7 +169,7 @@ async fn a_replayed_message_with_a_handler_is_not_taken_for_deleted(db: TestData
         stored_type("ChargeCard")
     ))
     .await;
-    let letter = DeadLetter::inbox().real_message("ChargeCard", json!({}));
+    let letter = DeadLetter::inbox().message("ChargeCard", json!({}));
     let id = db.insert(letter).await.to_string();
 
     let flags = [

@@ -268,7 +268,7 @@ async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
     let db = TestDatabase::new(Era::D).await;
     let (role, url) = create_role_of_0_1_0(&db).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
-    let deploy = template::upgrade_sql(SchemaShape::D, SchemaShape::Complete);
+    let deploy = template::upgrade_sql(SchemaShape::D, SchemaShape::NEWEST);
     db.execute(&format!("SET search_path = {SCHEMA}; {deploy}"))
         .await;
 

@@ -94,7 +94,7 @@ async fn row_security_cannot_be_bypassed_through_a_runner() {
 #[ignore = "full suite"]
 async fn grants_from_before_the_library_added_a_table_still_suffice() {
     let team = Team::new().await;
-    let upgrade = template::upgrade_sql(SchemaShape::C, SchemaShape::Complete);
+    let upgrade = template::upgrade_sql(SchemaShape::C, SchemaShape::NEWEST);
     team.db
         .execute(&format!("SET search_path = {SCHEMA}; {upgrade}"))
         .await;

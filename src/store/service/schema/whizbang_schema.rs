@@ -19,19 +19,22 @@ pub enum SchemaShape {
     EPlus,
     /// December 2026, with every table, column and trigger of the catalog.
     Complete,
+    /// December 2026, with functions that write the same contents as the library's.
+    RealContents,
 }
 
 impl SchemaShape {
     /// The version that is installed in an empty database.
-    pub const NEWEST: Self = Self::Complete;
+    pub const NEWEST: Self = Self::RealContents;
 
-    const ALL: [Self; 6] = [
+    const ALL: [Self; 7] = [
         Self::First,
         Self::C,
         Self::D,
         Self::E,
         Self::EPlus,
         Self::Complete,
+        Self::RealContents,
     ];
 
     /// The marker that this shape's last files write to wh_schema_versions.
@@ -43,6 +46,7 @@ impl SchemaShape {
             Self::E => "stand-alone-e",
             Self::EPlus => "stand-alone-e-plus",
             Self::Complete => "stand-alone-e-plus-2",
+            Self::RealContents => "stand-alone-e-plus-3",
         }
     }
 
@@ -58,7 +62,8 @@ impl SchemaShape {
             Self::D => "October 2026",
             Self::E => "November 2026",
             Self::EPlus => "early December 2026",
-            Self::Complete => "December 2026",
+            Self::Complete => "mid-December 2026",
+            Self::RealContents => "December 2026",
         }
     }
 }
@@ -114,6 +119,7 @@ const FILES: &[SchemaFile] = files! {
         "34_claims_by_map",
         "35_maintenance_of_exhausted_rows",
         "36_remaining_catalog";
+    RealContents: "37_row_contents";
 };
 
 /// Returns the name and SQL of each file up to `shape`, in the order in which they are run.

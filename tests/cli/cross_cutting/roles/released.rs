@@ -113,7 +113,7 @@ async fn an_operator_of_130171d_keeps_working() {
     let role = role_with_release_grants(&db, Release::FIRST, "grants-d.sql").await;
     db.execute(&format!(
         "SET search_path = {SCHEMA}; {}",
-        template::upgrade_sql(SchemaShape::D, SchemaShape::Complete)
+        template::upgrade_sql(SchemaShape::D, SchemaShape::NEWEST)
     ))
     .await;
     assert_reads_work(&role).await;
