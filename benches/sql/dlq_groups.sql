@@ -1,7 +1,7 @@
 -- What `dlq groups` answers, with the rules of the signature as regular expressions: the innermost exception, its message
 -- without what differs, and three frames of the application.
 WITH error AS (
-    SELECT d.*, (regexp_match(d.text, '^(?:.*(?: — last error: |, last error: ))?(.*)$'))[1] AS last_error
+    SELECT d.*, (regexp_match(d.text, '^(?:.*(?: — last error: |, last error: ))?(?:Lifecycle stage \w+ failed: )?(.*)$'))[1] AS last_error
     FROM (SELECT *, left(error_text, 4000) AS text FROM wh_dead_letters) AS d
 ), part AS (
     SELECT e.*, regexp_replace(e.innermost, '\n\s+at .*$', '') AS message,
