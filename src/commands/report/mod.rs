@@ -54,7 +54,7 @@ pub struct ReportArgs {
     /// Overwrite the file if it exists
     #[arg(long, requires = "to")]
     force: bool,
-    /// Total the amounts at this path in the dead letters, such as `payload.Total.Amount`
+    /// Total the amounts at this path in the dead letters, such as `payload.Total`
     #[arg(long, value_name = "PATH", value_parser = BodyPath::parse)]
     amount: Option<BodyPath>,
     /// Path to the currency, such as `payload.Total.Currency`

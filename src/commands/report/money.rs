@@ -17,11 +17,11 @@ use crate::store::service::sagas;
 
 const NO_PATH_NOTE: &str = "Dead letter amounts are unknown. \
                             Specify the amount's path in the message body, for example \
-                            `--amount payload.Total.Amount --currency payload.Total.Currency`.";
+                            `--amount payload.Total --currency payload.Currency`.";
 const NO_SAGAS_NOTE: &str = "Saga amounts are unknown. Configure a `[saga.NAME]` whose query \
                              returns `amount` and `currency` columns.";
 
-/// The path to a value in a message body, as JSON keys starting at the dead letter's envelope.
+/// The path to a value in a message body, as JSON keys that start with `payload` or `body`.
 #[derive(Clone, Debug)]
 pub(super) struct BodyPath(Vec<String>);
 
@@ -33,18 +33,12 @@ impl BodyPath {
             .ok()
             .filter(|clause| clause.value.is_empty());
         let mut path = clause
-            .ok_or("expected keys separated by dots, such as `payload.Total.Amount`")?
+            .ok_or("expected keys separated by dots, such as `payload.Total`")?
             .path;
 
-        match path[0].as_str() {
-            "payload" => path[0] = "p".to_owned(),
-            "body" => {
-                path.remove(0);
-            }
-            _ => {}
+        if !["payload", "body"].contains(&path[0].as_str()) {
+            path.insert(0, "body".to_owned());
         }
-
-        path.insert(0, "event_data".to_owned());
         Ok(Self(path))
     }
 }

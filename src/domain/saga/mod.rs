@@ -74,8 +74,8 @@ pub struct SagaDefinition {
 pub enum SagaMessageMatch {
     /// Messages whose stream id is the saga's id.
     Stream,
-    /// Messages with the saga's id at this metadata path, which is never empty.
-    Metadata(Vec<String>),
+    /// Messages with the saga's id at this path, which is `payload` or `metadata` and further keys.
+    Path(Vec<String>),
     /// Messages in the stream of one of the library's sagas, or in the stream of one of its items.
     Items,
 }
@@ -83,19 +83,19 @@ pub enum SagaMessageMatch {
 impl FromStr for SagaMessageMatch {
     type Err = String;
 
-    /// Parses `stream`, or a path that begins with `metadata`, written as for `--where`.
+    /// Parses `stream`, or a path that begins with `payload` or `metadata`, written as for `--where`.
     fn from_str(text: &str) -> Result<Self, String> {
         if text == "stream" {
             return Ok(Self::Stream);
         }
 
-        let hint = "expected `stream` or a metadata path such as `metadata.sagaId`";
+        let hint = "expected `stream` or a path such as `payload.SagaId`";
         let clause: WhereClause = format!("{text}=").parse().map_err(|_| hint.to_owned())?;
-        match clause.path.split_first() {
-            Some((first, rest))
-                if first == "metadata" && !rest.is_empty() && clause.value.is_empty() =>
+        match clause.path.as_slice() {
+            [part, _, ..]
+                if ["payload", "metadata"].contains(&part.as_str()) && clause.value.is_empty() =>
             {
-                Ok(Self::Metadata(rest.to_vec()))
+                Ok(Self::Path(clause.path))
             }
             _ => Err(hint.to_owned()),
         }
@@ -293,14 +293,17 @@ mod tests {
     }
 
     #[test]
-    fn messages_are_matched_by_stream_or_metadata_path() {
+    fn messages_are_matched_by_stream_or_by_path() {
         assert_eq!("stream".parse(), Ok(SagaMessageMatch::Stream));
 
         let path = |keys: &[&str]| {
-            SagaMessageMatch::Metadata(keys.iter().map(|&key| key.to_owned()).collect())
+            SagaMessageMatch::Path(keys.iter().map(|&key| key.to_owned()).collect())
         };
-        assert_eq!("metadata.saga.id".parse(), Ok(path(&["saga", "id"])));
-        assert_eq!("metadata.\"saga.id\"".parse(), Ok(path(&["saga.id"])));
+        assert_eq!("payload.SagaId".parse(), Ok(path(&["payload", "SagaId"])));
+        assert_eq!(
+            "metadata.\"saga.id\"".parse(),
+            Ok(path(&["metadata", "saga.id"]))
+        );
 
         for invalid in [
             "",

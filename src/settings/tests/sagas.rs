@@ -49,7 +49,7 @@ fn every_saga_key_is_read() {
         no_progress = "10m"
         repair = "probe-and-complete"
         settle = "1m"
-        messages = "metadata.sagaId"
+        messages = "payload.SagaId"
         steps = 'SELECT step FROM steps WHERE id = $1'
         expected_steps = ["RESERVED", "PAID"]
         compensate = { sql = 'SELECT refund($1, $2)' }
@@ -70,7 +70,9 @@ fn every_saga_key_is_read() {
     assert_eq!(saga.settle_time, Duration::from_secs(60));
     assert_eq!(
         saga.messages,
-        Some(SagaMessageMatch::Metadata(vec!["sagaId".to_owned()]))
+        Some(SagaMessageMatch::Path(
+            ["payload", "SagaId"].map(String::from).into()
+        ))
     );
 
     let probe_names: Vec<&str> = saga

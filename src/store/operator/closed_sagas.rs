@@ -20,12 +20,16 @@ use crate::store::service::sagas::SavepointResult;
 use crate::store::service::sagas::library::{self, OwningSaga};
 
 queries! {
-    // The text at a path in the metadata of dead letters. Those without one are omitted.
-    // $1 dead letters  $2 path, outermost key first
-    METADATA_TEXTS = ["
+    // The text at a path in dead letters. Those without one are omitted.
+    // $1 dead letters  $2 path, starting with payload or metadata
+    TEXTS_AT_PATH = ["
         SELECT found.dead_letter_id, found.text
           FROM (SELECT d.dead_letter_id,
-                       coalesce(d.metadata #>> $2, d.envelope -> 'metadata' #>> $2) AS text
+                       CASE ($2::text[])[1]
+                           WHEN 'payload'
+                           THEN payload_of(d.envelope -> 'event_data') #>> ($2::text[])[2:]
+                           ELSE coalesce(d.metadata #>> ($2::text[])[2:], d.envelope #>> $2)
+                       END AS text
                   FROM wh_dead_letters AS d
                  WHERE d.dead_letter_id = ANY ($1)) AS found
          WHERE found.text IS NOT NULL"],
@@ -146,7 +150,7 @@ async fn find_saga_ids(
     dead_letters: &[(Uuid, Option<Uuid>)],
 ) -> Result<Vec<(Uuid, String)>> {
     match (messages, owners) {
-        (SagaMessageMatch::Metadata(path), _) => fetch_metadata_texts(tx, dead_letters, path).await,
+        (SagaMessageMatch::Path(path), _) => fetch_texts_at_path(tx, dead_letters, path).await,
         (SagaMessageMatch::Items, Ok(owners)) => Ok(with_streams(dead_letters)
             .filter_map(|(dead_letter, stream)| {
                 Some((dead_letter, owners.get(&stream)?.saga_id.clone()))
@@ -241,13 +245,13 @@ struct MetadataText {
     text: String,
 }
 
-async fn fetch_metadata_texts(
+async fn fetch_texts_at_path(
     tx: &mut ReadTx<'_>,
     dead_letters: &[(Uuid, Option<Uuid>)],
     path: &[String],
 ) -> Result<Vec<(Uuid, String)>> {
     let ids: Vec<Uuid> = dead_letters.iter().map(|(id, _)| *id).collect();
-    let query = statement(METADATA_TEXTS).bind(ids).bind(path.to_vec());
+    let query = statement(TEXTS_AT_PATH).bind(ids).bind(path.to_vec());
     let texts: Vec<MetadataText> = tx.fetch_all("find the messages' sagas", query).await?;
     Ok(texts
         .into_iter()

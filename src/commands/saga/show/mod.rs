@@ -217,7 +217,7 @@ async fn load_message_entries(
     let Some(location) = &definition.messages else {
         notes.push(format!(
             "Can't find the saga's messages, because [saga.{}] has no `messages` setting. Set it \
-             to \"stream\", or to a path such as \"metadata.sagaId\".",
+             to \"stream\", or to a path such as \"payload.SagaId\".",
             definition.name
         ));
         return Ok(Vec::new());

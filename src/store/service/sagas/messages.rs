@@ -24,13 +24,15 @@ queries! {
          ORDER BY e.created_at DESC, e.event_id DESC
          LIMIT $2"];
 
-    // The newest events of these streams that have a given value at a metadata path.
-    // $1 streams  $2 limit  $3 path, outermost key first  $4 value
+    // The newest events of these streams that have a given value at a path.
+    // $1 streams  $2 limit  $3 path, starting with payload or metadata  $4 value
     EVENTS_WITH = ["
         SELECT e.event_id, e.stream_id, e.event_type::text AS event_type,
                e.version::bigint AS version, e.created_at
           FROM events AS e
-         WHERE e.stream_id = ANY ($1) AND e.metadata #>> $3 = $4
+         WHERE e.stream_id = ANY ($1)
+           AND CASE ($3::text[])[1] WHEN 'payload' THEN e.event_data ELSE e.metadata END
+               #>> ($3::text[])[2:] = $4
          ORDER BY e.created_at DESC, e.event_id DESC
          LIMIT $2"];
 }
@@ -147,11 +149,9 @@ async fn find_search_scope(
                 message_ids: None,
             })
         }
-        SagaMessageMatch::Metadata(path) => {
+        SagaMessageMatch::Path(path) => {
             let clause = WhereClause {
-                path: std::iter::once("metadata".to_owned())
-                    .chain(path.iter().cloned())
-                    .collect(),
+                path: path.clone(),
                 value: saga.saga_id.clone(),
             };
             let matches = streams::find_matching(tx, &[clause], None, MAX_ROWS).await?;
@@ -203,7 +203,7 @@ fn events_query(streams: Vec<Uuid>, messages: &SagaMessageMatch, saga: &Saga) ->
         SagaMessageMatch::Stream | SagaMessageMatch::Items => {
             statement(EVENTS).bind(streams).bind(MAX_ROWS + 1)
         }
-        SagaMessageMatch::Metadata(path) => statement(EVENTS_WITH)
+        SagaMessageMatch::Path(path) => statement(EVENTS_WITH)
             .bind(streams)
             .bind(MAX_ROWS + 1)
             .bind(path.clone())

@@ -1,13 +1,15 @@
 -- Sums the amounts in the bodies of dead letters by currency: of all messages, and of those that were not recovered. A
 -- message counts once, with the amount of its last dead letter. Only what looks like the code of a currency leaves the
 -- database, so that a wrong path does not copy texts from the bodies.
--- $1 since  $2 until  $3 path of the amount in the envelope  $4 path of the currency (null: none)
+-- $1 since  $2 until  $3 path of the amount, starting with payload or body  $4 path of the currency (null: none)
 WITH messages AS (
-    SELECT DISTINCT ON (d.source_id) d.envelope #>> $3::text[] AS amount, d.envelope #>> $4::text[] AS currency,
+    SELECT DISTINCT ON (d.source_id)
+           CASE ($3::text[])[1] WHEN 'payload' THEN payload_of(m.body) ELSE m.body END #>> ($3::text[])[2:] AS amount,
+           CASE ($4::text[])[1] WHEN 'payload' THEN payload_of(m.body) ELSE m.body END #>> ($4::text[])[2:] AS currency,
            bool_and((d.recovered_at IS NOT NULL OR d.recovery_status = 3)
                     AND (d.operator_notes COLLATE "default" ~ '(?n)^auto-settled by maintenance') IS NOT TRUE)
                OVER (PARTITION BY d.source_id) AS recovered
-    FROM wh_dead_letters AS d
+    FROM wh_dead_letters AS d, LATERAL (SELECT d.envelope -> 'event_data' AS body) AS m
     WHERE d.dead_lettered_at >= $1 AND d.dead_lettered_at < $2
     ORDER BY d.source_id, d.dead_lettered_at DESC, d.dead_letter_id DESC
 ), amounts AS MATERIALIZED (

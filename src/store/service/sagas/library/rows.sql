@@ -51,18 +51,20 @@ WITH saga_documents AS NOT MATERIALIZED (
     FROM saga_facts AS s
 ), item AS NOT MATERIALIZED (
     SELECT i.*,
-           CASE i.data ->> 'State'
+           CASE i.stored_state
                WHEN '0' THEN 'pending' WHEN '1' THEN 'running' WHEN '2' THEN 'completed' WHEN '3' THEN 'failed' WHEN '4' THEN 'skipped'
-               ELSE lower(i.data ->> 'State')
+               ELSE lower(i.stored_state)
            END AS state
     FROM (
-        SELECT i.id, i.data, i.updated_at, i.data ->> 'SagaId' AS saga_id, true AS has_stream
+        SELECT i.id, i.data, i.updated_at, i.data ->> 'SagaId' AS saga_id, true AS has_stream, i.data ->> 'State' AS stored_state
         FROM item_documents AS i
         UNION ALL
-        -- A saga may keep its items in its own document instead.
-        SELECT s.id, embedded.data, s.updated_at, s.id::text, false
-        FROM saga_documents AS s, jsonb_path_query(s.data, '$.Items[*]') AS embedded (data)
-        WHERE s.data ? 'Items' AND embedded.data ?& '{ItemIdentifier,State}'
+        -- A saga may keep its items in its own document instead. The application names that list, and may have its own
+        -- type of item, with a Status (facts §15.3).
+        SELECT s.id, embedded.data, s.updated_at, s.id::text, false, coalesce(embedded.data ->> 'State', embedded.data ->> 'Status')
+        FROM saga_documents AS s,
+             jsonb_path_query(s.data, 'strict $.* ? (@.type() == "array")[*] ? (exists(@.ItemIdentifier))', silent => true) AS embedded (data)
+        WHERE embedded.data ?| '{State,Status}'
           AND NOT EXISTS (SELECT FROM item_documents AS i WHERE i.data ->> 'SagaId' = s.id::text)
     ) AS i
 ), failed_hook AS NOT MATERIALIZED (
