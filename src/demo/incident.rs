@@ -19,17 +19,19 @@ pub const SCHEMA: &str = "orders";
 
 /// The scripts that create the incident. They run in order in one transaction, so `now()` is
 /// constant.
-const INCIDENT_SCRIPTS: [&str; 10] = [
-    include_str!("sql/01_words.sql"),
-    include_str!("sql/02_service.sql"),
-    include_str!("sql/03_orders.sql"),
-    include_str!("sql/04_backlog.sql"),
-    include_str!("sql/05_blocked.sql"),
-    include_str!("sql/06_dead_letters.sql"),
-    include_str!("sql/07_operator.sql"),
-    include_str!("sql/08_checkouts.sql"),
-    include_str!("sql/09_checkout_messages.sql"),
-    include_str!("sql/10_library_saga.sql"),
+const INCIDENT_SCRIPTS: [&str; 12] = [
+    include_str!("sql/01_messages.sql"),
+    include_str!("sql/02_errors.sql"),
+    include_str!("sql/03_service.sql"),
+    include_str!("sql/04_orders.sql"),
+    include_str!("sql/05_backlog.sql"),
+    include_str!("sql/06_blocked.sql"),
+    include_str!("sql/07_dead_letters.sql"),
+    include_str!("sql/08_outage.sql"),
+    include_str!("sql/09_operator.sql"),
+    include_str!("sql/10_checkouts.sql"),
+    include_str!("sql/11_checkout_messages.sql"),
+    include_str!("sql/12_library_saga.sql"),
 ];
 
 /// A loop that renews the instances' heartbeats forever.

@@ -13,19 +13,25 @@ use uuid::Uuid;
 use super::database::DemoDatabase;
 use super::incident::SCHEMA;
 use super::worker::Worker;
-use crate::domain::failure_reason::FailureReason;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::service::schema::whizbang_schema::SchemaShape;
 
-const TRANSIENT_REASONS: [FailureReason; 5] = [
-    FailureReason::TRANSPORT_NOT_READY,
-    FailureReason::TRANSPORT_EXCEPTION,
-    FailureReason::MAX_ATTEMPTS_EXCEEDED,
-    FailureReason::LEASE_EXPIRED,
-    FailureReason::THROTTLED,
+/// Words of the errors in `sql/02_errors.sql` whose cause has gone away. A dead letter's reason
+/// can't tell, because it is the same for every row that has used up its attempts.
+const PASSING_ERRORS: [&str; 7] = [
+    "(ServiceTimeout)",
+    "(ServiceBusy)",
+    "Publish timed out",
+    "HttpClient.Timeout",
+    "Too Many Requests",
+    "deadlock detected",
+    "without a reported outcome",
 ];
+
+/// The generation that `sql/03_service.sql` gives the service.
+const GENERATION: &str = "whizbang/0.4630.0+8c1f2e7";
 
 /// How many rows an instance claims at a time. It finishes its batch before it stops.
 const BATCH_SIZE: i32 = 500;
@@ -60,13 +66,15 @@ struct ClaimedRow {
     failed_before: bool,
     replayed: bool,
     error: Option<String>,
-    reason: Option<i32>,
+    reason: i32,
 }
 
 impl ClaimedRow {
-    fn reason(&self) -> FailureReason {
-        self.reason
-            .map_or(FailureReason::UNKNOWN, FailureReason::from_i32)
+    /// The error with which the row fails again, if it does.
+    fn lasting_error(&self) -> Option<&str> {
+        let error = self.error.as_deref()?;
+        let has_passed = PASSING_ERRORS.iter().any(|words| error.contains(words));
+        (!has_passed).then_some(error)
     }
 }
 
@@ -151,7 +159,7 @@ async fn connect_workers(database: &DemoDatabase) -> Result<Vec<Worker>> {
             connect(database).await?,
             instance,
             SchemaShape::NEWEST,
-            "orders-1.42.0+8c1f2e7",
+            GENERATION,
         );
         worker.lease = LEASE;
         worker.batch_size = BATCH_SIZE;
@@ -207,19 +215,12 @@ async fn process_batch(
     let mut succeeded = Vec::new();
     for message in claimed {
         if exhausted_ids.contains(&message.id) {
-            let last_error = message.error.as_deref().unwrap_or_default();
-            let error = format!("MaxAttemptsExceeded: {last_error}");
-            let dead_letter = worker
-                .move_to_dead_letters(table, message.id, Some(&error))
-                .await?;
-            if dead_letter.is_some() {
+            if worker.give_up(table, message.id).await?.is_some() {
                 tally.dead_lettered += 1;
             }
-        } else if let Some(error) = &message.error
-            && !TRANSIENT_REASONS.contains(&message.reason())
-        {
+        } else if let Some(error) = message.lasting_error() {
             worker
-                .fail(table, message.id, message.reason().as_i32(), error)
+                .fail(table, message.id, message.reason, error)
                 .await?;
             tally.failed += 1;
         } else {

@@ -1,8 +1,8 @@
--- For each claimed row, in order: whether it failed before, its error, and whether it was replayed.
+-- For each claimed row, in order: whether it failed before, whether it was replayed, and its last error.
 -- $1 ids, $2 table
 SELECT work.id, work.status & 32768 <> 0 AS failed_before, letter.dead_letter_id IS NOT NULL AS replayed,
-       COALESCE(work.error, letter.error_text) AS error,
-       CASE WHEN work.error IS NULL THEN letter.failure_reason ELSE work.failure_reason END AS reason
+       COALESCE(work.error, split_part(letter.error_text, ', last error: ', -1)) AS error,
+       COALESCE(NULLIF(letter.failure_reason, 5), work.failure_reason) AS reason
 FROM unnest($1::uuid[]) WITH ORDINALITY AS claimed (id, place)
 JOIN (SELECT 'wh_outbox' AS source, message_id AS id, status, error, failure_reason, recovered_from_dead_letter_id FROM wh_outbox
       UNION ALL

@@ -5,7 +5,10 @@ UPDATE wh_service_config
 SET service_id = pg_temp.id_at('2026-01-12 09:00+00', 'service'), service_name = 'orders';
 
 INSERT INTO wh_schema_versions (library_version, application_version, notes)
-VALUES ('0.4630.0', '1.42.0', 'demo');
+VALUES ('0.4630.0', 'Shop.Orders/1.42.0', 'demo');
+
+-- The service has the default generation, which is the version of the library.
+CREATE FUNCTION pg_temp.generation() RETURNS text LANGUAGE sql IMMUTABLE AS $$ SELECT 'whizbang/0.4630.0+8c1f2e7' $$;
 
 -- heartbeats.sql renews the heartbeats from now on.
 CREATE TEMP TABLE instance ON COMMIT DROP AS
@@ -22,8 +25,7 @@ INSERT INTO wh_instance_evictions (instance_id, evicted_at, reason)
 SELECT instance_id, now() - interval '12 minutes', 'no heartbeat for 30 seconds' FROM instance WHERE name = 'vanished';
 
 INSERT INTO wh_message_associations (message_type, association_type, target_name, service_name, normalized_message_type)
-SELECT format('Shop.Orders.Contracts.%s, Shop.Orders.Contracts', event), 'perspective', perspective, 'orders',
-       format('Shop.Orders.Contracts.%s, Shop.Orders.Contracts', event)
+SELECT pg_temp.stored_type('Orders', event), 'perspective', perspective, 'orders', pg_temp.stored_type('Orders', event)
 FROM unnest(ARRAY['OrderPlaced', 'PaymentRequested', 'PaymentAuthorized', 'StockReserved', 'AddressVerified', 'InvoiceIssued',
                   'PickListCreated', 'ParcelPacked', 'LabelPrinted', 'ParcelHandedOver', 'CustomerNotified',
                   'LoyaltyPointsGranted']) AS event,
@@ -34,4 +36,4 @@ INSERT INTO wh_schedules (schedule_id, schedule_key, stream_id, recurrence_kind,
 SELECT pg_temp.id_at('2026-02-02 08:00+00', 'schedule'), 'payout:marketplace-sellers',
        pg_temp.id_at('2026-02-02 08:00+00', 'payout stream'), 2, '*/10 * * * *', 'Europe/Berlin',
        now() + interval '4 minutes', now() - interval '6 minutes', 4120, 1,
-       'Shop.Payouts.Contracts.PayOutSellers, Shop.Payouts.Contracts', '{"currency": "EUR"}', '2026-02-02 08:00+00';
+       pg_temp.stored_type('Payouts', 'PayOutSellers'), '{"Currency": "EUR", "Sellers": 312}', '2026-02-02 08:00+00';

@@ -1,46 +1,37 @@
 -- Rows that fail or are stuck. In the outbox and the projections, later rows of the stream wait behind them.
 
--- Retrying: the row failed, mostly on a timeout or throttling, and waits for its next try. The rows before it were
--- published.
+-- Retrying: the row failed at the broker, and waits for its next try. The rows before it were published.
 CREATE TEMP TABLE retrying ON COMMIT DROP AS
-SELECT e.n, e.event_id, e.stream_id, e.at, e.order_number, attempts, since, reason
-FROM events AS e JOIN (VALUES (77, 4, 9, interval '15 seconds', 2), (12, 6, 6, interval '40 seconds', 2),
-                              (58, 5, 11, interval '70 seconds', 8), (93, 8, 4, interval '95 seconds', 2),
-                              (110, 3, 7, interval '120 seconds', 8), (149, 9, 3, interval '10 seconds', 99))
-    AS r (n, v, attempts, since, reason) USING (n, v);
+SELECT e.n, e.event_id, e.stream_id, e.at, e.order_number, attempts, since, cause
+FROM events AS e JOIN (VALUES (77, 4, 9, interval '15 seconds', 'broker down'), (12, 6, 6, interval '40 seconds', 'broker down'),
+                              (58, 5, 11, interval '70 seconds', 'broker busy'), (93, 8, 4, interval '95 seconds', 'broker down'),
+                              (110, 3, 7, interval '120 seconds', 'broker busy'), (149, 9, 3, interval '10 seconds', 'slow publish'))
+    AS r (n, v, attempts, since, cause) USING (n, v);
 DELETE FROM wh_outbox AS o USING retrying AS r WHERE o.stream_id = r.stream_id AND o.created_at < r.at;
 UPDATE wh_outbox AS o SET attempts = r.attempts FROM retrying AS r WHERE o.message_id = r.event_id;
-SELECT process_outbox_failures(
-    jsonb_build_array(jsonb_build_object('MessageId', event_id, 'CompletedStatus', 3, 'FailureReason', reason,
-                                         'Error', pg_temp.failure(reason, order_number))), now() - since)
-FROM retrying;
+SELECT process_outbox_failures(pg_temp.failure(event_id, cause, order_number), now() - since) FROM retrying;
 
--- Parked: see 07_operator.sql for who did it.
-CREATE TEMP TABLE parked ON COMMIT DROP AS SELECT * FROM events WHERE n = 40 AND v = 4;
+-- Poison: an invoice that can never be published. 09_operator.sql parks it.
+CREATE TEMP TABLE parked ON COMMIT DROP AS SELECT * FROM events WHERE n = 40 AND v = 6;
 DELETE FROM wh_outbox AS o USING parked AS p WHERE o.stream_id = p.stream_id AND o.created_at < p.at;
 UPDATE wh_outbox AS o SET attempts = 8 FROM parked AS p WHERE o.message_id = p.event_id;
-SELECT process_outbox_failures(
-    jsonb_build_array(jsonb_build_object('MessageId', event_id, 'CompletedStatus', 3, 'FailureReason', 4,
-                                         'Error', pg_temp.failure(4, order_number))), now() - interval '24 minutes')
+SELECT process_outbox_failures(pg_temp.failure(event_id, 'invoice number taken', order_number), now() - interval '23 minutes')
 FROM parked;
 
--- At most once: an occurrence of the payout failed, so the service never runs it again, and the later ones wait.
-INSERT INTO wh_outbox (message_id, destination, message_type, envelope_type, event_data, metadata, stream_id, partition_number,
-                       attempts, instance_id, created_at)
-SELECT pg_temp.id_at(at, 'occurrence ' || k), 'shop.payouts', event_type, pg_temp.envelope_type(event_type),
-       pg_temp.envelope(pg_temp.id_at(at, 'occurrence ' || k), event_data || jsonb_build_object('sellers', 312, 'dueAt', at),
-                        (SELECT service_id FROM wh_service_config), 0, at, 'shop.payouts', stream_id, NULL),
-       jsonb_build_object('scheduleId', schedule_id, 'scheduleKey', schedule_key, 'deliveryGuarantee', 1, 'fireTime', at),
+-- At most once: an occurrence of the payout failed, so the service never runs it again, and the later ones wait. The
+-- database writes occurrences, with their own kind of envelope and without a destination (facts §15.3).
+INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, stream_id, partition_number, attempts, instance_id, created_at)
+SELECT id, event_type, jsonb_build_object('id', id, 'Payload', event_data, 'hops', '[]'::jsonb),
+       jsonb_build_object('scheduleId', schedule_id, 'occurrence', occurrence_count - 6 + k, 'deliveryGuarantee', 1),
        stream_id, compute_partition(stream_id), CASE k WHEN 1 THEN 1 ELSE 0 END,
        CASE k WHEN 1 THEN (SELECT instance_id FROM instance WHERE name = 'vanished') END, at
-FROM wh_schedules, generate_series(1, 6) AS k, LATERAL (SELECT now() - interval '66 minutes' + k * interval '10 minutes' AS at) AS time;
+FROM wh_schedules, generate_series(1, 6) AS k, LATERAL (SELECT now() - interval '66 minutes' + k * interval '10 minutes' AS at) AS time,
+     pg_temp.id_at(at, 'occurrence ' || k) AS id;
 INSERT INTO wh_schedule_runs (schedule_id, occurrence_id, fired_at, status, duration_ms, instance_id)
 SELECT schedule_id, pg_temp.id_at(at, 'occurrence ' || k), at, 0, 400 + pg_temp.pick('run' || k, 900), (SELECT instance_id FROM instance WHERE name = 'a')
 FROM wh_schedules, generate_series(-5, 0) AS k, LATERAL (SELECT now() - interval '66 minutes' + k * interval '10 minutes' AS at) AS time;
-SELECT process_outbox_failures(
-    jsonb_build_array(jsonb_build_object('MessageId', message_id, 'CompletedStatus', 0, 'FailureReason', 2,
-                                         'Error', pg_temp.failure(2, 'payout:marketplace-sellers'))), now() - interval '55 minutes')
-FROM wh_outbox WHERE destination = 'shop.payouts' AND attempts = 1;
+SELECT process_outbox_failures(pg_temp.failure(message_id, 'bank silent', ''), now() - interval '55 minutes')
+FROM wh_outbox WHERE destination IS NULL AND attempts = 1;
 INSERT INTO wh_active_streams (stream_id, partition_number, assigned_instance_id)
 SELECT stream_id, compute_partition(stream_id), (SELECT instance_id FROM instance WHERE name = 'a') FROM wh_schedules;
 
@@ -54,11 +45,9 @@ WHERE w.event_id = e.event_id AND w.perspective_name = 'OrderSummaryProjection' 
 -- reporting an error.
 UPDATE wh_inbox_state AS w SET attempts = CASE WHEN a.n % 28 = 5 THEN 10 + a.n % 5 ELSE 1 + a.n % 6 END
 FROM arrival AS a WHERE w.message_id = a.message_id AND a.j = 3 AND (a.n % 28 = 5 OR a.n % 3 = 0);
-SELECT process_inbox_failures(
-    jsonb_build_array(jsonb_build_object('MessageId', message_id, 'CompletedStatus', 1, 'FailureReason', reason,
-                                         'Error', pg_temp.failure(reason, 'SO-2026-' || 104000 + n))),
-    now() - interval '1 second' * pg_temp.pick('since' || n, 110))
-FROM arrival, LATERAL (SELECT (ARRAY[3, 7, 99, 8, 2])[1 + pg_temp.pick('reason' || n, 5)] AS reason) AS r
+SELECT process_inbox_failures(pg_temp.failure(message_id, cause, 'SO-2026-' || 104000 + n),
+                              now() - interval '1 second' * pg_temp.pick('since' || n, 110))
+FROM arrival, LATERAL (SELECT (ARRAY['bug', 'version taken', 'bug', 'provider busy', 'deadlock'])[1 + pg_temp.pick('reason' || n, 5)] AS cause) AS c
 WHERE j = 3 AND n <= 172 AND (n % 28 = 5 OR n % 3 = 0);
 -- No retry becomes due in the first minutes, so that the demo starts with the counts that the docs show.
 UPDATE wh_inbox_state SET scheduled_for = scheduled_for + interval '3 minutes'
@@ -71,7 +60,7 @@ UPDATE wh_inbox_state SET chain_emitted_at = received_at WHERE is_event AND atte
 
 -- Two projection items that have reached the failure limit (facts §1.4).
 UPDATE wh_perspective_events AS w
-SET attempts = 23, failures = 10, status = 32769, failure_reason = 99, error = pg_temp.failure(99, ''), claimed_at = now() - interval '4 minutes',
+SET attempts = 23, failures = 10, status = 32769, failure_reason = 99, error = pg_temp.error('projection bug', ''), claimed_at = now() - interval '4 minutes',
     scheduled_for = now() - interval '5 seconds'
 FROM events AS e
 WHERE w.event_id = e.event_id AND w.perspective_name = 'OrderSummaryProjection' AND e.v = 8 AND e.n IN (64, 133);
