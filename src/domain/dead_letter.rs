@@ -50,6 +50,9 @@ pub struct DeadLetter {
     /// The generation of the service when the message was dead-lettered.
     pub generation: String,
     pub disposition: Disposition,
+    /// The dead letter that took this one's place, after the message was requeued and failed again.
+    /// It may have been deleted since.
+    pub replaced_by: Option<Uuid>,
     /// The service's own fingerprint of the error.
     pub error_fingerprint: Option<String>,
 }

@@ -15,6 +15,8 @@ pub enum DeadLetterState {
     /// An operator has put it on hold.
     OnHold,
     Requeued,
+    /// The message was requeued and failed again, so a newer dead letter stands for it.
+    Replaced,
     GivenUp,
 }
 
@@ -25,6 +27,7 @@ impl DeadLetter {
 
         match self.next_recovery(rules) {
             NextRecovery::Service(at) if has_retries_left => DeadLetterState::WillBeRetried(at),
+            NextRecovery::Held if self.replaced_by.is_some() => DeadLetterState::Replaced,
             NextRecovery::Held => DeadLetterState::OnHold,
             NextRecovery::InQueue | NextRecovery::Done => DeadLetterState::Requeued,
             NextRecovery::GivenUp => DeadLetterState::GivenUp,
@@ -45,8 +48,14 @@ impl DeadLetterState {
             Self::WillBeRetried(_) => "retry",
             Self::OnHold => "on hold",
             Self::Requeued => "requeued",
+            Self::Replaced => "replaced",
             Self::GivenUp => "given up",
         }
+    }
+
+    /// Whether nobody has to act on the dead letter any more.
+    pub fn is_closed(self) -> bool {
+        matches!(self, Self::Requeued | Self::Replaced | Self::GivenUp)
     }
 }
 
@@ -56,7 +65,7 @@ pub struct DeadLetterTotals {
     pub needs_decision: u64,
     pub will_be_retried: u64,
     pub on_hold: u64,
-    /// Requeued or given up.
+    /// Requeued, replaced or given up.
     pub closed: u64,
 }
 
@@ -66,7 +75,9 @@ impl DeadLetterTotals {
             DeadLetterState::NeedsDecision => &mut self.needs_decision,
             DeadLetterState::WillBeRetried(_) => &mut self.will_be_retried,
             DeadLetterState::OnHold => &mut self.on_hold,
-            DeadLetterState::Requeued | DeadLetterState::GivenUp => &mut self.closed,
+            DeadLetterState::Requeued | DeadLetterState::Replaced | DeadLetterState::GivenUp => {
+                &mut self.closed
+            }
         } += 1;
     }
 

@@ -55,6 +55,10 @@ impl DeadLetter {
     /// `next` comes from [`DeadLetter::next_recovery`]. Suggested commands name `service`, which is
     /// set if several services were read.
     pub fn describe_outlook(&self, next: NextRecovery, service: Option<&str>) -> String {
+        if let Some(successor) = self.replaced_by {
+            return format!("nothing; dead letter {successor} replaced it");
+        }
+
         match next {
             NextRecovery::Done => "nothing; it was recovered".to_owned(),
             NextRecovery::GivenUp => "nothing; it was given up".to_owned(),

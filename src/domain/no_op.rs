@@ -10,6 +10,8 @@ use super::status::RecoveryStatus;
 #[strum(serialize_all = "kebab-case")]
 pub enum NoOp {
     Recovered,
+    /// A newer dead letter stands for the message, or did until the message ran.
+    Replaced,
     /// Given up by an operator or by the service.
     GivenUp,
     GivenUpByOperator,
@@ -31,9 +33,9 @@ impl NoOp {
     /// up.
     pub fn closed_states(override_disposition: bool) -> Vec<Self> {
         if override_disposition {
-            vec![Self::Recovered]
+            vec![Self::Recovered, Self::Replaced]
         } else {
-            vec![Self::Recovered, Self::GivenUp]
+            vec![Self::Recovered, Self::Replaced, Self::GivenUp]
         }
     }
 
@@ -57,6 +59,7 @@ impl NoOp {
     pub fn adjective(self) -> &'static str {
         match self {
             Self::Recovered => "recovered",
+            Self::Replaced => "replaced",
             Self::GivenUp => "given up",
             Self::GivenUpByOperator => "already given up",
             Self::GivenUpByService => "already given up by the service",

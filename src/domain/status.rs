@@ -93,6 +93,8 @@ static RECOVERY_STATUS_NAMES: CodeNames = CodeNames {
         (-1, "undecided"),
         (-2, "needs-decision"),
         (-3, "held-by-operator"),
+        (-4, "on-hold"),
+        (-5, "replaced"),
     ],
 };
 
@@ -110,8 +112,9 @@ impl RecoveryStatus {
     pub const RECOVERED: Self = Self(3);
     /// 4: given up permanently.
     pub const GIVEN_UP: Self = Self(4);
-    /// Only for filters, never stored: held by an operator rather than by the service.
-    pub const HELD_BY_OPERATOR: Self = Self(-3);
+    /// Only for filters, never stored: held by an operator. Unlike `held-by-operator`, this leaves
+    /// out the dead letters that the service has replaced, whose columns look the same.
+    pub const ON_HOLD: Self = Self(-4);
     /// Only for filters, never stored: not recovered, not given up, and not held by an operator.
     pub const UNDECIDED: Self = Self(-1);
     /// Only for filters, never stored: undecided, and the service won't retry it.

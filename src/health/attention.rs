@@ -113,7 +113,7 @@ pub fn list_postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
     let mut postponed = Vec::new();
 
     if let Some(totals) = &vitals.dead_letters
-        && let Some((count, oldest)) = totals.held_by_operators()
+        && let Some((count, oldest)) = totals.on_hold()
     {
         let at_least = if vitals.partial_tables.contains(&TablePart::DeadLetters) {
             "at least "
@@ -128,7 +128,7 @@ pub fn list_postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
                 "{at_least}{dead_letters}, oldest {}",
                 oldest.ago(vitals.now)
             ),
-            command: command!("dlq list --status held-by-operator").for_service(service),
+            command: command!("dlq list --status on-hold").for_service(service),
         });
     }
 

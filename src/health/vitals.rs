@@ -215,7 +215,7 @@ impl ServiceVitals {
 
         let totals = self.dead_letters.as_ref()?;
         let total: i64 = totals.by_status().iter().map(|status| status.count).sum();
-        let on_hold = totals.held_by_operators().map_or(0, |(count, _)| count);
+        let on_hold = totals.on_hold().map_or(0, |(count, _)| count);
         Some(DeadLetterTotals {
             needs_decision: totals.needs_decision_count().unsigned_abs(),
             will_be_retried: totals.retried_automatically().unsigned_abs(),

@@ -43,7 +43,7 @@ pub fn dead_letter_state_cell(state: DeadLetterState) -> Cell {
             at: Some(at.unwrap_or(Instant::NegInfinity)),
         }),
         DeadLetterState::OnHold => Cell::text(label),
-        DeadLetterState::Requeued | DeadLetterState::GivenUp => {
+        DeadLetterState::Requeued | DeadLetterState::Replaced | DeadLetterState::GivenUp => {
             Cell::text(label).toned(Tone::Muted)
         }
     }

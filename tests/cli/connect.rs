@@ -357,7 +357,8 @@ async fn a_message_links_to_its_trace() {
         .insert(DeadLetter::outbox().metadata(metadata))
         .await
         .to_string();
-    let untraced = db.insert(DeadLetter::outbox()).await.to_string();
+    let untraced = DeadLetter::outbox().metadata(json!({})).body(json!({}));
+    let untraced = db.insert(untraced).await.to_string();
     let config = format!(
         "default_profile = 'p'\n[profile.p]\nurl = '{}'\n\
          trace_url = 'https://traces.example/{{trace_id}}?c={{correlation_id}}'",

@@ -22,7 +22,7 @@ fn help_page(args: &[&str]) -> String {
 }
 
 /// Splits a line as a shell would, replacing ID with an id.
-fn shell_words(line: &str) -> Vec<String> {
+pub fn shell_words(line: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     for (part, text) in line.split('\'').enumerate() {
         let is_quoted = part % 2 == 1;

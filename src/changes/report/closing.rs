@@ -111,7 +111,7 @@ pub fn print_follow_up(
             "write a bug report".to_owned(),
         ),
         ChangeAction::Hold => (
-            command!("dlq list --status held-by-operator"),
+            command!("dlq list --status on-hold"),
             "list all that are on hold".to_owned(),
         ),
         ChangeAction::Unhold

@@ -41,8 +41,9 @@ pub(super) const STEPS: &[TourStep] = &[
         reason: Some("wrong invoice"),
     },
     TourStep {
-        explanation: "Meanwhile the broker is back. Replay what failed because of it.",
-        command: "replay --failure-reason transport-exception --newer-than 1h",
+        explanation: "The broker is back. Replay the messages that died twice while it was down.",
+        command: "replay --error-contains ServiceTimeout --max-incarnations 3 \
+                  --allow-unknown-order --expect 300",
         subject: None,
         reason: Some("the broker is back"),
     },

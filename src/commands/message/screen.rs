@@ -187,7 +187,9 @@ fn dead_letter_place(
             PlaceUrgency::Failed,
             "It is on hold until someone replays it or gives it up.".to_owned(),
         ),
-        DeadLetterState::Requeued => (PlaceUrgency::Settled, "It has been requeued.".to_owned()),
+        DeadLetterState::Requeued | DeadLetterState::Replaced => {
+            (PlaceUrgency::Settled, "It has been requeued.".to_owned())
+        }
         DeadLetterState::GivenUp => (PlaceUrgency::Settled, "It has been given up.".to_owned()),
     };
 

@@ -134,7 +134,7 @@ async fn warn_about_holds(
                 "reserved dead letter stays",
                 "reserved dead letters stay"
             ),
-            command!("dlq list --status held-by-operator")
+            command!("dlq list --status on-hold")
         ));
     }
     Ok(reserved_count > 0)

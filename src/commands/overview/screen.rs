@@ -215,7 +215,7 @@ fn name_checks(names: &[&str]) -> String {
 fn describe_postponed(service: &ServiceVitals, layout: &Layout) -> Vec<String> {
     let mut sentences = Vec::new();
     if let Some(totals) = &service.dead_letters
-        && let Some((count, oldest)) = totals.held_by_operators()
+        && let Some((count, oldest)) = totals.on_hold()
     {
         let at_least = at_least_if_partial(service, TablePart::DeadLetters);
         let dead_letters = counted(count, "dead letter is", "dead letters are");

@@ -534,7 +534,7 @@ fn describe_held_dead_letters(service: &str, note: &str, count: i64) -> Reported
         actor: decision.map(|(_, actor, _)| actor.to_owned()),
         since: decision.and_then(|(since, ..)| parse_time(since, Instant::Infinity).ok()),
         reason: decision.map_or(note, |(.., reason)| reason).to_owned(),
-        command: command!("dlq list --status held-by-operator")
+        command: command!("dlq list --status on-hold")
             .for_service(service)
             .line(),
     }

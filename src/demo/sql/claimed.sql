@@ -2,7 +2,7 @@
 -- $1 ids, $2 table
 SELECT work.id, work.status & 32768 <> 0 AS failed_before, letter.dead_letter_id IS NOT NULL AS replayed,
        COALESCE(work.error, split_part(letter.error_text, ', last error: ', -1)) AS error,
-       COALESCE(NULLIF(letter.failure_reason, 5), work.failure_reason) AS reason
+       COALESCE(NULLIF(letter.failure_reason, 5), work.failure_reason, 99) AS reason
 FROM unnest($1::uuid[]) WITH ORDINALITY AS claimed (id, place)
 JOIN (SELECT 'wh_outbox' AS source, message_id AS id, status, error, failure_reason, recovered_from_dead_letter_id FROM wh_outbox
       UNION ALL

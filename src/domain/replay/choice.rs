@@ -50,7 +50,8 @@ pub struct DeadLetterChoice {
     /// Other unrecovered dead letters that the service could put into the same table, now or once
     /// they are released.
     pub other_open: Vec<DeadLetterCandidate>,
-    /// Other unrecovered dead letters that were given up, or replaced by a newer one.
+    /// Other unrecovered dead letters that were given up or held. Those that the service replaced
+    /// are left out, because every message that has died twice has one.
     pub closed: Vec<Rc<DeadLetter>>,
     /// A newer unrecovered dead letter of the same message, from the table that this one came from
     /// or returns to.
@@ -183,10 +184,10 @@ fn choice_with_siblings(
             || SourceTable::from_wh_name(&letter.source_table) == Some(SourceTable::Broker);
         if may_be_successor && is_newer(sibling) {
             newer = Some(sibling.letter.dead_letter_id);
-        } else if sibling.is_closed() {
-            closed.push(sibling.letter.clone());
-        } else {
+        } else if !sibling.is_closed() {
             others.push(sibling.clone());
+        } else if sibling.letter.replaced_by.is_none() {
+            closed.push(sibling.letter.clone());
         }
     }
 

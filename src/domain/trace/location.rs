@@ -38,12 +38,12 @@ impl MessageTrace {
             .then_some(letter.dead_letter_id)
     }
 
-    /// The dead letters that were not requeued for good, newest first.
+    /// The dead letters that were neither requeued for good nor replaced, newest first.
     pub fn unrecovered_dead_letters(&self) -> impl Iterator<Item = &DeadLetter> {
         self.dead_letters
             .iter()
             .map(|row| &row.letter)
-            .filter(|letter| letter.recovered_at.is_none())
+            .filter(|letter| letter.recovered_at.is_none() && letter.replaced_by.is_none())
     }
 }
 

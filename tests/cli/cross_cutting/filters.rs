@@ -118,7 +118,7 @@ async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
         (&["--type", "Sel.*"], 18..19),
         (&["--type", "Sel.Paid", "--type", "Other.*"], 1..24),
         (&["--destination", "ord*"], 4..5),
-        (&["--handler", "Place*"], 8..9),
+        (&["--handler", "OrderPlaced*"], 8..9),
         (
             &["--perspective", "Sel.P*", "--perspective", "Other.*"],
             8..9,
@@ -208,7 +208,7 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
         (&["--table", "inbox", "--older-than", "1h"], 2),
         (&["--newer-than", "1h"], 1),
         (&["--stream", &stream], 2),
-        (&["--handler", "Place*"], 3),
+        (&["--handler", "OrderPlaced*"], 3),
         (&["--where", "scope.t=acme"], 3),
         (&["--never-attempted"], 3),
         (&["--attempts", "<=3"], 3),

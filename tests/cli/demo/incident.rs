@@ -9,14 +9,22 @@ use uuid::Uuid;
 use super::{Demo, query_count};
 
 /// What the demo's data must contain, each with SQL that counts it.
-const DETAILS: [(&str, &str); 9] = [
+const DETAILS: [(&str, &str); 11] = [
+    (
+        "a type name without a version",
+        "SELECT count(*) FROM wh_inbox WHERE message_type !~ 'Version='",
+    ),
+    (
+        "a generation of the application's own",
+        "SELECT count(*) FROM wh_dead_letters WHERE generation !~ '^whizbang/'",
+    ),
     (
         "a .NET stack trace",
         r"SELECT count(*) FROM wh_dead_letters WHERE error_text ~ '\n   at Shop\.'",
     ),
     (
         "Japanese in an error",
-        "SELECT count(*) FROM wh_dead_letters WHERE error_text ~ '請求書'",
+        "SELECT count(*) FROM wh_dead_letters WHERE error_text ~ '番地'",
     ),
     (
         "Arabic in a body",
@@ -65,27 +73,22 @@ async fn the_incident_is_realistic() {
                            UNION SELECT stream_id FROM wh_perspective_events
                            UNION SELECT stream_id FROM wh_dead_letters) AS s";
     let streams = query_count(db, streams_sql).await;
-    assert!((200..=220).contains(&streams), "{streams} streams");
+    assert!((280..=300).contains(&streams), "{streams} streams");
     assert_eq!(
         query_count(db, "SELECT count(*) FROM wh_dead_letters").await,
-        47
+        647
     );
 
-    let reasons: Vec<i32> =
-        sqlx::query_scalar("SELECT DISTINCT failure_reason FROM wh_dead_letters ORDER BY 1")
-            .fetch_all(&mut *db)
-            .await
-            .unwrap();
-    assert_eq!(
-        reasons,
-        (0..=8).chain(10..=18).chain([99]).collect::<Vec<i32>>()
-    );
+    // The cause of a row that has used up its attempts is only in its text.
+    let other_reason_sql = "SELECT count(*) FROM wh_dead_letters
+                            WHERE attempts_when_dlq >= 10 AND failure_reason NOT IN (5, 17)";
+    assert_eq!(query_count(db, other_reason_sql).await, 0);
 
     // Ids are in the order of time, as those of the service are.
-    let disorder_sql = "SELECT count(*)
-                          FROM (SELECT dead_lettered_at < lag(dead_lettered_at) OVER (ORDER BY
-                          dead_letter_id) AS earlier
-                        FROM wh_dead_letters) AS d WHERE earlier";
+    let disorder_sql = "SELECT count(*) FROM (
+                            SELECT lag(dead_lettered_at) OVER (ORDER BY dead_letter_id)
+                                   - dead_lettered_at AS gap
+                            FROM wh_dead_letters) AS d WHERE gap > interval '1 millisecond'";
     assert_eq!(query_count(db, disorder_sql).await, 0);
 
     for (what, sql) in DETAILS {
@@ -108,11 +111,12 @@ async fn the_incident_is_realistic() {
     assert_eq!(query_count(db, halves_sql).await, 0);
 
     let other_sql = "SELECT count(*) FROM (
-                     SELECT event_data FROM wh_outbox UNION ALL SELECT event_data FROM wh_inbox
+                     SELECT event_data FROM wh_outbox WHERE NOT metadata ? 'scheduleId'
+                     UNION ALL SELECT event_data FROM wh_inbox
                      UNION ALL SELECT envelope -> 'event_data' FROM wh_dead_letters
                        WHERE source_table <> 'wh_perspective_events') AS m (envelope)
-                     WHERE NOT envelope ?& '{id,p,h,sid,sseq,pri}'
-                       OR NOT envelope #> '{h,0}' ?& '{ts,to,st}'";
+                     WHERE NOT envelope ?& '{v,dc,id,p,h,sid,sseq}'
+                       OR NOT envelope #> '{h,0}' ?& '{si,ts,to,co,tp,md}'";
     assert_eq!(query_count(db, other_sql).await, 0);
 }
 
@@ -129,7 +133,7 @@ fn a_payload_field_finds_a_message_in_every_list() {
         ("stream show", "SO-2026-104040"),
     ] {
         let find = |order_number: &str| {
-            let condition = format!("payload.orderNumber={order_number}");
+            let condition = format!("payload.OrderNumber={order_number}");
             let mut words: Vec<&str> = list.split(' ').collect();
             words.extend(["--where", &condition, "-o", "ids"]);
             demo.run_on_profile(&words)
@@ -505,18 +509,17 @@ fn every_list_fits_a_terminal_of_100_columns() {
 
 #[test]
 #[ignore = "full suite"]
-fn the_newest_dead_letters_of_the_outbox_replay_without_a_flag() {
+fn the_dead_letters_that_died_once_replay_without_a_flag() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
 
-    let list = [
-        "dlq", "list", "--table", "outbox", "--limit", "7", "-o", "ids",
-    ];
-    let newest = demo.run_on_profile(&list).expect_status(0).stdout;
-    assert_eq!(newest.lines().count(), 7);
+    let list = "dlq list --table outbox --status pending -o ids";
+    let list: Vec<&str> = list.split(' ').collect();
+    let pending = demo.run_on_profile(&list).expect_status(0).stdout;
+    assert_eq!(pending.lines().count(), 6);
 
     let mut replay = vec!["replay", "--reason", "the broker is back", "--yes"];
-    replay.extend(newest.lines());
+    replay.extend(pending.lines());
     demo.run_on_profile(&replay).expect_status(0);
 }
 

@@ -1,5 +1,6 @@
 //! `demo`: the life cycle of its server, and the fixture for tests that use the demo.
 
+mod examples;
 mod incident;
 mod provided;
 mod tour;

@@ -10,7 +10,7 @@ fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
 
-    let replay = "--profile demo replay --failure-reason transport-exception --newer-than 1h \
+    let replay = "--profile demo replay --verdict retry --status pending --table outbox \
                   --canary 2 --reason back --yes";
     let mut replay = demo.command(&replay.split(' ').collect::<Vec<_>>()).spawn();
     let mut retried = 0;
@@ -42,7 +42,7 @@ async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
     demo.run(&["demo", "start"]).expect_status(0);
     let db = &mut demo.connect().await;
     let newest_sql = "SELECT dead_letter_id FROM wh_dead_letters
-                        WHERE source_table = 'wh_outbox' AND failure_reason = 2
+                        WHERE source_table = 'wh_outbox' AND recovery_status = 0
                       ORDER BY dead_letter_id DESC LIMIT 1";
     let letter: Uuid = sqlx::query_scalar(newest_sql)
         .fetch_one(&mut *db)

@@ -13,6 +13,7 @@ mod import;
 mod list;
 mod notes;
 mod purge;
+mod replaced;
 mod screens;
 mod settled_by_maintenance;
 mod show;

@@ -165,7 +165,8 @@ async fn the_service_brings_an_inbox_message_back(db: TestDatabase) {
 async fn a_dead_letter_holds_what_the_message_was(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let moved = scene.dead_letter(WorkTable::Outbox, 1).await;
-    let made = scene.db.insert(DeadLetter::outbox_in_era_e()).await;
+    let made = DeadLetter::outbox_in_era_e().source(scene.rows[0]);
+    let made = scene.db.insert(made).await;
     let envelope = async |letter: Uuid| {
         let sql = format!("SELECT envelope FROM wh_dead_letters WHERE dead_letter_id = '{letter}'");
         scene.db.scalar::<Value>(&sql).await

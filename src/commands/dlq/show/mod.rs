@@ -36,6 +36,7 @@ use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
 use crate::store::service::dead_letters::incarnations::{self, OtherSchemaCopies, OtherSchemaCopy};
+use crate::store::service::dead_letters::successors::{self, SuccessorFate};
 use crate::store::service::messages::bodies::StoredBody;
 use crate::store::service::messages::{journey, tenants};
 use crate::store::{DecodedRow, ReadTx};
@@ -55,6 +56,7 @@ struct ServiceDeadLetters {
     home: String,
     recovery: RecoveryRules,
     incarnations: Vec<DecodedRow<Incarnation>>,
+    missing_successors: BTreeMap<Uuid, SuccessorFate>,
     stacks: BTreeMap<String, Vec<String>>,
     envelopes: BTreeMap<Uuid, StoredBody>,
     other_schemas: OtherSchemaCopies,
@@ -326,6 +328,9 @@ async fn read_dead_letters(
         }
     }
 
+    let letters = incarnations.iter().filter_map(DecodedRow::as_read);
+    let missing_successors = successors::find_missing(tx, letters.map(|row| &row.letter)).await?;
+
     let count_whole_cohort = true;
     Ok(ServiceDeadLetters {
         service: tx.capabilities().service.clone(),
@@ -338,6 +343,7 @@ async fn read_dead_letters(
         trace_urls: BTreeMap::new(),
         incarnations,
         stacks,
+        missing_successors,
         envelopes: if with_bodies {
             incarnations::fetch_envelopes(tx, &dead_letter_ids).await?
         } else {
@@ -358,6 +364,8 @@ pub struct DeadLetterDetails {
     read_from: String,
     next: NextRecovery,
     state: DeadLetterState,
+    /// Only meaningful if the dead letter was replaced.
+    successor: SuccessorFate,
     tenant: Option<String>,
     verdict: Option<Verdict>,
     trace_url: Option<String>,
@@ -381,11 +389,16 @@ impl DeadLetterDetails {
             .stack_id
             .as_ref()
             .and_then(|id| letters.stacks.get(id));
+        let missing_successor = incarnation
+            .letter
+            .replaced_by
+            .and_then(|id| letters.missing_successors.get(&id));
 
         Self {
             read_from: letters.service.clone(),
             next: incarnation.letter.next_recovery(letters.recovery),
             state: incarnation.letter.state(letters.recovery),
+            successor: missing_successor.copied().unwrap_or_default(),
             tenant: letters.tenants.remove(&id),
             verdict: letters.verdicts.remove(&id),
             trace_url: letters.trace_urls.remove(&id),

@@ -18,6 +18,7 @@ use crate::reporting::columns::{ERROR, dead_letter_state_cell, queue_name};
 use crate::reporting::error_cells::error_cell;
 use crate::reporting::error_excerpt;
 use crate::store::DecodedRow;
+use crate::store::service::dead_letters::successors::SuccessorFate;
 
 const OTHER_DEAD_LETTERS: &[Field<DeadLetterDetails>] = &[
     Column::titled("ID")
@@ -120,6 +121,7 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
             }
         }
         DeadLetterState::OnHold => "It is on hold. The service won't retry it.".to_owned(),
+        DeadLetterState::Replaced => describe_replacement(details),
         DeadLetterState::GivenUp => "It was given up. The service won't retry it.".to_owned(),
         DeadLetterState::Requeued if details.incarnation.never_ran() => {
             "It never ran. Maintenance closed it because its stream has no stored events."
@@ -133,6 +135,28 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
             None => "It was requeued.".to_owned(),
         },
     }
+}
+
+/// Says what became of the message of a dead letter that a newer one replaced.
+fn describe_replacement(details: &DeadLetterDetails) -> String {
+    let can_run = details
+        .replay
+        .as_ref()
+        .is_some_and(|replay| replay.is_replayable);
+
+    match details.successor {
+        SuccessorFate::Present => "It was requeued and failed again, so a newer dead letter replaced it.",
+        SuccessorFate::PurgedUnrecovered => {
+            "The message never ran. The newer dead letter that replaced this one was given up and purged."
+        }
+        SuccessorFate::Gone if can_run => {
+            "The newer dead letter that replaced this one is gone, but the service has no record that the message ran."
+        }
+        SuccessorFate::Gone => {
+            "The newer dead letter that replaced this one is gone. The service deletes a dead letter a week after its message has run."
+        }
+    }
+    .to_owned()
 }
 
 /// Says why the service leaves a dead letter to an operator.
@@ -177,7 +201,11 @@ fn format_scan_time(at: Option<Instant>, layout: &Layout) -> String {
 fn facts(details: &DeadLetterDetails, service: Option<&str>) -> Vec<Entry> {
     let letter = details.letter();
     let incarnation = &details.incarnation;
-    let is_settled = details.state == DeadLetterState::Requeued && !incarnation.never_ran();
+    let is_settled = match details.state {
+        DeadLetterState::Requeued => !incarnation.never_ran(),
+        DeadLetterState::Replaced => details.successor == SuccessorFate::Present,
+        _ => false,
+    };
 
     let cause = details.verdict.filter(|_| !is_settled).map(describe_cause);
     let replay = match &details.replay {

@@ -7,12 +7,18 @@ use crate::domain::judgement::Verdict;
 use crate::domain::rerun::ALLOW_UNKNOWN_ORDER;
 use crate::invocation::suggest::command;
 use crate::output::format::NextStep;
+use crate::store::service::dead_letters::successors::SuccessorFate;
 
 /// A replay comes first only if it may help. Otherwise, people should look at the message first.
 pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> Vec<NextStep> {
     let id = details.letter().dead_letter_id;
     let mut steps = Vec::new();
 
+    if let Some(successor) = details.letter().replaced_by
+        && details.successor == SuccessorFate::Present
+    {
+        steps.push((command!("dlq show {successor}"), "look at the newer one"));
+    }
     if details.payload.is_none() {
         steps.push((command!("dlq show {id} --payload"), "see its contents"));
     }

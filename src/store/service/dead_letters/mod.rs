@@ -9,6 +9,7 @@ pub mod incarnations;
 pub mod replay_facts;
 pub mod replay_order;
 pub mod replay_owners;
+pub mod successors;
 pub mod totals;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -405,6 +406,7 @@ impl FromRow<'_, PgRow> for DeadLetter {
             recovered_at: row.try_get("recovered_at")?,
             generation: row.try_get("generation")?,
             disposition: Disposition::from_i32(row.try_get("disposition")?),
+            replaced_by: row.try_get("replaced_by")?,
             error_fingerprint: row.try_get("error_fingerprint")?,
         })
     }

@@ -139,12 +139,13 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
     for letter in letters {
         // A trigger holds a dead letter once a newer one of the same message supersedes it
         // (facts §6.32).
-        let superseded = has_trigger
+        let has_newer = has_trigger
             && letter.recovery_status == RecoveryStatus::HELD
             && letter.disposition == Disposition::HOLD_INDEFINITELY
             && newest
                 .get(&work_row_key(&letter))
                 .is_some_and(|(_, id)| *id != letter.dead_letter_id);
+        let is_superseded = has_newer || letter.replaced_by.is_some();
 
         let evidence = evidence.remove(&letter.dead_letter_id).unwrap_or_default();
         let (owner, reason) = evidence.judge(&service);
@@ -156,7 +157,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
             owner,
             owner_evidence: reason,
             schemas_with_copy: evidence.schemas_with_copy,
-            is_superseded: superseded,
+            is_superseded,
         });
     }
 

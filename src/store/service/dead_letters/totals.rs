@@ -32,6 +32,7 @@ struct TotalsBucket {
     status: RecoveryStatus,
     reason: FailureReason,
     next: NextRecovery,
+    is_replaced: bool,
     /// Whether the service recovers them at its first scan after the time in [`NextRecovery`].
     retried_automatically: bool,
     hours_ago: Option<usize>,
@@ -142,10 +143,11 @@ impl DeadLetterVitals {
         self.undecided_count() - self.retried_automatically()
     }
 
-    /// Returns how many dead letters `--status held-by-operator` matches, and when the oldest of
+    /// Returns how many dead letters `--status on-hold` matches, and when the oldest of
     /// them was dead-lettered.
-    pub fn held_by_operators(&self) -> Option<(i64, Instant)> {
-        let is_held = |bucket: &TotalsBucket| bucket.next == NextRecovery::Held;
+    pub fn on_hold(&self) -> Option<(i64, Instant)> {
+        let is_held =
+            |bucket: &TotalsBucket| bucket.next == NextRecovery::Held && !bucket.is_replaced;
         let oldest = self
             .buckets
             .iter()
@@ -205,6 +207,7 @@ struct TotalsBucketRow {
     status: RecoveryStatus,
     disposition: Disposition,
     recovered: bool,
+    replaced: bool,
     reason: FailureReason,
     recovery_attempts: i32,
     source_table: String,
@@ -220,6 +223,7 @@ impl FromRow<'_, PgRow> for TotalsBucketRow {
             status: RecoveryStatus::from_i32(row.try_get("recovery_status")?),
             disposition: Disposition::from_i32(row.try_get("disposition")?),
             recovered: row.try_get("recovered")?,
+            replaced: row.try_get("replaced")?,
             reason: FailureReason::from_i32(row.try_get("failure_reason")?),
             recovery_attempts: row.try_get("recovery_attempts")?,
             source_table: row.try_get("source_table")?,
@@ -251,6 +255,7 @@ impl TotalsBucketRow {
             status: self.status,
             reason: self.reason,
             next,
+            is_replaced: self.replaced,
             retried_automatically,
             hours_ago: self.hours_ago.and_then(|ago| usize::try_from(ago).ok()),
             count: self.count,

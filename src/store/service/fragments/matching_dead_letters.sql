@@ -16,6 +16,7 @@
            END AS sent_stream_id,
            CASE
                WHEN state.recovered THEN CASE WHEN 'recovered' = ANY ($20::text[]) THEN 'recovered' END
+               WHEN 'replaced' = ANY ($20) AND is_replaced(d) THEN 'replaced'
                WHEN 'requeued' = ANY ($20) AND $18 AND d.recovery_status = 1 AND (
                    SELECT true FROM work AS w
                    WHERE w.id = d.source_id AND w.processed_at IS NULL AND w.name = CASE d.source_table

@@ -125,7 +125,7 @@ pub async fn list_affected_customers(
 pub async fn count_held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, i64)>> {
     tx.capabilities().require_dead_letters()?;
     let filter = DeadLetterFilter {
-        statuses: vec![RecoveryStatus::HELD_BY_OPERATOR],
+        statuses: vec![RecoveryStatus::ON_HOLD],
         ..DeadLetterFilter::default()
     };
     let count = filters::bind_dead_letter_filter(

@@ -17,6 +17,9 @@ fn find_macro(name: &str) -> Option<fn(&str) -> String> {
         "is_wrapper_type" => is_wrapper_type,
         "is_claim_type" => is_claim_type,
         "payload_of" => payload_of,
+        "successor_of" => successor_of,
+        "is_replaced" => is_replaced,
+        "was_recovered" => was_recovered,
         _ => return None,
     })
 }
@@ -124,6 +127,36 @@ fn is_claim_type(name: &str) -> String {
 /// Like [`envelope::payload`](crate::domain::envelope::payload), but null without an envelope.
 fn payload_of(body: &str) -> String {
     format!("coalesce({body} -> 'p', {body} -> 'Payload')")
+}
+
+/// The id of the dead letter that replaced this one, or null (facts §6.32).
+///
+/// The service leaves such a dead letter in the same state as an operator's hold, so only its note
+/// tells them apart. It is on hold again if an operator has released it and held it since.
+fn successor_of(letter: &str) -> String {
+    let notes = collated(&format!("{letter}.operator_notes"));
+    let id = "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}";
+
+    format!(
+        "CASE WHEN {letter}.recovery_status = 2 AND {letter}.operator_disposition = 2 \
+         THEN substring({notes} FROM '^.*dead-lettered again as ({id})(?!.*: hold: )')::uuid END"
+    )
+}
+
+fn is_replaced(letter: &str) -> String {
+    format!("({} IS NOT NULL)", successor_of(letter))
+}
+
+/// Whether the message was requeued from this dead letter, whatever became of it afterwards. One
+/// that maintenance settled is marked as recovered too, but never ran (facts §1.17).
+fn was_recovered(letter: &str) -> String {
+    let notes = collated(&format!("{letter}.operator_notes"));
+
+    format!(
+        "(({letter}.recovered_at IS NOT NULL OR {letter}.recovery_status = 3 OR {}) \
+         AND ({notes} ~ '(?n)^auto-settled by maintenance') IS NOT TRUE)",
+        is_replaced(letter)
+    )
 }
 
 fn collated(text: &str) -> String {

@@ -7,7 +7,7 @@ SELECT
     EXISTS (SELECT FROM any_dead_letters AS d WHERE d.generation <> 'whizbang/event-store-copy') AS any_dead_letter,
     pg_relation_size('wh_inbox') > 2000 * current_setting('block_size')::bigint AS large_inbox
 FROM (
-    SELECT count(*) AS count, count(*) FILTER (WHERE d.recovered_at IS NULL) AS unrecovered
+    SELECT count(*) AS count, count(*) FILTER (WHERE d.recovered_at IS NULL AND NOT is_replaced(d)) AS unrecovered
     FROM any_dead_letters AS d
     WHERE d.stream_id = $1
 ) AS dead

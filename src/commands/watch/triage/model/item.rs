@@ -55,7 +55,7 @@ impl GroupedLetters {
     pub const fn status(self) -> RecoveryStatus {
         match self {
             Self::NeedingDecision => RecoveryStatus::NEEDS_DECISION,
-            Self::OnHold => RecoveryStatus::HELD_BY_OPERATOR,
+            Self::OnHold => RecoveryStatus::ON_HOLD,
         }
     }
 }

@@ -395,7 +395,7 @@ fn unconfirmed_repairs(repairs: Vec<OpenOperation>) -> Option<Problem> {
 }
 
 fn on_hold(vitals: &ServiceVitals) -> Option<Problem> {
-    let (count, oldest) = vitals.dead_letters.as_ref()?.held_by_operators()?;
+    let (count, oldest) = vitals.dead_letters.as_ref()?.on_hold()?;
     let is_partial = vitals.partial_tables.contains(&TablePart::DeadLetters);
     let headline = counted(count, "dead letter is on hold", "dead letters are on hold");
 
@@ -405,7 +405,7 @@ fn on_hold(vitals: &ServiceVitals) -> Option<Problem> {
             "The service won't retry them. The oldest failed {}.",
             oldest.ago(vitals.now)
         )],
-        command: Some(command!("dlq list --status held-by-operator")),
+        command: Some(command!("dlq list --status on-hold")),
         source: ItemSource::List(ListSource::ErrorGroups(GroupedLetters::OnHold)),
         ..Problem::new(
             ProblemId::OnHold,

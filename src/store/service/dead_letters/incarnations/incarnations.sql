@@ -9,7 +9,7 @@ CROSS JOIN LATERAL (
            d.destination, d.perspective_name,
            d.failure_reason, error_start(d.error_text) AS error_text, d.attempts_when_dlq AS attempts,
            d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,
-           d.recovered_at, d.generation, d.operator_disposition AS disposition, d.error_fingerprint::text,
+           d.recovered_at, d.generation, d.operator_disposition AS disposition, successor_of(d) AS replaced_by, d.error_fingerprint::text,
            CASE WHEN $2 THEN d.error_text END AS whole_error, d.last_recovery_at, d.retried_on_generations,
            d.operator_notes, d.operator_actor,
            CASE WHEN d.source_table = 'wh_perspective_events' THEN d.envelope ->> 'event_id' END AS event_id,

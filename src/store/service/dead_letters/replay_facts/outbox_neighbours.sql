@@ -44,7 +44,7 @@ WITH dead AS MATERIALIZED (
             UNION ALL
             SELECT d.stream_id, d.source_id, false
             FROM wh_dead_letters AS d
-            WHERE d.stream_id = ANY ($4) AND d.source_table = 'wh_outbox' AND d.recovered_at IS NULL
+            WHERE d.stream_id = ANY ($4) AND d.source_table = 'wh_outbox' AND d.recovered_at IS NULL AND NOT is_replaced(d)
         ) AS member
         GROUP BY member.stream_id, member.id
     ) AS row
@@ -84,7 +84,7 @@ SELECT
               WHERE dead.stream_id = later.stream_id
                 AND dead.source_table = 'wh_outbox'
                 AND dead.source_id = later.event_id
-                AND dead.recovered_at IS NULL
+                AND dead.recovered_at IS NULL AND NOT is_replaced(dead)
           )
         LIMIT 1
     ) IS NOT NULL AS version_gone

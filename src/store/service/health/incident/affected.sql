@@ -3,8 +3,7 @@
 -- $20 since  $21 until  $22 how many of each
 , pairs AS (
     SELECT d.scope ->> 't' AS tenant, d.scope ->> 'c' AS customer, count(*) AS count,
-           count(*) FILTER (WHERE d.recovered_at IS NULL AND d.recovery_status <> 3
-                               OR d.operator_notes COLLATE "default" ~ '(?n)^auto-settled by maintenance') AS not_recovered
+           count(*) FILTER (WHERE NOT was_recovered(d)) AS not_recovered
     FROM scoped AS d
     WHERE d.dead_lettered_at >= $20 AND d.dead_lettered_at < $21
     GROUP BY 1, 2

@@ -1,11 +1,7 @@
--- Counts dead letters by the period in which they were created, and by whether they were recovered since. One that
--- maintenance settled never ran (facts §1.17).
+-- Counts dead letters by the period in which they were created, and by whether they were recovered since.
 -- $1 since  $2 until  $3 the edges of the periods, ascending
 SELECT width_bucket(d.dead_lettered_at, (SELECT $3::text[]::timestamptz[])) AS period, count(*) AS count,
-       count(*) FILTER (
-           WHERE (d.recovered_at IS NOT NULL OR d.recovery_status = 3)
-             AND (d.operator_notes COLLATE "default" ~ '(?n)^auto-settled by maintenance') IS NOT TRUE
-       ) AS recovered
+       count(*) FILTER (WHERE was_recovered(d)) AS recovered
 FROM wh_dead_letters AS d
 WHERE d.dead_lettered_at >= $1 AND d.dead_lettered_at < $2
 GROUP BY 1

@@ -6,9 +6,7 @@ WITH messages AS (
     SELECT DISTINCT ON (d.source_id)
            CASE ($3::text[])[1] WHEN 'payload' THEN payload_of(m.body) ELSE m.body END #>> ($3::text[])[2:] AS amount,
            CASE ($4::text[])[1] WHEN 'payload' THEN payload_of(m.body) ELSE m.body END #>> ($4::text[])[2:] AS currency,
-           bool_and((d.recovered_at IS NOT NULL OR d.recovery_status = 3)
-                    AND (d.operator_notes COLLATE "default" ~ '(?n)^auto-settled by maintenance') IS NOT TRUE)
-               OVER (PARTITION BY d.source_id) AS recovered
+           bool_and(was_recovered(d)) OVER (PARTITION BY d.source_id) AS recovered
     FROM wh_dead_letters AS d, LATERAL (SELECT d.envelope -> 'event_data' AS body) AS m
     WHERE d.dead_lettered_at >= $1 AND d.dead_lettered_at < $2
     ORDER BY d.source_id, d.dead_lettered_at DESC, d.dead_letter_id DESC

@@ -41,6 +41,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
         }
         DeadLetterState::OnHold => "It is on hold.".to_owned(),
         DeadLetterState::Requeued => "It was requeued.".to_owned(),
+        DeadLetterState::Replaced => "A newer dead letter replaced it.".to_owned(),
         DeadLetterState::GivenUp => "It was given up.".to_owned(),
     };
     let status = format!(
@@ -52,10 +53,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
     details.field("Note", hold_note(input));
     details.field("Tenant", listed.tenant.as_ref().map(Text::data));
 
-    if !matches!(
-        listed.state,
-        DeadLetterState::Requeued | DeadLetterState::GivenUp
-    ) {
+    if !listed.state.is_closed() {
         details.advice = advice::on_errors(input);
     }
     details.appendix.fields([

@@ -1,0 +1,69 @@
+//! The examples in the help find something in the demo, so people can try them there.
+
+use whizbang::testing::examples;
+
+use super::Demo;
+use crate::help::shell_words;
+
+/// The commands whose examples search the incident.
+const SEARCHES: [&str; 11] = [
+    "find",
+    "stream blocked",
+    "poison list",
+    "poison histogram",
+    "dlq groups",
+    "dlq list",
+    "dlq histogram",
+    "dlq campaigns",
+    "saga stuck",
+    "saga list",
+    "audit list",
+];
+
+/// The commands whose examples select what they change with a filter.
+const CHANGES: [&str; 3] = ["replay", "dlq hold", "dlq release-cohort"];
+
+/// Returns the arguments of the examples that can be typed as they are.
+fn examples_of(commands: &[&str]) -> Vec<Vec<String>> {
+    examples()
+        .filter(|example| commands.contains(&example.command))
+        .map(|example| shell_words(example.line).split_off(1))
+        .filter(|args| !args.iter().any(|arg| arg == "ID"))
+        .collect()
+}
+
+#[test]
+#[ignore = "full suite"]
+fn every_search_and_filter_matches_something() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    let command = |args: &[String]| demo.command(&["--profile", "demo"]).args(args);
+
+    for mut args in examples_of(&SEARCHES) {
+        args.truncate(
+            args.iter()
+                .position(|arg| arg == "-o")
+                .unwrap_or(args.len()),
+        );
+        let found = command(&args).args(["-o", "ndjson"]).run();
+
+        assert!(!found.expect_status(0).stdout.is_empty(), "{args:?}");
+    }
+
+    for mut args in examples_of(&CHANGES) {
+        args.retain(|arg| arg != "--dry-run");
+        let tried = command(&args).args(["--dry-run", "-o", "json"]).run();
+
+        assert!(
+            tried.json()["summary"]["done"].as_u64() > Some(0),
+            "{tried:#?}"
+        );
+    }
+
+    let totals = examples_of(&["report"])
+        .into_iter()
+        .find(|args| args[1] == "--amount");
+    let report = command(&totals.unwrap()).run().expect_status(0);
+    report.assert_stdout_contains("EUR + ");
+    report.assert_stdout_contains(" in unrecovered dead letters");
+}

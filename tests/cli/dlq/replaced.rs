@@ -1,0 +1,174 @@
+//! From era E on, a message that dies twice leaves a first dead letter that looks like an
+//! operator's hold, and that maintenance never deletes (facts §6.32).
+
+use uuid::Uuid;
+
+use super::{data_rows, run};
+use crate::on_era_e;
+use crate::support::command::Output;
+use crate::support::data::WorkTable;
+use crate::support::database::TestDatabase;
+use crate::support::message::Message;
+use crate::support::screens::Screens;
+use crate::support::worker::Worker;
+
+on_era_e!(quick: a_replaced_dead_letter_never_runs_its_message_again);
+on_era_e!(
+    a_replaced_dead_letter_counts_as_closed,
+    a_replaced_dead_letter_does_not_hide_that_its_message_ran,
+    show_says_what_became_of_the_newer_dead_letter,
+    a_replaced_dead_letter_that_an_operator_holds_again_is_on_hold,
+);
+
+struct TwoDeaths {
+    replaced: Uuid,
+    successor: Uuid,
+}
+
+async fn die(worker: &mut Worker, message: &Message) -> Uuid {
+    let letter = worker.give_up(WorkTable::Outbox, message.id).await;
+    letter.unwrap()
+}
+
+async fn recover(db: &TestDatabase, letter: Uuid) {
+    let sql = format!("SELECT recover_dead_letter('{letter}')");
+    assert!(db.scalar::<bool>(&sql).await);
+}
+
+async fn die_twice(db: &TestDatabase, worker: &mut Worker, message: &Message) -> TwoDeaths {
+    message.send(db).await;
+    let replaced = die(worker, message).await;
+    recover(db, replaced).await;
+
+    TwoDeaths {
+        replaced,
+        successor: die(worker, message).await,
+    }
+}
+
+/// The message runs from `letter`, and a week later maintenance deletes that dead letter.
+async fn run_and_expire(db: &TestDatabase, letter: Uuid, message: &Message) {
+    recover(db, letter).await;
+    db.execute(&format!(
+        "SELECT complete_outbox_published('{{{}}}');
+         UPDATE wh_dead_letters
+            SET recovered_at = now() - interval '8 days', dead_lettered_at = now() - interval '8 days'
+          WHERE recovery_status = 3;
+         SELECT perform_maintenance()",
+        message.id
+    ))
+    .await;
+
+    let remaining =
+        format!("SELECT count(*) FROM wh_dead_letters WHERE dead_letter_id = '{letter}'");
+    assert_eq!(db.scalar::<i64>(&remaining).await, 0);
+}
+
+fn change(db: &TestDatabase, command: &str) -> Output {
+    let line = format!("{command} --reason r --yes -o json");
+    run(db, &line.split(' ').collect::<Vec<_>>())
+}
+
+fn list(db: &TestDatabase, status: &str) -> Vec<Uuid> {
+    let listed = run(db, &["dlq", "list", "--status", status, "-o", "ids"]).expect_status(0);
+    listed
+        .stdout
+        .lines()
+        .map(|id| id.parse().unwrap())
+        .collect()
+}
+
+async fn a_replaced_dead_letter_counts_as_closed(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [message] = Message::events();
+    let TwoDeaths { replaced, .. } = die_twice(&db, &mut worker, &message).await;
+
+    assert_eq!(list(&db, "replaced"), [replaced]);
+    assert!(list(&db, "on-hold").is_empty());
+    // The released values keep selecting by the stored columns.
+    assert_eq!(list(&db, "held-by-operator"), [replaced]);
+    assert_eq!(list(&db, "held"), [replaced]);
+
+    for command in ["overview", "report"] {
+        let shown = run(&db, &[command]).stdout.to_lowercase();
+        assert!(!shown.contains("on hold"), "{shown}");
+    }
+    Screens::new().add(&run(&db, &["dlq", "list"]));
+}
+
+async fn a_replaced_dead_letter_never_runs_its_message_again(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [first, second] = Message::events();
+    let deaths = die_twice(&db, &mut worker, &first).await;
+    run_and_expire(&db, deaths.successor, &first).await;
+
+    for command in [
+        "replay --all --again --override-disposition",
+        "dlq retry-by-service --all --again --override-disposition",
+        "dlq unhold --all --again --override-disposition",
+    ] {
+        let unchanged = change(&db, command).expect_status(0);
+        assert_eq!(unchanged.json()["summary"]["done"], 0, "{command}");
+    }
+
+    // It is no earlier dead letter of its stream either.
+    second.send(&db).await;
+    let later = die(&mut worker, &second).await;
+    change(&db, &format!("replay {later}")).expect_status(0);
+    assert_eq!(worker.claim(WorkTable::Outbox).await, [second.id]);
+
+    change(&db, "dlq give-up --status replaced").expect_status(0);
+    assert_eq!(list(&db, "given-up"), [deaths.replaced]);
+}
+
+async fn a_replaced_dead_letter_does_not_hide_that_its_message_ran(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [first, second] = Message::events();
+    first.send(&db).await;
+    let earlier = die(&mut worker, &first).await;
+    let deaths = die_twice(&db, &mut worker, &second).await;
+    run_and_expire(&db, deaths.successor, &second).await;
+
+    let refused = change(&db, &format!("replay {earlier}")).expect_status(6);
+
+    assert_eq!(data_rows(&refused)[0]["code"], "out-of-order");
+}
+
+async fn show_says_what_became_of_the_newer_dead_letter(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let mut screens = Screens::new();
+    let mut show = |deaths: &TwoDeaths| {
+        let shown = run(&db, &["dlq", "show", &deaths.replaced.to_string()]).expect_status(0);
+        screens.add_part(&shown, "state", shown.stdout.lines().nth(1).unwrap());
+    };
+
+    let [message] = Message::events();
+    let deaths = die_twice(&db, &mut worker, &message).await;
+    show(&deaths);
+    run_and_expire(&db, deaths.successor, &message).await;
+    show(&deaths);
+
+    let [message] = Message::events();
+    let deaths = die_twice(&db, &mut worker, &message).await;
+    change(&db, &format!("dlq give-up {}", deaths.successor)).expect_status(0);
+    change(&db, &format!("dlq purge {}", deaths.successor)).expect_status(0);
+    show(&deaths);
+}
+
+async fn a_replaced_dead_letter_that_an_operator_holds_again_is_on_hold(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [message] = Message::events();
+    let TwoDeaths {
+        replaced,
+        successor,
+    } = die_twice(&db, &mut worker, &message).await;
+    db.execute(&format!(
+        "DELETE FROM wh_dead_letters WHERE dead_letter_id = '{successor}'"
+    ))
+    .await;
+
+    change(&db, &format!("dlq unhold {replaced} --again")).expect_status(0);
+    change(&db, &format!("dlq hold {replaced}")).expect_status(0);
+
+    assert_eq!(list(&db, "on-hold"), [replaced]);
+}
