@@ -92,10 +92,11 @@ async fn equal_documents_have_no_differences_however_they_are_written(db: TestDa
         format!("{{\"b\": {long}.0, \"a\": [1e2]}}"),
         format!("{{\"a\": [100.00], \"b\": {long}}}"),
     ];
+    let message = Uuid::now_v7();
     let mut ids = Vec::new();
 
     for body in bodies {
-        let id = db.insert(DeadLetter::outbox()).await;
+        let id = db.insert(DeadLetter::outbox().source(message)).await;
         db.execute(&format!(
             "UPDATE wh_dead_letters SET envelope = jsonb_set(envelope, '{{event_data}}', '{body}') \
              WHERE dead_letter_id = '{id}'"
@@ -122,8 +123,10 @@ async fn equal_documents_have_no_differences_however_they_are_written(db: TestDa
 }
 
 async fn a_secret_that_changed_is_reported_and_not_shown(db: TestDatabase) {
+    let message = Uuid::now_v7();
     let with_secret = |secret: &str| {
         DeadLetter::outbox()
+            .source(message)
             .body(json!({"user": {"password": secret, "name": "Ann"}, "card": {"number": secret}}))
     };
     let ids = [

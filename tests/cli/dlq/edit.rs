@@ -140,6 +140,8 @@ fn compare_with_replay(mut edited: Value, replayed: &Value, time: &str) -> Vec<S
     }
 
     // An edit creates a new message, so its row is not linked to the old dead letter.
+    assert_eq!(edited["metadata"]["MessageId"], edited["message_id"]);
+    edited["metadata"]["MessageId"] = replayed["message_id"].clone();
     let ignored = [time, "recovered_from_dead_letter_id", "chain_emitted_at"];
     let mut differences = differing_columns(&edited, replayed);
     differences.retain(|name| !ignored.contains(&name.as_str()));

@@ -5,7 +5,7 @@ use uuid::Uuid;
 
 use super::{data_rows, run};
 use crate::support::command::Output;
-use crate::support::data::{DeadLetter, GENERATION, MESSAGE_TYPE};
+use crate::support::data::{DeadLetter, GENERATION, STORED_TYPE};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::time;
@@ -40,7 +40,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     let stream = stream.to_string();
     for (by, first, second) in [
         ("reason", "throttled", "reason-42"),
-        ("type", MESSAGE_TYPE, "Other, Other"),
+        ("type", STORED_TYPE, "Other, Other"),
         ("status", "pending", "recovered"),
         ("generation", GENERATION, "9.9.9"),
         ("stream", &stream, ""),

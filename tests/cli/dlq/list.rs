@@ -139,7 +139,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
         &["--table", "inbox"],
         &["--failure-reason", "max-attempts-exceeded"],
         &["--generation", GENERATION],
-        &["--where", "payload.orderId=4711"],
+        &["--where", "payload.OrderId=4711"],
     ] {
         assert_eq!(list_ids(&db, filter), [other], "{filter:?}");
     }

@@ -74,7 +74,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
         .stdout;
     assert!(
         table.contains(
-            "\nError:\n  System.TimeoutException: the broker did not answer\n     at Shop"
+            "\nError:\n  TimeoutException: the broker did not answer\n"
         ),
         "{table}"
     );

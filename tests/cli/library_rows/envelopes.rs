@@ -14,6 +14,7 @@ use crate::{on_eras, on_newer_eras, on_two_eras};
 on_newer_eras!(quick: an_offloaded_message_is_not_requeued);
 on_two_eras!(
     a_message_links_to_the_trace_in_its_hops,
+    a_difference_is_not_repeated_for_each_copy_of_the_envelope,
     the_correlation_id_in_the_hops_joins_a_journey,
 );
 on_eras!([C, D] an_occurrence_is_found_and_edited_by_its_payload);
@@ -100,11 +101,15 @@ async fn the_correlation_id_in_the_hops_joins_a_journey(db: TestDatabase) {
 
 async fn an_occurrence_is_found_and_edited_by_its_payload(db: TestDatabase) {
     let message = Uuid::now_v7();
-    let body = json!({"id": message, "Payload": {"OrderNumber": "SO-1041"}, "hops": []});
+    let payload = json!({"OrderNumber": "SO-1041", "Total": 12.34});
+    let body = json!({"id": message, "Payload": payload, "hops": []});
     let letter = DeadLetter::outbox_without_stream()
         .source(message)
         .body(body);
     let id = db.insert(letter).await;
+
+    let totals = run(&db, &["report", "--amount", "payload.Total"]);
+    totals.assert_stdout_contains("12.34");
 
     let filter = ["dlq", "list", "--where", "payload.OrderNumber=SO-1041"];
     assert_eq!(field(&db, &filter, "dead_letter_id"), [json!(id)]);
@@ -124,5 +129,17 @@ async fn an_occurrence_is_found_and_edited_by_its_payload(db: TestDatabase) {
     assert_eq!(
         sent,
         json!({"id": null, "Payload": {"OrderNumber": "SO-1042"}, "hops": []})
+    );
+}
+
+async fn a_difference_is_not_repeated_for_each_copy_of_the_envelope(db: TestDatabase) {
+    let left = db.insert(DeadLetter::outbox()).await.to_string();
+    let right = db.insert(DeadLetter::outbox()).await.to_string();
+    let diff = ["dlq", "diff", &left, &right];
+
+    run(&db, &diff).assert_stdout_contains("There is 1 difference");
+    assert_eq!(
+        field(&db, &diff, "path"),
+        ["body.id", "metadata.MessageId", "own_metadata.MessageId"]
     );
 }

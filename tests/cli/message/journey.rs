@@ -136,16 +136,18 @@ async fn a_correlation_id_leads_from_the_origin_to_the_dead_letter() {
 #[ignore = "full suite"]
 async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
     let shop = Shop::new(Era::A, Era::D).await;
-    let traced = |span: u32| {
+    let traced = |row: Row, span: u32| {
         let traceparent = format!("00-{}-{span:016}-01", "ab".repeat(16));
-        json!({"correlationId": Uuid::nil(), "traceparent": traceparent})
+        let hops = json!([{"co": Uuid::nil(), "tp": traceparent}]);
+        row.metadata(json!({"Hops": hops}))
+            .body(json!({"p": {}, "h": hops}))
     };
     let id = shop
         .a
-        .insert(Row::outbox().at("-2m").metadata(traced(1)))
+        .insert(traced(Row::outbox().at("-2m"), 1))
         .await;
     shop.b
-        .insert(Row::inbox().at("-1m").metadata(traced(2)).failed("boom"))
+        .insert(traced(Row::inbox().at("-1m"), 2).failed("boom"))
         .await;
 
     let journey = shop.journey(id);

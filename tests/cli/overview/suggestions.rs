@@ -102,7 +102,8 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
 
     run(
         &demo,
-        "replay --verdict retry --status undecided --reason r --yes",
+        "replay --verdict retry --status undecided --max-incarnations 3 --allow-unknown-order \
+         --max-items 500 --reason r --yes",
     )
     .expect_status(3);
     assert!(!run(&demo, groups).stderr.contains("--verdict retry"));

@@ -16,7 +16,8 @@ use crate::{on_eras, on_every_era_and_e};
 
 /// The type of an envelope around the message type of the test data.
 pub const ENVELOPE_TYPE: &str = "Whizbang.Core.Observability.MessageEnvelope`1\
-    [[Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts]], Whizbang.Core";
+    [[Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts, Version=1.0.0.0, \
+    Culture=neutral, PublicKeyToken=null]], Whizbang.Core";
 
 on_every_era_and_e!(
     quick:

@@ -315,7 +315,7 @@ async fn a_preview_follows_a_stream_from_one_batch_to_the_next() {
 async fn an_item_that_the_server_refuses_keeps_its_followers_back() {
     let db = TestDatabase::new(Era::C).await;
     let [first, second, third] = insert_dead_lettered_stream(&db).await;
-    db.execute("ALTER TABLE wh_outbox ADD CHECK (event_data #>> '{p,n}' <> '2')")
+    db.execute("ALTER TABLE wh_outbox ADD CHECK (event_data #>> '{p,Number}' <> '2')")
         .await;
 
     let report = replay_command(&db, &[third, second, first], &[])

@@ -180,22 +180,24 @@ async fn messages_are_found_by_their_metadata() {
     )
     .await;
 
-    let metadata = |id: &str| json!({"saga": {"id": id}});
     let row = |id: &str| {
         WorkTable::Outbox
             .row()
-            .stream(uuid::Uuid::now_v7())
-            .metadata(metadata(id))
+            .message("RefundRequested", json!({"SagaId": id}))
+            .metadata(json!({"Hops": [{"md": {"Saga": id}}]}))
     };
     let found = db.insert(row("R-1")).await;
     db.insert(row("R-2")).await;
 
-    let config = format!("{CONFIG}messages = \"metadata.saga.id\"\n");
-    let shown =
-        rows(&saga_with(&db, &config, &["show", "R-1", "-o", "json"]).expect_status(0)).remove(0);
-    let entries = shown["timeline"].as_array().unwrap();
-    assert_eq!(entries.len(), 1, "{shown:#}");
-    assert_eq!(entries[0]["message_id"], json!(found));
+    for path in ["payload.SagaId", "metadata.Hops[0].md.Saga"] {
+        let config = format!("{CONFIG}messages = \"{path}\"\n");
+        let output = saga_with(&db, &config, &["show", "R-1", "-o", "json"]).expect_status(0);
+
+        let shown = rows(&output).remove(0);
+        let entries = shown["timeline"].as_array().unwrap();
+        assert_eq!(entries.len(), 1, "{shown:#}");
+        assert_eq!(entries[0]["message_id"], json!(found));
+    }
 }
 
 #[tokio::test]

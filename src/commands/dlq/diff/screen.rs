@@ -6,8 +6,19 @@ use crate::base::json_diff::JsonDifference;
 use crate::base::json_path::format_path;
 use crate::output::format::{Entry, Screen, Text, Tone};
 
+/// The parts of a dead letter that only repeat another part, each with that part (facts §15.3).
+const COPIES: [(&[&str], &[&str]); 3] = [
+    (&["own_metadata"], &["metadata"]),
+    (&["metadata", "Hops"], &["body", "h"]),
+    (&["metadata", "MessageId"], &["body", "id"]),
+];
+
 /// `left` and `right` name the sides, as in `dead letter ID`.
-pub(super) fn draw(left: &str, right: &str, differences: &[JsonDifference]) -> Screen {
+pub(super) fn draw(left: &str, right: &str, all_differences: &[JsonDifference]) -> Screen {
+    let differences: Vec<&JsonDifference> = all_differences
+        .iter()
+        .filter(|difference| !is_repetition(difference, all_differences))
+        .collect();
     if differences.is_empty() {
         return Screen::with_headline(format!(
             "There are no differences between {left} and {right}."
@@ -38,4 +49,21 @@ pub(super) fn draw(left: &str, right: &str, differences: &[JsonDifference]) -> S
 
 fn side_entry(sign: &str, value: Option<&Value>, tone: Tone) -> Option<Entry> {
     Some(Entry::new(Text::from(sign).toned(tone)).cell(Text::data(value?).toned(tone)))
+}
+
+/// Whether the same difference is also listed for the part that this one is a copy of.
+fn is_repetition(difference: &JsonDifference, all: &[JsonDifference]) -> bool {
+    let path: Vec<&str> = difference.path.iter().map(String::as_str).collect();
+
+    COPIES.iter().any(|&(copy, original)| {
+        let Some(rest) = path.strip_prefix(copy) else {
+            return false;
+        };
+        let original_path = [original, rest].concat();
+        all.iter().any(|other| {
+            other.path == original_path
+                && other.left == difference.left
+                && other.right == difference.right
+        })
+    })
 }
