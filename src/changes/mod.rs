@@ -122,6 +122,22 @@ pub trait Verb {
         on_locked: OnLocked,
     ) -> Result<Locks>;
 
+    /// Keeps workers out of the streams that the ready items return to, and objects to the items
+    /// that a worker has overtaken since they were planned.
+    async fn hold_streams(
+        &self,
+        _tx: &mut AuditedTx<'_>,
+        _planned: &mut [PlannedItem<Self::Facts>],
+        _overrides: &[&'static str],
+    ) -> Result<()> {
+        Ok(())
+    }
+
+    /// The outcome of a ready item, for a dry run that can't try the change.
+    fn predict(&self, item: &PlannedItem<Self::Facts>) -> ItemOutcome {
+        done(item, item.effect.clone(), Value::Null)
+    }
+
     /// Changes each row if it is still in the expected state, and saves a copy of the original.
     ///
     /// Each item comes with its ordinal in the audit log. Returns one outcome for each item, in

@@ -186,7 +186,7 @@ async fn run_round(
     should_stop: &impl Fn() -> bool,
     tally: &mut WorkerTally,
 ) -> sqlx::Result<()> {
-    worker.recover_due(BATCH_SIZE).await?;
+    worker.scan(BATCH_SIZE).await?;
     for table in WorkTable::ALL {
         if should_stop() {
             break;

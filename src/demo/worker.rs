@@ -9,6 +9,8 @@ use sqlx::postgres::PgConnection;
 use sqlx::{Result, Row as _};
 use uuid::Uuid;
 
+use crate::domain::failure_reason::FailureReason;
+use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step};
 use crate::domain::tables::WorkTable;
 use crate::store::service::schema::whizbang_schema::SchemaShape;
 
@@ -323,14 +325,37 @@ impl Worker {
             .await
     }
 
-    /// Runs the service's recovery. Returns each due dead letter and whether its message was
-    /// restored.
+    /// Runs the service's scan (facts §16.2). It holds or gives up the due dead letters that have
+    /// no retries left, whatever their state, and recovers the others.
+    pub async fn scan(&mut self, limit: i32) -> Result<()> {
+        let due: Vec<(Uuid, i32, i32)> = sqlx::query_as(
+            "SELECT dead_letter_id, failure_reason, recovery_attempts
+               FROM fetch_dead_letters_due(now(), $1)",
+        )
+        .bind(limit)
+        .fetch_all(&mut self.connection)
+        .await?;
+
+        for (id, reason, attempts) in due {
+            let sql = match next_step(FailureReason::from_i32(reason), attempts) {
+                PolicyStep::Recover { .. } => self.recovery_sql(),
+                PolicyStep::End { policy } if policy.end_state == RecoveryEndState::Held => {
+                    "SELECT mark_dead_letter_holding($1)"
+                }
+                PolicyStep::End { .. } => "SELECT mark_dead_letter_permanently_failed($1)",
+            };
+            sqlx::query(sql)
+                .bind(id)
+                .execute(&mut self.connection)
+                .await?;
+        }
+
+        self.ring_doorbells().await
+    }
+
+    /// Like [`scan`](Self::scan), for a service that allows any number of retries. Returns each due
+    /// dead letter and whether its message was restored.
     pub async fn recover_due(&mut self, limit: i32) -> Result<Vec<(Uuid, bool)>> {
-        let sql = if self.shape >= SchemaShape::E {
-            RECOVER_SINCE_ERA_E
-        } else {
-            "SELECT recover_dead_letter($1)"
-        };
         let due: Vec<Uuid> =
             sqlx::query_scalar("SELECT dead_letter_id FROM fetch_dead_letters_due(now(), $1)")
                 .bind(limit)
@@ -339,19 +364,31 @@ impl Worker {
 
         let mut recovered = Vec::new();
         for id in due {
-            let restored: Option<bool> = sqlx::query_scalar(sql)
+            let restored: Option<bool> = sqlx::query_scalar(self.recovery_sql())
                 .bind(id)
                 .fetch_one(&mut self.connection)
                 .await?;
             recovered.push((id, restored == Some(true)));
         }
 
+        self.ring_doorbells().await?;
+        Ok(recovered)
+    }
+
+    fn recovery_sql(&self) -> &'static str {
+        if self.shape >= SchemaShape::E {
+            RECOVER_SINCE_ERA_E
+        } else {
+            "SELECT recover_dead_letter($1)"
+        }
+    }
+
+    async fn ring_doorbells(&mut self) -> Result<()> {
         if self.shape >= SchemaShape::D {
             sqlx::query("SELECT ring_doorbells()")
                 .execute(&mut self.connection)
                 .await?;
         }
-
-        Ok(recovered)
+        Ok(())
     }
 }

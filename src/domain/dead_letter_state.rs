@@ -27,7 +27,7 @@ impl DeadLetter {
 
         match self.next_recovery(rules) {
             NextRecovery::Service(at) if has_retries_left => DeadLetterState::WillBeRetried(at),
-            NextRecovery::Held if self.replaced_by.is_some() => DeadLetterState::Replaced,
+            _ if self.replaced_by.is_some() => DeadLetterState::Replaced,
             NextRecovery::Held => DeadLetterState::OnHold,
             NextRecovery::InQueue | NextRecovery::Done => DeadLetterState::Requeued,
             NextRecovery::GivenUp => DeadLetterState::GivenUp,

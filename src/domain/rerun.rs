@@ -4,6 +4,7 @@
 use uuid::Uuid;
 
 use super::change::Objection;
+use super::failure_reason::FailureReason;
 use super::replay::order::LaterRan;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
@@ -15,6 +16,15 @@ pub const AGAIN: &str = "--again";
 pub const ALLOW_OUT_OF_ORDER: &str = "--allow-out-of-order";
 /// The flag that allows a replay if nothing shows whether newer messages have run.
 pub const ALLOW_UNKNOWN_ORDER: &str = "--allow-unknown-order";
+
+/// The failure reasons of messages that were never stored, so that their events are not in the
+/// event store (facts §6.34).
+pub const NEVER_STORED_REASONS: [FailureReason; 4] = [
+    FailureReason::MIXED_STREAM_REFUSED,
+    FailureReason::OUTBOX_STORE_FAILED,
+    FailureReason::STREAM_SEALED,
+    FailureReason::STREAM_ARCHIVED,
+];
 
 /// How the message becomes runnable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,6 +58,8 @@ pub struct RerunEvidence {
     pub offloaded_to: Option<String>,
     /// The message was dead-lettered to wait for its stream to be restored from the archive.
     pub awaits_restore: bool,
+    /// The reason of the message's dead letter, if it has one.
+    pub failure_reason: Option<FailureReason>,
 }
 
 /// The lifecycle of a stream (facts §1.17).
@@ -59,6 +71,8 @@ pub struct StreamLifecycle {
     /// that.
     pub archived: Option<bool>,
     pub restore: Option<StreamRestore>,
+    /// Events were truncated from the stream, or moved to the archive.
+    pub has_lost_events: bool,
 }
 
 /// The record that an operator erased a stream with the library's own tool.
@@ -96,6 +110,7 @@ pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection>
     } else {
         offloaded_body_objection(evidence)
             .or_else(|| closed_stream_objection(evidence))
+            .or_else(|| removed_event_objection(evidence))
             .or_else(|| missing_body_objection(evidence))
     };
 
@@ -179,6 +194,21 @@ fn closed_stream_objection(evidence: &RerunEvidence) -> Option<Objection> {
     }
 
     Some(archived_stream_objection(stream))
+}
+
+/// Objects if the event was stored, and has since been truncated or archived. The service knows an
+/// event only from the event store, so it would append this one again (facts §16.4).
+fn removed_event_objection(evidence: &RerunEvidence) -> Option<Objection> {
+    let was_stored = evidence.table == Some(WorkTable::Outbox)
+        && evidence.is_event
+        && !evidence.awaits_restore
+        && !NEVER_STORED_REASONS.contains(&evidence.failure_reason?);
+
+    (was_stored && !evidence.is_stored && evidence.stream.has_lost_events).then(|| {
+        let message = "its event was truncated or archived from its stream, and the service would \
+                       append it a second time";
+        Objection::new("event-removed", message)
+    })
 }
 
 fn archived_stream_objection(stream: &StreamLifecycle) -> Objection {

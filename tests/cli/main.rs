@@ -33,6 +33,7 @@ mod report;
 mod retry;
 mod runbook;
 mod runner;
+mod running_service;
 mod saga;
 mod stream;
 #[allow(dead_code)]

@@ -28,8 +28,8 @@ const REVOKE_EXECUTE: &str = r"DO $$ DECLARE name text; BEGIN
     END LOOP;
 END $$";
 
-/// Makes the functions of any era write the same contents as the library's.
-const ROW_CONTENTS: &str = include_str!("../../migrations/whizbang/37_row_contents.sql");
+/// Makes the functions of any era write and lock what the library's do.
+const CORRECTIONS: &str = include_str!("../../migrations/whizbang/37_corrections.sql");
 
 /// Builds the template of `era`, with the operator's grants, if necessary. Returns its name.
 pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era) -> String {
@@ -194,8 +194,8 @@ async fn create_era_schema(connection: &mut PgConnection, era: Era) {
         execute_file(connection, &era_fixture).await;
     }
 
-    if era.shape() < SchemaShape::RealContents {
-        execute(connection, ROW_CONTENTS).await;
+    if era.shape() < SchemaShape::Corrected {
+        execute(connection, CORRECTIONS).await;
     }
 
     migrate::apply(connection).await.unwrap();
@@ -211,7 +211,7 @@ async fn create_era_schema(connection: &mut PgConnection, era: Era) {
 
 /// The SQL that a deploy runs to upgrade a service between two shapes.
 pub fn upgrade_sql(from: SchemaShape, to: SchemaShape) -> String {
-    let corrections = (to < SchemaShape::RealContents).then_some(ROW_CONTENTS);
+    let corrections = (to < SchemaShape::Corrected).then_some(CORRECTIONS);
     files_between(Some(from), to)
         .map(|(_, text)| text)
         .chain(corrections)

@@ -41,6 +41,7 @@ pub async fn change<V: Verb>(
     let lapsed = LapsedObjections::take_from(&mut planned, overrides, &BTreeSet::new());
     object_to_left_out(&mut planned, overrides, terms.left_out);
     object_to_missing_locks(verb, &mut planned, overrides, &locks.rows);
+    verb.hold_streams(tx, &mut planned, overrides).await?;
     let mut deferred = locks::hold_back_followers(&mut planned);
     lapsed.reinstate(&mut planned, overrides);
     if on_locked != OnLocked::Defer {
@@ -135,6 +136,10 @@ async fn apply_ready<V: Verb>(
     if ready.is_empty() {
         return Ok(Vec::new());
     }
+    if tx.is_prediction() {
+        return Ok(ready.iter().map(|(_, item)| verb.predict(item)).collect());
+    }
+
     if let Ok(outcomes) = tx
         .try_in_savepoint(async |tx| apply_and_observe(tx, verb, ready).await)
         .await?

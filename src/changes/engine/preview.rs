@@ -1,5 +1,7 @@
 //! Previews a change and its requirements, for `--dry-run` and `--plan-only`.
 
+use std::cell::Cell;
+
 use super::ChangeRun;
 use super::agreement::Consent;
 use super::bulk::pace::SUGGESTED_CANARY;
@@ -118,13 +120,22 @@ impl ChangeRun<'_> {
     /// Makes the whole change and rolls it back. A required approval is skipped, to show what would
     /// follow it.
     async fn run_trial(&self, context: &mut Context<'_>) -> Result<TrialRun> {
-        let first_attempt = self.attempt_trial(context, ApprovalMode::Enforced).await;
-        if !matches!(first_attempt, Ok(TxResult::NeedsApprover(_))) {
-            return TrialRun::from_attempt(first_attempt);
+        let is_prediction = Cell::new(false);
+        let mut attempt = self
+            .attempt_trial(context, ApprovalMode::Enforced, &is_prediction)
+            .await;
+        let needs_approver = matches!(attempt, Ok(TxResult::NeedsApprover(_)));
+        if needs_approver {
+            attempt = self
+                .attempt_trial(context, ApprovalMode::Bypassed, &is_prediction)
+                .await;
         }
-        let mut trial =
-            TrialRun::from_attempt(self.attempt_trial(context, ApprovalMode::Bypassed).await)?;
-        trial.needs_approver = true;
+
+        let mut trial = TrialRun::from_attempt(attempt)?;
+        trial.needs_approver = needs_approver;
+        if is_prediction.get() {
+            trial.not_tried = Some(trial::NotTried::RowsClaimable);
+        }
         Ok(trial)
     }
 
@@ -132,6 +143,7 @@ impl ChangeRun<'_> {
         &self,
         context: &mut Context<'_>,
         approval_mode: ApprovalMode,
+        is_prediction: &Cell<bool>,
     ) -> Result<TxResult<trial::NotTried>> {
         let consent = Consent::without_preview(self.verb);
         let attempt = async |tx: &mut AuditedTx<'_>| {
@@ -147,8 +159,11 @@ impl ChangeRun<'_> {
                 Some(ids) => (vec![MemberClaim::from_ids(ids)], OnLocked::Wait),
                 None => (take_all(tx).await?, OnLocked::Defer),
             };
-            self.change_claims(tx, claims, on_locked, &consent, approval_mode)
-                .await
+            let decision = self
+                .change_claims(tx, claims, on_locked, &consent, approval_mode)
+                .await;
+            is_prediction.set(tx.is_prediction());
+            decision
         };
 
         context

@@ -1,5 +1,8 @@
 //! The trial of a dry run, which makes the real change and rolls it back. Nothing else shows how
 //! the server would respond.
+//!
+//! If the change would lock a row that a worker could claim, the trial only predicts the outcomes,
+//! and asks the database whether they would need approval.
 
 use std::collections::BTreeMap;
 
@@ -11,8 +14,8 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::output::terminal::Console;
 use crate::store::TxResult;
 
-/// The largest number of items in a trial. Workers skip the rows that a trial locks, so it must
-/// stay small.
+/// The largest number of items in a trial. Other changes wait for the rows that a trial locks, so
+/// it must stay small.
 pub(super) const MAX_ITEMS: usize = 500;
 
 /// Why a change was not tried.
@@ -21,13 +24,14 @@ pub(super) enum NotTried {
     #[default]
     RowsLocked,
     TooMany,
+    RowsClaimable,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct TrialRun {
     /// The outcomes by id. Empty if the change was not tried, or was refused as a whole.
     outcomes: BTreeMap<String, ItemOutcome>,
-    not_tried: Option<NotTried>,
+    pub not_tried: Option<NotTried>,
     /// Why the change would be refused as a whole.
     refusal: Option<Error>,
     /// Whether the change needs approval.
@@ -72,6 +76,7 @@ impl TrialRun {
             let reason = match reason {
                 NotTried::RowsLocked => "some rows are locked by other sessions",
                 NotTried::TooMany => "a trial run on this many rows would block the workers",
+                NotTried::RowsClaimable => "a trial run would lock rows that are ready to run",
             };
             console.note(&format!(
                 "This dry run shows only the plan, because {reason}."

@@ -24,11 +24,12 @@ FROM (VALUES (173, 'wh_inbox', 'unreadable', 1), (174, 'wh_inbox', 'unreadable',
              (199, 'wh_outbox', 'slow publish', 10))
     AS old (n, source_table, cause, attempts) JOIN orders AS o USING (n);
 
--- Recent dead letters use the order's last event. Older ones use an event from the middle.
+-- Recent dead letters and the campaign's use the order's last event. The others use an event from the middle.
 ALTER TABLE death ADD message_id uuid, ADD dead_letter_id uuid, ADD worker uuid;
 UPDATE death AS d
 SET message_id = CASE d.source_table
-        WHEN 'wh_outbox' THEN (SELECT event_id FROM events AS e WHERE e.n = d.n AND e.v = CASE WHEN d.n <= 172 THEN 12 ELSE 6 END)
+        WHEN 'wh_outbox' THEN (SELECT event_id FROM events AS e WHERE e.n = d.n AND e.v = CASE
+            WHEN d.n <= 172 OR d.cause = 'slow publish' THEN 12 ELSE 6 END)
         WHEN 'wh_perspective_events' THEN (SELECT pg_temp.id_at(at, 'CustomerTimelineProjection' || event_id) FROM events AS e WHERE e.n = d.n AND e.v = 12)
         ELSE (SELECT message_id FROM arrival AS a WHERE a.n = d.n AND a.j = CASE
             WHEN d.n <= 172 THEN 7 WHEN d.cause IN ('card declined', 'provider busy', 'unreadable') THEN 1 ELSE 3 END) END,

@@ -21,7 +21,6 @@ SELECT pg_temp.die(second_letter, second_death, 'wh_outbox', message_id, 10, 'br
 FROM lost ORDER BY at;
 
 -- The message has had the one retry that reason 5 allows, so the next scan holds it.
-UPDATE wh_dead_letters SET recovery_attempts = 1 FROM lost WHERE dead_letter_id = second_letter;
 SELECT mark_dead_letter_holding(second_letter) FROM lost;
 
 SELECT ring_doorbells();

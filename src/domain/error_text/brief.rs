@@ -1,7 +1,7 @@
 //! Rewords an error for a list, so that it begins with what tells it apart from its neighbours.
 //!
-//! A narrow terminal has room for about 30 characters, and the standard messages of HTTP, AMQP and
-//! gRPC clients are all alike for longer than that.
+//! A narrow terminal has room for about 30 characters, and the standard messages of HTTP, AMQP,
+//! gRPC and Service Bus clients are all alike for longer than that.
 
 use super::{ExceptionChain, join_type_and_message, simple_name};
 
@@ -14,6 +14,7 @@ pub(super) fn describe(chain: &ExceptionChain<'_>, message: &str) -> String {
     let reworded = http_status(message)
         .or_else(|| amqp_reply(message))
         .or_else(|| grpc_status(message))
+        .or_else(|| service_bus_reason(chain, message))
         .or_else(|| null_reference(chain));
     reworded.unwrap_or_else(|| match cause.type_name.map(simple_name) {
         Some(name) if !message.is_empty() => {
@@ -56,6 +57,19 @@ fn grpc_status(message: &str) -> Option<String> {
         "" => format!("gRPC {code}"),
         detail => format!("gRPC {code}: {detail}"),
     })
+}
+
+/// The client appends the reason in parentheses, and sometimes a sentence with a link.
+fn service_bus_reason(chain: &ExceptionChain<'_>, message: &str) -> Option<String> {
+    if !chain.cause().is("ServiceBusException") {
+        return None;
+    }
+
+    let (explanation, rest) = message.rsplit_once(" (")?;
+    let (reason, _) = rest.split_once(')')?;
+    let is_name = reason.starts_with(|c: char| c.is_ascii_uppercase())
+        && reason.chars().all(|c| c.is_ascii_alphabetic());
+    is_name.then(|| format!("{reason}: {explanation}"))
 }
 
 /// The message of this exception is always the same, so only its place tells it apart.
@@ -108,6 +122,14 @@ mod tests {
                 "System.NullReferenceException: Object reference not set.\n   at \
                  Shop.PayReceptor.HandleAsync(Pay message)",
                 "NullReference in PayReceptor.HandleAsync",
+            ),
+            (
+                "ServiceBusException: The lock has expired. (MessageLockLost). See the guide.",
+                "MessageLockLost: The lock has expired.",
+            ),
+            (
+                "ServiceBusException: Too large (id 7).",
+                "ServiceBus: Too large (id 7).",
             ),
             ("Shop.StockException: none left", "Stock: none left"),
             ("System.Exception: none left", "Exception: none left"),

@@ -79,6 +79,8 @@ pub enum RequeueTime {
     AtNextScan,
     /// At a random time that the service picks for each message.
     AtRandom,
+    /// The message has no retries left, so the scan passes over it and takes the next one.
+    Never,
 }
 
 /// The ids of the dead letters in a change, each with the time at which it is requeued.
@@ -149,6 +151,12 @@ impl DeadLetterQueues {
                 requeue != RequeueTime::Now && nearest.failed_before(letter)
             }
             Some(RequeueTime::AtRandom) => false,
+            Some(RequeueTime::Never) if requeue == RequeueTime::Never => true,
+            Some(RequeueTime::Never) => {
+                let replay = command!("replay --stream {}", letter.queue.stream_id);
+                let advice = format!("the service has no retries left for that one; use {replay}");
+                return Some(overtaking_objection(nearest, &advice));
+            }
         };
         if !is_requeued_first {
             let is_staggered = requeue == RequeueTime::AtRandom && nearest.failed_before(letter);

@@ -14,7 +14,7 @@ use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::policy_for;
-use crate::domain::rerun::{self, AGAIN, ALLOW_OUT_OF_ORDER, RerunRoute};
+use crate::domain::rerun::{self, AGAIN, ALLOW_OUT_OF_ORDER, NEVER_STORED_REASONS, RerunRoute};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::invocation::suggest::command;
@@ -233,15 +233,6 @@ fn was_requeued(facts: &ReplayFacts) -> bool {
 fn may_have_run(facts: &ReplayFacts) -> bool {
     !facts.details.is_in_work_table && facts.evidence.completed != Some(false)
 }
-
-/// The failure reasons of messages that were never stored, so that their events are not in the
-/// event store (facts §6.34).
-const NEVER_STORED_REASONS: [FailureReason; 4] = [
-    FailureReason::MIXED_STREAM_REFUSED,
-    FailureReason::OUTBOX_STORE_FAILED,
-    FailureReason::STREAM_SEALED,
-    FailureReason::STREAM_ARCHIVED,
-];
 
 /// Objects if the message can't be written to its work table.
 fn destination_objections(

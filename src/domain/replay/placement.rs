@@ -27,6 +27,8 @@ pub struct WaitingNeighbours {
     /// The number of other dead letters that had positions between the message and the next waiting
     /// row.
     pub dead_letters_after: i64,
+    /// The number of rows with a greater id that no worker has claimed.
+    pub unclaimed_after: i64,
     /// Rows with equal times are claimed in id order (facts §4, era D).
     pub ties_by_id: bool,
 }

@@ -17,6 +17,7 @@ use crate::store::postgres::failure::{convert_error, needs_approver};
 use crate::store::postgres::session::{Store, TxAccess};
 use crate::store::service::read::require_service;
 use crate::store::service::schema::privileges;
+use crate::store::service::writes::stream_holds::{self, PostponedRows};
 use crate::store::service::writes::wakeups;
 
 /// How many times to ask the server about a lost commit.
@@ -245,6 +246,8 @@ impl Store {
             return Ok(TxEnd::Finished(value));
         }
 
+        let postponed = stream_holds::postpone(&mut tx).await?;
+
         progress.mark_committing();
         tx.read.wait.set_task("commit the change");
         let committed = sqlx::raw_sql("COMMIT")
@@ -264,7 +267,34 @@ impl Store {
         if spec.action.changes_the_service() {
             wakeups::send_queued(&mut tx, timeouts).await;
         }
+
+        // The change is committed, and the rows become due by themselves if this fails.
+        if !postponed.is_empty() && self.resume_streams(spec, &postponed).await.is_err() {
+            let _ = self.rollback().await;
+        }
         Ok(TxEnd::Finished(value))
+    }
+
+    /// Releases the streams that a committed transaction held. This needs no audit record, because
+    /// it leaves their rows as they were before that transaction.
+    async fn resume_streams(
+        &mut self,
+        spec: &OperationSpec,
+        postponed: &PostponedRows,
+    ) -> Result<()> {
+        let schema = self.scope().single_schema()?.map(str::to_owned);
+        let read = self.begin(schema.as_deref(), TxAccess::Write).await?;
+        let mut tx = AuditedTx::new(read, spec, CommitMode::Apply);
+        stream_holds::resume(&mut tx, postponed).await?;
+
+        let committed = sqlx::raw_sql("COMMIT")
+            .execute(&mut *tx.read.connection)
+            .await;
+        self.progress().mark_closed();
+
+        committed
+            .map(drop)
+            .map_err(|error| convert_error("release the streams", error))
     }
 
     /// Records a failed change in a separate transaction.

@@ -1,6 +1,6 @@
 //! The transaction that may change rows, and the description of the change.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Deref, DerefMut};
 
 use serde_json::Value;
@@ -10,6 +10,7 @@ use super::read::ReadTx;
 use super::session::SchemaTrust;
 use super::statement::Statement;
 use crate::domain::change::{Actor, ChangeAction};
+use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 
 /// Whether a transaction's changes are committed.
@@ -68,6 +69,9 @@ pub struct AuditedTx<'c> {
     /// something to commit.
     pub(in crate::store) xid: Option<String>,
     pub(in crate::store) trust: SchemaTrust,
+    /// The rows that are locked only to keep their streams in order.
+    pub(in crate::store) held_rows: BTreeMap<WorkTable, Vec<Uuid>>,
+    pub(in crate::store) is_prediction: bool,
 }
 
 impl<'c> Deref for AuditedTx<'c> {
@@ -103,6 +107,8 @@ impl<'c> AuditedTx<'c> {
             recorded_ordinals: BTreeSet::new(),
             xid: None,
             trust: SchemaTrust::default(),
+            held_rows: BTreeMap::new(),
+            is_prediction: false,
         }
     }
 
@@ -153,6 +159,12 @@ impl<'c> AuditedTx<'c> {
     /// nothing.
     pub fn is_dry_run(&self) -> bool {
         self.mode == CommitMode::DryRun
+    }
+
+    /// Whether this is a dry run that must not try the change, because it would lock rows that a
+    /// worker could claim. It has locked no such row.
+    pub fn is_prediction(&self) -> bool {
+        self.is_prediction
     }
 
     /// Describes what an error in this transaction rolls back. Earlier chunks stay committed.

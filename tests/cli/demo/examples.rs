@@ -27,8 +27,8 @@ const CHANGES: [&str; 3] = ["replay", "dlq hold", "dlq release-cohort"];
 fn examples_of(commands: &[&str]) -> Vec<Vec<String>> {
     examples()
         .filter(|example| commands.contains(&example.command))
+        .filter(|example| !example.line.contains(" ID"))
         .map(|example| shell_words(example.line).split_off(1))
-        .filter(|args| !args.iter().any(|arg| arg == "ID"))
         .collect()
 }
 

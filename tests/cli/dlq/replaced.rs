@@ -93,6 +93,7 @@ async fn a_replaced_dead_letter_counts_as_closed(db: TestDatabase) {
         let shown = run(&db, &[command]).stdout.to_lowercase();
         assert!(!shown.contains("on hold"), "{shown}");
     }
+    run(&db, &["report"]).assert_stdout_contains("2 (2 not recovered)");
     Screens::new().add(&run(&db, &["dlq", "list"]));
 }
 
@@ -119,6 +120,9 @@ async fn a_replaced_dead_letter_never_runs_its_message_again(db: TestDatabase) {
 
     change(&db, "dlq give-up --status replaced").expect_status(0);
     assert_eq!(list(&db, "given-up"), [deaths.replaced]);
+
+    let replay = "replay --status given-up --again --override-disposition --allow-out-of-order";
+    assert_eq!(change(&db, replay).json()["summary"]["done"], 0);
 }
 
 async fn a_replaced_dead_letter_does_not_hide_that_its_message_ran(db: TestDatabase) {
@@ -151,7 +155,7 @@ async fn show_says_what_became_of_the_newer_dead_letter(db: TestDatabase) {
     let [message] = Message::events();
     let deaths = die_twice(&db, &mut worker, &message).await;
     change(&db, &format!("dlq give-up {}", deaths.successor)).expect_status(0);
-    change(&db, &format!("dlq purge {}", deaths.successor)).expect_status(0);
+    change(&db, "dlq purge --status given-up --older-than 0s").expect_status(0);
     show(&deaths);
 }
 

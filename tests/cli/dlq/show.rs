@@ -73,9 +73,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
         .expect_status(0)
         .stdout;
     assert!(
-        table.contains(
-            "\nError:\n  TimeoutException: the broker did not answer\n"
-        ),
+        table.contains("\nError:\n  TimeoutException: the broker did not answer\n"),
         "{table}"
     );
     assert!(

@@ -36,20 +36,20 @@ fn film_incident(screen: &mut TriageScreen) -> Vec<Scene> {
     screen.expect_number("Stuck sagas", Some(10));
     screen.expect_screen("0 a minute");
     screen.select_problem("Dead letters");
-    screen.press("l", "1 of 14");
+    screen.press("l", "1 of 1");
     screen.expect_screen("x give up  Enter messages");
     film(screen, 4.0);
 
-    screen.press("jj", "3 of 14");
+    screen.press("jjj", "4 of 1");
     screen.expect_screen("r replay  p hold");
     film(screen, 3.5);
     screen.press("r", "Enter confirm");
     film(screen, 3.0);
     screen.press("\u{1b}[C", "(•) all 3");
-    screen.press("the payment provider is back", "provider is back");
+    screen.press("the broker has recovered", "has recovered");
     film(screen, 2.5);
     screen.press("\r", "Replayed 3");
-    screen.expect_number("Dead letters", Some(25));
+    screen.expect_number("Dead letters", Some(327));
     screen.expect_screen("x give up  Enter messages");
     film(screen, 3.0);
 

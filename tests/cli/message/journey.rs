@@ -142,10 +142,7 @@ async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
         row.metadata(json!({"Hops": hops}))
             .body(json!({"p": {}, "h": hops}))
     };
-    let id = shop
-        .a
-        .insert(traced(Row::outbox().at("-2m"), 1))
-        .await;
+    let id = shop.a.insert(traced(Row::outbox().at("-2m"), 1)).await;
     shop.b
         .insert(traced(Row::inbox().at("-1m"), 2).failed("boom"))
         .await;

@@ -393,9 +393,9 @@ async fn each_kind_of_stuck_saga_gets_advice_that_can_be_followed() {
     let items = json!([
         {"ItemIdentifier": "a", "State": 2},
         {"ItemIdentifier": "b", "State": 3, "ErrorMessage": "no currency"},
-        {"ItemIdentifier": "c", "State": 1},
+        {"ItemIdentifier": "c", "Status": 1},
     ]);
-    let embedded = insert_variant(&db, json!({"Items": items})).await;
+    let embedded = insert_variant(&db, json!({"PriceLists": items})).await;
 
     for saga in [
         abandoned,

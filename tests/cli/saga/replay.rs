@@ -226,7 +226,7 @@ async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
 
 #[tokio::test]
 #[ignore = "full suite"]
-async fn a_metadata_path_also_identifies_the_saga() {
+async fn a_payload_path_also_identifies_the_saga() {
     let db = database().await;
     db.execute(
         r#"INSERT INTO orders_svc.wh_per_returns (data)
@@ -234,8 +234,9 @@ async fn a_metadata_path_also_identifies_the_saga() {
     )
     .await;
 
-    let config = format!("{CONFIG}messages = \"metadata.returnId\"\n");
-    let letter_of_return = |id: &str| DeadLetter::outbox().metadata(json!({"returnId": id}));
+    let config = format!("{CONFIG}messages = \"payload.ReturnId\"\n");
+    let letter_of_return =
+        |id: &str| DeadLetter::outbox().message("ReturnAccepted", json!({"ReturnId": id}));
     let closed = db.insert(letter_of_return("R-1")).await.to_string();
     let open = db.insert(letter_of_return("R-2")).await.to_string();
     assert_eq!(

@@ -172,7 +172,7 @@ async fn completion_names_the_missing_steps() {
 
 #[tokio::test]
 #[ignore = "full suite"]
-async fn messages_are_found_by_their_metadata() {
+async fn messages_are_found_by_a_path() {
     let db = database().await;
     db.execute(
         r#"INSERT INTO orders_svc.wh_per_returns (data)

@@ -41,14 +41,14 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     screen.decide("Failing messages", "d promote 12", None);
 
     screen.select_problem("Dead letters");
-    screen.press("/CapturePayment\r", "r replay 3");
+    screen.press("/throttled\r", "r replay 3");
     screen.use_offer("r replay 3");
     screen.expect_screen("Enter confirm");
     screen.press("\u{1b}[C", "(•) all 3");
-    screen.confirm("the provider is back");
+    screen.confirm("the broker has recovered");
     screen.press("/\r", "Stuck sagas");
-    screen.expect_number("Dead letters", Some(25));
-    screen.decide("Dead letters", "p hold 25", None);
+    screen.expect_number("Dead letters", Some(327));
+    screen.decide("Dead letters", "p hold 327", None);
 
     screen.select_problem("Stuck sagas");
     screen.press("l", "to see which steps took effect");

@@ -107,8 +107,11 @@ impl DeadLetterRule for HoldVerb {
                 .extend(dead_letters::object_if_given_up(letter));
             // A hold that only reserves the dead letter for an operation can be made permanent.
             if self.is_held(letter) && !reserved.contains(&letter.dead_letter_id) {
-                item.objections
-                    .push(Objection::new("held", "it is already held"));
+                let message = match letter.replaced_by {
+                    Some(successor) => format!("dead letter {successor} has replaced it"),
+                    None => "it is already held".to_owned(),
+                };
+                item.objections.push(Objection::new("held", message));
             }
 
             item.effect = effect.into();
@@ -130,7 +133,12 @@ impl DeadLetterRule for HoldVerb {
         // A deploy or a campaign ends such a hold without any checks, so run them now.
         if self.options.until_deploy {
             self.handover
-                .check(tx, &mut planned, RequeueTime::AtNextScan)
+                .check(
+                    tx,
+                    &mut planned,
+                    RequeueTime::AtNextScan,
+                    RecoveryAttempts::Kept,
+                )
                 .await?;
 
             if !stays_held {

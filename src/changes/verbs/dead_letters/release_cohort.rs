@@ -54,6 +54,7 @@ impl DeadLetterRule for ReleaseCohortVerb {
         mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let seconds = u64::try_from(self.options.stagger_seconds).unwrap_or_default();
+        let rules = tx.capabilities().recovery_rules();
         let period = format_exact(Duration::from_secs(seconds));
 
         for item in &mut planned {
@@ -70,9 +71,9 @@ impl DeadLetterRule for ReleaseCohortVerb {
                 ));
             }
 
-            item.effect =
-                format!("The service requeues it within {period} and resets its retry count.")
-                    .into();
+            let step = RecoveryAttempts::Reset.next_step(rules, letter);
+            item.effect = format!("It becomes due within {period}, with a new retry count.").into();
+            item.effect.push(handover::describe_scan(step));
         }
 
         let requeue_time = if self.options.stagger_seconds > 0 {
@@ -80,7 +81,9 @@ impl DeadLetterRule for ReleaseCohortVerb {
         } else {
             RequeueTime::AtNextScan
         };
-        self.handover.check(tx, &mut planned, requeue_time).await?;
+        self.handover
+            .check(tx, &mut planned, requeue_time, RecoveryAttempts::Reset)
+            .await?;
         handover::warn_about_consequences(
             tx.capabilities().recovery_rules(),
             &mut planned,

@@ -10,7 +10,7 @@ use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAtte
 use crate::changes::verbs::work_rows::retry::RetryOptions;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
-use crate::domain::recovery_policy::policy_for;
+use crate::domain::recovery_policy::{PolicyStep, policy_for};
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
@@ -77,11 +77,16 @@ impl DeadLetterRule for RetryByServiceVerb {
             ));
 
             let reason = letter.failure_reason;
+            let rules = tx.capabilities().recovery_rules();
+            let step = RecoveryAttempts::ResetForInbox.next_step(rules, letter);
             let effect = match at {
                 None if policy_for(reason).max_attempts == 0 => format!(
                     "The service holds it again, because it never retries messages that failed \
                      with {reason}."
                 ),
+                _ if matches!(step, PolicyStep::End { .. }) => {
+                    handover::describe_scan(step).to_owned()
+                }
                 Some(at) => format!(
                     "The service retries it at its first scan after {}.",
                     at.rfc3339()
@@ -89,7 +94,7 @@ impl DeadLetterRule for RetryByServiceVerb {
                 None if live_instance_count == 0 => {
                     "It waits until an instance of the service is running.".to_owned()
                 }
-                None => "The service retries it now.".to_owned(),
+                None => handover::describe_scan(step).to_owned(),
             };
             item.effect = effect.into();
 
@@ -101,7 +106,12 @@ impl DeadLetterRule for RetryByServiceVerb {
         }
 
         self.handover
-            .check(tx, &mut planned, RequeueTime::AtNextScan)
+            .check(
+                tx,
+                &mut planned,
+                RequeueTime::AtNextScan,
+                RecoveryAttempts::ResetForInbox,
+            )
             .await?;
         handover::warn_about_consequences(
             tx.capabilities().recovery_rules(),

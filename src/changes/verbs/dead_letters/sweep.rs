@@ -65,11 +65,17 @@ impl DeadLetterRule for SweepVerb {
                     .push(Objection::new("given-up", "it was given up by an operator"));
             }
 
-            item.effect = "The service retries it at its next scan.".into();
+            let step = RecoveryAttempts::Kept.next_step(tx.capabilities().recovery_rules(), letter);
+            item.effect = handover::describe_scan(step).into();
         }
 
         self.handover
-            .check(tx, &mut planned, RequeueTime::AtNextScan)
+            .check(
+                tx,
+                &mut planned,
+                RequeueTime::AtNextScan,
+                RecoveryAttempts::Kept,
+            )
             .await?;
         handover::warn_about_consequences(
             tx.capabilities().recovery_rules(),

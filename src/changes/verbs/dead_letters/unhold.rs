@@ -10,7 +10,7 @@ use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAtte
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::dead_letter::{NextRecovery, RecoveryRules};
 use crate::domain::no_op::NoOp;
-use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step};
+use crate::domain::recovery_policy::next_step;
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::Disposition;
 use crate::error::Result;
@@ -64,7 +64,11 @@ impl DeadLetterRule for UnholdVerb {
         for item in found {
             let mut item = item.map_facts(|resolved| {
                 let due = due_before_hold.get(&resolved.letter.dead_letter_id);
-                let next_recovery_at = due.copied().flatten().filter(|time| *time > now);
+                // Infinity only kept the scan away while a replayed message was waiting.
+                let next_recovery_at = due
+                    .copied()
+                    .flatten()
+                    .filter(|time| *time > now && *time != Instant::Infinity);
                 HeldLetter {
                     resolved,
                     next_recovery_at,
@@ -80,7 +84,12 @@ impl DeadLetterRule for UnholdVerb {
         }
 
         self.handover
-            .check(tx, &mut planned, RequeueTime::AtNextScan)
+            .check(
+                tx,
+                &mut planned,
+                RequeueTime::AtNextScan,
+                RecoveryAttempts::Kept,
+            )
             .await?;
         handover::warn_about_consequences(
             tx.capabilities().recovery_rules(),
@@ -127,20 +136,8 @@ impl HeldLetter {
         }
 
         let letter = &self.resolved.letter;
-        let effect = match next_step(letter.failure_reason, letter.recovery_attempts) {
-            PolicyStep::End { policy } => match policy.end_state {
-                RecoveryEndState::Held => {
-                    "It has no retries left, so the service holds it for review at its next scan."
-                }
-                RecoveryEndState::GivenUp => {
-                    "It has no retries left, so the service gives it up at its next scan."
-                }
-            },
-            PolicyStep::Recover { .. } => {
-                "The service retries it at its next scan, within 10 minutes."
-            }
-        };
-        effect.to_owned()
+        handover::describe_scan(next_step(letter.failure_reason, letter.recovery_attempts))
+            .to_owned()
     }
 }
 

@@ -16,7 +16,7 @@ use super::rerun;
 use crate::changes::verbs::work_rows::BREAK_AT_MOST_ONCE;
 use crate::domain::change::{Objection, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
-use crate::domain::recovery_policy::{PolicyStep, next_step, policy_for};
+use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step, policy_for};
 use crate::domain::replay::choice::{
     DeadLetterCandidate, DeadLetterConflict, conflict, is_unrecovered, needs_service_to_requeue,
     replay_table,
@@ -83,15 +83,21 @@ impl HandoverChecks {
         tx: &mut ReadTx<'_>,
         planned: &mut [PlannedItem<F>],
         requeue: RequeueTime,
+        attempts: RecoveryAttempts,
     ) -> Result<()> {
-        let evidence = rerun::check_dead_letters(
-            tx,
-            planned,
-            RerunRoute::Recovery,
-            Some(requeue),
-            unrecovered_dead_letter_id,
-        )
-        .await?;
+        let rules = tx.capabilities().recovery_rules();
+        let requeue = |item: &PlannedItem<F>| {
+            let letter = &item.facts.as_ref()?.as_ref().letter;
+            Some(match attempts.next_step(rules, letter) {
+                PolicyStep::Recover { .. } => requeue,
+                PolicyStep::End { .. } => RequeueTime::Never,
+            })
+        };
+
+        let route = RerunRoute::Recovery;
+        let evidence =
+            rerun::check_dead_letters(tx, planned, route, requeue, unrecovered_dead_letter_id)
+                .await?;
         add_objections(tx, planned, &evidence).await?;
         self.sagas.check(tx, planned).await
     }
@@ -169,6 +175,10 @@ fn already_requeued_objection(letter: &DeadLetter) -> Objection {
 fn object_to_rival(letter: &DeadLetter, other: &DeadLetterCandidate) -> Option<Objection> {
     let id = other.letter.dead_letter_id;
     match conflict(letter, other)? {
+        DeadLetterConflict::Unrecovered if letter.replaced_by.is_some() => {
+            let message = format!("dead letter {id} has replaced it; use that one instead");
+            Some(Objection::new("other-incarnation", message))
+        }
         DeadLetterConflict::Unrecovered => {
             let message = format!(
                 "the message has another dead letter, {id} ({}), and would run twice; give up on \
@@ -233,6 +243,35 @@ pub enum RecoveryAttempts {
     /// The count restarts at zero if only the service can requeue the message.
     ResetForInbox,
     Reset,
+}
+
+impl RecoveryAttempts {
+    /// What the service's scan does with a dead letter after the handover.
+    pub fn next_step(self, rules: RecoveryRules, letter: &DeadLetter) -> PolicyStep {
+        let attempts = match self {
+            Self::Reset => 0,
+            Self::ResetForInbox if needs_service_to_requeue(rules, letter) => 0,
+            Self::ResetForInbox | Self::Kept => letter.recovery_attempts,
+        };
+        next_step(letter.failure_reason, attempts)
+    }
+}
+
+/// Says what the service does when its scan reaches a due dead letter.
+pub fn describe_scan(step: PolicyStep) -> &'static str {
+    match step {
+        PolicyStep::Recover { .. } => {
+            "The service retries it at its next scan, which can take hours while it is busy."
+        }
+        PolicyStep::End { policy } => match policy.end_state {
+            RecoveryEndState::Held => {
+                "It has no retries left, so the service holds it for review at its next scan."
+            }
+            RecoveryEndState::GivenUp => {
+                "It has no retries left, so the service gives it up at its next scan."
+            }
+        },
+    }
 }
 
 /// Warns about the service's next recovery step, and the data that recovery loses.
@@ -371,12 +410,7 @@ fn describe_consequences(
     let id = letter.dead_letter_id;
     let reason = letter.failure_reason;
     let is_service_only = needs_service_to_requeue(rules, letter);
-    let attempts = match attempts {
-        RecoveryAttempts::Reset => 0,
-        RecoveryAttempts::ResetForInbox if is_service_only => 0,
-        RecoveryAttempts::ResetForInbox | RecoveryAttempts::Kept => letter.recovery_attempts,
-    };
-    let step = next_step(reason, attempts);
+    let step = attempts.next_step(rules, letter);
 
     let mut sentences = vec![step.describe(reason)];
     match step {

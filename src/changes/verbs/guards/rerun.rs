@@ -31,13 +31,13 @@ overrides! {
 /// Objects to rerunning the dead letters that `dead_letter_id_of` picks from the items, and returns
 /// the evidence on whether their messages have run.
 ///
-/// `requeue` is the time at which the messages return. If it is `None`, an earlier dead letter of
-/// the same stream only causes a warning.
+/// `requeue` gives the time at which an item's message returns. If that is `None`, an earlier dead
+/// letter of the same stream only causes a warning.
 pub async fn check_dead_letters<F>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
     route: RerunRoute,
-    requeue: Option<RequeueTime>,
+    requeue: impl Fn(&PlannedItem<F>) -> Option<RequeueTime>,
     dead_letter_id_of: impl Fn(&PlannedItem<F>) -> Option<Uuid>,
 ) -> Result<EvidenceById> {
     let ids: Vec<Uuid> = planned.iter().filter_map(&dead_letter_id_of).collect();
@@ -46,10 +46,11 @@ pub async fn check_dead_letters<F>(
     }
 
     let order = StreamOrder::read(tx, &ids).await?;
-    let batch: RequeueBatch = ids
-        .iter()
-        .map(|&id| (id, requeue.unwrap_or(RequeueTime::Now)))
-        .collect();
+    let batch_entry = |item: &PlannedItem<F>| {
+        let time = requeue(item).unwrap_or(RequeueTime::Now);
+        Some((dead_letter_id_of(item)?, time))
+    };
+    let batch: RequeueBatch = planned.iter().filter_map(batch_entry).collect();
     let evidence = rerun::fetch_for_dead_letters(tx, ids).await?;
 
     for item in planned {
@@ -66,6 +67,7 @@ pub async fn check_dead_letters<F>(
         item.objections
             .extend(out_of_order_objection(later, &explanation, route));
 
+        let requeue = requeue(item);
         let earlier = order.object_to_earlier_dead_letters(id, &batch);
         if requeue.is_some() {
             item.objections.extend(earlier);

@@ -1,6 +1,7 @@
 //! The rules of `replay`, which moves dead letters back to their work tables.
 
 mod edit;
+mod live_streams;
 mod options;
 mod order;
 mod plan;

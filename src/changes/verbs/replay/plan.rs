@@ -24,7 +24,9 @@ use crate::domain::replay::objections::{
     ReplayRules, inbox_overtaken_objection, objections, overtaken_objection, warnings,
 };
 use crate::domain::replay::order::LaterRan;
-use crate::domain::replay::placement::{StreamPlacement, UnplacedMessage, place_messages};
+use crate::domain::replay::placement::{
+    StreamPlacement, UnplacedMessage, WaitingNeighbours, place_messages,
+};
 use crate::domain::replay::restore::{ColumnRestoration, plan_restoration};
 use crate::domain::saga::closed::MessageSagas;
 use crate::domain::status::RecoveryStatus;
@@ -47,6 +49,8 @@ pub struct ReplayItem {
     pub message: ReplayFacts,
     /// Which columns are restored and which are lost.
     pub restoration: ColumnRestoration,
+    /// The other outbox rows of its stream, as the plan saw them.
+    pub neighbours: WaitingNeighbours,
 }
 
 /// Each id with the dead letter that it refers to, if any.
@@ -365,6 +369,7 @@ impl<'a> ReplayPlanner<'a> {
             facts: Some(ReplayItem {
                 message: facts,
                 restoration,
+                neighbours: self.order.neighbours(id),
             }),
         })
     }
@@ -524,7 +529,7 @@ impl<'a> ReplayPlanner<'a> {
                 .map(|former| former.at)
                 .or(details.event.map(|event| event.created_at))
                 .or(id_time),
-            neighbours: self.order.neighbours(letter.dead_letter_id),
+            neighbours: item.neighbours,
         }
     }
 }

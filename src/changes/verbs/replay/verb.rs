@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::options::ReplayOptions;
 use super::plan::{ReplayItem, locate, plan};
-use super::sagas;
+use super::{live_streams, sagas};
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::changes::engine::bulk;
@@ -247,6 +247,24 @@ impl Verb for ReplayVerb {
         Ok(Locks::new(locked, located))
     }
 
+    async fn hold_streams(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        planned: &mut [PlannedItem<ReplayItem>],
+        overrides: &[&'static str],
+    ) -> Result<()> {
+        live_streams::hold(tx, planned, overrides).await
+    }
+
+    /// Only a replay through the service's own recovery is ever predicted.
+    fn predict(&self, item: &PlannedItem<ReplayItem>) -> ItemOutcome {
+        let mut outcome = done(item, item.effect.clone(), Value::Null);
+        if let Some(replay) = &item.facts {
+            ReplayEffects::default().complete_recovering(replay, None, &mut outcome);
+        }
+        outcome
+    }
+
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -274,6 +292,8 @@ impl Verb for ReplayVerb {
         } else {
             settle_dead_letters(tx, recording, &requeued, &effects, &mut outcomes).await?;
         }
+
+        live_streams::warn_about_arrivals(tx, items, &mut outcomes).await?;
         Ok(outcomes)
     }
 }
@@ -349,6 +369,26 @@ impl ReplayEffects {
             }
         }
         (outcomes, requeued)
+    }
+
+    /// Completes the outcome of an item whose dead letter is left to the service as `image`.
+    fn complete_recovering(
+        &self,
+        item: &ReplayItem,
+        image: Option<Value>,
+        outcome: &mut ItemOutcome,
+    ) {
+        let handed_over = item.message.is_delegated_to_service;
+        let status = if handed_over {
+            RecoveryStatus::PENDING
+        } else {
+            RecoveryStatus::RECOVERING
+        };
+
+        outcome.code = handed_over.then(|| HANDED_OVER.to_owned());
+        outcome.after = self.audit_after(item);
+        outcome.after["status"] = json!(status.to_string());
+        outcome.after["left"] = json!(image);
     }
 
     /// Builds an item's `after` value for the audit log.
@@ -513,18 +553,8 @@ async fn record_recovering(
     let mut images = recovery::fetch_current_images(tx, &dead_letter_ids).await?;
 
     for entry in requeued {
-        let handed_over = entry.item.message.is_delegated_to_service;
-        let status = if handed_over {
-            RecoveryStatus::PENDING
-        } else {
-            RecoveryStatus::RECOVERING
-        };
-
-        let outcome = &mut outcomes[entry.outcome_index];
-        outcome.code = handed_over.then(|| HANDED_OVER.to_owned());
-        outcome.after = effects.audit_after(entry.item);
-        outcome.after["status"] = json!(status.to_string());
-        outcome.after["left"] = json!(images.remove(&dead_letter_id(entry.item)));
+        let image = images.remove(&dead_letter_id(entry.item));
+        effects.complete_recovering(entry.item, image, &mut outcomes[entry.outcome_index]);
     }
     Ok(())
 }

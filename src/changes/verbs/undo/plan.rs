@@ -254,7 +254,7 @@ async fn check_rerun(
     let requeue = (route == RerunRoute::InPlace && settings.checks_earlier_letters)
         .then_some(RequeueTime::Now);
     let evidence =
-        rerun::check_dead_letters(tx, planned, route, requeue, runnable_dead_letter_id).await?;
+        rerun::check_dead_letters(tx, planned, route, |_| requeue, runnable_dead_letter_id).await?;
     object_to_second_run(tx, planned, &runnable_ids, &evidence, settings.action).await?;
 
     let unparked = |item: &UndoItem| {

@@ -49,6 +49,13 @@ impl StreamQueues {
         })
     }
 
+    /// Whether no row of this table shares its stream with another.
+    pub fn are_rows_alone(&self, table: WorkTable) -> bool {
+        self.by_table
+            .get(&table)
+            .is_some_and(|queue| queue.len() <= 1)
+    }
+
     fn rows_behind(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Option<BlockingImpact> {
         let queue = self.by_table.get(&row.table)?;
         followers::blocking_impact(queue, row.message_id, removed)

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
+use super::followers::StreamQueues;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::changes::Locks;
@@ -244,6 +245,7 @@ fn plan_row(
 pub(super) async fn lock(
     tx: &mut AuditedTx<'_>,
     located: Vec<PlannedItem<WorkRow>>,
+    queues: &StreamQueues,
 ) -> Result<Locks> {
     let wait_for_lock = located.len() == 1;
     let mut locked = BTreeSet::new();
@@ -254,7 +256,11 @@ pub(super) async fn lock(
             .filter(|row| row.table == table)
             .map(|row| row.message_id)
             .collect();
-        locked.extend(work_rows::lock(tx, table, &ids, wait_for_lock).await?);
+        locked.extend(if queues.are_rows_alone(table) {
+            work_rows::lock_lone_rows(tx, table, &ids, wait_for_lock).await?
+        } else {
+            work_rows::lock(tx, table, &ids, wait_for_lock).await?
+        });
     }
 
     Ok(Locks::new(locked, located))

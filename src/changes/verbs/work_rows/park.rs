@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::base::instant::Instant;
-use crate::changes::verbs::work_rows::reschedule::reschedule;
+use crate::changes::verbs::work_rows::reschedule::{reschedule, rescheduled_values};
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, attempt_limit};
@@ -157,6 +157,10 @@ impl WorkRowRule for ParkRule {
         }
 
         Ok(())
+    }
+
+    fn predict_after(&self, facts: &PlannedRow) -> Value {
+        rescheduled_values(facts, self.reset.reset_attempts)
     }
 
     async fn apply(

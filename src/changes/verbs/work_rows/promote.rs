@@ -473,6 +473,10 @@ impl WorkRowRule for PromoteRule {
         }
     }
 
+    fn predict_after(&self, facts: &PlannedRow) -> Value {
+        self.planned_after(&facts.row)
+    }
+
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -550,6 +554,17 @@ impl PromoteRule {
         Ok(settled)
     }
 
+    /// A row's `after` value, without what only its dead letter can tell.
+    fn planned_after(&self, row: &WorkRow) -> Value {
+        json!({
+            "dead_letter_id": null,
+            "failure_reason": self.failure_reason(row),
+            "generation": self.generation(),
+            "at_most_once": row.at_most_once_schedule.is_some(),
+            "left": null,
+        })
+    }
+
     /// Builds the outcome of a row. It includes the dead letter's id only if `show_id` is set.
     fn build_outcome(
         &self,
@@ -586,13 +601,9 @@ impl PromoteRule {
         }
         let message = work_rows::append_woken(&effect, moved.woken.get(&row.table));
 
-        let mut after = json!({
-            "dead_letter_id": shown_id,
-            "failure_reason": reason,
-            "generation": self.generation(),
-            "at_most_once": row.at_most_once_schedule.is_some(),
-            "left": state,
-        });
+        let mut after = self.planned_after(row);
+        after["dead_letter_id"] = json!(shown_id);
+        after["left"] = json!(state);
         let other_images: Vec<&Value> = moved
             .other_images
             .iter()
@@ -626,7 +637,7 @@ fn describe_next_recovery(reason: FailureReason, state: Option<&Value>) -> [Stri
     let step = next_step(reason, i32::try_from(recovery_attempts).unwrap_or(i32::MAX));
     let timing = match step {
         PolicyStep::Recover { .. } => "It is due immediately.",
-        PolicyStep::End { .. } => "That happens at its next scan, within 10 minutes.",
+        PolicyStep::End { .. } => "That happens at its next scan.",
     };
     [step.describe(reason), timing.to_owned()]
 }

@@ -111,6 +111,10 @@ impl WorkRowRule for ReleaseLeaseRule {
         followers::warn_about_blockers(planned, overrides);
     }
 
+    fn predict_after(&self, facts: &PlannedRow) -> Value {
+        assigned_values(facts)
+    }
+
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,

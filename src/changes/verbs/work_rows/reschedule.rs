@@ -65,6 +65,11 @@ pub async fn reschedule(
     Ok(items.iter().map(|(_, item)| outcome(item)).collect())
 }
 
+/// The `after` value that [`reschedule`] records for a row.
+pub(super) fn rescheduled_values(facts: &PlannedRow, reset_attempts: bool) -> Value {
+    ScheduleChange { reset_attempts }.audit_after(facts)
+}
+
 struct ScheduleChange {
     reset_attempts: bool,
 }

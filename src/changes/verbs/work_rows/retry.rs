@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
-use crate::changes::verbs::work_rows::reschedule::reschedule;
+use crate::changes::verbs::work_rows::reschedule::{reschedule, rescheduled_values};
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, followers};
@@ -125,6 +125,10 @@ impl WorkRowRule for RetryRule {
         if self.at.at().is_none() {
             followers::warn_about_blockers(planned, overrides);
         }
+    }
+
+    fn predict_after(&self, facts: &PlannedRow) -> Value {
+        rescheduled_values(facts, self.attempt_limit.reset_attempts)
     }
 
     async fn apply(

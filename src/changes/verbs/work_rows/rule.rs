@@ -9,7 +9,7 @@ use uuid::Uuid;
 use super::followers::StreamQueues;
 use super::{WorkRowGuardArgs, is_due, lookup};
 use crate::base::instant::Instant;
-use crate::changes::{ItemBatch, ItemSubject, Locks, OnLocked, Verb};
+use crate::changes::{ItemBatch, ItemSubject, Locks, OnLocked, Verb, done};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -59,6 +59,9 @@ pub trait WorkRowRule {
     ) -> Result<()>;
 
     fn judge_batch(&self, _planned: &mut [PlannedItem<PlannedRow>], _overrides: &[&'static str]) {}
+
+    /// The `after` value of a row, as far as it is known without making the change.
+    fn predict_after(&self, facts: &PlannedRow) -> Value;
 
     async fn apply(
         &self,
@@ -171,6 +174,14 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
         self.rule.judge_batch(planned, overrides);
     }
 
+    fn predict(&self, item: &PlannedItem<PlannedRow>) -> ItemOutcome {
+        let after = item
+            .facts
+            .as_ref()
+            .map(|facts| self.rule.predict_after(facts));
+        done(item, item.effect.clone(), after.unwrap_or_default())
+    }
+
     async fn fetch_subjects(
         &self,
         _tx: &mut ReadTx<'_>,
@@ -195,8 +206,10 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
         self.resolve_options(tx, &located).await?;
 
         // A queue can be long, so it must not be read while the locks are held.
-        batch.prefetched = Some(StreamQueues::fetch(tx, &located).await?);
-        lookup::lock(tx, located).await
+        let queues = batch
+            .prefetched
+            .insert(StreamQueues::fetch(tx, &located).await?);
+        lookup::lock(tx, located, queues).await
     }
 
     async fn apply(

@@ -9,7 +9,7 @@ use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
-use crate::changes::verbs::work_rows::reschedule::reschedule;
+use crate::changes::verbs::work_rows::reschedule::{reschedule, rescheduled_values};
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, followers};
@@ -166,6 +166,10 @@ impl WorkRowRule for UnparkRule {
 
     fn judge_batch(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
         followers::warn_about_blockers(planned, overrides);
+    }
+
+    fn predict_after(&self, facts: &PlannedRow) -> Value {
+        rescheduled_values(facts, self.attempt_limit.reset_attempts)
     }
 
     async fn apply(

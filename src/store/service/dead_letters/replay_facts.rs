@@ -246,6 +246,7 @@ struct NeighboursRow {
     position_before: Option<i64>,
     position_after: Option<i64>,
     dead_after: i64,
+    unclaimed_after: i64,
     ties_by_id: bool,
     leased: bool,
     held: bool,
@@ -264,6 +265,7 @@ impl NeighboursRow {
             position_before: self.position_before,
             position_after: self.position_after,
             dead_letters_after: self.dead_after,
+            unclaimed_after: self.unclaimed_after,
             ties_by_id: self.ties_by_id,
         }
     }

@@ -19,6 +19,7 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
+    FOLLOWERS = [include_str!("replay_order/followers.sql")];
     OPEN_LETTERS = [include_str!("replay_order/open_letters.sql")], needs: ["wh_dead_letters"];
     LATER_EVENTS = [include_str!("replay_order/later_events.sql")], needs: ["wh_dead_letters"];
 }
@@ -152,4 +153,27 @@ pub async fn fetch_later_events(
         by_dead_letter.insert(row.dead_letter_id, later);
     }
     Ok(by_dead_letter)
+}
+
+/// The outbox rows that wait behind a message.
+#[derive(FromRow)]
+pub struct Followers {
+    pub id: Uuid,
+    pub earliest: Option<Instant>,
+    pub unclaimed_count: i64,
+}
+
+/// Reads the followers of messages, which are given as `(message id, stream id)`.
+pub async fn fetch_followers(
+    tx: &mut ReadTx<'_>,
+    messages: &[(Uuid, Uuid)],
+) -> Result<BTreeMap<Uuid, Followers>> {
+    if messages.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let (ids, streams): (Vec<Uuid>, Vec<Uuid>) = messages.iter().copied().unzip();
+    let query = statement(FOLLOWERS).bind(ids).bind(streams);
+    let rows: Vec<Followers> = tx.fetch_all("read the streams again", query).await?;
+    Ok(rows.into_iter().map(|row| (row.id, row)).collect())
 }

@@ -67,10 +67,11 @@ WITH passing AS NOT MATERIALIZED (
       ))
       AND ($14::text[] IS NULL OR d.source_table = ANY ($14))
       AND ($15::int[] IS NULL OR d.recovery_status = ANY ($15)
-          OR $15 && '{-1,-2,-3,-4,-5}' AND d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4)
+          OR -5 = ANY ($15) AND is_replaced(d)
+          OR $15 && '{-1,-2,-3,-4}' AND d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4)
              AND (d.recovery_status <> 1 OR NOT $18::boolean)
              AND CASE d.operator_disposition
-                 WHEN 2 THEN -3 = ANY ($15) OR CASE WHEN is_replaced(d) THEN -5 ELSE -4 END = ANY ($15)
+                 WHEN 2 THEN -3 = ANY ($15) OR -4 = ANY ($15) AND NOT is_replaced(d)
                  WHEN 3 THEN false
                  -- needs_decision.sql has the same condition.
                  ELSE -1 = ANY ($15) OR -2 = ANY ($15) AND (

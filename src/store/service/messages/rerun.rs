@@ -140,6 +140,7 @@ struct RerunEvidenceRow {
     purged_at: Option<Instant>,
     sealed_at: Option<Instant>,
     archived: bool,
+    has_lost_events: bool,
     restore_state: Option<String>,
     restore_error: Option<String>,
     completed: Option<bool>,
@@ -170,6 +171,7 @@ impl RerunEvidenceRow {
                 sealed_at: self.sealed_at,
                 archived: knows_archive.then_some(self.archived),
                 restore,
+                has_lost_events: self.has_lost_events,
             },
             completed: self.completed,
             successor: self
@@ -181,6 +183,7 @@ impl RerunEvidenceRow {
                 }),
             is_body_missing: self.body_gone,
             offloaded_to: self.offloaded_to,
+            failure_reason: self.failure_reason.map(FailureReason::from_i32),
             awaits_restore: self.failure_reason == Some(FailureReason::AWAITING_RESTORE.as_i32()),
         }
     }

@@ -17,6 +17,8 @@ fn find_macro(name: &str) -> Option<fn(&str) -> String> {
         "is_wrapper_type" => is_wrapper_type,
         "is_claim_type" => is_claim_type,
         "payload_of" => payload_of,
+        "is_scheduled_ahead" => is_scheduled_ahead,
+        "could_be_claimed" => could_be_claimed,
         "successor_of" => successor_of,
         "is_replaced" => is_replaced,
         "was_recovered" => was_recovered,
@@ -129,16 +131,31 @@ fn payload_of(body: &str) -> String {
     format!("coalesce({body} -> 'p', {body} -> 'Payload')")
 }
 
+/// Whether a work row stays scheduled for longer than a change's transaction usually lasts.
+fn is_scheduled_ahead(row: &str) -> String {
+    format!("(({row}.scheduled_for > now() + interval '5 seconds') IS TRUE)")
+}
+
+/// Whether a work row's own state lets a worker claim it during a change's transaction.
+fn could_be_claimed(row: &str) -> String {
+    format!(
+        "({row}.processed_at IS NULL AND NOT {} \
+         AND ({row}.instance_id IS NULL OR {row}.lease_expiry < now()) IS TRUE)",
+        is_scheduled_ahead(row)
+    )
+}
+
 /// The id of the dead letter that replaced this one, or null (facts §6.32).
 ///
 /// The service leaves such a dead letter in the same state as an operator's hold, so only its note
-/// tells them apart. It is on hold again if an operator has released it and held it since.
+/// tells them apart. It stays replaced if it is given up, but is on hold again if an operator has
+/// released it and held it since.
 fn successor_of(letter: &str) -> String {
     let notes = collated(&format!("{letter}.operator_notes"));
     let id = "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}";
 
     format!(
-        "CASE WHEN {letter}.recovery_status = 2 AND {letter}.operator_disposition = 2 \
+        "CASE WHEN {letter}.recovery_status IN (2, 4) AND {letter}.operator_disposition IN (2, 3) \
          THEN substring({notes} FROM '^.*dead-lettered again as ({id})(?!.*: hold: )')::uuid END"
     )
 }
@@ -147,14 +164,21 @@ fn is_replaced(letter: &str) -> String {
     format!("({} IS NOT NULL)", successor_of(letter))
 }
 
-/// Whether the message was requeued from this dead letter, whatever became of it afterwards. One
+/// Whether the message was recovered from this dead letter, or from those that replaced it. One
 /// that maintenance settled is marked as recovered too, but never ran (facts §1.17).
 fn was_recovered(letter: &str) -> String {
     let notes = collated(&format!("{letter}.operator_notes"));
+    let unrecovered_successor = format!(
+        "SELECT true FROM wh_dead_letters AS newer \
+         WHERE newer.source_table = {letter}.source_table AND newer.source_id = {letter}.source_id \
+         AND newer.recovered_at IS NULL AND newer.recovery_status <> 3 AND NOT {} LIMIT 1",
+        is_replaced("newer")
+    );
 
     format!(
-        "(({letter}.recovered_at IS NOT NULL OR {letter}.recovery_status = 3 OR {}) \
-         AND ({notes} ~ '(?n)^auto-settled by maintenance') IS NOT TRUE)",
+        "CASE WHEN {} THEN ({unrecovered_successor}) IS NULL \
+         ELSE ({letter}.recovered_at IS NOT NULL OR {letter}.recovery_status = 3) \
+         AND ({notes} ~ '(?n)^auto-settled by maintenance') IS NOT TRUE END",
         is_replaced(letter)
     )
 }

@@ -19,13 +19,13 @@ pub enum SchemaShape {
     EPlus,
     /// December 2026, with every table, column and trigger of the catalog.
     Complete,
-    /// December 2026, with functions that write the same contents as the library's.
-    RealContents,
+    /// December 2026, with functions that write and lock what the library's do.
+    Corrected,
 }
 
 impl SchemaShape {
     /// The version that is installed in an empty database.
-    pub const NEWEST: Self = Self::RealContents;
+    pub const NEWEST: Self = Self::Corrected;
 
     const ALL: [Self; 7] = [
         Self::First,
@@ -34,7 +34,7 @@ impl SchemaShape {
         Self::E,
         Self::EPlus,
         Self::Complete,
-        Self::RealContents,
+        Self::Corrected,
     ];
 
     /// The marker that this shape's last files write to wh_schema_versions.
@@ -46,7 +46,7 @@ impl SchemaShape {
             Self::E => "stand-alone-e",
             Self::EPlus => "stand-alone-e-plus",
             Self::Complete => "stand-alone-e-plus-2",
-            Self::RealContents => "stand-alone-e-plus-3",
+            Self::Corrected => "stand-alone-e-plus-3",
         }
     }
 
@@ -63,7 +63,7 @@ impl SchemaShape {
             Self::E => "November 2026",
             Self::EPlus => "early December 2026",
             Self::Complete => "mid-December 2026",
-            Self::RealContents => "December 2026",
+            Self::Corrected => "December 2026",
         }
     }
 }
@@ -119,7 +119,7 @@ const FILES: &[SchemaFile] = files! {
         "34_claims_by_map",
         "35_maintenance_of_exhausted_rows",
         "36_remaining_catalog";
-    RealContents: "37_row_contents";
+    Corrected: "37_corrections";
 };
 
 /// Returns the name and SQL of each file up to `shape`, in the order in which they are run.

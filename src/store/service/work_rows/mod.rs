@@ -13,7 +13,7 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::writes::rows;
+use super::writes::{rows, stream_holds};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::message;
 use crate::domain::status::MessageStatus;
@@ -67,12 +67,33 @@ pub fn by_id_query(ids: &[Uuid]) -> Statement {
 
 /// Locks rows of one table in stream order and returns the locked ids. With `wait`, it waits up to
 /// the lock timeout; otherwise it skips locked rows.
+///
+/// Rows that could be claimed are locked with their [streams](stream_holds). A dry run only
+/// pretends to lock them.
 pub async fn lock(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     ids: &[Uuid],
     wait: bool,
 ) -> Result<BTreeSet<Uuid>> {
+    stream_holds::hold_streams_of(tx, table, ids).await?;
+    if tx.is_prediction() {
+        return Ok(ids.iter().copied().collect());
+    }
+
+    rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await
+}
+
+/// Like [`lock`], for rows that are known to be alone in their streams, which saves a round trip.
+pub async fn lock_lone_rows(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    ids: &[Uuid],
+    wait: bool,
+) -> Result<BTreeSet<Uuid>> {
+    if tx.is_dry_run() {
+        return lock(tx, table, ids, wait).await;
+    }
     rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await
 }
 

@@ -18,6 +18,7 @@ pub mod reservations;
 pub mod result_check;
 pub(in crate::store) mod rows;
 pub mod schedules;
+pub mod stream_holds;
 pub mod table_writes;
 pub(super) mod trial;
 pub mod undo;

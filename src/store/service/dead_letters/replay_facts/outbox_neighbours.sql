@@ -71,6 +71,7 @@ SELECT
     coalesce(bool_or(w.instance_id <> ALL ($2)) FILTER (WHERE later.leased), false) AS held,
     coalesce(bool_or(w.no_event), false) AS mixed,
     count(*) FILTER (WHERE w.message_id > d.source_id) > 0 AS waits,
+    count(*) FILTER (WHERE w.message_id > d.source_id AND NOT later.leased) AS unclaimed_after,
     (
         SELECT true
         FROM wh_event_store AS own

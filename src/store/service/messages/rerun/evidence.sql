@@ -7,6 +7,7 @@ SELECT
     ) ELSE false END AS body_gone,
     (SELECT p.purged_at FROM purge_markers AS p WHERE p.stream_id = m.stream_id AND p.perspective_name = '*') AS purged_at,
     stream.sealed_at, coalesce(stream.state = 'Archived', false) AS archived, stream.restore_state, stream.restore_error,
+    coalesce(stream.has_lost_events, false) AS has_lost_events,
     CASE
         WHEN kind.is_received THEN coalesce(
             (SELECT true FROM handled_events AS h WHERE h.event_id = m.source_id),
@@ -51,7 +52,9 @@ CROSS JOIN LATERAL (
     OFFSET 0
 ) AS known
 LEFT JOIN LATERAL (
-    SELECT l.sealed_at, l.state, r.state AS restore_state, r.error AS restore_error
+    SELECT l.sealed_at, l.state, r.state AS restore_state, r.error AS restore_error,
+           -- Early versions of the table may lack these columns.
+           coalesce(to_jsonb(l) ->> 'truncated_through_version', to_jsonb(l) ->> 'archive_locator') IS NOT NULL AS has_lost_events
     FROM stream_lifecycle AS l
     LEFT JOIN restore_requests AS r ON r.stream_id = l.stream_id
     WHERE l.stream_id = m.stream_id

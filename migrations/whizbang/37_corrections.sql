@@ -1,4 +1,4 @@
--- The functions write into their rows what the library's functions write (facts §15).
+-- The functions write and lock what the library's functions do (facts §15 and §16).
 --
 -- These corrections hold for every era, so the tests also apply this file to the older ones. That is why it edits the
 -- installed functions, which differ between eras, and doesn't define them again.
@@ -64,6 +64,33 @@ BEGIN
         'MaxAttemptsExceeded: attempts',
         'MaintenanceWorker dead-lettered an inbox row: attempts');
 
+    -- A recovery counts toward the message's retries from the moment it begins.
+    IF to_regproc('wh_recover_dead_letter') IS NOT NULL THEN
+        PERFORM pg_temp.correct('move_to_dead_letters',
+            'sum(d.recovery_attempts - (d.recovery_status = 1)::integer)',
+            'sum(d.recovery_attempts)');
+    END IF;
+
+    -- Storing a message locks one waiting row of its stream until the caller commits.
+    PERFORM pg_temp.correct('store_outbox_messages',
+        'INSERT INTO wh_outbox (',
+        $new$PERFORM FROM wh_outbox o
+        WHERE o.stream_id = m."StreamId" AND o.processed_at IS NULL AND o.published_at IS NULL
+          AND o.coalesce_group IS NULL AND (o.scheduled_for IS NULL OR o.scheduled_for <= p_now)
+        ORDER BY o.created_at LIMIT 1 FOR SHARE SKIP LOCKED;
+        PERFORM FROM wh_perspective_events e
+        WHERE e.stream_id = m."StreamId" AND e.processed_at IS NULL
+        ORDER BY e.event_id LIMIT 1 FOR SHARE SKIP LOCKED;
+
+        INSERT INTO wh_outbox ($new$);
+    PERFORM pg_temp.correct('store_perspective_events',
+        'INSERT INTO wh_perspective_events (',
+        $new$PERFORM FROM wh_perspective_events e
+        WHERE e.stream_id = m."StreamId" AND e.processed_at IS NULL
+        ORDER BY e.event_id LIMIT 1 FOR SHARE SKIP LOCKED;
+
+        INSERT INTO wh_perspective_events ($new$);
+
     -- The event store has type names without their versions.
     IF to_regproc('_wh_append_event') IS NULL THEN
         PERFORM pg_temp.correct('store_outbox_messages',
@@ -82,5 +109,5 @@ $$;
 
 -- An older era keeps its own marker.
 INSERT INTO wh_schema_versions (library_version, notes)
-SELECT 'stand-alone-e-plus-3', 'December 2026 schema with the real contents of rows, written by the operator CLI'
+SELECT 'stand-alone-e-plus-3', 'December 2026 schema with corrected functions, written by the operator CLI'
 WHERE to_regclass('wh_offload_claims') IS NOT NULL;

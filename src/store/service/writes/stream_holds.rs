@@ -1,0 +1,250 @@
+//! Keeps workers from reordering a stream while a change works on it (facts §16.1).
+//!
+//! A claim skips a locked row and takes those behind it, so it is never safe to lock only some of
+//! the rows that could be claimed. A change *holds* their stream instead:
+//!
+//! 1. It locks all of the stream's claimable rows, from the last to the first.
+//! 2. Just before it commits, it postpones them. A claim that began earlier can't see the change,
+//!    and would take whichever rows it reaches after the commit. Now it finds them scheduled.
+//! 3. Once such claims have ended, it restores the schedules in a second transaction. If that never
+//!    happens, the rows become due by themselves.
+//!
+//! A rollback has no second step, so a dry run must not lock a claimable row at all.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use super::wakeups;
+use crate::base::instant::Instant;
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    HOLD_OUTBOX = [include_str!("stream_holds/claimable_outbox.sql"), HOLD], tables: ["wh_outbox"];
+    HOLD_ITEMS = [include_str!("stream_holds/claimable_items.sql"), HOLD],
+        tables: ["wh_perspective_events"];
+    POSTPONE = [include_str!("stream_holds/postpone.sql")],
+        tables: ["wh_outbox", "wh_perspective_events"];
+    RESUME = [include_str!("stream_holds/resume.sql")],
+        tables: ["wh_outbox", "wh_perspective_events"];
+    WRITERS = [include_str!("stream_holds/writers.sql")];
+    OVERTAKEN = [include_str!("stream_holds/overtaken.sql")];
+
+    // The streams of those rows that a worker could claim, with null for a row without one.
+    // $1 table  $2 rows
+    STREAMS_OF_CLAIMABLE = ["
+        SELECT DISTINCT w.stream_id FROM work AS w
+        WHERE w.name = $1 AND w.id = ANY ($2) AND could_be_claimed(w)"];
+
+    // Those of the streams that have a row that a worker could claim.
+    // $1 table  $2 streams
+    WITH_CLAIMABLE = ["
+        SELECT DISTINCT w.stream_id AS id FROM work AS w
+        WHERE w.name = $1 AND w.stream_id = ANY ($2) AND could_be_claimed(w)"];
+}
+
+const HOLD: &str = include_str!("stream_holds/hold.sql");
+
+/// How many rows one call may hold. Each is updated twice, which must not delay the change much.
+const MAX_HELD_ROWS: i64 = 10_000;
+/// How long held rows stay postponed if nothing restores their schedules.
+const POSTPONEMENT_SECONDS: i32 = 3;
+/// How long to wait for the claims that were running at the commit.
+const LONGEST_CLAIM: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The result of holding a stream that has claimable rows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StreamHold {
+    Held,
+    /// Another session has locked some of its rows, usually to claim them.
+    Contested,
+    /// It has too many rows, so none of them is locked.
+    TooLong,
+}
+
+#[derive(FromRow)]
+struct HoldRow {
+    stream_id: Uuid,
+    size: i64,
+    fits: bool,
+    locked_ids: Vec<Uuid>,
+}
+
+/// Holds streams of the outbox or the projections until the transaction ends. Streams without
+/// claimable rows are left out of the result.
+///
+/// A dry run holds nothing, and becomes a [prediction](AuditedTx::is_prediction) if it would have.
+pub async fn hold(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    streams: &[Uuid],
+) -> Result<BTreeMap<Uuid, StreamHold>> {
+    if streams.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+    if tx.is_dry_run() {
+        let query = statement(WITH_CLAIMABLE).bind(table.name()).bind(streams);
+        let busy: Vec<Uuid> = tx.fetch_ids("look for waiting rows", query).await?;
+        tx.is_prediction |= !busy.is_empty();
+        return Ok(BTreeMap::new());
+    }
+
+    let mut holds = BTreeMap::new();
+    for row in lock_streams(tx, table, streams).await? {
+        let hold = if !row.fits {
+            StreamHold::TooLong
+        } else if row.locked_ids.len() as i64 == row.size {
+            StreamHold::Held
+        } else {
+            StreamHold::Contested
+        };
+        holds.insert(row.stream_id, hold);
+        tx.held_rows
+            .entry(table)
+            .or_default()
+            .extend(row.locked_ids);
+    }
+    Ok(holds)
+}
+
+/// Holds the streams of those rows that could be claimed, so that the rows can be locked safely.
+pub(in crate::store) async fn hold_streams_of(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    ids: &[Uuid],
+) -> Result<()> {
+    if ids.is_empty() || (table == WorkTable::Inbox && !tx.is_dry_run()) {
+        return Ok(());
+    }
+
+    let query = statement(STREAMS_OF_CLAIMABLE).bind(table.name()).bind(ids);
+    let streams: Vec<(Option<Uuid>,)> = tx.fetch_all("look for waiting rows", query).await?;
+    if tx.is_dry_run() {
+        tx.is_prediction |= !streams.is_empty();
+        return Ok(());
+    }
+
+    let streams: Vec<Uuid> = streams.into_iter().filter_map(|(id,)| id).collect();
+    // A row that is alone in its stream can't be overtaken.
+    for row in lock_streams(tx, table, &streams).await? {
+        if row.size > 1 {
+            tx.held_rows
+                .entry(table)
+                .or_default()
+                .extend(row.locked_ids);
+        }
+    }
+    Ok(())
+}
+
+async fn lock_streams(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    streams: &[Uuid],
+) -> Result<Vec<HoldRow>> {
+    let query = match table {
+        _ if streams.is_empty() => return Ok(Vec::new()),
+        WorkTable::Outbox => HOLD_OUTBOX,
+        WorkTable::Perspective => HOLD_ITEMS,
+        // The inbox's claim keeps no order, and its events wait for each other later (facts §4).
+        WorkTable::Inbox => return Ok(Vec::new()),
+    };
+
+    let lock = statement(query).for_table(table.wh_name());
+    tx.fetch_all("hold the streams", lock.bind(streams).bind(MAX_HELD_ROWS))
+        .await
+}
+
+/// Finds the outbox streams in which a new message has overtaken the rows that are held. No lock
+/// can prevent that, because the message didn't exist when the stream was held.
+pub async fn find_overtaken(tx: &mut ReadTx<'_>, streams: &[Uuid]) -> Result<BTreeSet<Uuid>> {
+    if streams.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+    tx.fetch_ids("look for new messages", statement(OVERTAKEN).bind(streams))
+        .await
+}
+
+#[derive(FromRow)]
+struct PostponedRow {
+    id: Uuid,
+    stream_id: Option<Uuid>,
+    scheduled_for: Option<Instant>,
+    until: Instant,
+}
+
+/// The held rows of a committed transaction.
+#[derive(Default)]
+pub(in crate::store) struct PostponedRows(Vec<(WorkTable, Vec<PostponedRow>)>);
+
+impl PostponedRows {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+/// Postpones the held rows. This must be the last step before the commit, so that neither the audit
+/// log nor the checks of the change see it.
+pub(in crate::store) async fn postpone(tx: &mut AuditedTx<'_>) -> Result<PostponedRows> {
+    let mut postponed = PostponedRows::default();
+    for (table, ids) in std::mem::take(&mut tx.held_rows) {
+        let update = statement(POSTPONE)
+            .for_table(table.wh_name())
+            .bind(ids)
+            .bind(POSTPONEMENT_SECONDS);
+        let rows: Vec<PostponedRow> = tx.fetch_all("hold the streams", update).await?;
+
+        if !rows.is_empty() {
+            postponed.0.push((table, rows));
+        }
+    }
+    Ok(postponed)
+}
+
+/// Restores the schedules of postponed rows, and wakes the workers.
+pub(in crate::store) async fn resume(
+    tx: &mut AuditedTx<'_>,
+    postponed: &PostponedRows,
+) -> Result<()> {
+    wait_for_running_claims(tx).await?;
+
+    for (table, rows) in &postponed.0 {
+        let ids: Vec<Uuid> = rows.iter().map(|row| row.id).collect();
+        let schedules: Vec<Option<Instant>> = rows.iter().map(|row| row.scheduled_for).collect();
+        let update = statement(RESUME)
+            .for_table(table.wh_name())
+            .bind(ids)
+            .bind(schedules)
+            .bind(rows[0].until);
+        tx.execute("release the streams", update).await?;
+
+        let streams: Vec<Option<Uuid>> = rows.iter().map(|row| row.stream_id).collect();
+        wakeups::wake_for_work(tx, *table, &streams).await?;
+    }
+    tx.flush("release the streams").await
+}
+
+/// Waits until the transactions that could be claiming rows now have ended, but not for long.
+async fn wait_for_running_claims(tx: &mut ReadTx<'_>) -> Result<()> {
+    let deadline = tokio::time::Instant::now() + LONGEST_CLAIM;
+    let mut running = fetch_writers(tx).await?;
+
+    while !running.is_empty() && tokio::time::Instant::now() < deadline {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let current = fetch_writers(tx).await?;
+        running.retain(|transaction| current.contains(transaction));
+    }
+    Ok(())
+}
+
+async fn fetch_writers(tx: &mut ReadTx<'_>) -> Result<Vec<(String,)>> {
+    tx.fetch_all("look for running claims", statement(WRITERS))
+        .await
+}

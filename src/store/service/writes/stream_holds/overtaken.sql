@@ -1,0 +1,16 @@
+-- The streams in which a message has arrived during this transaction, and no longer waits in the outbox.
+-- $1 streams
+SELECT w.stream_id AS id
+FROM outbox_rows AS w
+WHERE w.stream_id = ANY ($1) AND w.processed_at IS NULL AND w.published_at IS NULL AND w.coalesce_group IS NULL
+  AND w.created_at > now() AND w.instance_id IS NOT NULL
+UNION
+SELECT stream.id
+FROM unnest($1::uuid[]) AS stream (id)
+CROSS JOIN LATERAL (
+    SELECT e.event_id, e.created_at FROM event_rows AS e WHERE e.stream_id = stream.id ORDER BY e.version DESC LIMIT 1
+) AS newest
+WHERE newest.created_at > now()
+  AND (SELECT true FROM outbox_rows AS w WHERE w.message_id = newest.event_id AND w.processed_at IS NULL) IS NULL
+  -- A received event never was in the outbox.
+  AND (SELECT true FROM wh_message_deduplication AS m WHERE m.message_id = newest.event_id) IS NULL

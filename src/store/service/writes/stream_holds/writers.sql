@@ -1,0 +1,7 @@
+-- The transactions of other programs that are locking or changing outbox rows or projection items.
+SELECT DISTINCT l.virtualtransaction
+FROM pg_locks AS l
+WHERE l.locktype = 'relation' AND l.relation IN ('wh_outbox'::regclass, 'wh_perspective_events'::regclass)
+  AND l.database = (SELECT d.oid FROM pg_database AS d WHERE d.datname = current_database())
+  AND l.mode IN ('RowShareLock', 'RowExclusiveLock')
+  AND l.pid NOT IN (SELECT a.pid FROM pg_stat_activity AS a WHERE a.application_name = current_setting('application_name'))

@@ -1,0 +1,262 @@
+//! A worker claims rows while a change is under way. A claim skips a locked row and takes those
+//! behind it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde_json::Value;
+use sqlx::Executor;
+use sqlx::postgres::PgConnection;
+use uuid::Uuid;
+
+use super::{change, die, send_stream};
+use crate::support::command::{Output, Running};
+use crate::support::data::WorkTable;
+use crate::support::database::TestDatabase;
+use crate::support::message::{Message, MessageKind};
+use crate::support::row::Row;
+use crate::support::worker::Worker;
+use crate::{on_era_e, on_eras, on_every_era_and_e};
+
+on_every_era_and_e!(quick: a_claim_during_a_replay_takes_nothing_from_its_stream);
+on_every_era_and_e!(
+    a_claim_just_before_a_replay_holds_its_stream_is_noticed,
+    a_claim_during_a_park_takes_none_of_the_followers,
+    a_dry_run_locks_nothing_that_could_be_claimed,
+);
+on_era_e!(a_replay_does_not_reorder_the_projections_of_its_stream);
+on_eras!([D] a_message_that_overtakes_during_a_replay_is_reported);
+on_eras!([D, EPlus] a_bulk_replay_beside_a_busy_worker_keeps_every_stream_in_order);
+
+const PAUSE_LOCK: i64 = 63;
+
+/// A change that has stopped in the middle of its transaction.
+struct PausedChange {
+    command: Running,
+    blocker: PgConnection,
+}
+
+impl PausedChange {
+    /// Runs a change until its audit record is all that is left to write.
+    async fn before_commit(db: &TestDatabase, line: &str) -> Self {
+        Self::at(
+            db,
+            "UPDATE ON whizbang_operator.operations",
+            "NEW.done > 0",
+            line,
+        )
+        .await
+    }
+
+    /// Runs a change until it writes a row that meets `condition`.
+    async fn at(db: &TestDatabase, event: &str, condition: &str, line: &str) -> Self {
+        db.execute(&format!(
+            "CREATE OR REPLACE FUNCTION public.pause() RETURNS trigger LANGUAGE plpgsql AS $$
+             BEGIN PERFORM pg_advisory_xact_lock_shared({PAUSE_LOCK}); RETURN NEW; END $$;
+             CREATE OR REPLACE TRIGGER pause BEFORE {event}
+             FOR EACH ROW WHEN ({condition}) EXECUTE FUNCTION public.pause()"
+        ))
+        .await;
+
+        let mut blocker = db.connect().await;
+        let lock = sqlx::query("SELECT pg_advisory_lock($1)").bind(PAUSE_LOCK);
+        blocker.execute(lock).await.unwrap();
+
+        let patient = ["--lock-timeout", "5m", "--statement-timeout", "5m"];
+        let command = change(db, line).args(patient).spawn();
+        db.wait_until(&format!(
+            "SELECT EXISTS (SELECT FROM pg_locks JOIN pg_database AS d ON d.oid = database
+                            WHERE objid = {PAUSE_LOCK} AND NOT granted
+                              AND d.datname = current_database())"
+        ))
+        .await;
+
+        Self { command, blocker }
+    }
+
+    async fn finish(mut self) -> Output {
+        let unlock = "SELECT pg_advisory_unlock_all()";
+        self.blocker.execute(unlock).await.unwrap();
+        self.command.wait().expect_status(0)
+    }
+}
+
+async fn start_worker(db: &TestDatabase) -> Worker {
+    let mut worker = Worker::start(db).await;
+    worker.run_length = 10;
+    worker
+}
+
+/// Claims and completes one row at a time, and returns the rows in that order.
+async fn drain(worker: &mut Worker) -> Vec<Uuid> {
+    worker.batch_size = 1;
+
+    let mut ran = Vec::new();
+    while let [id] = worker.claim(WorkTable::Outbox).await[..] {
+        assert!(worker.complete(WorkTable::Outbox, id).await);
+        ran.push(id);
+    }
+    ran
+}
+
+fn ids(messages: &[Message]) -> Vec<Uuid> {
+    messages.iter().map(|message| message.id).collect()
+}
+
+async fn fetch_outbox(db: &TestDatabase) -> Value {
+    let sql = "SELECT jsonb_agg(to_jsonb(o) ORDER BY message_id) FROM wh_outbox AS o";
+    db.scalar(sql).await
+}
+
+async fn a_claim_during_a_replay_takes_nothing_from_its_stream(db: TestDatabase) {
+    let mut worker = start_worker(&db).await;
+    let messages = send_stream::<4>(&db).await;
+    let letter = die(&mut worker, &messages[0]).await;
+    let followers = fetch_outbox(&db).await;
+
+    let replay = PausedChange::before_commit(&db, &format!("replay {letter}")).await;
+    let claimed = worker.claim(WorkTable::Outbox).await;
+    replay.finish().await;
+
+    assert!(claimed.is_empty(), "{claimed:?}");
+    let outbox = fetch_outbox(&db).await;
+    assert_eq!(
+        outbox.as_array().unwrap()[1..],
+        followers.as_array().unwrap()[..]
+    );
+    assert_eq!(drain(&mut worker).await, ids(&messages));
+}
+
+async fn a_claim_just_before_a_replay_holds_its_stream_is_noticed(db: TestDatabase) {
+    let mut worker = start_worker(&db).await;
+    let messages = send_stream::<3>(&db).await;
+    let letter = die(&mut worker, &messages[0]).await;
+
+    // The claim hasn't committed, so the plan can't see it.
+    worker.batch_size = 1;
+    worker.connection().execute("BEGIN").await.unwrap();
+    assert_eq!(worker.claim(WorkTable::Outbox).await, [messages[1].id]);
+    let refused = change(&db, &format!("replay {letter}")).run();
+    worker.connection().execute("COMMIT").await.unwrap();
+
+    assert_eq!(refused.expect_status(6).json()["data"][0]["code"], "locked");
+    assert_eq!(drain(&mut worker).await, [messages[2].id]);
+}
+
+async fn a_claim_during_a_park_takes_none_of_the_followers(db: TestDatabase) {
+    let mut worker = start_worker(&db).await;
+    let [head, _, _] = send_stream(&db).await;
+
+    let park = PausedChange::before_commit(&db, &format!("park {}", head.id)).await;
+    let claimed = worker.claim(WorkTable::Outbox).await;
+    park.finish().await;
+
+    assert!(claimed.is_empty(), "{claimed:?}");
+    assert!(drain(&mut worker).await.is_empty());
+}
+
+async fn a_dry_run_locks_nothing_that_could_be_claimed(db: TestDatabase) {
+    let mut worker = start_worker(&db).await;
+    let messages = send_stream::<3>(&db).await;
+    let letter = die(&mut worker, &messages[0]).await;
+    let head = messages[1].id;
+
+    for line in [
+        format!("replay {letter}"),
+        format!("park {head}"),
+        format!("promote {head}"),
+    ] {
+        let dry_run = PausedChange::before_commit(&db, &format!("{line} --dry-run")).await;
+        worker.connection().execute("BEGIN").await.unwrap();
+        let lockable_sql =
+            "SELECT count(*) FROM (SELECT FROM wh_outbox FOR UPDATE SKIP LOCKED) AS o";
+        let lockable: i64 = sqlx::query_scalar(lockable_sql)
+            .fetch_one(worker.connection())
+            .await
+            .unwrap();
+        worker.connection().execute("ROLLBACK").await.unwrap();
+        let item = dry_run.finish().await.json()["data"][0].clone();
+
+        assert_eq!(lockable, 2, "{line}");
+        assert!(
+            item["code"].is_null() && item["after"].is_object(),
+            "{item}"
+        );
+    }
+}
+
+async fn a_replay_does_not_reorder_the_projections_of_its_stream(db: TestDatabase) {
+    let mut worker = start_worker(&db).await;
+    let [first, second] = send_stream(&db).await;
+    let letter = die(&mut worker, &second).await;
+    for event in [&first, &second] {
+        db.insert(
+            Row::perspective_event()
+                .stream(event.stream)
+                .event(event.id),
+        )
+        .await;
+    }
+
+    let replay = PausedChange::before_commit(&db, &format!("replay {letter}")).await;
+    let claimed = worker.claim(WorkTable::Perspective).await;
+    replay.finish().await;
+
+    assert!(claimed.is_empty(), "{claimed:?}");
+    assert_eq!(worker.claim(WorkTable::Perspective).await.len(), 2);
+}
+
+async fn a_message_that_overtakes_during_a_replay_is_reported(db: TestDatabase) {
+    let mut worker = start_worker(&db).await;
+    let [first, _] = send_stream(&db).await;
+    let letter = die(&mut worker, &first).await;
+
+    let line = format!("replay {letter}");
+    let replay = PausedChange::at(&db, "INSERT ON whizbang_operator.items", "true", &line).await;
+    let arrival = Message::new(MessageKind::Event, first.stream, 3);
+    arrival.send(&db).await;
+    assert_eq!(worker.claim(WorkTable::Outbox).await, [arrival.id]);
+
+    let warnings = replay.finish().await.json()["data"][0]["warnings"].to_string();
+    let expected = format!("stream {} ran out of order", first.stream);
+    assert!(warnings.contains(&expected), "{warnings}");
+}
+
+async fn a_bulk_replay_beside_a_busy_worker_keeps_every_stream_in_order(db: TestDatabase) {
+    let mut worker = start_worker(&db).await;
+    let mut messages = BTreeMap::new();
+    for _ in 0..150 {
+        let stream = send_stream::<4>(&db).await;
+        die(&mut worker, &stream[0]).await;
+        messages.extend(stream.map(|message| (message.id, message)));
+    }
+
+    worker.batch_size = 3;
+    let mut replay = change(&db, "replay --verdict retry --max-items 150").spawn();
+    let mut orders: BTreeMap<Uuid, Vec<i32>> = BTreeMap::new();
+    loop {
+        let is_replaying = replay.is_running();
+        let mut claimed = worker.claim(WorkTable::Outbox).await;
+        if claimed.is_empty() && !is_replaying {
+            break;
+        }
+
+        // Ids are in the order of sending, in which a worker publishes what it has claimed.
+        claimed.sort();
+        for id in claimed {
+            assert!(worker.complete(WorkTable::Outbox, id).await);
+            let Message { stream, number, .. } = messages[&id];
+            orders.entry(stream).or_default().push(number);
+        }
+        if is_replaying {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    }
+
+    let reordered: Vec<_> = orders.values().filter(|order| !order.is_sorted()).collect();
+    assert!(reordered.is_empty(), "{reordered:?}");
+
+    // The worker gets to some streams first, and their dead letters are skipped.
+    let replayed_count = orders.values().filter(|order| order[0] == 1).count();
+    assert_eq!(replay.wait().json()["summary"]["done"], replayed_count);
+}

@@ -1,0 +1,95 @@
+//! The service's scan and its maintenance act on dead letters after a change.
+
+use super::{change, die, send_stream};
+use crate::support::data::WorkTable;
+use crate::support::database::TestDatabase;
+use crate::support::worker::Worker;
+use crate::{on_era_e, on_eras};
+
+on_eras!([D, EPlus] a_message_is_not_handed_over_behind_one_without_retries);
+on_era_e!(
+    the_scan_leaves_a_replayed_dead_letter_alone,
+    no_change_leaves_a_pending_dead_letter_at_infinity,
+);
+on_eras!([EPlus] an_event_that_was_cut_off_its_stream_is_not_appended_again);
+
+async fn a_message_is_not_handed_over_behind_one_without_retries(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [first, second] = send_stream(&db).await;
+    let exhausted = die(&mut worker, &first).await;
+    let follower = die(&mut worker, &second).await;
+
+    for command in ["unhold", "retry-by-service"] {
+        db.execute(&format!(
+            "UPDATE wh_dead_letters SET recovery_status = 2,
+                    recovery_attempts = (dead_letter_id = '{exhausted}')::int"
+        ))
+        .await;
+
+        let line = format!("dlq {command} {exhausted} {follower}");
+        let report = change(&db, &line).run().expect_status(3).json();
+        worker.scan(10).await.unwrap();
+
+        let effect = report["data"][0]["message"].as_str().unwrap();
+        assert!(effect.contains("no retries left"), "{effect}");
+        assert_eq!(report["data"][1]["code"], "out-of-order");
+        assert!(worker.claim(WorkTable::Outbox).await.is_empty());
+    }
+}
+
+async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [message] = send_stream(&db).await;
+    let letter = die(&mut worker, &message).await;
+
+    change(&db, &format!("replay {letter}"))
+        .run()
+        .expect_status(0);
+    worker.scan(10).await.unwrap();
+    assert_eq!(worker.claim(WorkTable::Outbox).await, [message.id]);
+    assert!(worker.complete(WorkTable::Outbox, message.id).await);
+
+    let status_sql = "SELECT recovery_status FROM wh_dead_letters";
+    assert_eq!(db.scalar::<i32>(status_sql).await, 3);
+}
+
+async fn no_change_leaves_a_pending_dead_letter_at_infinity(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [message] = send_stream(&db).await;
+    let letter = die(&mut worker, &message).await;
+    let run = |line: &str| change(&db, line).run().expect_status(0);
+    let due_sql = "SELECT count(*) FROM fetch_dead_letters_due(now(), 10)";
+
+    run(&format!("replay {letter}"));
+    run("undo");
+    assert_eq!(db.scalar::<i64>(due_sql).await, 1);
+
+    // The replayed message is lost, so its dead letter can be held.
+    run(&format!("replay {letter}"));
+    db.execute("DELETE FROM wh_outbox").await;
+    run(&format!("dlq hold {letter}"));
+    run(&format!("dlq unhold {letter} --again"));
+    assert_eq!(db.scalar::<i64>(due_sql).await, 1);
+}
+
+async fn an_event_that_was_cut_off_its_stream_is_not_appended_again(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [event] = send_stream(&db).await;
+    let letter = die(&mut worker, &event).await;
+    db.execute(&format!(
+        "DELETE FROM wh_event_body;
+         DELETE FROM wh_event_store;
+         INSERT INTO wh_stream_lifecycle (stream_id, stream_type, first_appended_at, first_event_at,
+                                          last_appended_bucket, last_version, truncated_through_version)
+         VALUES ('{}', 'Stock', now(), now(), now(), 1, 1)",
+        event.stream
+    ))
+    .await;
+
+    for command in ["replay", "dlq retry-by-service"] {
+        let line = format!("{command} {letter} --allow-out-of-order --again");
+        let refused = change(&db, &line).run().expect_status(6);
+
+        assert_eq!(refused.json()["data"][0]["code"], "event-removed");
+    }
+}
