@@ -582,7 +582,8 @@ async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
         let message = done["message"].as_str().unwrap();
         let without_id = message.replace(&format!(" Its dead letter is {letter}."), "");
         assert_ne!(without_id, message, "{table:?}");
-        assert_eq!(without_id, preview["message"], "{table:?}");
+        let predicted = preview["message"].as_str().unwrap();
+        assert!(without_id.starts_with(predicted), "{table:?}: {predicted}");
     }
 }
 

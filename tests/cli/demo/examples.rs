@@ -54,8 +54,9 @@ fn every_search_and_filter_matches_something() {
         args.retain(|arg| arg != "--dry-run");
         let tried = command(&args).args(["--dry-run", "-o", "json"]).run();
 
+        let summary = &tried.json()["summary"];
         assert!(
-            tried.json()["summary"]["done"].as_u64() > Some(0),
+            summary["ready"].as_u64().or(summary["pending"].as_u64()) > Some(0),
             "{tried:#?}"
         );
     }

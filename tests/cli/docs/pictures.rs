@@ -40,7 +40,7 @@ fn film_incident(screen: &mut TriageScreen) -> Vec<Scene> {
     screen.expect_screen("x give up  Enter messages");
     film(screen, 4.0);
 
-    screen.press("jjj", "4 of 1");
+    screen.press("jj", "3 of 1");
     screen.expect_screen("r replay  p hold");
     film(screen, 3.5);
     screen.press("r", "Enter confirm");

@@ -57,7 +57,8 @@ async fn assert_same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uu
         // We filled in our dead letter so that the service's function could use it.
         let mut differing = differing_columns(&ours, &theirs);
         differing.retain(|name| name != "envelope");
-        assert_eq!(differing, ["last_recovery_at"]);
+        assert_eq!(differing, ["last_recovery_at", "next_recovery_at"]);
+        assert_eq!(ours["next_recovery_at"], "infinity");
     } else {
         assert_eq!(
             differing_columns(&ours, &theirs),

@@ -246,6 +246,9 @@ async fn the_service_is_not_handed_a_later_message_alone(db: TestDatabase) {
         assert_eq!(report["data"][0]["code"], "out-of-order", "{verb}");
     }
 
+    // The scan would pass over the first one, whose reason has no retries.
+    db.execute("UPDATE wh_dead_letters SET failure_reason = 2")
+        .await;
     change_command(&db, &["dlq", "unhold", "--all"])
         .run()
         .expect_status(0);
