@@ -263,7 +263,6 @@ impl Store {
             };
         }
 
-        progress.mark_closed();
         if spec.action.changes_the_service() {
             wakeups::send_queued(&mut tx, timeouts).await;
         }
@@ -272,6 +271,7 @@ impl Store {
         if !postponed.is_empty() && self.resume_streams(spec, &postponed).await.is_err() {
             let _ = self.rollback().await;
         }
+        progress.mark_closed();
         Ok(TxEnd::Finished(value))
     }
 
@@ -287,12 +287,9 @@ impl Store {
         let mut tx = AuditedTx::new(read, spec, CommitMode::Apply);
         stream_holds::resume(&mut tx, postponed).await?;
 
-        let committed = sqlx::raw_sql("COMMIT")
+        sqlx::raw_sql("COMMIT")
             .execute(&mut *tx.read.connection)
-            .await;
-        self.progress().mark_closed();
-
-        committed
+            .await
             .map(drop)
             .map_err(|error| convert_error("release the streams", error))
     }

@@ -70,7 +70,7 @@ pub struct AuditedTx<'c> {
     pub(in crate::store) xid: Option<String>,
     pub(in crate::store) trust: SchemaTrust,
     /// The rows that are locked only to keep their streams in order.
-    pub(in crate::store) held_rows: BTreeMap<WorkTable, Vec<Uuid>>,
+    pub(in crate::store) held_rows: BTreeMap<WorkTable, BTreeSet<Uuid>>,
     pub(in crate::store) is_prediction: bool,
 }
 

@@ -14,7 +14,8 @@ pub enum TxPhase {
     Idle,
     /// A transaction that can safely be abandoned at any time.
     Open,
-    /// COMMIT has been sent, so abandoning the transaction would leave its outcome unknown.
+    /// COMMIT has been sent, and the change isn't finished. Abandoning it would leave its outcome
+    /// unknown.
     Committing,
 }
 
@@ -125,9 +126,12 @@ impl ConnectionProgress {
 
     pub(in crate::store) fn mark_opened(&self, backend: Backend) {
         self.with_state(|state| {
-            state.phase = TxPhase::Open;
             state.backend = Some(backend);
-            state.operation = None;
+            // A transaction that follows up on a commit is still part of that change.
+            if state.phase != TxPhase::Committing {
+                state.phase = TxPhase::Open;
+                state.operation = None;
+            }
         });
     }
 

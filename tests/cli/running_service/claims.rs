@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use nix::sys::signal::Signal;
 use serde_json::Value;
 use sqlx::Executor;
 use sqlx::postgres::PgConnection;
@@ -25,6 +26,7 @@ on_every_era_and_e!(
     a_dry_run_locks_nothing_that_could_be_claimed,
 );
 on_era_e!(a_replay_does_not_reorder_the_projections_of_its_stream);
+on_era_e!(an_interruption_after_the_commit_still_reports_the_change);
 on_eras!([D] a_message_that_overtakes_during_a_replay_is_reported);
 on_eras!([D, EPlus] a_bulk_replay_beside_a_busy_worker_keeps_every_stream_in_order);
 
@@ -124,6 +126,20 @@ async fn a_claim_during_a_replay_takes_nothing_from_its_stream(db: TestDatabase)
         outbox.as_array().unwrap()[1..],
         followers.as_array().unwrap()[..]
     );
+    assert_eq!(drain(&mut worker).await, ids(&messages));
+}
+
+async fn an_interruption_after_the_commit_still_reports_the_change(db: TestDatabase) {
+    let mut worker = start_worker(&db).await;
+    let messages = send_stream::<3>(&db).await;
+    let letter = die(&mut worker, &messages[0]).await;
+
+    let releases_stream = "OLD.scheduled_for IS NOT NULL AND NEW.scheduled_for IS NULL";
+    let line = format!("replay {letter}");
+    let replay = PausedChange::at(&db, "UPDATE ON wh_outbox", releases_stream, &line).await;
+    replay.command.signal(Signal::SIGINT);
+
+    assert_eq!(replay.finish().await.json()["summary"]["done"], 1);
     assert_eq!(drain(&mut worker).await, ids(&messages));
 }
 

@@ -55,7 +55,7 @@ const HOLD: &str = include_str!("stream_holds/hold.sql");
 const MAX_HELD_ROWS: i64 = 10_000;
 /// How long held rows stay postponed if nothing restores their schedules.
 const POSTPONEMENT_SECONDS: i32 = 3;
-/// How long to wait for the claims that were running at the commit.
+/// How long to wait for a claim that is running.
 const LONGEST_CLAIM: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -63,7 +63,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StreamHold {
     Held,
-    /// Another session has locked some of its rows, usually to claim them.
+    /// Another session keeps some of its rows locked.
     Contested,
     /// It has too many rows, so none of them is locked.
     TooLong,
@@ -75,6 +75,18 @@ struct HoldRow {
     size: i64,
     fits: bool,
     locked_ids: Vec<Uuid>,
+}
+
+impl HoldRow {
+    fn hold(&self) -> StreamHold {
+        if !self.fits {
+            StreamHold::TooLong
+        } else if self.locked_ids.len() as i64 == self.size {
+            StreamHold::Held
+        } else {
+            StreamHold::Contested
+        }
+    }
 }
 
 /// Holds streams of the outbox or the projections until the transaction ends. Streams without
@@ -96,22 +108,32 @@ pub async fn hold(
         return Ok(BTreeMap::new());
     }
 
+    // A claim takes milliseconds. Waiting for it is safer than a rollback, which would release the
+    // other streams at a moment that nobody controls.
+    let deadline = tokio::time::Instant::now() + LONGEST_CLAIM;
     let mut holds = BTreeMap::new();
-    for row in lock_streams(tx, table, streams).await? {
-        let hold = if !row.fits {
-            StreamHold::TooLong
-        } else if row.locked_ids.len() as i64 == row.size {
-            StreamHold::Held
-        } else {
-            StreamHold::Contested
-        };
-        holds.insert(row.stream_id, hold);
-        tx.held_rows
-            .entry(table)
-            .or_default()
-            .extend(row.locked_ids);
+    let mut remaining = streams.to_vec();
+    loop {
+        let rows = lock_streams(tx, table, &remaining).await?;
+        for stream in std::mem::take(&mut remaining) {
+            holds.remove(&stream);
+        }
+
+        for row in rows {
+            let hold = row.hold();
+            if hold == StreamHold::Contested {
+                remaining.push(row.stream_id);
+            }
+            holds.insert(row.stream_id, hold);
+            let held_rows = tx.held_rows.entry(table).or_default();
+            held_rows.extend(row.locked_ids);
+        }
+
+        if remaining.is_empty() || tokio::time::Instant::now() >= deadline {
+            return Ok(holds);
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
-    Ok(holds)
 }
 
 /// Holds the streams of those rows that could be claimed, so that the rows can be locked safely.
@@ -197,7 +219,7 @@ pub(in crate::store) async fn postpone(tx: &mut AuditedTx<'_>) -> Result<Postpon
     for (table, ids) in std::mem::take(&mut tx.held_rows) {
         let update = statement(POSTPONE)
             .for_table(table.wh_name())
-            .bind(ids)
+            .bind(Vec::from_iter(ids))
             .bind(POSTPONEMENT_SECONDS);
         let rows: Vec<PostponedRow> = tx.fetch_all("hold the streams", update).await?;
 
