@@ -121,24 +121,30 @@ async fn run_rounds(
 ) -> Result<WorkerTally> {
     let mut workers = connect_workers(database).await?;
     let mut tally = WorkerTally::default();
+    let mut was_idle = false;
 
     while !should_stop() {
         let previous_tally = tally;
         let mut was_contended = false;
-        for worker in &mut workers {
-            match run_round(worker, &should_stop, &mut tally).await {
+        for (index, worker) in workers.iter_mut().enumerate() {
+            // Like the service, recover dead letters only while idle (facts §16.3). One scan is
+            // enough, and a second would hold those whose messages the first has just requeued.
+            let should_scan = was_idle && index == 0;
+            match run_round(worker, should_scan, &should_stop, &mut tally).await {
                 Ok(()) => {}
                 Err(error) if is_contention(&error) => was_contended = true,
                 Err(error) => return Err(worker_error(error)),
             }
         }
 
-        if tally == previous_tally {
+        let is_idle = tally == previous_tally;
+        if is_idle && was_idle {
             if matches!(duration, WorkDuration::UntilIdle(_)) && !was_contended {
                 break;
             }
             sleep(IDLE_SLEEP).await;
         }
+        was_idle = is_idle;
     }
 
     Ok(tally)
@@ -180,13 +186,16 @@ async fn connect(database: &DemoDatabase) -> Result<PgConnection> {
     Ok(connection)
 }
 
-/// Recovers the dead letters that are due, then claims and finishes one batch from each table.
+/// Claims and finishes one batch from each table, optionally after recovering due dead letters.
 async fn run_round(
     worker: &mut Worker,
+    should_scan: bool,
     should_stop: &impl Fn() -> bool,
     tally: &mut WorkerTally,
 ) -> sqlx::Result<()> {
-    worker.scan(BATCH_SIZE).await?;
+    if should_scan {
+        worker.scan(BATCH_SIZE).await?;
+    }
     for table in WorkTable::ALL {
         if should_stop() {
             break;
