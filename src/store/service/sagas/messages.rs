@@ -158,9 +158,16 @@ async fn find_search_scope(
             if matches.is_truncated {
                 result.mark_incomplete(format!("messages beyond the first {MAX_ROWS}"));
             }
-            result
-                .omissions
-                .push("events in streams that no longer have a matching message".to_owned());
+            let omission = if matches.messages.is_empty() {
+                format!(
+                    "its events, because no waiting message or dead letter has its id at {} (keys \
+                     are case-sensitive)",
+                    path.join(".")
+                )
+            } else {
+                "events in streams that no longer have a matching message".to_owned()
+            };
+            result.omissions.push(omission);
 
             let (ids, mut streams): (Vec<Uuid>, Vec<Uuid>) = matches.messages.into_iter().unzip();
             streams.sort_unstable();
