@@ -362,7 +362,7 @@ fn describe_automatic_retry(offer: &RiskOffer, now: Instant) -> Option<String> {
     let wait = offer.last_automatic_at?.since(now).unwrap_or_default();
     let wait = format_coarse(Duration::from_secs(wait.as_secs() / 60 * 60) + SCAN_INTERVAL);
     Some(format!(
-        "Otherwise the service is due to retry {whom} within about {wait} (later if it is busy), with the \
-         same risk."
+        "Otherwise the service is due to retry {whom} within about {wait} (later if it is busy), \
+         with the same risk."
     ))
 }

@@ -98,8 +98,8 @@ impl DlqCampaignsArgs {
         if context.console.layout().shows_screen() && rows.iter().any(|row| row.campaign.is_none())
         {
             context.console.note(
-                "When a new generation starts, the service retries a few dead letters of each error \
-                 (the probes). If they succeed, it releases the rest.",
+                "When a new generation starts, the service retries a few dead letters of each \
+                 error (the probes). If they succeed, it releases the rest.",
             );
         }
 

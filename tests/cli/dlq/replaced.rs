@@ -118,7 +118,8 @@ async fn a_replaced_dead_letter_never_runs_its_message_again(db: TestDatabase) {
     change(&db, &format!("replay {later}")).expect_status(0);
     assert_eq!(worker.claim(WorkTable::Outbox).await, [second.id]);
 
-    change(&db, "dlq give-up --status replaced").expect_status(0);
+    let given_up = change(&db, "dlq give-up --status replaced").expect_status(0);
+    assert!(!given_up.stdout.contains("never retried"));
     assert_eq!(list(&db, "given-up"), [deaths.replaced]);
 
     let replay = "replay --status given-up --again --override-disposition --allow-out-of-order";

@@ -72,10 +72,8 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
     let table = run(&db, &["dlq", "show", &message.to_string(), "--wide"])
         .expect_status(0)
         .stdout;
-    assert!(
-        table.contains("\nError:\n  TimeoutException: the broker did not answer\n"),
-        "{table}"
-    );
+    let error = "\nError              TimeoutException: the broker did not answer\n";
+    assert!(table.contains(error), "{table}");
     assert!(
         table.contains("\nNotes:\n  broker outage\n  see INC-7\n"),
         "{table}"

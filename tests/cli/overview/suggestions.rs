@@ -105,7 +105,7 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
         "replay --verdict retry --status undecided --max-incarnations 3 --allow-unknown-order \
          --max-items 500 --reason r --yes",
     )
-    .expect_status(3);
+    .expect_status(0);
     assert!(!run(&demo, groups).stderr.contains("--verdict retry"));
 
     run_suggestion(&demo, &run(&demo, groups), "dlq hold").expect_status(0);

@@ -1,6 +1,7 @@
 //! The service's scan and its maintenance act on dead letters after a change.
 
 use super::{change, die, send_stream};
+use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::worker::Worker;
@@ -9,6 +10,7 @@ use crate::{on_era_e, on_eras};
 on_eras!([D, EPlus] a_message_is_not_handed_over_behind_one_without_retries);
 on_era_e!(
     the_scan_leaves_a_replayed_dead_letter_alone,
+    show_knows_that_the_message_of_a_held_dead_letter_waits,
     no_change_leaves_a_pending_dead_letter_at_infinity,
 );
 on_eras!([EPlus] an_event_that_was_cut_off_its_stream_is_not_appended_again);
@@ -51,6 +53,22 @@ async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
 
     let status_sql = "SELECT recovery_status FROM wh_dead_letters";
     assert_eq!(db.scalar::<i32>(status_sql).await, 3);
+}
+
+async fn show_knows_that_the_message_of_a_held_dead_letter_waits(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [message] = send_stream(&db).await;
+    let letter = die(&mut worker, &message).await;
+    db.execute(&format!("SELECT recover_dead_letter('{letter}')"))
+        .await;
+    worker.scan(10).await.unwrap();
+
+    let shown = Whizbang::new(&db)
+        .args(["dlq", "show", &letter.to_string()])
+        .run();
+
+    shown.assert_stdout_contains("its message is back in its queue");
+    assert!(!shown.stderr.contains("dlq hold"), "{}", shown.stderr);
 }
 
 async fn no_change_leaves_a_pending_dead_letter_at_infinity(db: TestDatabase) {

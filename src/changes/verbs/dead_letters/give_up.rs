@@ -53,7 +53,10 @@ impl DeadLetterRule for GiveUpVerb {
                     .push(Objection::new("given-up", "it has already been given up"));
             }
 
-            item.effect = "Its message is never retried.".into();
+            item.effect = match letter.replaced_by {
+                Some(_) => "This doesn't stop its message, which has a newer dead letter.".into(),
+                None => "Its message is never retried.".into(),
+            };
         }
 
         Ok(planned)

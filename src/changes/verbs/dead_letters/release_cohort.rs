@@ -55,7 +55,13 @@ impl DeadLetterRule for ReleaseCohortVerb {
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let seconds = u64::try_from(self.options.stagger_seconds).unwrap_or_default();
         let rules = tx.capabilities().recovery_rules();
-        let period = format_exact(Duration::from_secs(seconds));
+        let effect = match seconds {
+            0 => "It becomes due now, with a new retry count.".to_owned(),
+            _ => format!(
+                "It becomes due within {}, with a new retry count.",
+                format_exact(Duration::from_secs(seconds))
+            ),
+        };
 
         for item in &mut planned {
             let Some(resolved) = &item.facts else {
@@ -72,7 +78,7 @@ impl DeadLetterRule for ReleaseCohortVerb {
             }
 
             let step = RecoveryAttempts::Reset.next_step(rules, letter);
-            item.effect = format!("It becomes due within {period}, with a new retry count.").into();
+            item.effect = effect.clone().into();
             item.effect.push(handover::describe_scan(step));
         }
 

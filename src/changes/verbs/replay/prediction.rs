@@ -6,6 +6,7 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::options::ReplayOptions;
+use super::plan::ReplayItem;
 use super::verb::ReplayVerb;
 use crate::base::sentences::Sentences;
 use crate::changes::{ItemBatch, Verb};
@@ -27,10 +28,24 @@ pub struct ReplayOutlook {
     pub is_replayable_in_bulk: bool,
     /// The flags that a replay needs, or `None` if no flag helps.
     pub flags: Option<Vec<&'static str>>,
+    /// Whether the message is in its queue already, whatever the dead letter's status says.
+    pub is_back_in_queue: bool,
+    /// Whether a replay would only ask the service for a recovery that is already due.
+    pub is_redundant: bool,
 }
 
 impl ReplayOutlook {
-    fn from_planned<F>(item: &PlannedItem<F>) -> Self {
+    fn new(item: &PlannedItem<ReplayItem>, is_due: bool) -> Self {
+        let is_handover = item
+            .facts
+            .as_ref()
+            .is_some_and(|replay| replay.message.is_delegated_to_service);
+        let is_redundant = is_handover && is_due;
+        let is_back_in_queue = item
+            .objections
+            .iter()
+            .any(|objection| objection.code == "already-back");
+
         // Judge each dead letter as if it were replayed alone, even if another one in the batch has
         // the same message.
         let mut decisive = item.decisive_objections(&[]);
@@ -41,6 +56,8 @@ impl ReplayOutlook {
                 explanation: item.effect.to_string(),
                 is_replayable_in_bulk: true,
                 flags: Some(Vec::new()),
+                is_back_in_queue,
+                is_redundant,
             };
         }
 
@@ -61,6 +78,8 @@ impl ReplayOutlook {
             explanation: reasons.to_string(),
             is_replayable_in_bulk: replayable_in_bulk,
             flags: flags.map(Vec::from_iter),
+            is_back_in_queue,
+            is_redundant,
         }
     }
 
@@ -104,19 +123,19 @@ pub async fn predict_replays(
     for (service, dead_letter_ids) in ids_by_service {
         let plan_replay = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(STATEMENT_TIMEOUT).await?;
-            ReplayVerb::new(ReplayOptions::default(), settings)?
-                .plan(tx, ItemBatch::from_ids(&dead_letter_ids))
-                .await
+            let verb = ReplayVerb::new(ReplayOptions::default(), settings)?;
+            let planned = verb.plan(tx, ItemBatch::from_ids(&dead_letter_ids)).await?;
+
+            let predict = |item: &PlannedItem<ReplayItem>| {
+                let due_at = verb.happens_anyway_at(item, tx.capabilities());
+                let is_due = due_at.is_some_and(|at| at <= tx.now());
+                (item.requested_id, ReplayOutlook::new(item, is_due))
+            };
+            Ok(Vec::from_iter(planned.iter().map(predict)))
         };
 
         match store.read_service(service, plan_replay).await {
-            Ok(planned) => {
-                outlooks.extend(
-                    planned
-                        .iter()
-                        .map(|item| (item.requested_id, ReplayOutlook::from_planned(item))),
-                );
-            }
+            Ok(predicted) => outlooks.extend(predicted),
             Err(error) if prevents_prediction(error.status()) => {}
             Err(error) => return Err(error),
         }

@@ -139,7 +139,7 @@ async fn judge_samples(
     let replayable = predict_replays(&mut context.store, &context.settings, &letters)
         .await?
         .into_iter()
-        .filter(|(_, outlook)| outlook.is_replayable_in_bulk)
+        .filter(|(_, outlook)| outlook.is_replayable_in_bulk && !outlook.is_redundant)
         .map(|(id, _)| id)
         .collect();
 

@@ -412,6 +412,14 @@ impl DeadLetterDetails {
         }
     }
 
+    fn is_back_in_queue(&self) -> bool {
+        self.state == DeadLetterState::NeedsDecision
+            && self
+                .replay
+                .as_ref()
+                .is_some_and(|replay| replay.is_back_in_queue)
+    }
+
     fn letter(&self) -> &DeadLetter {
         &self.incarnation.letter
     }

@@ -104,6 +104,10 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
 fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
     let letter = details.letter();
     match details.state {
+        _ if details.is_back_in_queue() => {
+            "It is still open, but its message is back in its queue and will run from there."
+                .to_owned()
+        }
         DeadLetterState::NeedsDecision => {
             format!("It needs a decision. {}", explain_decision(details, layout))
         }
@@ -145,15 +149,20 @@ fn describe_replacement(details: &DeadLetterDetails) -> String {
         .is_some_and(|replay| replay.is_replayable);
 
     match details.successor {
-        SuccessorFate::Present => "It was requeued and failed again, so a newer dead letter replaced it.",
+        SuccessorFate::Present => {
+            "It was requeued and failed again, so a newer dead letter replaced it."
+        }
         SuccessorFate::PurgedUnrecovered => {
-            "The message never ran. The newer dead letter that replaced this one was given up and purged."
+            "The message never ran. The newer dead letter that replaced this one was given up and \
+             purged."
         }
         SuccessorFate::Gone if can_run => {
-            "The newer dead letter that replaced this one is gone, but the service has no record that the message ran."
+            "The newer dead letter that replaced this one is gone, but the service has no record \
+             that the message ran."
         }
         SuccessorFate::Gone => {
-            "The newer dead letter that replaced this one is gone. The service deletes a dead letter a week after its message has run."
+            "The newer dead letter that replaced this one is gone. The service deletes a dead \
+             letter a week after its message has run."
         }
     }
     .to_owned()
@@ -170,6 +179,9 @@ fn explain_decision(details: &DeadLetterDetails, layout: &Layout) -> String {
         {
             let when = format_scan_time(at, layout);
             return format!("It has no retries left, so the service will give it up {when}.");
+        }
+        (NextRecovery::HeldUntilCampaign, _) if details.incarnation.last_recovery_at.is_some() => {
+            "The service has requeued it before, so its message may have run."
         }
         (NextRecovery::HeldUntilCampaign, _) => "Only a canary campaign would retry it.",
         (NextRecovery::HeldUntilDeploy, PolicyStep::Recover { .. }) => {

@@ -38,7 +38,10 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         }
     }
 
-    if details.next == NextRecovery::Interrupted {
+    if details.is_back_in_queue() {
+        let show = command!("message show {}", details.letter().source_id);
+        steps.push((show, "look at its message"));
+    } else if details.next == NextRecovery::Interrupted {
         let retry = command!("dlq retry-by-service {id}");
         steps.push((retry, "let the service try again"));
     } else if details.state == DeadLetterState::NeedsDecision
