@@ -256,22 +256,26 @@ fn the_layers_of_the_store_use_only_those_below_them() {
 }
 
 /// The only statements that change rows in the service's tables.
-const CHANGES: [&str; 7] = [
+const CHANGES: [&str; 10] = [
     "service/writes/progress/write.sql",
     "service/writes/purges::ERASE",
+    "service/writes/recovery::KEEP_OUT_OF_SCAN",
     "service/writes/rows/insert.sql",
     "service/writes/rows/insert_inbox.sql",
     "service/writes/rows/update.sql",
     "service/writes/rows::REMOVE",
+    "service/writes/stream_holds/postpone.sql",
+    "service/writes/stream_holds/resume.sql",
     "service/writes/undo/flag_rewinds.sql",
 ];
 
 /// The only statements that lock rows in the service's tables. Locking needs the same privileges as
 /// changing.
-const LOCKS: [&str; 3] = [
+const LOCKS: [&str; 4] = [
     "service/writes/replay/lock.sql",
     "service/writes/rows/lock_inbox.sql",
     "service/writes/rows::LOCK",
+    "service/writes/stream_holds/hold.sql",
 ];
 
 /// These statements use only ids and values, and none of our records. That way they could become
@@ -517,9 +521,10 @@ fn sql_is_written_only_in_declarations() {
             source.name
         );
 
-        let defines_shapes = source.name == "store/service/schema/shapes";
+        let defines_fragments = ["store/service/schema/shapes", "store/service/schema/macros"]
+            .contains(&source.name.as_str());
         if source.module() == "demo"
-            || defines_shapes
+            || defines_fragments
             || printed.iter().any(|name| source.name.starts_with(name))
         {
             continue;

@@ -106,7 +106,7 @@ fn assert_overview_agrees(db: &TestDatabase) {
 
     for (line, status) in [
         (need.unwrap(), "needs-decision"),
-        (&overview["on_hold"][0], "held-by-operator"),
+        (&overview["on_hold"][0], "on-hold"),
     ] {
         let list = run_json(
             db,

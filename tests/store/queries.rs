@@ -208,23 +208,26 @@ fn names_a_shape(sql: &str) -> bool {
         needs: &[],
         tables: &[],
     };
-    query.sql_for(&Capabilities::default(), None) != sql
+    // A macro changes the text too, but a shape adds the name of a table.
+    let expanded = query.sql_for(&Capabilities::default(), None);
+    expanded.matches("wh_").count() > sql.matches("wh_").count()
 }
 
 /// A shape is the bare table on one schema and a join on the next, so a lock on it would take
-/// different rows.
+/// different rows. A lock doesn't reach into a WITH query that another part defines.
 #[test]
 fn locking_statements_name_the_real_tables() {
-    let locks = |query: &Query| {
+    let locks = |part: &&str| {
         ["FOR UPDATE", "FOR SHARE", "FOR NO KEY UPDATE"]
             .iter()
-            .any(|lock| query.text().contains(lock))
+            .any(|lock| part.contains(lock))
     };
-    let locking: Vec<Query> = Query::all().into_iter().filter(locks).collect();
+    let parts = Query::all().into_iter().flat_map(|query| query.parts);
+    let locking: Vec<&str> = parts.copied().filter(locks).collect();
     assert!(locking.len() > 5 && names_a_shape("SELECT FROM inbox_rows AS w FOR UPDATE"));
 
-    for query in locking {
-        assert!(!names_a_shape(&query.text()), "{}", query.name);
+    for part in locking {
+        assert!(!names_a_shape(part), "{part}");
     }
 }
 

@@ -200,9 +200,8 @@ async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestData
     );
     assert_eq!(scene.fetch_status_and_disposition(new).await, (0, 0));
 
-    // Eras C and D count the failed recovery. B starts over, and so does E, because it was never
-    // settled.
-    let counted = matches!(scene.era(), Era::C | Era::D);
+    // Era B starts over, and later eras count the failed recovery.
+    let counted = scene.era() >= Era::C;
     let attempts: i32 = scene
         .db
         .scalar(&format!(

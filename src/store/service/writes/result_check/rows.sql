@@ -32,6 +32,8 @@ CROSS JOIN LATERAL (
     WHERE jsonb_populate_record(w, left_as.image) *<> w
       AND left_as.image ? expected.key AND now.value IS DISTINCT FROM expected.value
       -- A change that was killed while it held the row's stream leaves a schedule that delays nothing.
-      AND (expected.key = 'scheduled_for' AND item.given IS NULL AND NOT is_scheduled_ahead(w) AND w.scheduled_for IS NOT NULL
-           AND coalesce((left_as.image ->> 'scheduled_for')::timestamptz <= now(), true)) IS NOT TRUE
+      AND CASE WHEN expected.key = 'scheduled_for' AND item.given IS NULL
+          THEN (now.value #>> '{}')::timestamptz <= now() + interval '5 seconds'
+               AND coalesce((left_as.image ->> 'scheduled_for')::timestamptz <= now(), true)
+          END IS NOT TRUE
 ) AS changed
