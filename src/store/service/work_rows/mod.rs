@@ -68,7 +68,7 @@ pub fn by_id_query(ids: &[Uuid]) -> Statement {
 /// Locks rows of one table in stream order and returns the locked ids. With `wait`, it waits up to
 /// the lock timeout; otherwise it skips locked rows.
 ///
-/// Rows that could be claimed are locked with their [streams](stream_holds). A dry run only
+/// Rows that could be claimed are locked with their streams. A dry run only
 /// pretends to lock them.
 pub async fn lock(
     tx: &mut AuditedTx<'_>,
