@@ -64,7 +64,7 @@ fn streams_of(
     Vec::from_iter(streams)
 }
 
-/// Compares the outbox streams, which stand still now, with what the plan saw.
+/// Compares the held outbox streams with their state in the plan.
 async fn judge_holds(
     tx: &mut AuditedTx<'_>,
     ready: &mut [&mut PlannedItem<ReplayItem>],
