@@ -259,7 +259,7 @@ fn the_layers_of_the_store_use_only_those_below_them() {
 const CHANGES: [&str; 10] = [
     "service/writes/progress/write.sql",
     "service/writes/purges::ERASE",
-    "service/writes/recovery::KEEP_OUT_OF_SCAN",
+    "service/writes/recovery/keep_out_of_scan.sql",
     "service/writes/rows/insert.sql",
     "service/writes/rows/insert_inbox.sql",
     "service/writes/rows/update.sql",

@@ -12,9 +12,10 @@ use uuid::Uuid;
 
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
-use crate::support::data::WorkTable;
+use crate::support::data::{GENERATION, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::housekeeping;
 use crate::support::row::Row;
 use crate::support::seeds::{generate, seeds};
 use crate::support::worker::{RowOutcome, Worker};
@@ -24,6 +25,8 @@ on_every_era_and_e!(
     quick:
     every_message_is_in_one_place,
     no_decision_about_a_dead_letter_runs_an_occurrence_twice,
+    the_service_never_runs_a_replayed_message_again,
+    a_message_that_died_twice_is_done_after_one_replay,
 );
 
 const MESSAGES: usize = 6;
@@ -34,7 +37,7 @@ const OCCURRENCE: usize = MESSAGES;
 /// The number of random runs for each era, and of steps in a run. Both are small because most steps
 /// start a process.
 const RUNS: u64 = 4;
-const STEPS: usize = 14;
+const STEPS: usize = 18;
 
 #[derive(Clone, Debug)]
 enum Step {
@@ -53,12 +56,16 @@ enum Step {
         chunk: u32,
         killed_after: Option<u64>,
     },
-    /// A worker claims rows of a table, and then completes them, fails them or keeps their leases.
+    /// A worker claims rows of a table, and they all meet the same fate.
     Worker { table: WorkTable, fate: Fate },
-    /// The service recovers the dead letters that are due.
-    Recovery,
-    /// The sweep that the service runs when a new build starts. Each deploy has a new generation.
+    /// The service scans the dead letters that are due, and recovers those with retries left.
+    Scan,
+    /// An instance of the running generation starts, and sweeps the dead letters.
+    Restart,
+    /// A new generation starts, sweeps the dead letters and passes its canaries.
     Deploy,
+    /// The clock advances by this interval, and maintenance runs.
+    TimePasses(&'static str),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -82,6 +89,8 @@ enum Fate {
     Done,
     Failed,
     Kept,
+    /// The row has used up its attempts.
+    Dead,
 }
 
 impl Verb {
@@ -104,9 +113,14 @@ impl Verb {
     /// purpose.
     pub fn args_and_overrides(self) -> (&'static [&'static str], &'static [&'static str]) {
         match self {
-            Self::Promote => (&["promote", "--generation", "g1"], &["--steal"]),
+            Self::Promote => (&["promote", "--generation", GENERATION], &["--steal"]),
             Self::PromoteForTheService => (
-                &["promote", "--generation", "g1", "--let-service-recover"],
+                &[
+                    "promote",
+                    "--generation",
+                    GENERATION,
+                    "--let-service-recover",
+                ],
                 &["--steal"],
             ),
             Self::Park => (&["park"], &["--steal", "--accept-deletion"]),
@@ -178,14 +192,15 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
         });
 
     let table = prop::sample::select(WorkTable::ALL.to_vec());
-    let fate = prop::sample::select(vec![Fate::Done, Fate::Failed, Fate::Failed, Fate::Kept]);
+    let fate = prop::sample::select(vec![Fate::Done, Fate::Failed, Fate::Dead, Fate::Kept]);
     let worker = (table, fate).prop_map(|(table, fate)| Step::Worker { table, fate });
     let step = prop_oneof![
         4 => operator,
         3 => selection,
-        3 => worker,
-        1 => Just(Step::Recovery),
-        1 => Just(Step::Deploy),
+        4 => worker,
+        2 => Just(Step::Scan),
+        1 => prop::sample::select(vec![Step::Restart, Step::Deploy]),
+        1 => prop::sample::select(vec!["7 hours", "8 days"]).prop_map(Step::TimePasses),
     ];
     prop::collection::vec(step, STEPS)
 }
@@ -196,6 +211,8 @@ struct Model {
     done: BTreeSet<Uuid>,
     /// How often the occurrence ran.
     occurrence_runs: usize,
+    /// The dead letters whose messages the service has requeued, rather than whizbang.
+    recovered_by_service: BTreeSet<Uuid>,
 }
 
 impl Model {
@@ -226,6 +243,50 @@ impl Model {
             messages,
             done: BTreeSet::new(),
             occurrence_runs: 0,
+            recovered_by_service: BTreeSet::new(),
+        }
+    }
+
+    async fn work(&mut self, worker: &mut Worker, table: WorkTable, fate: Fate) {
+        let outcome = match fate {
+            Fate::Done => RowOutcome::Done,
+            Fate::Failed => RowOutcome::Failed("System.TimeoutException: boom".to_owned()),
+            Fate::Kept | Fate::Dead => RowOutcome::Kept,
+        };
+        let claimed = worker.process_batch(table, |_| outcome.clone()).await;
+
+        for id in claimed {
+            let is_occurrence = id == self.messages[OCCURRENCE];
+            self.occurrence_runs += usize::from(is_occurrence);
+            match fate {
+                Fate::Done => drop(self.done.insert(id)),
+                // The service parks an occurrence at its first failure.
+                Fate::Dead if is_occurrence => worker.fail(table, id, "boom").await,
+                Fate::Dead => drop(worker.give_up(table, id).await),
+                Fate::Failed | Fate::Kept => {}
+            }
+        }
+    }
+
+    /// Whether the service would run a message twice in this step, whatever whizbang has done.
+    ///
+    /// From era E on, a scan or a sweep makes it forget that a message is already requeued.
+    /// whizbang protects the messages that it requeues, except against a new generation. An
+    /// occurrence runs again if its lease expires.
+    async fn triggers_flaw_of_service(&self, db: &TestDatabase, step: &Step) -> bool {
+        let requeued = fetch_requeued_letters(db).await;
+        match step {
+            Step::Scan | Step::Restart => !requeued.is_disjoint(&self.recovered_by_service),
+            Step::Deploy => !requeued.is_empty(),
+            Step::TimePasses(_) => {
+                let occurrence = self.messages[OCCURRENCE];
+                db.scalar(&format!(
+                    "SELECT EXISTS (SELECT FROM wh_outbox
+                                    WHERE message_id = '{occurrence}' AND instance_id IS NOT NULL)"
+                ))
+                .await
+            }
+            _ => false,
         }
     }
 
@@ -254,8 +315,8 @@ impl Model {
 ///
 /// Some dead letters don't count, because they cannot run the message. From era E on, a dead letter
 /// stays linked to its requeued message. If that message is dead-lettered again, the older dead
-/// letters remain but are never recovered. A broker import then stays marked as recovering, because
-/// the newer dead letter comes from the inbox.
+/// letters remain but are never recovered, even after the newer one is deleted. A broker import
+/// then stays marked as recovering, because the newer dead letter comes from the inbox.
 pub async fn count_runnable_copies(db: &TestDatabase, message: Uuid) -> i64 {
     let is_inactive = if db.era() >= Era::E {
         "d.recovery_status = 1 AND d.dead_letter_id IN (
@@ -265,7 +326,11 @@ pub async fn count_runnable_copies(db: &TestDatabase, message: Uuid) -> i64 {
          OR (d.recovery_status = 4 OR d.recovery_status = 2 AND d.operator_disposition = 2
              OR d.recovery_status = 1 AND d.source_table = 'broker') AND EXISTS (
              SELECT FROM wh_dead_letters AS newer
-              WHERE newer.source_id = d.source_id AND newer.dead_lettered_at > d.dead_lettered_at)"
+              WHERE newer.source_id = d.source_id AND newer.dead_lettered_at > d.dead_lettered_at)
+         OR d.operator_disposition IN (2, 3) AND NOT EXISTS (
+             SELECT FROM wh_dead_letters AS newer WHERE newer.dead_letter_id::text
+                 = coalesce(substring(d.operator_notes FROM 'dead-lettered again as (\\S+)'),
+                            d.dead_letter_id::text))"
     } else {
         "false"
     };
@@ -290,11 +355,6 @@ async fn every_message_is_in_one_place(db: TestDatabase) {
 /// Covers sequences that random runs rarely hit. Each step moves a failed occurrence closer to a
 /// second run.
 async fn no_decision_about_a_dead_letter_runs_an_occurrence_twice(db: TestDatabase) {
-    let worker = |fate| Step::Worker {
-        table: WorkTable::Outbox,
-        fate,
-    };
-
     for verb in [Verb::HoldUntilDeploy, Verb::Unhold, Verb::RetryByService] {
         let operator = |verb| Step::Operator {
             verb,
@@ -304,19 +364,65 @@ async fn no_decision_about_a_dead_letter_runs_an_occurrence_twice(db: TestDataba
         };
 
         let decision_steps = [
-            worker(Fate::Failed),
+            outbox_worker(Fate::Failed),
             operator(Verb::Promote),
             operator(verb),
             Step::Deploy,
         ];
 
         let rerun_steps = [
-            Step::Recovery,
-            worker(Fate::Done),
-            Step::Recovery,
-            worker(Fate::Done),
+            Step::Scan,
+            outbox_worker(Fate::Done),
+            Step::Scan,
+            outbox_worker(Fate::Done),
         ];
         run_steps(&db, decision_steps.into_iter().chain(rerun_steps).collect()).await;
+    }
+}
+
+/// A message that still waits when the service scans or sweeps must not come back after a deploy.
+async fn the_service_never_runs_a_replayed_message_again(db: TestDatabase) {
+    for interruption in [Step::Scan, Step::Restart] {
+        let steps = vec![
+            outbox_worker(Fate::Dead),
+            replay_stream(0),
+            interruption,
+            outbox_worker(Fate::Done),
+            Step::Deploy,
+            Step::Scan,
+        ];
+        run_steps(&db, steps).await;
+    }
+}
+
+/// Maintenance deletes the newer dead letter of such a message, and leaves the older one.
+async fn a_message_that_died_twice_is_done_after_one_replay(db: TestDatabase) {
+    let steps = vec![
+        outbox_worker(Fate::Dead),
+        Step::Scan,
+        outbox_worker(Fate::Dead),
+        Step::Scan,
+        replay_stream(0),
+        outbox_worker(Fate::Done),
+        Step::TimePasses("8 days"),
+        replay_stream(0),
+    ];
+    run_steps(&db, steps).await;
+}
+
+fn outbox_worker(fate: Fate) -> Step {
+    Step::Worker {
+        table: WorkTable::Outbox,
+        fate,
+    }
+}
+
+fn replay_stream(stream: usize) -> Step {
+    Step::Selection {
+        verb: Verb::Replay,
+        stream,
+        chunk: 500,
+        killed_after: None,
     }
 }
 
@@ -326,6 +432,10 @@ async fn run_steps(db: &TestDatabase, steps: Vec<Step>) {
     let mut model = Model::start(db, &streams).await;
 
     for (number, step) in steps.iter().enumerate() {
+        if model.triggers_flaw_of_service(db, step).await {
+            continue;
+        }
+
         match step {
             Step::Operator {
                 verb,
@@ -333,7 +443,10 @@ async fn run_steps(db: &TestDatabase, steps: Vec<Step>) {
                 overrides,
                 dry_run,
             } => {
-                operate_on_message(db, *verb, model.messages[*message], *overrides, *dry_run).await;
+                // Someone who names a finished message and passes `--again` asks for a second run.
+                let message = model.messages[*message];
+                let overrides = *overrides && !model.done.contains(&message);
+                operate_on_message(db, *verb, message, overrides, *dry_run).await;
             }
             Step::Selection {
                 verb,
@@ -343,32 +456,18 @@ async fn run_steps(db: &TestDatabase, steps: Vec<Step>) {
             } => {
                 operate_on_stream(db, *verb, streams[*stream], *chunk, *killed_after).await;
             }
-            Step::Worker { table, fate } => {
-                let outcome = match fate {
-                    Fate::Done => RowOutcome::Done,
-                    Fate::Failed => RowOutcome::Failed("System.TimeoutException: boom".to_owned()),
-                    Fate::Kept => RowOutcome::Kept,
-                };
-                let claimed = worker.process_batch(*table, |_| outcome.clone()).await;
-                let occurrence = model.messages[OCCURRENCE];
-                model.occurrence_runs += claimed.iter().filter(|id| **id == occurrence).count();
-
-                if outcome == RowOutcome::Done {
-                    model.done.extend(claimed);
-                }
+            Step::Worker { table, fate } => model.work(&mut worker, *table, *fate).await,
+            Step::Scan => {
+                let before = fetch_requeued_letters(db).await;
+                worker.scan(10).await.unwrap();
+                let after = fetch_requeued_letters(db).await;
+                model.recovered_by_service.extend(after.difference(&before));
             }
-            Step::Recovery => {
-                worker.recover_due(10).await;
-            }
-            // Skip the sweep if it would trigger a flaw of the service: from era E on, it forgets
-            // which messages are already requeued, and runs those twice.
-            Step::Deploy if has_requeued_message(db).await => {}
-            Step::Deploy => {
-                let generation = format!("g2.{number}");
-                db.execute(&format!(
-                    "SELECT orders_svc.reset_dead_letters_for_generation('{generation}')"
-                ))
-                .await;
+            Step::Restart => housekeeping::sweep(db, GENERATION).await,
+            Step::Deploy => housekeeping::deploy(db, &format!("g2.{number}")).await,
+            Step::TimePasses(interval) => {
+                housekeeping::advance_clock(db, interval).await;
+                housekeeping::run_maintenance(db).await;
             }
         }
 
@@ -380,15 +479,18 @@ async fn run_steps(db: &TestDatabase, steps: Vec<Step>) {
         .run()
         .expect_status(0);
 
-    // Remove this worker, so that the worker of the next run is the only one and can claim every
-    // row.
+    // The next run must have only its own worker and messages.
     worker.crash().await;
+    for table in WorkTable::ALL {
+        db.execute(&format!("DELETE FROM {}", table.name())).await;
+    }
+    db.execute("DELETE FROM wh_dead_letters").await;
 }
 
-/// Whether any requeued message is still in its queue and linked to its dead letter.
-async fn has_requeued_message(db: &TestDatabase) -> bool {
-    let linked = "SELECT EXISTS (SELECT FROM wh_dead_letters WHERE recovery_status = 1)";
-    db.era() >= Era::E && db.scalar(linked).await
+/// Fetches the dead letters that are linked to their requeued messages.
+async fn fetch_requeued_letters(db: &TestDatabase) -> BTreeSet<Uuid> {
+    let sql = "SELECT ARRAY(SELECT dead_letter_id FROM wh_dead_letters WHERE recovery_status = 1)";
+    BTreeSet::from_iter(db.scalar::<Vec<Uuid>>(sql).await)
 }
 
 /// Runs a command and checks the rules for all commands: a real run leaves one record, and a

@@ -7,14 +7,13 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 use serde_json::Value;
 use sqlx::Executor;
-use sqlx::postgres::PgConnection;
 use uuid::Uuid;
 
 use super::{change, die, send_stream};
-use crate::support::command::{Output, Running};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::message::{Message, MessageKind};
+use crate::support::pause::PausedChange;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 use crate::{on_era_e, on_eras, on_every_era_and_e};
@@ -29,59 +28,6 @@ on_era_e!(a_replay_does_not_reorder_the_projections_of_its_stream);
 on_era_e!(an_interruption_after_the_commit_still_reports_the_change);
 on_eras!([D] a_message_that_overtakes_during_a_replay_is_reported);
 on_eras!([D, EPlus] a_bulk_replay_beside_a_busy_worker_keeps_every_stream_in_order);
-
-const PAUSE_LOCK: i64 = 63;
-
-/// A change that has stopped in the middle of its transaction.
-struct PausedChange {
-    command: Running,
-    blocker: PgConnection,
-}
-
-impl PausedChange {
-    /// Runs a change until its audit record is all that is left to write.
-    async fn before_commit(db: &TestDatabase, line: &str) -> Self {
-        Self::at(
-            db,
-            "UPDATE ON whizbang_operator.operations",
-            "NEW.done > 0",
-            line,
-        )
-        .await
-    }
-
-    /// Runs a change until it writes a row that meets `condition`.
-    async fn at(db: &TestDatabase, event: &str, condition: &str, line: &str) -> Self {
-        db.execute(&format!(
-            "CREATE OR REPLACE FUNCTION public.pause() RETURNS trigger LANGUAGE plpgsql AS $$
-             BEGIN PERFORM pg_advisory_xact_lock_shared({PAUSE_LOCK}); RETURN NEW; END $$;
-             CREATE OR REPLACE TRIGGER pause BEFORE {event}
-             FOR EACH ROW WHEN ({condition}) EXECUTE FUNCTION public.pause()"
-        ))
-        .await;
-
-        let mut blocker = db.connect().await;
-        let lock = sqlx::query("SELECT pg_advisory_lock($1)").bind(PAUSE_LOCK);
-        blocker.execute(lock).await.unwrap();
-
-        let patient = ["--lock-timeout", "5m", "--statement-timeout", "5m"];
-        let command = change(db, line).args(patient).spawn();
-        db.wait_until(&format!(
-            "SELECT EXISTS (SELECT FROM pg_locks JOIN pg_database AS d ON d.oid = database
-                            WHERE objid = {PAUSE_LOCK} AND NOT granted
-                              AND d.datname = current_database())"
-        ))
-        .await;
-
-        Self { command, blocker }
-    }
-
-    async fn finish(mut self) -> Output {
-        let unlock = "SELECT pg_advisory_unlock_all()";
-        self.blocker.execute(unlock).await.unwrap();
-        self.command.wait().expect_status(0)
-    }
-}
 
 async fn start_worker(db: &TestDatabase) -> Worker {
     let mut worker = Worker::start(db).await;
@@ -116,9 +62,9 @@ async fn a_claim_during_a_replay_takes_nothing_from_its_stream(db: TestDatabase)
     let letter = die(&mut worker, &messages[0]).await;
     let followers = fetch_outbox(&db).await;
 
-    let replay = PausedChange::before_commit(&db, &format!("replay {letter}")).await;
+    let replay = PausedChange::before_commit(&db, change(&db, &format!("replay {letter}"))).await;
     let claimed = worker.claim(WorkTable::Outbox).await;
-    replay.finish().await;
+    replay.finish().await.expect_status(0);
 
     assert!(claimed.is_empty(), "{claimed:?}");
     let outbox = fetch_outbox(&db).await;
@@ -136,7 +82,13 @@ async fn an_interruption_after_the_commit_still_reports_the_change(db: TestDatab
 
     let releases_stream = "OLD.scheduled_for IS NOT NULL AND NEW.scheduled_for IS NULL";
     let line = format!("replay {letter}");
-    let replay = PausedChange::at(&db, "UPDATE ON wh_outbox", releases_stream, &line).await;
+    let replay = PausedChange::at(
+        &db,
+        "UPDATE ON wh_outbox",
+        releases_stream,
+        change(&db, &line),
+    )
+    .await;
     replay.command.signal(Signal::SIGINT);
 
     assert_eq!(replay.finish().await.json()["summary"]["done"], 1);
@@ -163,9 +115,9 @@ async fn a_claim_during_a_park_takes_none_of_the_followers(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let [head, _, _] = send_stream(&db).await;
 
-    let park = PausedChange::before_commit(&db, &format!("park {}", head.id)).await;
+    let park = PausedChange::before_commit(&db, change(&db, &format!("park {}", head.id))).await;
     let claimed = worker.claim(WorkTable::Outbox).await;
-    park.finish().await;
+    park.finish().await.expect_status(0);
 
     assert!(claimed.is_empty(), "{claimed:?}");
     assert!(drain(&mut worker).await.is_empty());
@@ -182,7 +134,9 @@ async fn a_dry_run_locks_nothing_that_could_be_claimed(db: TestDatabase) {
         format!("park {head}"),
         format!("promote {head}"),
     ] {
-        let dry_run = PausedChange::before_commit(&db, &format!("{line} --dry-run")).await;
+        let mut dry_run =
+            PausedChange::before_commit(&db, change(&db, &format!("{line} --dry-run"))).await;
+        assert!(dry_run.command.is_running(), "{line}");
         worker.connection().execute("BEGIN").await.unwrap();
         let lockable_sql =
             "SELECT count(*) FROM (SELECT FROM wh_outbox FOR UPDATE SKIP LOCKED) AS o";
@@ -214,9 +168,9 @@ async fn a_replay_does_not_reorder_the_projections_of_its_stream(db: TestDatabas
         .await;
     }
 
-    let replay = PausedChange::before_commit(&db, &format!("replay {letter}")).await;
+    let replay = PausedChange::before_commit(&db, change(&db, &format!("replay {letter}"))).await;
     let claimed = worker.claim(WorkTable::Perspective).await;
-    replay.finish().await;
+    replay.finish().await.expect_status(0);
 
     assert!(claimed.is_empty(), "{claimed:?}");
     assert_eq!(worker.claim(WorkTable::Perspective).await.len(), 2);
@@ -228,7 +182,13 @@ async fn a_message_that_overtakes_during_a_replay_is_reported(db: TestDatabase) 
     let letter = die(&mut worker, &first).await;
 
     let line = format!("replay {letter}");
-    let replay = PausedChange::at(&db, "INSERT ON whizbang_operator.items", "true", &line).await;
+    let replay = PausedChange::at(
+        &db,
+        "INSERT ON whizbang_operator.items",
+        "true",
+        change(&db, &line),
+    )
+    .await;
     let arrival = Message::new(MessageKind::Event, first.stream, 3);
     arrival.send(&db).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, [arrival.id]);

@@ -6,35 +6,76 @@
 //!    was sent with.
 //!
 //! The simulated service has an inbox chain, imports from a broker, streams that refuse events, and
-//! the recovery of its era. Reordering or damage that the service itself causes is not a failure.
+//! the recovery of its era. Its worker also claims rows in the middle of a change. Reordering or
+//! damage that the service itself causes is not a failure.
 
 mod model;
 mod scenario;
 
-use self::model::Model;
-use self::scenario::scenario;
+use self::model::{Model, NO_OVERRIDES};
+use self::scenario::{Arrival, MESSAGES, Scenario, Selection, Step, WorkerTiming, scenario};
 use crate::on_every_era_and_e;
+use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
+use crate::support::message::MessageKind;
 use crate::support::seeds::{generate, seeds};
 
 /// The number of scenarios for each era. It is small because most steps start a process.
 const RUNS: u64 = 4;
 
-on_every_era_and_e!(quick: requeued_messages_arrive_in_order_and_whole);
+on_every_era_and_e!(
+    quick:
+    requeued_messages_arrive_in_order_and_whole,
+    a_claim_in_the_middle_of_a_change_overtakes_nothing,
+);
 
 async fn requeued_messages_arrive_in_order_and_whole(db: TestDatabase) {
-    let mut requeued_count = 0;
+    let mut checked_count = 0;
     for seed in seeds(RUNS) {
-        let scenario = generate(scenario(), seed);
-        let mut model = Model::start(&db, &scenario, seed).await;
-        for step in &scenario.steps {
-            model.apply_step(step).await;
-        }
-        requeued_count += model.finish().await;
+        checked_count += run(&db, &generate(scenario(), seed), seed).await;
     }
 
     assert!(
-        requeued_count > 0,
-        "no scenario requeued a message, so nothing was tested"
+        checked_count > 0,
+        "no scenario requeued an event, so nothing was tested"
     );
+}
+
+/// Covers what random runs rarely hit: the head of a stream returns while the rest is ready to run.
+async fn a_claim_in_the_middle_of_a_change_overtakes_nothing(db: TestDatabase) {
+    let worker = WorkerTiming::BeforeCommit;
+    let promote_head = Step::Promote {
+        message: 0,
+        with_followers: false,
+    };
+    let replay = Step::Replay {
+        selection: Selection::Filter { chunk: 500 },
+        allow: NO_OVERRIDES,
+        worker,
+    };
+    let event = Arrival {
+        kind: MessageKind::Event,
+        import: None,
+    };
+
+    for table in WorkTable::ALL {
+        for requeue in [replay, Step::Undo { back: 0, worker }] {
+            let scenario = Scenario {
+                table,
+                messages: vec![event; MESSAGES],
+                is_sequenced: true,
+                steps: vec![promote_head, requeue],
+            };
+            assert_eq!(run(&db, &scenario, 1).await, 1, "{scenario:?}");
+        }
+    }
+}
+
+/// Runs a scenario, and returns how many requeued messages had their order checked.
+async fn run(db: &TestDatabase, scenario: &Scenario, seed: u64) -> usize {
+    let mut model = Model::start(db, scenario, seed).await;
+    for step in &scenario.steps {
+        model.apply_step(step).await;
+    }
+    model.finish().await
 }

@@ -6,19 +6,21 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::scenario::{MESSAGES, Overrides, Scenario, Selection, Step};
+use super::scenario::{MESSAGES, Overrides, Scenario, Selection, Step, WorkerTiming};
 use crate::conservation::count_runnable_copies;
-use crate::support::command::Whizbang;
+use crate::support::command::{Output, Whizbang};
 use crate::support::data::{PERSPECTIVE, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::housekeeping;
 use crate::support::inbox_chain::ChainOutcome;
 use crate::support::message::{BrokerImport, Message, MessageKind};
+use crate::support::pause::PausedChange;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 use crate::{EXIT_CONFLICT, EXIT_OK, EXIT_PARTIAL};
 
-const NO_OVERRIDES: Overrides = Overrides {
+pub const NO_OVERRIDES: Overrides = Overrides {
     out_of_order: false,
     lossy: false,
 };
@@ -26,15 +28,24 @@ const NO_OVERRIDES: Overrides = Overrides {
 /// A message and its state in the model.
 struct TrackedMessage {
     message: Message,
-    /// The message's position in the stream is final: it was published, stored as a received event,
-    /// or applied to its projection.
-    has_position: bool,
+    /// The message's final position in the stream, once it was published, stored as a received
+    /// event, or applied to its projection.
+    position: Option<usize>,
     /// Whizbang requeued the message without an override, so no later event may overtake it.
     must_go_first: bool,
     /// The message was replayed with `--allow-lossy`, so its identity is not checked.
     is_damaged: bool,
     /// Whizbang has asked the service to requeue the message.
     is_handed_over: bool,
+}
+
+/// The result of a worker's claim.
+#[derive(Default)]
+struct Claim {
+    /// The rows that may run.
+    ids: Vec<Uuid>,
+    /// What the inbox chain did with the received events.
+    chained: Vec<(Uuid, ChainOutcome)>,
 }
 
 pub struct Model<'a> {
@@ -45,7 +56,8 @@ pub struct Model<'a> {
     messages: Vec<TrackedMessage>,
     /// The ids of the operations that changed something.
     operation_ids: Vec<String>,
-    requeued_count: usize,
+    /// How many requeued messages had their order checked.
+    checked_count: usize,
     /// The history of the run, which is printed when an assertion fails.
     log: Vec<String>,
 }
@@ -80,7 +92,7 @@ impl<'a> Model<'a> {
 
             messages.push(TrackedMessage {
                 message,
-                has_position: false,
+                position: None,
                 must_go_first: false,
                 is_damaged: false,
                 is_handed_over: false,
@@ -101,13 +113,13 @@ impl<'a> Model<'a> {
             worker,
             messages,
             operation_ids: Vec::new(),
-            requeued_count: 0,
+            checked_count: 0,
             log,
         }
     }
 
     /// Lets the service finish its work, and empties its tables. Returns how many requeued messages
-    /// were checked.
+    /// had their order checked.
     pub async fn finish(mut self) -> usize {
         let work = Step::Work {
             fatal: [false; MESSAGES],
@@ -130,7 +142,7 @@ impl<'a> Model<'a> {
             self.db.execute(&format!("DELETE FROM {table}")).await;
         }
 
-        self.requeued_count
+        self.checked_count
     }
 
     pub async fn apply_step(&mut self, step: &Step) {
@@ -157,13 +169,21 @@ impl<'a> Model<'a> {
             Step::GiveUp { message } => {
                 self.run_command(&["dlq", "give-up", &id(message)]);
             }
-            Step::Replay { selection, allow } => self.replay(selection, allow).await,
-            Step::Undo { back } => self.undo(back).await,
+            Step::Replay {
+                selection,
+                allow,
+                worker,
+            } => self.replay(selection, allow, worker).await,
+            Step::Undo { back, worker } => self.undo(back, worker).await,
+            Step::RetryByService => {
+                self.run_command(&["dlq", "retry-by-service", "--all"]);
+            }
             Step::Work {
                 fatal,
                 others_succeed,
             } => self.work(fatal, others_succeed).await,
-            Step::Recovery => self.recover().await,
+            Step::Scan => self.scan().await,
+            Step::Deploy => self.deploy().await,
             Step::TimePasses => self.let_time_pass().await,
             Step::Restart => self.toggle_service().await,
         }
@@ -180,8 +200,28 @@ impl<'a> Model<'a> {
     /// Runs a command that changes something, remembers its operation for undo, and returns its
     /// report.
     fn run_command(&mut self, args: &[&str]) -> Value {
+        let output = self.command(args).run();
+        self.record_output(args, &output)
+    }
+
+    /// Like [`run_command`](Self::run_command), and also returns what the worker claimed meanwhile.
+    async fn run_beside_worker(&mut self, args: &[&str], timing: WorkerTiming) -> (Value, Claim) {
+        if timing == WorkerTiming::Afterwards {
+            return (self.run_command(args), Claim::default());
+        }
+
+        let change = PausedChange::before_commit(self.db, self.command(args)).await;
+        let claim = self.claim().await;
+        let output = change.finish().await;
+        (self.record_output(args, &output), claim)
+    }
+
+    fn command(&self, args: &[&str]) -> Whizbang {
         let flags = ["--reason", "model", "--yes", "-o", "json"];
-        let output = Whizbang::new(self.db).args(args).args(flags).run();
+        Whizbang::new(self.db).args(args).args(flags)
+    }
+
+    fn record_output(&mut self, args: &[&str], output: &Output) -> Value {
         self.log.push(format!(
             "  exit {}: {}",
             output.status,
@@ -202,7 +242,7 @@ impl<'a> Model<'a> {
         report
     }
 
-    async fn replay(&mut self, selection: Selection, allow: Overrides) {
+    async fn replay(&mut self, selection: Selection, allow: Overrides, timing: WorkerTiming) {
         let mut args = vec![
             "replay".to_owned(),
             "--again".to_owned(),
@@ -234,7 +274,8 @@ impl<'a> Model<'a> {
         }
 
         let queued_before = self.fetch_queued_indexes().await;
-        let report = self.run_command(&args.iter().map(String::as_str).collect::<Vec<_>>());
+        let args: Vec<&str> = args.iter().map(String::as_str).collect();
+        let (report, claim) = self.run_beside_worker(&args, timing).await;
         self.record_handovers(&report).await;
 
         let queued_after = self.fetch_queued_indexes().await;
@@ -243,6 +284,7 @@ impl<'a> Model<'a> {
             self.check_identity(index).await;
             self.check_order(index, allow).await;
         }
+        self.process(claim, [false; MESSAGES], true).await;
     }
 
     async fn record_handovers(&mut self, report: &Value) {
@@ -262,13 +304,13 @@ impl<'a> Model<'a> {
 
     /// Undoes an earlier operation; `back` is 0 for the latest. An undo restores a row exactly,
     /// even one that the service has damaged, so only the order is checked.
-    async fn undo(&mut self, back: usize) {
+    async fn undo(&mut self, back: usize, timing: WorkerTiming) {
         let Some(operation) = self.operation_ids.iter().rev().nth(back).cloned() else {
             return;
         };
 
         let queued_before = self.fetch_queued_indexes().await;
-        self.run_command(&["undo", &operation]);
+        let (_, claim) = self.run_beside_worker(&["undo", &operation], timing).await;
 
         // The undo may have withdrawn earlier handovers to the service.
         for tracked in &mut self.messages {
@@ -281,10 +323,13 @@ impl<'a> Model<'a> {
                 self.table == WorkTable::Perspective || self.has_original_identity(index).await;
             if has_original_identity {
                 self.check_order(index, NO_OVERRIDES).await;
-                // The service's own recovery may have put the row behind later ones before it was
-                // promoted.
-                self.messages[index].must_go_first = false;
             }
+        }
+        self.process(claim, [false; MESSAGES], true).await;
+
+        // The service's own recovery may have put a row behind later ones before it was promoted.
+        for &index in queued_after.difference(&queued_before) {
+            self.messages[index].must_go_first = false;
         }
     }
 
@@ -296,7 +341,6 @@ impl<'a> Model<'a> {
     /// Asserts that a requeued message has the type, stream, tenant and flags that it was sent
     /// with. Projection rows are exempt, because they only refer to an event.
     async fn check_identity(&mut self, index: usize) {
-        self.requeued_count += 1;
         let TrackedMessage {
             message,
             is_damaged,
@@ -321,8 +365,15 @@ impl<'a> Model<'a> {
         if allow.out_of_order || tracked.is_damaged || !self.is_known_event(index).await {
             return;
         }
+        let position = tracked.position;
+        self.checked_count += 1;
 
         for earlier in 0..index {
+            // Two events that were stored in the wrong order keep that order.
+            if position.is_some() && self.messages[earlier].position > position {
+                continue;
+            }
+
             let is_overtaken =
                 self.is_known_event(earlier).await && self.is_open_dead_letter(earlier).await;
             self.assert_with_log(
@@ -332,10 +383,10 @@ impl<'a> Model<'a> {
         }
 
         // A received event that is already stored keeps its version.
-        if !tracked.has_position {
+        if position.is_none() {
             for later in index + 1..MESSAGES {
-                let has_passed =
-                    self.messages[later].message.is_event() && self.messages[later].has_position;
+                let has_passed = self.messages[later].message.is_event()
+                    && self.messages[later].position.is_some();
                 self.assert_with_log(
                     !has_passed,
                     &format!("message {index} was requeued after {later} had run"),
@@ -363,32 +414,43 @@ impl<'a> Model<'a> {
             }
         }
 
-        self.messages[index].has_position = true;
+        self.messages[index].position = Some(self.log.len());
         self.messages[index].must_go_first = false;
     }
 
     async fn work(&mut self, fatal: [bool; MESSAGES], others_succeed: bool) {
+        let claim = self.claim().await;
+        self.process(claim, fatal, others_succeed).await;
+    }
+
+    async fn claim(&mut self) -> Claim {
+        let (ids, chained) = match &mut self.worker {
+            None => return Claim::default(),
+            Some(worker) if self.table == WorkTable::Inbox => {
+                worker.claim_received(self.db.era()).await
+            }
+            Some(worker) => (worker.claim(self.table).await, Vec::new()),
+        };
+        Claim { ids, chained }
+    }
+
+    async fn process(&mut self, claim: Claim, fatal: [bool; MESSAGES], others_succeed: bool) {
         let Some(mut worker) = self.worker.take() else {
             return;
         };
 
-        let mut claimed = if self.table == WorkTable::Inbox {
-            let (claimed, links) = worker.claim_received(self.db.era()).await;
-            for (id, link) in links {
-                match link {
-                    ChainOutcome::Stored => self.record_position(id),
-                    ChainOutcome::Refused => {
-                        let index = self.index_of(id);
-                        self.messages[index].must_go_first = false;
-                    }
-                    ChainOutcome::Waits => {}
+        for (id, outcome) in claim.chained {
+            match outcome {
+                ChainOutcome::Stored => self.record_position(id),
+                ChainOutcome::Refused => {
+                    let index = self.index_of(id);
+                    self.messages[index].must_go_first = false;
                 }
+                ChainOutcome::Waits => {}
             }
-            claimed
-        } else {
-            worker.claim(self.table).await
-        };
+        }
 
+        let mut claimed = claim.ids;
         let order = self.fetch_queue().await;
         claimed.sort_by_key(|id| order.iter().position(|queued| queued == id));
 
@@ -431,13 +493,19 @@ impl<'a> Model<'a> {
         );
     }
 
-    async fn recover(&mut self) {
+    async fn scan(&mut self) {
         let queued_before = self.fetch_queued_indexes().await;
         let Some(worker) = &mut self.worker else {
             return;
         };
 
-        worker.recover_due(10).await;
+        // From era E on, a scan makes the service forget the messages that it has requeued itself.
+        let is_recovering = "SELECT EXISTS (SELECT FROM wh_dead_letters
+                             WHERE recovery_status = 1 AND next_recovery_at <> 'infinity')";
+        if self.db.scalar(is_recovering).await {
+            return;
+        }
+        worker.scan(10).await.unwrap();
 
         let queued_after = self.fetch_queued_indexes().await;
         for &index in queued_after.difference(&queued_before) {
@@ -447,26 +515,17 @@ impl<'a> Model<'a> {
         }
     }
 
-    async fn let_time_pass(&mut self) {
-        let state = match self.table {
-            WorkTable::Inbox if self.db.era() >= Era::D => "wh_inbox_state",
-            table => table.name(),
-        };
-        self.db
-            .execute(&format!(
-                "UPDATE {state} SET instance_id = NULL, lease_expiry = NULL,
-                 scheduled_for = CASE WHEN scheduled_for = 'infinity' THEN scheduled_for END"
-            ))
-            .await;
-
-        if self.table == WorkTable::Inbox {
-            let finished = format!("SELECT message_id FROM {state} WHERE processed_at IS NOT NULL");
-            self.db
-                .execute(&format!(
-                    "DELETE FROM wh_inbox WHERE message_id IN ({finished})"
-                ))
-                .await;
+    async fn deploy(&mut self) {
+        // From era E on, a sweep makes the service forget all requeued messages.
+        let is_recovering = "SELECT EXISTS (SELECT FROM wh_dead_letters WHERE recovery_status = 1)";
+        if !self.db.scalar::<bool>(is_recovering).await {
+            housekeeping::deploy(self.db, &format!("g2.{}", self.log.len())).await;
         }
+    }
+
+    async fn let_time_pass(&mut self) {
+        housekeeping::advance_clock(self.db, "1 day").await;
+        housekeeping::run_maintenance(self.db).await;
     }
 
     async fn toggle_service(&mut self) {
@@ -537,7 +596,8 @@ impl<'a> Model<'a> {
             ..
         } = &self.messages[index];
         let has_sibling = format!(
-            "SELECT EXISTS (SELECT FROM wh_event_store WHERE event_type = '{}')",
+            "SELECT EXISTS (SELECT FROM wh_event_store
+                            WHERE normalize_event_type(event_type) = normalize_event_type('{}'))",
             message.kind.type_name()
         );
 

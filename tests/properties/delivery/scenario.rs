@@ -47,23 +47,37 @@ pub enum Step {
     Replay {
         selection: Selection,
         allow: Overrides,
+        worker: WorkerTiming,
     },
     /// Undoes an earlier change; `back` is 0 for the latest.
     Undo {
         back: usize,
+        worker: WorkerTiming,
     },
+    /// Makes all dead letters due for the service's recovery.
+    RetryByService,
     /// The service claims rows and dead-letters the messages marked in `fatal`. The others succeed
     /// or fail once.
     Work {
         fatal: [bool; MESSAGES],
         others_succeed: bool,
     },
-    /// The service recovers the dead letters that are due.
-    Recovery,
+    /// The service scans the dead letters that are due, and recovers those with retries left.
+    Scan,
+    /// A new generation starts, sweeps the dead letters and passes its canaries.
+    Deploy,
     /// Retries become due, leases expire, and maintenance deletes finished rows.
     TimePasses,
     /// The service stops if it is running, and starts otherwise.
     Restart,
+}
+
+/// When the worker claims rows, relative to a change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WorkerTiming {
+    Afterwards,
+    /// The change has written its first chunk, and is about to commit it.
+    BeforeCommit,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -146,14 +160,23 @@ fn step() -> impl Strategy<Value = Step> {
             }
         });
 
+    let timing = || select(vec![WorkerTiming::Afterwards, WorkerTiming::BeforeCommit]);
+    let replay = (selection, allow, timing()).prop_map(|(selection, allow, worker)| Step::Replay {
+        selection,
+        allow,
+        worker,
+    });
+
     prop_oneof![
         7 => failure_step(),
-        7 => (selection, allow).prop_map(|(selection, allow)| Step::Replay { selection, allow }),
-        3 => (0..3_usize).prop_map(|back| Step::Undo { back }),
+        7 => replay,
+        3 => (0..3_usize, timing()).prop_map(|(back, worker)| Step::Undo { back, worker }),
+        1 => Just(Step::RetryByService),
         1 => (0..MESSAGES).prop_map(|message| Step::Park { message }),
         1 => (0..MESSAGES).prop_map(|message| Step::Unpark { message }),
         1 => (0..MESSAGES).prop_map(|message| Step::GiveUp { message }),
-        2 => Just(Step::Recovery),
+        2 => Just(Step::Scan),
+        1 => Just(Step::Deploy),
         2 => Just(Step::TimePasses),
         1 => Just(Step::Restart),
     ]

@@ -4,15 +4,20 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
+use super::order::StreamOrder;
 use super::plan::ReplayItem;
 use crate::changes::engine::locks;
 use crate::domain::change::{ItemOutcome, ItemResult, Objection, PlannedItem};
+use crate::domain::replay::order::LaterRan;
 use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::AuditedTx;
 use crate::store::service::dead_letters::replay_order;
 use crate::store::service::writes::stream_holds::{self, StreamHold};
+
+/// The result for each stream that has claimable rows, by work table.
+type StreamHolds = BTreeMap<WorkTable, BTreeMap<Uuid, StreamHold>>;
 
 /// Holds the streams of the ready items, and objects to those whose plan is no longer true.
 pub(super) async fn hold(
@@ -31,21 +36,38 @@ pub(super) async fn hold(
         return Ok(());
     }
 
-    let streams = streams_of(&ready, ReplayItem::joins_waiting_rows);
-    let outbox_holds = stream_holds::hold(tx, WorkTable::Outbox, &streams).await?;
-
-    // The service's store functions also lock a projection item or an inbox row of the stream.
-    if uses_store_functions {
-        let is_received = |item: &ReplayItem| item.message.table == Some(WorkTable::Inbox);
-        let streams = streams_of(&ready, |item| !is_received(item));
-        stream_holds::hold(tx, WorkTable::Perspective, &streams).await?;
-
-        let streams = streams_of(&ready, is_received);
-        stream_holds::hold(tx, WorkTable::Inbox, &streams).await?;
+    let mut holds = StreamHolds::new();
+    for table in WorkTable::ALL {
+        // The service's store functions lock a row of the stream, wherever the message goes in it.
+        let needs_hold = |item: &ReplayItem| match table {
+            WorkTable::Outbox => item.joins_waiting_rows(),
+            _ if !uses_store_functions => item.message.table == Some(table) && item.has_followers,
+            WorkTable::Inbox => item.message.table == Some(WorkTable::Inbox),
+            // The outbox's function locks a projection item too.
+            WorkTable::Perspective => item.message.table != Some(WorkTable::Inbox),
+        };
+        let streams = streams_of(&ready, needs_hold);
+        holds.insert(table, stream_holds::hold(tx, table, &streams).await?);
+    }
+    if tx.is_dry_run() {
+        return Ok(());
     }
 
-    if !tx.is_dry_run() {
-        judge_holds(tx, &mut ready, &outbox_holds).await?;
+    let mut overtaken = find_overtaken_in_outbox(tx, &ready).await?;
+    overtaken.extend(find_overtaken_elsewhere(tx, &ready).await?);
+    for item in &mut ready {
+        if item
+            .dead_letter_id()
+            .is_some_and(|id| overtaken.contains(&id))
+        {
+            let message = "a worker has just claimed newer messages in its stream";
+            item.objections.push(Objection::unless(
+                ALLOW_OUT_OF_ORDER,
+                "out-of-order",
+                message,
+            ));
+        }
+        report_failed_hold(item, &holds);
     }
     Ok(())
 }
@@ -64,51 +86,70 @@ fn streams_of(
     Vec::from_iter(streams)
 }
 
-/// Compares the held outbox streams with their state in the plan.
-async fn judge_holds(
+/// Finds the outbox dead letters whose followers differ from those in the plan.
+async fn find_overtaken_in_outbox(
     tx: &mut AuditedTx<'_>,
-    ready: &mut [&mut PlannedItem<ReplayItem>],
-    holds: &BTreeMap<Uuid, StreamHold>,
-) -> Result<()> {
-    let with_followers: Vec<(Uuid, Uuid)> = ready
-        .iter()
-        .filter_map(|item| item.facts.as_ref())
-        .filter(|item| item.neighbours.unclaimed_after > 0)
+    ready: &[&mut PlannedItem<ReplayItem>],
+) -> Result<BTreeSet<Uuid>> {
+    let with_followers = || {
+        let items = ready.iter().filter_map(|item| item.facts.as_ref());
+        items.filter(|item| item.neighbours.unclaimed_after > 0)
+    };
+    let keys: Vec<(Uuid, Uuid)> = with_followers()
         .filter_map(ReplayItem::outbox_key)
         .collect();
-    let followers = replay_order::fetch_followers(tx, &with_followers).await?;
+    let followers = replay_order::fetch_followers(tx, &keys).await?;
 
-    for item in ready {
-        let Some(replay) = &item.facts else { continue };
-        let Some((message_id, stream_id)) = replay.outbox_key() else {
-            continue;
-        };
+    let overtaken = with_followers().filter_map(|item| {
+        let letter = &item.message.choice.chosen.letter;
+        let planned = item.neighbours;
+        let now = followers.get(&letter.source_id)?;
+        let has_changed =
+            now.unclaimed_count < planned.unclaimed_after || now.earliest != planned.earliest_after;
+        has_changed.then_some(letter.dead_letter_id)
+    });
+    Ok(overtaken.collect())
+}
 
-        let planned = replay.neighbours;
-        let is_overtaken = followers.get(&message_id).is_some_and(|now| {
-            now.unclaimed_count < planned.unclaimed_after || now.earliest != planned.earliest_after
-        });
-        if is_overtaken {
-            let message = "a worker has just claimed newer messages in its stream";
-            item.objections.push(Objection::unless(
-                ALLOW_OUT_OF_ORDER,
-                "out-of-order",
-                message,
-            ));
-        }
+/// Finds the dead letters of the inbox and the projections whose followers have run since the plan.
+async fn find_overtaken_elsewhere(
+    tx: &mut AuditedTx<'_>,
+    ready: &[&mut PlannedItem<ReplayItem>],
+) -> Result<BTreeSet<Uuid>> {
+    let mut ids: Vec<Uuid> = ready
+        .iter()
+        .filter_map(|item| item.facts.as_ref())
+        .filter(|item| item.has_followers && item.message.table != Some(WorkTable::Outbox))
+        .filter(|item| item.message.later_ran.0 != LaterRan::Yes)
+        .map(|item| item.message.choice.chosen.letter.dead_letter_id)
+        .collect();
 
-        match holds.get(&stream_id) {
-            Some(StreamHold::Contested) => item.objections.push(locks::objection(
-                "another row in its stream is locked by another session",
-            )),
-            Some(StreamHold::TooLong) => item.warnings.push(format!(
-                "stream {stream_id} has too many waiting messages to hold them back, so some may \
-                 run out of order"
-            )),
-            Some(StreamHold::Held) | None => {}
-        }
+    if !ids.is_empty() {
+        let order = StreamOrder::read(tx, &ids).await?;
+        ids.retain(|&id| matches!(order.later_ran(id), Some((LaterRan::Yes, _))));
     }
-    Ok(())
+    Ok(BTreeSet::from_iter(ids))
+}
+
+/// Objects to an item, or warns about it, if its stream could not be held.
+fn report_failed_hold(item: &mut PlannedItem<ReplayItem>, holds: &StreamHolds) {
+    let Some(ReplayItem { message, .. }) = &item.facts else {
+        return;
+    };
+    let Some((table, stream_id)) = message.table.zip(message.stream_id) else {
+        return;
+    };
+
+    match holds[&table].get(&stream_id) {
+        Some(StreamHold::Contested) => item.objections.push(locks::objection(
+            "another row in its stream is locked by another session",
+        )),
+        Some(StreamHold::TooLong) => item.warnings.push(format!(
+            "stream {stream_id} has too many waiting messages to hold them back, so some may run \
+             out of order"
+        )),
+        Some(StreamHold::Held) | None => {}
+    }
 }
 
 /// Warns about the streams in which a new message has run ahead of those that were held back.

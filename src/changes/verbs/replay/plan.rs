@@ -51,6 +51,8 @@ pub struct ReplayItem {
     pub restoration: ColumnRestoration,
     /// The other outbox rows of its stream, as the plan saw them.
     pub neighbours: WaitingNeighbours,
+    /// Whether later messages of its stream are waiting in its work table.
+    pub has_followers: bool,
 }
 
 /// Each id with the dead letter that it refers to, if any.
@@ -359,6 +361,7 @@ impl<'a> ReplayPlanner<'a> {
             restoration = ColumnRestoration::by_service();
         }
 
+        let later = self.order.later(id);
         let objections = objections(&facts, &restoration, self.rules);
         Ok(PlannedItem {
             requested_id,
@@ -370,6 +373,8 @@ impl<'a> ReplayPlanner<'a> {
                 message: facts,
                 restoration,
                 neighbours: self.order.neighbours(id),
+                has_followers: later.has_waiting_row
+                    || later.events.is_some_and(|events| events.is_waiting),
             }),
         })
     }

@@ -12,7 +12,9 @@ use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
+use crate::store::operator::undo::DoneItem;
 use crate::store::operator::{self, images};
+use crate::store::service::writes::stream_holds::{self, StreamHold};
 use crate::store::service::writes::undo::{self, PromotedItem};
 use crate::store::service::writes::wakeups::{self, WokenInstances};
 use crate::store::service::{dead_letters, work_rows};
@@ -239,9 +241,43 @@ impl UndoVerb {
             return Ok(None);
         }
 
+        let contested = self.hold_streams_to_rejoin(tx, &recorded).await?;
+        dead_letter_ids.retain(|id| !contested.contains(id));
+
         let wait_for_lock = false;
         let locked = lock(tx, &rows, &dead_letter_ids, wait_for_lock).await?;
         Ok(Some(Locks::without_lookup(locked)))
+    }
+
+    /// Holds the streams to which promoted rows return, so that the plan stays true until the
+    /// commit. Returns the dead letters of the streams that another session keeps locked.
+    async fn hold_streams_to_rejoin(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: impl IntoIterator<Item = &DoneItem> + Clone,
+    ) -> Result<BTreeSet<Uuid>> {
+        // The INSERT locks no other row, and a dry run can't be overtaken.
+        if self.settings.method != UndoMethod::ReinsertRow || tx.is_dry_run() {
+            return Ok(BTreeSet::new());
+        }
+
+        let mut contested = BTreeSet::new();
+        for table in WorkTable::ALL {
+            let in_table = || {
+                let items = items.clone().into_iter();
+                items.filter(|item| item.work_table == Some(table) && !item.is_undone)
+            };
+            let streams: Vec<Uuid> = in_table().filter_map(|item| item.stream_id).collect();
+            let holds = stream_holds::hold(tx, table, &streams).await?;
+
+            for item in in_table() {
+                let hold = item.stream_id.and_then(|stream| holds.get(&stream));
+                if hold == Some(&StreamHold::Contested) {
+                    contested.extend(item.dead_letter_id);
+                }
+            }
+        }
+        Ok(contested)
     }
 }
 
@@ -319,9 +355,12 @@ impl Verb for UndoVerb {
             .filter(|item| item.row_exists)
             .map(|item| (item.table, item.recorded.row_id))
             .collect();
+        let recorded = items().map(|item| &item.recorded);
+        let contested = self.hold_streams_to_rejoin(tx, recorded).await?;
         let dead_letter_ids: Vec<_> = items()
             .filter(|item| item.letter_exists)
             .filter_map(|item| item.recorded.dead_letter_id)
+            .filter(|id| !contested.contains(id))
             .collect();
 
         let wait_for_lock = batch.ids.len() == 1;

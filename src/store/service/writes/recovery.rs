@@ -48,13 +48,7 @@ queries! {
         FROM unnest($1::uuid[]) AS item (id)"],
         needs: ["function wh_recover_dead_letter"];
 
-    // Keeps the service's scan away from dead letters whose messages are waiting. It would hold one
-    // without retries, so that nothing closed it and a canary could run it again (facts §16.2).
-    // $1 dead letters
-    KEEP_OUT_OF_SCAN = ["
-        UPDATE wh_dead_letters SET next_recovery_at = 'infinity' WHERE dead_letter_id = ANY ($1)"],
-        needs: ["wh_dead_letters"];
-
+    KEEP_OUT_OF_SCAN = [include_str!("recovery/keep_out_of_scan.sql")], needs: ["wh_dead_letters"];
     POSITION_TAKEN = [include_str!("recovery/position_taken.sql")],
         needs: [
             "wh_outbox.recovered_from_dead_letter_id", "wh_outbox.emission_position",

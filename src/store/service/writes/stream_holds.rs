@@ -29,10 +29,12 @@ queries! {
     HOLD_OUTBOX = [include_str!("stream_holds/claimable_outbox.sql"), HOLD], tables: ["wh_outbox"];
     HOLD_ITEMS = [include_str!("stream_holds/claimable_items.sql"), HOLD],
         tables: ["wh_perspective_events"];
+    HOLD_INBOX = [include_str!("stream_holds/claimable_inbox.sql"), HOLD],
+        tables: ["wh_inbox_state"];
     POSTPONE = [include_str!("stream_holds/postpone.sql")],
-        tables: ["wh_outbox", "wh_perspective_events"];
+        tables: ["wh_outbox", "wh_inbox_state", "wh_perspective_events"];
     RESUME = [include_str!("stream_holds/resume.sql")],
-        tables: ["wh_outbox", "wh_perspective_events"];
+        tables: ["wh_outbox", "wh_inbox_state", "wh_perspective_events"];
     WRITERS = [include_str!("stream_holds/writers.sql")];
     OVERTAKEN = [include_str!("stream_holds/overtaken.sql")];
 
@@ -89,8 +91,8 @@ impl HoldRow {
     }
 }
 
-/// Holds streams of the outbox or the projections until the transaction ends. Streams without
-/// claimable rows are left out of the result.
+/// Holds streams of a work table until the transaction ends. Streams without claimable rows are
+/// left out of the result.
 ///
 /// A dry run holds nothing, and becomes a [prediction](AuditedTx::is_prediction) if it would have.
 pub async fn hold(
@@ -142,6 +144,7 @@ pub(in crate::store) async fn hold_streams_of(
     table: WorkTable,
     ids: &[Uuid],
 ) -> Result<()> {
+    // A received event waits for an earlier one that is locked, so it can't overtake (facts §4).
     if ids.is_empty() || (table == WorkTable::Inbox && !tx.is_dry_run()) {
         return Ok(());
     }
@@ -175,13 +178,22 @@ async fn lock_streams(
         _ if streams.is_empty() => return Ok(Vec::new()),
         WorkTable::Outbox => HOLD_OUTBOX,
         WorkTable::Perspective => HOLD_ITEMS,
-        // The inbox's claim keeps no order, and its events wait for each other later (facts §4).
+        WorkTable::Inbox if tx.capabilities().has_inbox_chain() => HOLD_INBOX,
+        // An older inbox keeps no order (facts §4).
         WorkTable::Inbox => return Ok(Vec::new()),
     };
 
-    let lock = statement(query).for_table(table.wh_name());
+    let lock = statement(query).for_table(table_with_schedules(table));
     tx.fetch_all("hold the streams", lock.bind(streams).bind(MAX_HELD_ROWS))
         .await
+}
+
+/// The table that has the schedules of held rows. An inbox that keeps an order is always split.
+fn table_with_schedules(table: WorkTable) -> &'static str {
+    match table {
+        WorkTable::Inbox => "wh_inbox_state",
+        table => table.wh_name(),
+    }
 }
 
 /// Finds the outbox streams in which a new message has overtaken the rows that are held. No lock
@@ -218,7 +230,7 @@ pub(in crate::store) async fn postpone(tx: &mut AuditedTx<'_>) -> Result<Postpon
     let mut postponed = PostponedRows::default();
     for (table, ids) in std::mem::take(&mut tx.held_rows) {
         let update = statement(POSTPONE)
-            .for_table(table.wh_name())
+            .for_table(table_with_schedules(table))
             .bind(Vec::from_iter(ids))
             .bind(POSTPONEMENT_SECONDS);
         let rows: Vec<PostponedRow> = tx.fetch_all("hold the streams", update).await?;
@@ -241,7 +253,7 @@ pub(in crate::store) async fn resume(
         let ids: Vec<Uuid> = rows.iter().map(|row| row.id).collect();
         let schedules: Vec<Option<Instant>> = rows.iter().map(|row| row.scheduled_for).collect();
         let update = statement(RESUME)
-            .for_table(table.wh_name())
+            .for_table(table_with_schedules(*table))
             .bind(ids)
             .bind(schedules)
             .bind(rows[0].until);

@@ -1,0 +1,62 @@
+//! What the service does to its tables without being asked, and a clock that tests can advance
+//! (facts §16). [`Worker`](super::worker::Worker) has the claims and the recovery scan.
+
+use super::database::TestDatabase;
+use super::era::Era;
+
+/// Advances the clock by a PostgreSQL interval, so that retries become due, leases expire and dead
+/// letters age.
+///
+/// The server's clock can't be set, so the stored times move back instead. Those that order the
+/// rows of a stream stay, because the audit log has copies of them.
+pub async fn advance_clock(db: &TestDatabase, interval: &str) {
+    let inbox = if db.era() >= Era::D {
+        "wh_inbox_state"
+    } else {
+        "wh_inbox"
+    };
+    let deadlines = &["scheduled_for", "lease_expiry"][..];
+    let letter_times = &[
+        "dead_lettered_at",
+        "next_recovery_at",
+        "last_recovery_at",
+        "recovered_at",
+    ][..];
+
+    for (table, columns) in [
+        ("wh_outbox", deadlines),
+        (inbox, deadlines),
+        ("wh_perspective_events", deadlines),
+        ("wh_dead_letters", letter_times),
+    ] {
+        let shift = |column: &&str| format!("{column} = {column} - interval '{interval}'");
+        let shifts: Vec<String> = columns.iter().map(shift).collect();
+        db.execute(&format!("UPDATE {table} SET {}", shifts.join(", ")))
+            .await;
+    }
+}
+
+/// Runs the sweep with which every instance of a `generation` starts.
+pub async fn sweep(db: &TestDatabase, generation: &str) {
+    let sweep = format!("SELECT reset_dead_letters_for_generation('{generation}')");
+    db.execute(&sweep).await;
+}
+
+/// Starts a new generation. From era D on its canaries pass, which releases the dead letters that
+/// the service holds.
+pub async fn deploy(db: &TestDatabase, generation: &str) {
+    sweep(db, generation).await;
+
+    if db.era() >= Era::D {
+        db.execute(
+            "SELECT release_held_dead_letter_cohort(cohort.error_fingerprint, 0)
+               FROM (SELECT DISTINCT error_fingerprint FROM wh_dead_letters) AS cohort",
+        )
+        .await;
+    }
+}
+
+/// Deletes finished rows, and the dead letters that were recovered more than a week ago.
+pub async fn run_maintenance(db: &TestDatabase) {
+    db.execute("SELECT perform_maintenance()").await;
+}
