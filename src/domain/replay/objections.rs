@@ -166,12 +166,25 @@ fn state_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection>
             );
             Some(Objection::new("recovering", message))
         }
+        (RecoveryStatus::PENDING, Disposition::RETRY_NOW) if repeats_handover(facts, rules) => {
+            let message = "it has already been handed to the service, which will requeue it";
+            Some(Objection::new("already-handed-over", message))
+        }
         (RecoveryStatus::PENDING | RecoveryStatus::HELD, _) => None,
         (status, _) => {
             let message = format!("unknown recovery status {status}");
             Some(Objection::new("unknown-status", message))
         }
     }
+}
+
+/// Whether a handover would leave the dead letter as an earlier one has left it. The undo of the
+/// second could not withdraw the first.
+fn repeats_handover(facts: &ReplayFacts, rules: ReplayRules) -> bool {
+    let letter = &facts.choice.chosen.letter;
+    facts.is_delegated_to_service
+        && letter.recovery_attempts == 0
+        && letter.next_recovery_at.is_none_or(|at| at <= rules.now)
 }
 
 fn already_recovered_objection(facts: &ReplayFacts) -> Objection {

@@ -2,6 +2,7 @@
 //! (facts §16).
 
 mod claims;
+mod handover;
 mod scan;
 
 use uuid::Uuid;

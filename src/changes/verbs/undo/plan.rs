@@ -397,6 +397,7 @@ impl RowDrift {
         let row = self.rows.get(&done.ordinal);
         let letter = self.letters.get(&done.ordinal);
         let letter_exists = letter.is_some_and(|letter| letter.here);
+        let is_due = letter.is_some_and(|letter| letter.due);
         let objection = if done.is_undone {
             Some(Objection::new(
                 "already-undone",
@@ -420,9 +421,9 @@ impl RowDrift {
                 .iter()
                 .filter_map(side_effects::undo_warning)
                 .collect(),
-            effect: describe_effect(&done, table, letter_exists, settings),
+            effect: describe_effect(&done, table, letter_exists, is_due, settings),
             facts: Some(UndoItem {
-                is_due: letter.is_some_and(|letter| letter.due),
+                is_due,
                 recorded: done,
                 table,
                 row_exists: row.is_some_and(|row| row.here),
@@ -515,6 +516,7 @@ fn describe_effect(
     done: &DoneItem,
     table: WorkTable,
     letter_exists: bool,
+    is_due: bool,
     settings: UndoSettings,
 ) -> Sentences {
     let action = settings.action.name();
@@ -530,6 +532,11 @@ fn describe_effect(
         }
         UndoMethod::ReinsertRow => {
             format!("It returns to the {table}. Its dead letter is removed.")
+        }
+        UndoMethod::RemoveRow if done.handed_over && is_due => {
+            "Its dead letter is restored. It was pending before the replay, so the service may \
+             still retry it unless you hold it."
+                .to_owned()
         }
         UndoMethod::RemoveRow if done.handed_over => {
             "It is withdrawn from the service. Its dead letter is restored.".to_owned()
