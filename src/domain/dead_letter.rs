@@ -100,6 +100,19 @@ impl DeadLetter {
         self.perspective_name.as_ref().unwrap_or(&self.message_type)
     }
 
+    /// Whether an instance claimed the message from the inbox, and then refused to dispatch it.
+    pub fn failed_in_dispatch(&self) -> bool {
+        let is_refusal = matches!(
+            self.failure_reason,
+            FailureReason::SERIALIZATION_ERROR
+                | FailureReason::VALIDATION_ERROR
+                | FailureReason::RECEPTOR_DENIED
+                | FailureReason::RECEPTOR_QUARANTINED
+        );
+        let source = SourceTable::from_wh_name(&self.source_table);
+        is_refusal && source == Some(SourceTable::Inbox) && self.attempts > 0
+    }
+
     /// The key that sorts dead letters from oldest to newest.
     pub fn chronological_key(&self) -> (Instant, Uuid) {
         (self.dead_lettered_at, self.dead_letter_id)

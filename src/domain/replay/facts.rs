@@ -19,6 +19,9 @@ pub struct ReplayFacts {
     /// The service does the replay, because only it can fully restore an inbox message
     /// (facts §3.6).
     pub is_delegated_to_service: bool,
+    /// The message failed on its way from the inbox to a handler. The service stores an event before
+    /// that, so a message that isn't stored can run as a command (facts §4).
+    pub was_dispatched: bool,
     /// The message's stream. The all-zero id of old producers becomes `None` (facts §6.17).
     pub stream_id: Option<Uuid>,
     pub details: ReplayDetails,

@@ -12,7 +12,6 @@ pub use super::warnings::warnings;
 use crate::base::instant::Instant;
 use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::policy_for;
 use crate::domain::rerun::{self, AGAIN, ALLOW_OUT_OF_ORDER, NEVER_STORED_REASONS, RerunRoute};
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -272,12 +271,17 @@ fn destination_objections(
     }
 
     let reason = letter.failure_reason;
+    // If the service never retries the message, `--allow-lossy` is the only way to run it.
     if rules.follows_message
         && table == WorkTable::Inbox
         && !facts.is_delegated_to_service
         && restoration.lost.contains(&"is_event")
+        && policy_for(reason).max_attempts > 0
     {
-        objections.push(service_only_objection(reason));
+        let message = "can't tell whether the message is an event, and no instance of the service \
+                       is running; start an instance, or replay it when the inbox contains another \
+                       message of this type";
+        objections.push(Objection::new("service-only", message));
     } else if !rules.follows_message
         && NEVER_STORED_REASONS.contains(&reason)
         && details.event.is_none()
@@ -300,27 +304,6 @@ fn destination_objections(
     }
 
     objections
-}
-
-/// The objection to an inbox message that only the service could restore, when the service won't.
-fn service_only_objection(reason: FailureReason) -> Objection {
-    let (why, remedy) = if policy_for(reason).max_attempts == 0 {
-        (
-            format!("the service never retries {reason} failures"),
-            "replay it",
-        )
-    } else {
-        (
-            "no instance of the service is running".to_owned(),
-            "start an instance, or replay it",
-        )
-    };
-
-    let message = format!(
-        "can't tell whether the message is an event, and {why}; {remedy} when the inbox contains \
-         another message of this type"
-    );
-    Objection::new("service-only", message)
 }
 
 fn projection_objections(facts: &ReplayFacts) -> Vec<Objection> {

@@ -103,6 +103,7 @@ pub fn plan_restoration(
     if is_unstored {
         match is_event {
             Some(_) => inferred.push("is_event"),
+            None if facts.was_dispatched => {}
             None => lost.push("is_event"),
         }
     }

@@ -594,15 +594,6 @@ async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
         .await;
     let output = run_change(&db, &["dlq", "retry-by-service", &never.to_string()]).expect_status(6);
     assert_eq!(output.json()["data"][0]["code"], "never-recovered");
-
-    let item = expect_refused_item(&db, never, &["--allow-lossy"], "service-only");
-    assert!(
-        !item["message"]
-            .as_str()
-            .unwrap()
-            .contains("retry-by-service"),
-        "{item}"
-    );
 }
 
 async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabase) {

@@ -6,11 +6,14 @@ use super::change;
 use crate::on_era_e;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
+use crate::support::housekeeping::run_maintenance;
+use crate::support::row::Row;
 use crate::support::worker::Worker;
 
 on_era_e!(
     a_second_handover_is_skipped,
     undo_says_that_a_pending_dead_letter_is_not_withdrawn,
+    a_command_that_the_service_never_retries_can_be_replayed,
 );
 
 fn first_item(db: &TestDatabase, line: &str, status: i32) -> Value {
@@ -40,4 +43,24 @@ async fn undo_says_that_a_pending_dead_letter_is_not_withdrawn(db: TestDatabase)
 
     assert_eq!(worker.claim(WorkTable::Inbox).await.len(), 1);
     assert!(effect.contains("may still retry it"), "{effect}");
+}
+
+async fn a_command_that_the_service_never_retries_can_be_replayed(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let unheard = |letter: Row, reason| letter.reason(reason).message_type("Shop.Unheard, Shop");
+
+    for reason in [3, 28] {
+        let letter = db.insert(unheard(DeadLetter::inbox(), reason)).await;
+        first_item(&db, &format!("replay {letter}"), 0);
+
+        let claimed = worker.claim(WorkTable::Inbox).await;
+        assert!(worker.complete(WorkTable::Inbox, claimed[0]).await);
+        run_maintenance(&db).await;
+    }
+
+    // This one never reached the inbox, so it may be an event that has yet to be stored.
+    let letter = db.insert(unheard(DeadLetter::broker(), 3)).await;
+    let replay = format!("replay {letter}");
+    assert_eq!(first_item(&db, &replay, 6)["code"], "kind-lost");
+    first_item(&db, &format!("{replay} --allow-lossy"), 0);
 }

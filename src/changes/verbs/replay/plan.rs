@@ -337,6 +337,8 @@ impl<'a> ReplayPlanner<'a> {
         let mut facts = ReplayFacts {
             table,
             is_delegated_to_service: false,
+            // The recovery of an older service turns events into commands, which spoils the proof.
+            was_dispatched: self.rules.follows_message && letter.failed_in_dispatch(),
             stream_id: letter.stream(),
             typical_columns: self.order.typical_columns(&letter.message_type),
             later_ran: self
