@@ -46,6 +46,9 @@ pub struct RerunEvidence {
     pub is_event: bool,
     /// The message's event is in the event store.
     pub is_stored: bool,
+    /// The message was claimed from the inbox, and is older than all events that its stream has
+    /// kept.
+    pub may_be_cut_off: bool,
     pub stream: StreamLifecycle,
     /// Whether the service has completed the message. `None` if it keeps no record that would tell
     /// (facts §1.18).
@@ -199,16 +202,27 @@ fn closed_stream_objection(evidence: &RerunEvidence) -> Option<Objection> {
 /// Objects if the event was stored, and has since been truncated or archived. The service knows an
 /// event only from the event store, so it would append this one again (facts §16.4).
 fn removed_event_objection(evidence: &RerunEvidence) -> Option<Objection> {
-    let was_stored = evidence.table == Some(WorkTable::Outbox)
-        && evidence.is_event
-        && !evidence.awaits_restore
-        && !NEVER_STORED_REASONS.contains(&evidence.failure_reason?);
+    let was_refused =
+        evidence.awaits_restore || NEVER_STORED_REASONS.contains(&evidence.failure_reason?);
+    if was_refused || evidence.is_stored || !evidence.stream.has_lost_events {
+        return None;
+    }
 
-    (was_stored && !evidence.is_stored && evidence.stream.has_lost_events).then(|| {
-        let message = "its event was truncated or archived from its stream, and the service would \
-                       append it a second time";
-        Objection::new("event-removed", message)
-    })
+    match evidence.table? {
+        WorkTable::Outbox if evidence.is_event => Some(Objection::new(
+            "event-removed",
+            "its event was truncated or archived from its stream, and the service would append it \
+             a second time",
+        )),
+        // An inbox dead letter doesn't say whether its message is an event.
+        WorkTable::Inbox if evidence.may_be_cut_off => Some(Objection::unless(
+            AGAIN,
+            "event-removed",
+            "if it is an event, it was truncated or archived from its stream, and the service \
+             would append it a second time",
+        )),
+        _ => None,
+    }
 }
 
 fn archived_stream_objection(stream: &StreamLifecycle) -> Objection {

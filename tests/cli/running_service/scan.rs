@@ -2,8 +2,9 @@
 
 use super::{change, die, send_stream};
 use crate::support::command::Whizbang;
-use crate::support::data::WorkTable;
+use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
+use crate::support::row::Row;
 use crate::support::worker::Worker;
 use crate::{on_era_e, on_eras};
 
@@ -93,7 +94,8 @@ async fn no_change_leaves_a_pending_dead_letter_at_infinity(db: TestDatabase) {
 async fn an_event_that_was_cut_off_its_stream_is_not_appended_again(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [event] = send_stream(&db).await;
-    let letter = die(&mut worker, &event).await;
+    let sent = die(&mut worker, &event).await;
+    let received = db.insert(DeadLetter::inbox().stream(event.stream)).await;
     db.execute(&format!(
         "DELETE FROM wh_event_body;
          DELETE FROM wh_event_store;
@@ -105,9 +107,18 @@ async fn an_event_that_was_cut_off_its_stream_is_not_appended_again(db: TestData
     .await;
 
     for command in ["replay", "dlq retry-by-service"] {
-        let line = format!("{command} {letter} --allow-out-of-order --again");
-        let refused = change(&db, &line).run().expect_status(6);
+        for arguments in [format!("{sent} --again"), received.to_string()] {
+            let line = format!("{command} {arguments} --allow-out-of-order");
+            let refused = change(&db, &line).run().expect_status(6);
 
-        assert_eq!(refused.json()["data"][0]["code"], "event-removed");
+            assert_eq!(refused.json()["data"][0]["code"], "event-removed");
+        }
     }
+
+    // A message that is newer than a remaining event was not cut off.
+    db.insert(Row::stored_event(event.stream, 2)).await;
+    let newer = db.insert(DeadLetter::inbox().stream(event.stream)).await;
+    change(&db, &format!("replay {newer} --allow-out-of-order"))
+        .run()
+        .expect_status(0);
 }

@@ -23,7 +23,7 @@ queries! {
         WITH message AS (
             SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream_id,
                    d.sent_type AS message_type, d.perspective_name, d.metadata, d.envelope,
-                   d.failure_reason, d.last_recovery_at
+                   d.failure_reason, d.attempts_when_dlq, d.last_recovery_at
             FROM unnest($1::uuid[]) AS asked (id)
             CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d
                                 WHERE d.dead_letter_id = asked.id OFFSET 0) AS d
@@ -141,6 +141,8 @@ struct RerunEvidenceRow {
     sealed_at: Option<Instant>,
     archived: bool,
     has_lost_events: bool,
+    predates_stream: bool,
+    was_claimed: bool,
     restore_state: Option<String>,
     restore_error: Option<String>,
     completed: Option<bool>,
@@ -163,6 +165,7 @@ impl RerunEvidenceRow {
             table: SourceTable::from_wh_name(&self.source_table).map(SourceTable::replay_table),
             is_event: self.is_event,
             is_stored: self.is_stored,
+            may_be_cut_off: self.was_claimed && self.predates_stream,
             stream: StreamLifecycle {
                 purge: self
                     .stream_id

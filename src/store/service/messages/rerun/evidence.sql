@@ -7,7 +7,12 @@ SELECT
     ) ELSE false END AS body_gone,
     (SELECT p.purged_at FROM purge_markers AS p WHERE p.stream_id = m.stream_id AND p.perspective_name = '*') AS purged_at,
     stream.sealed_at, coalesce(stream.state = 'Archived', false) AS archived, stream.restore_state, stream.restore_error,
+    -- A stream loses its oldest events first.
+    CASE WHEN stream.has_lost_events THEN (
+        SELECT e.event_id > m.source_id FROM event_rows AS e WHERE e.stream_id = m.stream_id ORDER BY e.version LIMIT 1
+    ) IS NOT FALSE ELSE false END AS predates_stream,
     coalesce(stream.has_lost_events, false) AS has_lost_events,
+    coalesce(m.source_table = 'wh_inbox' AND m.attempts_when_dlq > 0, false) AS was_claimed,
     CASE
         WHEN kind.is_received THEN coalesce(
             (SELECT true FROM handled_events AS h WHERE h.event_id = m.source_id),
