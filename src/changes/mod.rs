@@ -122,9 +122,9 @@ pub trait Verb {
         on_locked: OnLocked,
     ) -> Result<Locks>;
 
-    /// Keeps workers out of the streams that the ready items return to, and objects to the items
-    /// that a worker has overtaken since they were planned.
-    async fn hold_streams(
+    /// Protects the order of the ready items' streams from what the plan can't see, such as a
+    /// worker or an earlier chunk. Objects to the items for which it is too late.
+    async fn secure_order(
         &self,
         _tx: &mut AuditedTx<'_>,
         _planned: &mut [PlannedItem<Self::Facts>],

@@ -4,7 +4,7 @@ use uuid::Uuid;
 
 use super::failure_reason::FailureReason;
 use super::status::{Disposition, RecoveryStatus};
-use super::tables::SourceTable;
+use super::tables::{SourceTable, WorkTable};
 use crate::base::instant::Instant;
 
 /// Whether a generation names a build. The event store uses a fixed one for the events that it
@@ -66,6 +66,14 @@ pub struct RecoveryRules {
     /// Whether a dead letter tracks its requeued message: the message keeps the dead letter's id,
     /// and the dead letter stays at status 1 until the message has been handled.
     pub follows_message: bool,
+}
+
+impl RecoveryRules {
+    /// Whether the recovery sends the messages of this source table without their tenant, and with
+    /// an envelope type that receivers can't read (facts §3.6).
+    pub fn damages(self, source_table: &str) -> bool {
+        !self.follows_message && source_table == WorkTable::Outbox.wh_name()
+    }
 }
 
 /// The next step in a dead letter's recovery.

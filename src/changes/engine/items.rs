@@ -41,7 +41,7 @@ pub async fn change<V: Verb>(
     let lapsed = LapsedObjections::take_from(&mut planned, overrides, &BTreeSet::new());
     object_to_left_out(&mut planned, overrides, terms.left_out);
     object_to_missing_locks(verb, &mut planned, overrides, &locks.rows);
-    verb.hold_streams(tx, &mut planned, overrides).await?;
+    verb.secure_order(tx, &mut planned, overrides).await?;
     let mut deferred = locks::hold_back_followers(&mut planned);
     lapsed.reinstate(&mut planned, overrides);
     if on_locked != OnLocked::Defer {

@@ -136,6 +136,7 @@ fn dead_letter_verb(
         ChangeAction::ReleaseCohort => Box::new(release_cohort::ReleaseCohortVerb {
             options: parse_options(parameters)?,
             handover,
+            loss: release_cohort::LossGuard::from_recorded(parameters),
             author,
         }),
         ChangeAction::Purge => Box::new(PurgeVerb {

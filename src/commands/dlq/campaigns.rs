@@ -47,7 +47,9 @@ impl DlqCampaignsArgs {
             .read_each(async |tx| {
                 Ok(ServiceCohorts {
                     service: tx.capabilities().service.clone(),
-                    can_release: tx.capabilities().has_function(campaigns::RELEASE_FUNCTION),
+                    // The recovery of an older service damages messages, so it is never suggested.
+                    can_release: tx.capabilities().has_function(campaigns::RELEASE_FUNCTION)
+                        && tx.capabilities().recovery_rules().follows_message,
                     cohorts: campaigns::list(tx, limit).await?,
                 })
             })

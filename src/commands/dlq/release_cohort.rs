@@ -9,7 +9,9 @@ use serde_json::json;
 use crate::base::time_input::parse_duration;
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::dead_letters::NoteAuthor;
-use crate::changes::verbs::dead_letters::release_cohort::{CohortOptions, ReleaseCohortVerb};
+use crate::changes::verbs::dead_letters::release_cohort::{
+    CohortOptions, LossGuard, ReleaseCohortVerb,
+};
 use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
 use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
@@ -20,18 +22,22 @@ use crate::session::context::Context;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::campaigns;
 
+const DEFAULT_STAGGER: Duration = Duration::from_secs(30 * 60);
+
 #[derive(Args, Clone, Debug)]
 pub struct DlqReleaseCohortArgs {
     /// The service's error fingerprint, as shown by `whizbang dlq campaigns`
     #[arg(value_name = "FINGERPRINT")]
     fingerprint: String,
-    /// Spread the releases over this period
-    #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = parse_duration)]
-    stagger: Duration,
+    /// Spread the releases over this period [default: 30m, or 0s to keep a stream in order]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    stagger: Option<Duration>,
     #[command(flatten)]
     bulk: BulkArgs,
     #[command(flatten)]
     handover: HandoverGuard,
+    #[command(flatten)]
+    loss: LossGuard,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -47,11 +53,11 @@ impl DlqReleaseCohortArgs {
 
         let fingerprint = self.fingerprint.trim().to_owned();
         let author = NoteAuthor::with_reason(context)?;
-        let held_ids = context
+        let cohort = context
             .store
             .read(async |tx| campaigns::fetch_cohort(tx, &fingerprint).await)
             .await?;
-        if held_ids.is_empty() {
+        if cohort.is_empty() {
             return Err(Error::conflict(format!(
                 "the service is not holding any dead letters for error '{fingerprint}'"
             ))
@@ -61,8 +67,17 @@ impl DlqReleaseCohortArgs {
             )));
         }
 
+        // The service picks a random time for each dead letter, which would shuffle a stream.
+        let has_order = cohort.iter().any(|member| member.shares_stream);
+        let stagger = match self.stagger {
+            Some(stagger) => stagger,
+            None if has_order && !self.handover.allow_out_of_order => Duration::ZERO,
+            None => DEFAULT_STAGGER,
+        };
+
+        let held_ids = cohort.iter().map(|member| member.dead_letter_id).collect();
         let selection = json!({"fingerprint": fingerprint});
-        let stagger_seconds = i32::try_from(self.stagger.as_secs()).unwrap_or(i32::MAX);
+        let stagger_seconds = i32::try_from(stagger.as_secs()).unwrap_or(i32::MAX);
         let handover = HandoverChecks::new(self.handover, &context.settings);
         let verb = ReleaseCohortVerb {
             options: CohortOptions {
@@ -70,6 +85,7 @@ impl DlqReleaseCohortArgs {
                 stagger_seconds,
             },
             handover,
+            loss: self.loss,
             author,
         };
         let items = SelectedItems::new(MemberSelection::Ids(held_ids), selection);

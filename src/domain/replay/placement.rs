@@ -24,8 +24,7 @@ pub struct WaitingNeighbours {
     pub position_before: Option<i64>,
     /// Least stored position among rows with a greater id.
     pub position_after: Option<i64>,
-    /// The number of other dead letters that had positions between the message and the next waiting
-    /// row.
+    /// The number of other dead letters between the message and the next waiting row.
     pub dead_letters_after: i64,
     /// The number of rows with a greater id that no worker has claimed.
     pub unclaimed_after: i64,
@@ -191,6 +190,15 @@ fn place_after(
     if uuid_v7_millis(item.message_id).is_none() || neighbours.has_unordered_id {
         return tail(TailReason::NoOrder);
     }
+
+    // A later chunk or another replay may need room for the dead letters in between.
+    let reserved_micros = usize::try_from(neighbours.dead_letters_after).unwrap_or_default();
+    let preferred_time = match gap.before {
+        Some(before) if reserved_micros > 0 && !gap.ties_by_id => {
+            preferred_time.min(micros_earlier(before, 1 + reserved_micros))
+        }
+        _ => preferred_time,
+    };
 
     let last_taken = earlier.iter().filter_map(|(_, position)| *position).max();
     match (

@@ -110,6 +110,7 @@ async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
             "dlq",
             "release-cohort",
             ERROR,
+            "--allow-lossy",
             "--reason",
             "r",
             "-o",
@@ -147,10 +148,8 @@ async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
 
     let before = db.checksum_wh_tables().await;
 
-    let release = run(
-        &db,
-        &["dlq", "release-cohort", ERROR, "--reason", "r", "--yes"],
-    );
+    let line = format!("dlq release-cohort {ERROR} --allow-lossy --reason r --yes");
+    let release = Whizbang::new(&db).args(line.split(' ')).run();
     assert_ne!(release.status, 0, "{release:?}");
     screens.add(&release);
     assert_eq!(db.checksum_wh_tables().await, before);

@@ -1,6 +1,7 @@
 //! Changes do no harm beside a service that claims rows, scans its dead letters and cleans up
 //! (facts §16).
 
+mod chunks;
 mod claims;
 mod handover;
 mod scan;

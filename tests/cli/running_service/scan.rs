@@ -4,11 +4,13 @@ use super::{change, die, send_stream};
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 use crate::{on_era_e, on_eras};
 
 on_eras!([D, EPlus] a_message_is_not_handed_over_behind_one_without_retries);
+on_eras!([D, EPlus] a_released_cohort_runs_in_order_and_undamaged);
 on_era_e!(
     the_scan_leaves_a_replayed_dead_letter_alone,
     show_knows_that_the_message_of_a_held_dead_letter_waits,
@@ -37,6 +39,34 @@ async fn a_message_is_not_handed_over_behind_one_without_retries(db: TestDatabas
         assert!(effect.contains("no retries left"), "{effect}");
         assert_eq!(report["data"][1]["code"], "out-of-order");
         assert!(worker.claim(WorkTable::Outbox).await.is_empty());
+    }
+}
+
+async fn a_released_cohort_runs_in_order_and_undamaged(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let messages = send_stream::<3>(&db).await;
+    for message in &messages {
+        die(&mut worker, message).await;
+    }
+    db.execute("UPDATE wh_dead_letters SET recovery_status = 2, recovery_attempts = 1")
+        .await;
+    let cohort: String = db
+        .scalar("SELECT error_fingerprint::text FROM wh_dead_letters LIMIT 1")
+        .await;
+
+    let mut release = change(&db, &format!("dlq release-cohort {cohort}"));
+    if db.era() < Era::E {
+        let refused = release.run().expect_status(6);
+        assert_eq!(refused.json()["data"][0]["code"], "lossy-recovery");
+        release = release.args(["--allow-lossy"]);
+    }
+    release.run().expect_status(0);
+
+    worker.batch_size = 1;
+    worker.scan(10).await.unwrap();
+    for message in messages {
+        assert_eq!(worker.claim(WorkTable::Outbox).await, [message.id]);
+        assert!(worker.complete(WorkTable::Outbox, message.id).await);
     }
 }
 

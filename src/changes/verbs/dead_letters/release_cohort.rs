@@ -12,9 +12,12 @@ use crate::base::duration::format_exact;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::recovery_policy::PolicyStep;
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
+use crate::flags::recorded::overrides;
+use crate::invocation::suggest::command;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::wakeups;
 use crate::store::{AuditedTx, ReadTx};
@@ -26,9 +29,20 @@ pub struct CohortOptions {
     pub stagger_seconds: i32,
 }
 
+overrides! {
+    // For a service whose recovery damages outbox messages.
+    #[command(next_help_heading = "Guards")]
+    pub struct LossGuard {
+        /// Include outbox messages that an older service would send in a form that receivers can't
+        /// read
+        allow_lossy = "allow-lossy",
+    }
+}
+
 pub struct ReleaseCohortVerb {
     pub options: CohortOptions,
     pub handover: HandoverChecks,
+    pub loss: LossGuard,
     pub author: NoteAuthor,
 }
 
@@ -41,7 +55,7 @@ impl DeadLetterRule for ReleaseCohortVerb {
     const CHUNK_SIZE: u32 = i32::MAX.unsigned_abs();
 
     fn overrides(&self) -> Vec<&'static str> {
-        self.handover.override_flags()
+        [self.handover.override_flags(), self.loss.override_flags()].concat()
     }
 
     fn parameters(&self) -> Value {
@@ -78,6 +92,19 @@ impl DeadLetterRule for ReleaseCohortVerb {
             }
 
             let step = RecoveryAttempts::Reset.next_step(rules, letter);
+            if rules.damages(&letter.source_table) && matches!(step, PolicyStep::Recover { .. }) {
+                let message = format!(
+                    "this version of the service would send it in a form that receivers can't \
+                     read; {} avoids that",
+                    command!("replay {}", letter.dead_letter_id)
+                );
+                item.objections.push(Objection::unless(
+                    "--allow-lossy",
+                    "lossy-recovery",
+                    message,
+                ));
+            }
+
             item.effect = effect.clone().into();
             item.effect.push(handover::describe_scan(step));
         }
@@ -105,7 +132,7 @@ impl DeadLetterRule for ReleaseCohortVerb {
         }
 
         let message = "the service releases all dead letters held for an error together, and some \
-                       of these can't be released";
+                       of these can't be released; hold those first";
         for item in planned.iter_mut().filter(|item| item.is_ready(overrides)) {
             item.objections
                 .push(Objection::new("whole-cohort", message));

@@ -247,7 +247,7 @@ impl Verb for ReplayVerb {
         Ok(Locks::new(locked, located))
     }
 
-    async fn hold_streams(
+    async fn secure_order(
         &self,
         tx: &mut AuditedTx<'_>,
         planned: &mut [PlannedItem<ReplayItem>],

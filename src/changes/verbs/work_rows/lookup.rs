@@ -23,7 +23,7 @@ use crate::store::{AuditedTx, DecodedRow, ReadTx};
 /// The rows of each id. An id can be in two tables.
 type RowsById = BTreeMap<Uuid, Vec<(WorkTable, DecodedRow<WorkRow>)>>;
 
-async fn fetch_rows(
+pub(super) async fn fetch_rows(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     table: Option<WorkTable>,

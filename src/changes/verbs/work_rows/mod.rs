@@ -10,6 +10,7 @@ mod reschedule;
 pub mod retention;
 pub mod retry;
 mod rule;
+mod tails;
 pub mod unpark;
 
 use clap::Args;

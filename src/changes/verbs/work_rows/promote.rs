@@ -11,8 +11,8 @@ use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::work_rows;
-use crate::changes::verbs::work_rows::followers;
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
+use crate::changes::verbs::work_rows::{followers, tails};
 use crate::changes::{self, done};
 use crate::domain::backoff::{self, DEFAULT_MAX_ATTEMPTS, ScheduledWait};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, Objection, PlannedItem};
@@ -314,38 +314,6 @@ fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
     })
 }
 
-/// Objects to promoting a row if one of its followers stays in the queue, because the follower
-/// would run without it. The items are ordered from the last message of a stream to the first.
-fn object_to_skipped_followers(
-    planned: &mut [PlannedItem<PlannedRow>],
-    overrides: &[&'static str],
-) {
-    let mut staying_follower_by_lane = BTreeMap::new();
-    for item in planned {
-        let Some(PlannedRow { row, .. }) = &item.facts else {
-            continue;
-        };
-        if row.processed_at.is_some() {
-            continue;
-        }
-        let Some(stream) = row.stream_id else {
-            continue;
-        };
-
-        let lane = (row.table, stream, row.perspective_name.clone());
-        if !item.is_ready(overrides) {
-            staying_follower_by_lane
-                .entry(lane)
-                .or_insert(row.message_id);
-        } else if let Some(follower) = staying_follower_by_lane.get(&lane) {
-            let message =
-                format!("its follower {follower} can't be promoted, and would run without it");
-            item.objections
-                .push(Objection::new("follower-stays", message));
-        }
-    }
-}
-
 /// Explains why a projection row could never be replayed: it needs a stream and an event.
 fn unreplayable_reason(row: &WorkRow, missing_events: &BTreeSet<Uuid>) -> Option<&'static str> {
     if row.table != WorkTable::Perspective {
@@ -450,9 +418,20 @@ impl WorkRowRule for PromoteRule {
         Ok(())
     }
 
+    async fn secure_order(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        planned: &mut [PlannedItem<PlannedRow>],
+    ) -> Result<()> {
+        if self.options.with_followers {
+            tails::object_to_followers_of_earlier_chunks(tx, planned).await?;
+        }
+        Ok(())
+    }
+
     fn judge_batch(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
         if self.options.with_followers {
-            object_to_skipped_followers(planned, overrides);
+            tails::object_to_skipped_followers(planned, overrides);
         }
 
         let removed = followers::ready_rows(planned, overrides)

@@ -58,6 +58,14 @@ pub trait WorkRowRule {
         planned: &mut [PlannedItem<PlannedRow>],
     ) -> Result<()>;
 
+    async fn secure_order(
+        &self,
+        _tx: &mut AuditedTx<'_>,
+        _planned: &mut [PlannedItem<PlannedRow>],
+    ) -> Result<()> {
+        Ok(())
+    }
+
     fn judge_batch(&self, _planned: &mut [PlannedItem<PlannedRow>], _overrides: &[&'static str]) {}
 
     /// The `after` value of a row, as far as it is known without making the change.
@@ -168,6 +176,15 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             .collect();
         self.rule.plan(tx, &mut planned).await?;
         Ok(planned)
+    }
+
+    async fn secure_order(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        planned: &mut [PlannedItem<PlannedRow>],
+        _overrides: &[&'static str],
+    ) -> Result<()> {
+        self.rule.secure_order(tx, planned).await
     }
 
     fn judge_batch(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {

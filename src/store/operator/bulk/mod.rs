@@ -59,6 +59,13 @@ queries! {
         RETURNING m.ordinal, m.id,
                   CASE WHEN m.message_id = m.id THEN m.source_table END AS work_table"];
 
+    // The messages of some streams that an operation has skipped, or failed to change.
+    // $1 operation  $2 streams
+    UNCHANGED = ["
+        SELECT i.message_id AS id
+        FROM whizbang_operator.items AS i
+        WHERE i.operation_id = $1 AND i.result IN ('skipped', 'failed') AND i.stream_id = ANY ($2)"];
+
     // Finishes planning an operation. Our schema counts the members, computes the plan's digest and
     // decides whether it needs approval.
     // $1 operation  $2 parameters
@@ -235,6 +242,16 @@ pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<MemberClaim>> {
     let delete = statement(TAKE_ALL).bind(tx.operation_id());
     let members: Vec<OperationMember> = tx.fetch_all("claim the operation's items", delete).await?;
     Ok(MemberClaim::split_by_table(members))
+}
+
+/// Finds the messages of these streams that earlier chunks have left unchanged.
+pub async fn fetch_unchanged_messages(
+    tx: &mut AuditedTx<'_>,
+    streams: Vec<Uuid>,
+) -> Result<Vec<Uuid>> {
+    let query = statement(UNCHANGED).bind(tx.operation_id()).bind(streams);
+    tx.fetch_ids("read the results of earlier chunks", query)
+        .await
 }
 
 /// Finishes planning the transaction's operation.

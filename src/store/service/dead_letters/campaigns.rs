@@ -22,7 +22,8 @@ queries! {
     // operator decision (facts §2).
     // $1 fingerprint
     COHORT = ["
-        SELECT d.dead_letter_id AS id
+        SELECT d.dead_letter_id, d.stream_id IS NOT NULL AND count(*) OVER (
+                   PARTITION BY d.stream_id, d.source_table, d.perspective_name) > 1 AS shares_stream
         FROM wh_dead_letters AS d
         WHERE d.error_fingerprint = $1::text AND d.recovered_at IS NULL AND d.recovery_status = 2
           AND d.operator_disposition NOT IN (2, 3)
@@ -129,14 +130,21 @@ pub async fn fetch_by_dead_letter(
         .collect())
 }
 
+#[derive(FromRow)]
+pub struct CohortMember {
+    pub dead_letter_id: Uuid,
+    /// Whether another member is in the same stream and queue.
+    pub shares_stream: bool,
+}
+
 /// Finds the held dead letters that the service would release together. Fails with a schema error
 /// if the service cannot release cohorts.
-pub async fn fetch_cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<Uuid>> {
+pub async fn fetch_cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<CohortMember>> {
     if !are_supported(tx) || !tx.capabilities().has_function(RELEASE_FUNCTION) {
         return Err(release_unsupported(&tx.capabilities().service));
     }
     let find = statement(COHORT).bind(fingerprint.to_owned());
-    tx.fetch_ids("find the dead letters held for this error", find)
+    tx.fetch_all("find the dead letters held for this error", find)
         .await
 }
 

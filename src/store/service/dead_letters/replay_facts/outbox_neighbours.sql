@@ -33,8 +33,7 @@ WITH dead AS MATERIALIZED (
           AND w.processed_at IS NULL AND w.scheduled_for IS NOT NULL AND w.coalesce_group IS NOT NULL
     ) AS row
 ), line AS (
-    -- For schemas with positions: each stream's waiting rows and dead letters in id order, with the number of waiting
-    -- rows behind each.
+    -- Each stream's waiting rows and dead letters in id order, with the number of waiting rows behind each.
     SELECT row.id, row.stream_id, row.waits,
            count(*) FILTER (WHERE row.waits) OVER (PARTITION BY row.stream_id ORDER BY row.id DESC) AS behind
     FROM (
@@ -48,7 +47,7 @@ WITH dead AS MATERIALIZED (
         ) AS member
         GROUP BY member.stream_id, member.id
     ) AS row
-    WHERE (SELECT count(w.emission_position) FROM waiting AS w) > 0
+    WHERE EXISTS (SELECT FROM waiting)
 ), dead_between AS (
     SELECT line.id, row_number() OVER (PARTITION BY line.stream_id, line.behind ORDER BY line.id DESC) - 1 AS dead_after
     FROM line

@@ -5,13 +5,14 @@
 -- $1 dead letters  $2 their streams  $3 some of them were received  $4 status 1 means that the message was requeued
 WITH member AS (
     -- Era B has no index for looking up the other dead letters of a message, but they are in the same stream.
-    SELECT d.dead_letter_id, d.stream_id, d.queue, d.perspective_name, d.ordering_id,
+    SELECT d.dead_letter_id, d.stream_id, d.queue, d.perspective_name, d.ordering_id, d.source_id, d.kind,
            (d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4) AND d.operator_disposition <> 3
             AND NOT ($4 AND d.recovery_status = 1) AND NOT d.is_replaced
             AND d.dead_lettered_at = max(d.dead_lettered_at) OVER (PARTITION BY d.queue, d.source_id)) IS NOT FALSE AS is_open
     FROM (
         SELECT d.dead_letter_id, d.stream_id, d.source_id, d.perspective_name, d.recovered_at, d.recovery_status,
                d.operator_disposition, is_replaced(d) AS is_replaced, d.dead_lettered_at,
+               ARRAY[hashtext(d.message_type COLLATE "C"), d.failure_reason, d.recovery_status, d.recovery_attempts] AS kind,
                CASE d.source_table WHEN 'broker' THEN 'wh_inbox' ELSE d.source_table END AS queue,
                CASE d.source_table WHEN 'wh_perspective_events' THEN d.envelope ->> 'event_id' ELSE d.source_id::text END
                    COLLATE "C" AS ordering_id
@@ -19,20 +20,29 @@ WITH member AS (
         WHERE d.stream_id = ANY ($2)
         UNION ALL
         SELECT d.dead_letter_id, d.sent_stream_id, d.source_id, NULL, d.recovered_at, d.recovery_status,
-               d.operator_disposition, is_replaced(d), d.dead_lettered_at, 'wh_inbox', d.source_id::text
+               d.operator_disposition, is_replaced(d), d.dead_lettered_at,
+               ARRAY[hashtext(d.message_type COLLATE "C"), d.failure_reason, d.recovery_status, d.recovery_attempts],
+               'wh_inbox', d.source_id::text
         FROM streamless_letters AS d
         WHERE $3 AND d.recovered_at IS NULL AND d.sent_stream_id = ANY ($2)
     ) AS d
 ), chosen AS (
-    -- Any earlier dead letter is enough to refuse a message, so the start of each queue stands for a long one.
+    -- Any earlier dead letter is enough to refuse a message, so a few stand for a long queue: the first of each kind, and
+    -- those just ahead of a given one. The kind decides whether a dead letter has an order, and who requeues it.
     SELECT other.dead_letter_id, true AS is_open
     FROM (
-        SELECT m.dead_letter_id,
-               row_number() OVER (PARTITION BY m.stream_id, m.queue, m.perspective_name ORDER BY m.ordering_id) AS place
-        FROM member AS m
-        WHERE m.is_open AND m.dead_letter_id <> ALL ($1)
+        SELECT m.dead_letter_id, m.is_given,
+               row_number() OVER (PARTITION BY m.stream_id, m.queue, m.perspective_name, m.kind, m.is_given ORDER BY m.version, m.ordering_id) AS place,
+               lead(m.is_given) OVER (PARTITION BY m.stream_id, m.queue, m.perspective_name ORDER BY m.version, m.ordering_id) AS is_next_given
+        FROM (
+            SELECT m.*, m.dead_letter_id = ANY ($1) AS is_given,
+                   -- Only the event store has the order of ids that contain no time.
+                   CASE WHEN substr(m.ordering_id, 15, 1) <> '7' THEN (SELECT e.version FROM event_rows AS e WHERE e.event_id = m.source_id) END AS version
+            FROM member AS m
+            WHERE m.is_open
+        ) AS m
     ) AS other
-    WHERE other.place <= 100
+    WHERE NOT other.is_given AND (other.place <= 100 OR other.is_next_given)
     UNION ALL
     SELECT m.dead_letter_id, m.is_open FROM member AS m WHERE m.dead_letter_id = ANY ($1)
     UNION ALL
