@@ -77,6 +77,11 @@ impl DeadLetter {
                  letters (run {} to make it pending again)",
                 command!("dlq retry-by-service {}", self.dead_letter_id).for_service(service)
             ),
+            NextRecovery::InQueue if self.is_detached => format!(
+                "the message was requeued and will run, but the service won't close this dead \
+                 letter; give it up afterwards with {}, or it may run again",
+                command!("dlq give-up {}", self.dead_letter_id).for_service(service)
+            ),
             NextRecovery::InQueue => {
                 "nothing; the message was requeued, and this dead letter will be settled once the \
                  service has handled it"

@@ -65,6 +65,8 @@ struct ReleasedItem {
     never_ran: bool,
     /// The service was asked to requeue the message.
     handed_over: bool,
+    /// The service has requeued the message since, whatever its scan did to the dead letter.
+    was_requeued: bool,
     recovery_status: Option<i32>,
     incarnations: i64,
     error: Option<String>,
@@ -183,7 +185,7 @@ fn determine_fate(
 
     let requested_recovery = match linked_status {
         _ if item.never_ran => Some(false),
-        _ if !item.handed_over => None,
+        _ if !item.handed_over || item.was_requeued => None,
         Some(RecoveryStatus::PENDING) => Some(true),
         Some(RecoveryStatus::HELD | RecoveryStatus::GIVEN_UP) => Some(false),
         _ => None,

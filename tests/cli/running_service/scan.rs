@@ -1,5 +1,7 @@
 //! The service's scan and its maintenance act on dead letters after a change.
 
+use serde_json::json;
+
 use super::{change, die, send_stream};
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
@@ -13,7 +15,7 @@ on_eras!([D, EPlus] a_message_is_not_handed_over_behind_one_without_retries);
 on_eras!([D, EPlus] a_released_cohort_runs_in_order_and_undamaged);
 on_era_e!(
     the_scan_leaves_a_replayed_dead_letter_alone,
-    show_knows_that_the_message_of_a_held_dead_letter_waits,
+    every_screen_knows_that_the_message_of_a_held_dead_letter_waits,
     no_change_leaves_a_pending_dead_letter_at_infinity,
 );
 on_eras!([EPlus] an_event_that_was_cut_off_its_stream_is_not_appended_again);
@@ -86,20 +88,35 @@ async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
     assert_eq!(db.scalar::<i32>(status_sql).await, 3);
 }
 
-async fn show_knows_that_the_message_of_a_held_dead_letter_waits(db: TestDatabase) {
+async fn every_screen_knows_that_the_message_of_a_held_dead_letter_waits(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
-    let [message] = send_stream(&db).await;
-    let letter = die(&mut worker, &message).await;
-    db.execute(&format!("SELECT recover_dead_letter('{letter}')"))
-        .await;
+    let letter = db.insert(DeadLetter::inbox()).await;
+    let replay = change(&db, &format!("replay {letter}")).run().json();
+    let operation = replay["summary"]["operation_id"].as_str().unwrap();
+    // The first scan requeues the message, and the second holds its dead letter.
     worker.scan(10).await.unwrap();
+    worker.scan(10).await.unwrap();
+    let read = |line: &str| Whizbang::new(&db).args(line.split(' ')).run();
+    let rows = |line: &str| read(&format!("{line} -o json")).json()["data"].clone();
 
-    let shown = Whizbang::new(&db)
-        .args(["dlq", "show", &letter.to_string()])
-        .run();
+    assert_eq!(rows("dlq list")[0]["status"], "held");
+    assert_eq!(rows("dlq list")[0]["next"], "in-queue");
+    assert_eq!(rows("dlq list --status needs-decision"), json!([]));
+    assert_eq!(rows("dlq groups --status needs-decision"), json!([]));
+    read("check dead-letters").expect_status(0);
+    read(&format!("dlq show {letter}")).assert_stdout_contains("dlq give-up");
+    let outcomes = rows(&format!("operation show {operation} --outcomes"));
+    assert!(outcomes.to_string().contains("waiting"), "{outcomes}");
 
-    shown.assert_stdout_contains("its message is back in its queue");
-    assert!(!shown.stderr.contains("dlq hold"), "{}", shown.stderr);
+    // Nothing closes the dead letter, so it needs a decision once the message has run.
+    let claimed = worker.claim(WorkTable::Inbox).await;
+    assert!(worker.complete(WorkTable::Inbox, claimed[0]).await);
+    read("check dead-letters").expect_status(1);
+    let shown = read(&format!("dlq show {letter}"));
+    assert!(
+        shown.next_steps()[0].starts_with("dlq give-up"),
+        "{shown:?}"
+    );
 }
 
 async fn no_change_leaves_a_pending_dead_letter_at_infinity(db: TestDatabase) {

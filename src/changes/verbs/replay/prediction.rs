@@ -30,6 +30,8 @@ pub struct ReplayOutlook {
     pub flags: Option<Vec<&'static str>>,
     /// Whether the message is in its queue already, whatever the dead letter's status says.
     pub is_back_in_queue: bool,
+    /// Whether the message was requeued before, and has left its queue without failing.
+    pub has_probably_run: bool,
     /// Whether a replay would only ask the service for a recovery that is already due.
     pub is_redundant: bool,
 }
@@ -41,10 +43,9 @@ impl ReplayOutlook {
             .as_ref()
             .is_some_and(|replay| replay.message.is_delegated_to_service);
         let is_redundant = is_handover && is_due;
-        let is_back_in_queue = item
-            .objections
-            .iter()
-            .any(|objection| objection.code == "already-back");
+        let has_objection = |code| item.objections.iter().any(|known| known.code == code);
+        let is_back_in_queue = has_objection("already-back");
+        let has_probably_run = has_objection("ran-since");
 
         // Judge each dead letter as if it were replayed alone, even if another one in the batch has
         // the same message.
@@ -57,6 +58,7 @@ impl ReplayOutlook {
                 is_replayable_in_bulk: true,
                 flags: Some(Vec::new()),
                 is_back_in_queue,
+                has_probably_run,
                 is_redundant,
             };
         }
@@ -79,6 +81,7 @@ impl ReplayOutlook {
             is_replayable_in_bulk: replayable_in_bulk,
             flags: flags.map(Vec::from_iter),
             is_back_in_queue,
+            has_probably_run,
             is_redundant,
         }
     }

@@ -413,11 +413,10 @@ impl DeadLetterDetails {
     }
 
     fn is_back_in_queue(&self) -> bool {
-        self.state == DeadLetterState::NeedsDecision
-            && self
-                .replay
-                .as_ref()
-                .is_some_and(|replay| replay.is_back_in_queue)
+        let replay = self.replay.as_ref();
+        let is_duplicate = self.state == DeadLetterState::NeedsDecision
+            && replay.is_some_and(|replay| replay.is_back_in_queue);
+        self.letter().is_detached || is_duplicate
     }
 
     fn letter(&self) -> &DeadLetter {

@@ -13,6 +13,7 @@ use crate::domain::envelope;
 use crate::domain::judgement::Verdict;
 use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step};
 use crate::domain::signature::signature;
+use crate::invocation::suggest::command;
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
 use crate::reporting::columns::{ERROR, dead_letter_state_cell, queue_name};
 use crate::reporting::error_cells::error_cell;
@@ -89,7 +90,7 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
     ));
 
     let tone = (details.state == DeadLetterState::NeedsDecision).then_some(Tone::Warning);
-    screen.line(Text::from(describe_state(details, layout)).toned(tone));
+    screen.line(Text::from(describe_state(details, service, layout)).toned(tone));
 
     let error = details.incarnation.full_error.as_deref();
     let stack = details.stack.as_deref().unwrap_or_default();
@@ -101,13 +102,14 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
     screen
 }
 
-fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
+fn describe_state(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout) -> String {
     let letter = details.letter();
     match details.state {
-        _ if details.is_back_in_queue() => {
-            "It is still open, but its message is back in its queue and will run from there."
-                .to_owned()
-        }
+        _ if details.is_back_in_queue() => format!(
+            "Its message is back in its queue and will run from there. The service won't close \
+             this dead letter, so give it up afterwards with {}.",
+            command!("dlq give-up {}", letter.dead_letter_id).for_service(service)
+        ),
         DeadLetterState::NeedsDecision => {
             format!("It needs a decision. {}", explain_decision(details, layout))
         }

@@ -38,15 +38,18 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         }
     }
 
-    if details.is_back_in_queue() {
+    let needs_decision = details.state == DeadLetterState::NeedsDecision;
+    let replay = details.replay.as_ref();
+    if needs_decision && replay.is_some_and(|replay| replay.has_probably_run) {
+        let give_up = command!("dlq give-up {id}");
+        steps.insert(0, (give_up, "close it, so that it can't run again"));
+    } else if details.is_back_in_queue() {
         let show = command!("message show {}", details.letter().source_id);
         steps.push((show, "look at its message"));
     } else if details.next == NextRecovery::Interrupted {
         let retry = command!("dlq retry-by-service {id}");
         steps.push((retry, "let the service try again"));
-    } else if details.state == DeadLetterState::NeedsDecision
-        && details.verdict != Some(Verdict::Retry)
-    {
+    } else if needs_decision && details.verdict != Some(Verdict::Retry) {
         steps.push((command!("dlq hold {id}"), "put it on hold"));
     }
 

@@ -4,6 +4,8 @@
 SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS message_type, o.action, o.started_at,
        coalesce((i.after ->> 'attempts')::int, (i.before ->> 'attempts')::int, 0) AS attempts,
        coalesce((i.after ->> 'handed_over')::boolean, false) AS handed_over,
+       -- The service leaves this note if it discards the requeued message (facts §16.2).
+       (own.last_recovery_at >= o.started_at AND coalesce(own.operator_notes, '') COLLATE "default" !~ 'recovery did not complete') IS TRUE AS was_requeued,
        again.dead_letter_id, again.recovered_at IS NULL AS open, coalesce(again.incarnations, 0) AS incarnations,
        coalesce(again.recovery_status, own.recovery_status) AS recovery_status,
        coalesce(again.operator_notes, own.operator_notes, '') COLLATE "default" ~ '(?n)^auto-settled by maintenance' AS never_ran,

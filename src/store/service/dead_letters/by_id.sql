@@ -6,7 +6,8 @@ SELECT CASE WHEN $2 THEN d.source_id ELSE d.dead_letter_id END AS named,
        d.destination, d.perspective_name,
        d.failure_reason, error_start(d.error_text) AS error_text, d.attempts_when_dlq AS attempts,
        d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,
-       d.recovered_at, d.generation, d.operator_disposition AS disposition, successor_of(d) AS replaced_by, d.error_fingerprint::text,
+       d.recovered_at, d.generation, d.operator_disposition AS disposition,
+       is_detached(d) AS is_detached, successor_of(d) AS replaced_by, d.error_fingerprint::text,
        CASE WHEN concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'
                THEN jsonb_build_array(d.metadata, d.envelope -> 'metadata') END AS schedule,
        coalesce(d.envelope ->> 'scheduled_for' = 'infinity', false) AS parked

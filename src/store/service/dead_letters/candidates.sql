@@ -6,7 +6,8 @@ SELECT d.dead_letter_id, d.source_table, d.source_id, coalesce(d.sent_stream_id,
        d.destination, d.perspective_name,
        d.failure_reason, NULL::text AS error_text, d.attempts_when_dlq AS attempts,
        d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,
-       d.recovered_at, d.generation, d.operator_disposition AS disposition, successor_of(d) AS replaced_by, d.error_fingerprint::text
+       d.recovered_at, d.generation, d.operator_disposition AS disposition,
+       is_detached(d) AS is_detached, successor_of(d) AS replaced_by, d.error_fingerprint::text
 FROM (
     SELECT d.*
     FROM asked

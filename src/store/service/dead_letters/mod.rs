@@ -406,6 +406,7 @@ impl FromRow<'_, PgRow> for DeadLetter {
             recovered_at: row.try_get("recovered_at")?,
             generation: row.try_get("generation")?,
             disposition: Disposition::from_i32(row.try_get("disposition")?),
+            is_detached: row.try_get("is_detached")?,
             replaced_by: row.try_get("replaced_by")?,
             error_fingerprint: row.try_get("error_fingerprint")?,
         })

@@ -208,6 +208,7 @@ struct TotalsBucketRow {
     disposition: Disposition,
     recovered: bool,
     replaced: bool,
+    detached: bool,
     reason: FailureReason,
     recovery_attempts: i32,
     source_table: String,
@@ -224,6 +225,7 @@ impl FromRow<'_, PgRow> for TotalsBucketRow {
             disposition: Disposition::from_i32(row.try_get("disposition")?),
             recovered: row.try_get("recovered")?,
             replaced: row.try_get("replaced")?,
+            detached: row.try_get("detached")?,
             reason: FailureReason::from_i32(row.try_get("failure_reason")?),
             recovery_attempts: row.try_get("recovery_attempts")?,
             source_table: row.try_get("source_table")?,
@@ -237,14 +239,18 @@ impl FromRow<'_, PgRow> for TotalsBucketRow {
 
 impl TotalsBucketRow {
     fn into_bucket(self, rules: RecoveryRules) -> TotalsBucket {
-        let next = NextRecovery::from_columns(
-            self.status,
-            self.disposition,
-            self.recovered,
-            &self.source_table,
-            None,
-            rules,
-        );
+        let next = if self.detached {
+            NextRecovery::InQueue
+        } else {
+            NextRecovery::from_columns(
+                self.status,
+                self.disposition,
+                self.recovered,
+                &self.source_table,
+                None,
+                rules,
+            )
+        };
 
         let step = next_step(self.reason, self.recovery_attempts);
         let retried_automatically = matches!(

@@ -22,6 +22,7 @@
                    WHERE w.id = d.source_id AND w.processed_at IS NULL AND w.name = CASE d.source_table
                        WHEN 'wh_outbox' THEN 'outbox' WHEN 'wh_perspective_events' THEN 'perspective' ELSE 'inbox' END
                ) THEN 'requeued'
+               WHEN 'requeued' = ANY ($20) AND is_detached(d) THEN 'requeued'
                WHEN 'given-up' = ANY ($20) AND (d.recovery_status = 4 OR d.operator_disposition = 3) THEN 'given-up'
                WHEN 'given-up-by-operator' = ANY ($20) AND d.recovery_status = 4 AND d.operator_disposition = 3
                    THEN 'given-up-by-operator'

@@ -69,7 +69,7 @@ WITH passing AS NOT MATERIALIZED (
       AND ($15::int[] IS NULL OR d.recovery_status = ANY ($15)
           OR -5 = ANY ($15) AND is_replaced(d)
           OR $15 && '{-1,-2,-3,-4}' AND d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4)
-             AND (d.recovery_status <> 1 OR NOT $18::boolean)
+             AND (d.recovery_status <> 1 OR NOT $18::boolean) AND NOT is_detached(d)
              AND CASE d.operator_disposition
                  WHEN 2 THEN -3 = ANY ($15) OR -4 = ANY ($15) AND NOT is_replaced(d)
                  WHEN 3 THEN false

@@ -21,6 +21,7 @@ fn find_macro(name: &str) -> Option<fn(&str) -> String> {
         "could_be_claimed" => could_be_claimed,
         "successor_of" => successor_of,
         "is_replaced" => is_replaced,
+        "is_detached" => is_detached,
         "was_recovered" => was_recovered,
         _ => return None,
     })
@@ -162,6 +163,17 @@ fn successor_of(letter: &str) -> String {
 
 fn is_replaced(letter: &str) -> String {
     format!("({} IS NOT NULL)", successor_of(letter))
+}
+
+/// Whether the message is back in its queue, although a scan or a sweep has since changed the dead
+/// letter's status (facts §16.2).
+fn is_detached(letter: &str) -> String {
+    format!(
+        "(CASE WHEN {letter}.last_recovery_at IS NOT NULL AND {letter}.recovery_status IN (0, 2, 4) \
+         AND {letter}.operator_disposition < 2 THEN (SELECT true FROM requeued_rows AS requeued \
+         WHERE requeued.id = {letter}.source_id \
+         AND requeued.dead_letter_id = {letter}.dead_letter_id LIMIT 1) END IS TRUE)"
+    )
 }
 
 /// Whether the message was recovered from this dead letter, or from those that replaced it. One

@@ -192,6 +192,7 @@ fn member(number: u128, message_type: &str, error: Option<&str>) -> ListedLetter
         recovered_at: None,
         generation: "1.42.0".to_owned(),
         disposition: Disposition::NONE,
+        is_detached: false,
         replaced_by: None,
         error_fingerprint: None,
     };

@@ -7,7 +7,8 @@ SELECT due.at AS due_at,
        d.dead_letter_id, d.source_table, d.source_id, d.stream_id, d.message_type, d.destination, d.perspective_name,
        d.failure_reason, error_start(d.error_text) AS error_text, d.attempts_when_dlq AS attempts,
        d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,
-       d.recovered_at, d.generation, d.operator_disposition AS disposition, successor_of(d) AS replaced_by, d.error_fingerprint::text
+       d.recovered_at, d.generation, d.operator_disposition AS disposition,
+       is_detached(d) AS is_detached, successor_of(d) AS replaced_by, d.error_fingerprint::text
 FROM passing AS d
 CROSS JOIN LATERAL (
     SELECT coalesce(d.next_recovery_at, CASE WHEN d.dead_lettered_at > now() THEN '-infinity' ELSE d.dead_lettered_at END) AS at
