@@ -11,12 +11,14 @@ use crate::output::format::{Column, Field, NestedRows};
 use crate::store::service::partial_reads::TablePart;
 
 /// The order in which to deal with equally severe checks.
-const CHECKS_BY_URGENCY: [&str; 22] = [
+const CHECKS_BY_URGENCY: [&str; 24] = [
     "standby",
     "instances",
     "runner",
     "partition-map",
     "roles",
+    "damaged-messages",
+    "lossy-recovery",
     "event-bodies",
     "blocked-streams",
     "schedules",

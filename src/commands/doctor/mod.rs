@@ -4,6 +4,7 @@ mod finding;
 mod grants;
 mod health;
 mod locks;
+mod recovery;
 mod roles;
 mod run;
 mod screen;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::finding::{DoctorFinding, DoctorStatus, recover_from_error};
-use super::{grants, health, roles, visibility};
+use super::{grants, health, recovery, roles, visibility};
 use crate::base::text::counted;
 use crate::domain::diagnosis::{InstanceFacts, ServiceCircumstances};
 use crate::domain::tables::WorkTable;
@@ -166,6 +166,7 @@ impl ServiceChecker<'_> {
         })
         .await?;
         self.run("purged-streams", check_purged_streams).await?;
+        self.run(recovery::CHECK, recovery::check).await?;
         self.run("outbox-position", async |tx| {
             let rows = doctor::find_unplaced_outbox_rows(tx).await?;
             Ok(rows.iter().map(missing_position_finding).collect())

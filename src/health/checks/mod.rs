@@ -10,6 +10,7 @@ mod instances;
 mod interrupted_operations;
 mod invariants;
 mod library_sagas;
+mod lossy_recovery;
 mod oldest;
 mod parked_overdue;
 mod pending_approvals;
@@ -37,6 +38,8 @@ use crate::store::{ReadTx, Statement};
 pub const CHECKS: &[HealthCheck] = &[
     standby::CHECK,
     dead_letters::CHECK,
+    lossy_recovery::AT_RISK,
+    lossy_recovery::DAMAGED,
     oldest::CHECK,
     poison::CHECK,
     blocked_streams::CHECK,
@@ -75,8 +78,10 @@ impl HealthCheck {
     /// check's numbers are then lower bounds.
     pub fn table_part(&self) -> Option<TablePart> {
         match self.name {
-            "dead-letters" => Some(TablePart::DeadLetters),
-            "oldest" | "poison" | "blocked-streams" | "backlog" => Some(TablePart::Outbox),
+            "dead-letters" | "lossy-recovery" => Some(TablePart::DeadLetters),
+            "oldest" | "poison" | "blocked-streams" | "backlog" | "damaged-messages" => {
+                Some(TablePart::Outbox)
+            }
             _ => None,
         }
     }
@@ -249,6 +254,14 @@ impl CheckReading {
     fn with_short_command(mut self, command: &'static str) -> Self {
         if let Some(advice) = &mut self.advice {
             advice.short_command = Some(command);
+        }
+        self
+    }
+
+    /// Says how to fix the problem, in whole sentences.
+    fn with_remedy(mut self, remedy: &str) -> Self {
+        if let Some(advice) = &mut self.advice {
+            advice.remedy = Some(remedy.to_owned());
         }
         self
     }

@@ -4,6 +4,7 @@
 mod chunks;
 mod claims;
 mod handover;
+mod lossy_recovery;
 mod scan;
 
 use uuid::Uuid;

@@ -363,6 +363,8 @@ pub struct DeadLetterDetails {
     /// The service that was read, which differs from the row's if services share their table.
     read_from: String,
     next: NextRecovery,
+    /// Whether the service will retry the message, and damage it in doing so.
+    is_damaged_by_retry: bool,
     state: DeadLetterState,
     /// Only meaningful if the dead letter was replaced.
     successor: SuccessorFate,
@@ -385,6 +387,7 @@ impl DeadLetterDetails {
         replay: Option<&ReplayOutlook>,
     ) -> Self {
         let id = incarnation.letter.dead_letter_id;
+        let state = incarnation.letter.state(letters.recovery);
         let stack = incarnation
             .stack_id
             .as_ref()
@@ -397,7 +400,9 @@ impl DeadLetterDetails {
         Self {
             read_from: letters.service.clone(),
             next: incarnation.letter.next_recovery(letters.recovery),
-            state: incarnation.letter.state(letters.recovery),
+            is_damaged_by_retry: letters.recovery.damages(&incarnation.letter.source_table)
+                && matches!(state, DeadLetterState::WillBeRetried(_)),
+            state,
             successor: missing_successor.copied().unwrap_or_default(),
             tenant: letters.tenants.remove(&id),
             verdict: letters.verdicts.remove(&id),

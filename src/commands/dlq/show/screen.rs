@@ -92,6 +92,12 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
     let tone = (details.state == DeadLetterState::NeedsDecision).then_some(Tone::Warning);
     screen.line(Text::from(describe_state(details, service, layout)).toned(tone));
 
+    if details.is_damaged_by_retry {
+        let warning = "This version of the service would send it in a form that receivers can't \
+                       read. Replay it or hold it before then.";
+        screen.line(Text::from(warning).toned(Tone::Warning));
+    }
+
     let error = details.incarnation.full_error.as_deref();
     let stack = details.stack.as_deref().unwrap_or_default();
     screen.gap().indented(|body| {

@@ -35,6 +35,7 @@ struct TotalsBucket {
     is_replaced: bool,
     /// Whether the service recovers them at its first scan after the time in [`NextRecovery`].
     retried_automatically: bool,
+    is_damaged_by_recovery: bool,
     hours_ago: Option<usize>,
     count: i64,
     oldest: Instant,
@@ -136,6 +137,11 @@ impl DeadLetterVitals {
     /// Counts the undecided dead letters that the service will recover automatically.
     pub fn retried_automatically(&self) -> i64 {
         self.sum(|bucket| bucket.retried_automatically)
+    }
+
+    /// Counts the dead letters that the service will recover automatically, and damage in doing so.
+    pub fn damaged_by_retry(&self) -> i64 {
+        self.sum(|bucket| bucket.retried_automatically && bucket.is_damaged_by_recovery)
     }
 
     /// Counts the dead letters that `--status needs-decision` matches.
@@ -263,6 +269,7 @@ impl TotalsBucketRow {
             next,
             is_replaced: self.replaced,
             retried_automatically,
+            is_damaged_by_recovery: rules.damages(&self.source_table),
             hours_ago: self.hours_ago.and_then(|ago| usize::try_from(ago).ok()),
             count: self.count,
             oldest: self.oldest,

@@ -27,6 +27,7 @@ WITH passing AS NOT MATERIALIZED (
       AND ($13::jsonb IS NULL OR NOT EXISTS (
           SELECT FROM jsonb_to_recordset($13) AS wanted (path text[], value text)
           WHERE w.metadata #>> wanted.path IS DISTINCT FROM wanted.value
+            AND CASE WHEN wanted.path = '{envelope_type}' THEN w.envelope_type::text END IS DISTINCT FROM wanted.value
             AND w.scope #>> wanted.path IS DISTINCT FROM wanted.value
             AND w.event_data #>> wanted.path IS DISTINCT FROM wanted.value
             AND CASE wanted.path[1] WHEN 'metadata' THEN w.metadata WHEN 'scope' THEN w.scope WHEN 'body' THEN w.event_data WHEN 'payload' THEN payload_of(w.event_data) END

@@ -16,6 +16,8 @@ queries! {
     SERVER = [include_str!("doctor/server.sql")];
     FUNCTIONS = [include_str!("doctor/functions.sql")];
     INDEXES = [include_str!("doctor/indexes.sql")];
+    UNSTORED_EVENTS = [include_str!("doctor/unstored_events.sql")],
+        needs: ["wh_dead_letters", "wh_message_associations"];
 
     // Dead letters that are in the service's schema and in public (facts §0, migration 105).
     TWIN_DEAD_LETTERS = ["
@@ -253,4 +255,20 @@ pub async fn find_unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<Inc
         return Ok(None);
     }
     Ok(Some(rows))
+}
+
+/// Finds the dead letters of events that the service has recovered without storing them. Returns
+/// `None` if there are none, or if the schema or the role's grants don't reveal them.
+pub async fn find_unstored_events(tx: &mut ReadTx<'_>) -> Result<Option<InconsistentRows>> {
+    if !tx.capabilities().has_dead_letters() || !tx.can_check("wh_message_associations") {
+        return Ok(None);
+    }
+
+    partial_reads::narrow(tx, TablePart::DeadLetters).await;
+    let find = statement(UNSTORED_EVENTS)
+        .with_scan_cutoff(partial_reads::scan_cutoff(tx, TablePart::DeadLetters));
+    let rows: InconsistentRows = tx
+        .fetch_one("look for recovered events that were never stored", find)
+        .await?;
+    Ok((rows.count > 0).then_some(rows))
 }

@@ -37,6 +37,8 @@ pub struct WorkCounts {
     pub failed: i64,
     /// Poison candidates of any state.
     pub poison: i64,
+    /// Outbox rows to which the service's recovery gave an unreadable envelope type (facts §3.6).
+    pub damaged: i64,
     /// Rows that may need an operator but that no index finds: their lease has no expiry, or their
     /// grouping is overdue.
     pub hidden: i64,

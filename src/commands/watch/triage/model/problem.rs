@@ -202,12 +202,14 @@ fn label_of_check(check: &'static str) -> &'static str {
         "backlog" => "Backlog",
         "blocked-streams" => "Stuck streams",
         "compensation-failed" => "Failed compensations",
+        "damaged-messages" => "Damaged messages",
         "dead-letters" => "Dead letters",
         "event-bodies" => "Event bodies",
         "instances" => "Instances",
         "interrupted-operations" => "Interrupted changes",
         "invariants" => "Invariant findings",
         "library-sagas" => "Stuck library sagas",
+        "lossy-recovery" => "Harmful retries",
         "maintenance" => "Maintenance",
         "oldest" => "Queue delay",
         "parked-overdue" => "Parked too long",
@@ -425,9 +427,16 @@ fn automatic_retries(vitals: &ServiceVitals) -> Option<Problem> {
     let dead_letters = dead_letters.map(|totals| totals.retried_automatically());
     let count = streams.into_iter().chain(dead_letters).sum();
 
+    let totals = vitals.dead_letters.as_ref();
+    let explanation = if totals.is_some_and(|totals| totals.damaged_by_retry() > 0) {
+        "Don't wait for the outbox dead letters, because the service's retry damages them."
+    } else {
+        "No action is needed yet."
+    };
+
     Some(Problem {
         figure: ProblemFigure::count(count, !vitals.partial_tables.is_empty()),
-        explanation: vec!["No action is needed yet.".to_owned()],
+        explanation: vec![explanation.to_owned()],
         source: ItemSource::List(ListSource::AutomaticRetries),
         ..Problem::new(
             ProblemId::AutomaticRetries,

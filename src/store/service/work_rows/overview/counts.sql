@@ -9,6 +9,7 @@ SELECT count(*) AS total,
        count(*) FILTER (WHERE delayed AND w.scheduled_for <> 'infinity' AND failed) AS retrying,
        count(*) FILTER (WHERE failed) AS failed,
        count(*) FILTER (WHERE w.tries >= $1) AS poison,
+       count(*) FILTER (WHERE w.is_damaged) AS damaged,
        count(*) FILTER (
            WHERE w.instance_id IS NOT NULL AND w.lease_expiry IS NULL
               OR w.coalesce_group IS NOT NULL AND coalesce(w.scheduled_for, w.created_at) < now() - interval '5 minutes'

@@ -1,0 +1,92 @@
+//! Before era E, the service's recovery damages the messages that it retries.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::{change, die, send_stream};
+use crate::on_eras;
+use crate::support::command::Whizbang;
+use crate::support::data::WorkTable;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::message::{BrokerImport, Message, MessageKind};
+use crate::support::screens::Screens;
+use crate::support::worker::Worker;
+
+on_eras!([B, C, D] the_overview_leads_to_the_repair_of_outbox_messages);
+on_eras!([C, D, EPlus] doctor_reports_the_events_that_were_never_stored);
+
+fn read(db: &TestDatabase, line: &str) -> Whizbang {
+    Whizbang::new(db).args(line.split(' '))
+}
+
+/// The number that a check measures, and the command that it suggests.
+fn run_check(db: &TestDatabase, name: &str) -> (Value, String) {
+    let report = read(db, &format!("check {name} -o json")).run().json();
+    let check = &report["data"][0];
+    let command = check["command"].as_str().unwrap();
+    let arguments = command.strip_prefix("whizbang ").unwrap();
+    (check["value"].clone(), arguments.to_owned())
+}
+
+async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut worker = Worker::start(&db).await;
+    let [retried] = send_stream(&db).await;
+    let [due] = send_stream(&db).await;
+    die(&mut worker, &retried).await;
+    worker.scan(10).await.unwrap();
+    let letter = die(&mut worker, &due).await;
+
+    screens.add(&read(&db, "overview").run());
+    read(&db, &format!("dlq show {letter}"))
+        .run()
+        .assert_stdout_contains("receivers can't");
+    let plain = read(&db, "check -o json").run().stdout;
+    assert!(!plain.contains("lossy") && !plain.contains("damaged"));
+
+    for name in ["lossy-recovery", "damaged-messages"] {
+        let (count, remedy) = run_check(&db, name);
+        assert_eq!(count, json!(1));
+        change(&db, &remedy).run().expect_status(0);
+        assert_eq!(run_check(&db, name).0, json!(0));
+    }
+
+    change(&db, "replay --table outbox --status on-hold")
+        .run()
+        .expect_status(0);
+    for message in [retried, due] {
+        let identity = message.fetch_identity(&db, "wh_outbox").await;
+        assert_eq!(identity, Some(message.identity()));
+    }
+    assert_eq!(run_check(&db, "damaged-messages").0, json!(0));
+}
+
+async fn doctor_reports_the_events_that_were_never_stored(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    db.execute(&format!(
+        "INSERT INTO wh_message_associations (message_type, association_type, target_name, service_name)
+         VALUES ('{}', 'perspective', 'Stock', 'orders')",
+        MessageKind::Event.type_name()
+    ))
+    .await;
+    let mut letters = Vec::new();
+    for kind in [MessageKind::Event, MessageKind::Command] {
+        let message = Message::new(kind, Uuid::now_v7(), 1);
+        let import = BrokerImport {
+            has_session: true,
+            has_envelope_type: false,
+        };
+        letters.push(message.import(&db, import).await);
+    }
+
+    worker.scan(10).await.unwrap();
+    for id in worker.claim_received(db.era()).await.0 {
+        assert!(worker.complete(WorkTable::Inbox, id).await);
+    }
+
+    let report = read(&db, "doctor -o json").run().stdout;
+    let is_reported = |letter: Uuid| report.contains(&letter.to_string());
+    assert_eq!(is_reported(letters[0]), db.era() < Era::E, "{report}");
+    assert!(!is_reported(letters[1]), "{report}");
+}
