@@ -2,51 +2,18 @@
 
 use std::ops::ControlFlow;
 
-use uuid::Uuid;
-
 use super::agreement::Consent;
+use super::proposal::ChangeProposal;
 use super::{ChangeRun, interference};
 use crate::changes::consent::prompt::{self, ConfirmationQuestion, RiskAnswer};
-use crate::changes::engine::assessment::{Assessment, JudgeOptions};
+use crate::changes::engine::assessment::Assessment;
 use crate::changes::engine::trial::TrialRun;
 use crate::changes::report::preview_screen;
 use crate::domain::change::ItemResult;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::ConfirmedPreview;
-use crate::domain::tables::WorkTable;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
-use crate::store::operator::bulk::{MemberClaim, preview_members, take_all};
-use crate::store::{AuditedTx, CommitMode, OperationSpec, ReadTx, TxDecision, TxResult};
-
-/// What a role may do to work out a preview.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum PreviewAccess {
-    /// It may write in a transaction that is rolled back.
-    Write,
-    ReadOnly,
-}
-
-/// The change that the operator is asked to confirm.
-pub(super) struct ChangeProposal {
-    service: String,
-    pub assessment: Assessment,
-    /// Each id with its work table, if known, because an id can be in two tables.
-    shown: Vec<(Option<WorkTable>, Uuid)>,
-}
-
-impl ChangeProposal {
-    fn new(tx: &ReadTx<'_>, assessment: Assessment, claims: &[MemberClaim]) -> Self {
-        let shown = claims
-            .iter()
-            .flat_map(|claim| claim.ids.iter().map(|id| (claim.table, *id)));
-        Self {
-            service: tx.capabilities().service.clone(),
-            assessment,
-            shown: shown.collect(),
-        }
-    }
-}
 
 impl ChangeRun<'_> {
     /// Shows the change and prompts if necessary, and returns what the operator agreed to.
@@ -56,7 +23,6 @@ impl ChangeRun<'_> {
     pub(super) async fn obtain_consent(
         &mut self,
         context: &mut Context<'_>,
-        access: PreviewAccess,
     ) -> Result<ControlFlow<Conclusion, Consent>> {
         if self.flags.yes {
             self.warn_about_target(context).await?;
@@ -65,15 +31,12 @@ impl ChangeRun<'_> {
 
         let action = self.action();
         let previewed_at = interference::mark_preview(context).await?;
+        let items = self.list_items(context).await?;
         let ChangeProposal {
             service,
             assessment,
-            shown,
-        } = match (self.named_ids, access) {
-            (Some(ids), _) => self.assess_ids(context, ids, &TrialRun::default()).await?,
-            (None, PreviewAccess::Write) => self.assess_as_plan(context).await?,
-            (None, PreviewAccess::ReadOnly) => self.assess_matches(context).await?,
-        };
+            ..
+        } = self.propose(context, &items, &TrialRun::default()).await?;
 
         let question = ConfirmationQuestion {
             action,
@@ -81,7 +44,7 @@ impl ChangeRun<'_> {
             ready_count: assessment.ready_if_confirmed(),
         };
         let must_ask = prompt::must_ask(context, &question, self.flags.yes)?;
-        if question.ready_count == 0 && (self.needs_reason || self.needs_plan(shown.len() as u64)) {
+        if question.ready_count == 0 && (self.needs_reason || self.needs_plan(items.count())) {
             preview_screen::show_refusal(context.console, action, &assessment)?;
             let status = match assessment.member_count {
                 0 => context.list_exit_status(0),
@@ -96,9 +59,14 @@ impl ChangeRun<'_> {
             RiskAnswer::Avoided
         };
 
+        // An id can be in two tables, so each is remembered with its own.
+        let shown = items.to_claims().into_iter().flat_map(|claim| {
+            let table = claim.table;
+            claim.ids.into_iter().map(move |id| (table, id))
+        });
         let mut overrides = self.verb.overrides();
         let mut preview = ConfirmedPreview {
-            shown,
+            shown: shown.collect(),
             refused: assessment.refused_ids,
             previewed_at,
             ..ConfirmedPreview::default()
@@ -148,98 +116,5 @@ impl ChangeRun<'_> {
 
         prompt::warn_about_target(context, &service);
         Ok(())
-    }
-
-    /// Assesses the given ids in a read-only transaction.
-    pub(super) async fn assess_ids(
-        &self,
-        context: &mut Context<'_>,
-        ids: &[Uuid],
-        trial: &TrialRun,
-    ) -> Result<ChangeProposal> {
-        let options = JudgeOptions {
-            overrides: &self.verb.overrides(),
-            trial,
-            will_prompt: self.applies_now,
-        };
-        let assess = async |tx: &mut ReadTx<'_>| {
-            let malformed = &self.selected.malformed;
-            let expected = self.flags.expect;
-            let assessment =
-                Assessment::for_ids(tx, self.verb, ids, malformed, &options, expected).await?;
-            let claims = [MemberClaim::from_ids(ids)];
-            Ok(ChangeProposal::new(tx, assessment, &claims))
-        };
-
-        let proposal = context.store.read(assess).await?;
-        context.update_layout();
-        Ok(proposal)
-    }
-
-    /// Assesses the matches of a filter in a read-only transaction.
-    pub(super) async fn assess_matches(&self, context: &mut Context<'_>) -> Result<ChangeProposal> {
-        let options = JudgeOptions {
-            overrides: &self.verb.overrides(),
-            trial: &TrialRun::default(),
-            will_prompt: self.applies_now,
-        };
-        let progress = self.start_progress(context);
-        let assess = async |tx: &mut ReadTx<'_>| {
-            let members = &self.selected.members;
-            let claims = preview_members(tx, members, self.action()).await?;
-            let count = claims.iter().map(|claim| claim.ids.len() as u64).sum();
-            self.check_match_count(count, self.count_is_optional)?;
-            self.require_canary_choice(count)?;
-
-            let assessment =
-                Assessment::for_matches(tx, self.verb, members, &claims, &options, &progress)
-                    .await?;
-            Ok(ChangeProposal::new(tx, assessment, &claims))
-        };
-
-        let proposal = context.store.read(assess).await?;
-        context.update_layout();
-        Ok(proposal)
-    }
-
-    /// Assesses the matches of a filter as a plan that is rolled back, which describes a large
-    /// change in more detail.
-    async fn assess_as_plan(&self, context: &mut Context<'_>) -> Result<ChangeProposal> {
-        let consent = Consent::without_preview(self.verb);
-        let options = JudgeOptions {
-            overrides: &consent.overrides,
-            trial: &TrialRun::default(),
-            will_prompt: true,
-        };
-        let progress = self.start_progress(context);
-        let assess = async |tx: &mut AuditedTx<'_>| {
-            let count = self.select(tx, &consent).await?;
-            let draft = self
-                .draft_plan(tx, count, &consent, &options, &progress)
-                .await?;
-            let claims = take_all(tx).await?;
-            let assessment = draft.assessment.unwrap_or_default();
-            let proposal = ChangeProposal::new(tx, assessment, &claims);
-            Ok(TxDecision::RollBack(proposal))
-        };
-
-        // Failures are recorded only for named ids, and this attempt may not have a reason yet.
-        let spec = OperationSpec {
-            reason: "preview".to_owned(),
-            requested_ids: Vec::new(),
-            ..self.spec.clone()
-        };
-        let tx_result = context
-            .store
-            .start_operation(&spec, CommitMode::Apply, assess)
-            .await?;
-        drop(progress);
-        context.update_layout();
-
-        match tx_result {
-            TxResult::RolledBack(proposal) => Ok(proposal),
-            TxResult::NeedsApprover(refusal) => Err(refusal),
-            TxResult::Done(_) | TxResult::Planned(..) => Err(Error::bug("a preview was committed")),
-        }
     }
 }

@@ -4,10 +4,8 @@ use super::ChangeRun;
 use super::agreement::Consent;
 use super::plan::PlanDraft;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
-use crate::changes::engine::assessment::JudgeOptions;
 use crate::changes::engine::locks::OnLocked;
 use crate::changes::engine::outcome::malformed;
-use crate::changes::engine::trial::TrialRun;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::error::Result;
 use crate::output::terminal::ProgressIndicator;
@@ -109,14 +107,7 @@ impl ChangeRun<'_> {
         }
 
         if !self.fits_one_transaction(count) {
-            let options = JudgeOptions {
-                overrides: &consent.overrides,
-                trial: &TrialRun::default(),
-                will_prompt: false,
-            };
-            let draft = self
-                .draft_plan(tx, count, consent, &options, progress)
-                .await?;
+            let draft = self.draft_plan(tx, count, consent, progress).await?;
             return Ok(TxDecision::SavePlan(draft));
         }
 

@@ -7,9 +7,9 @@
 //! [`plan`](super::Verb::plan) sees an item at most twice, each time to answer a different
 //! question:
 //!
-//! 1. What does the operator approve ([`assessment`])? `--yes` skips this step, unless
-//!    `--max-drift` needs a baseline. A stored plan then plans only its first member, to resolve
-//!    the options that are recorded.
+//! 1. What does the operator approve ([`assessment`])? This step only reads. `--yes` skips it,
+//!    unless `--max-drift` needs a baseline. A stored plan then plans only its first member, to
+//!    resolve the options that are recorded.
 //! 2. What is true under the locks that [`Verb::lock`](super::Verb::lock) took ([`items`])? The
 //!    first answer is stale by then, because a prompt can stay open for any time. Only this plan is
 //!    applied, so this step is never skipped. It also refuses the items that other operations have
@@ -32,6 +32,7 @@ pub mod outcome;
 mod plan;
 mod precedence;
 mod preview;
+mod proposal;
 mod requested;
 pub mod selected;
 pub mod side_effects;
@@ -46,7 +47,6 @@ use self::agreement::{Consent, OmittedItems};
 use self::any_verb::AnyVerb;
 use self::bulk::pace::BulkPace;
 use self::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
-use self::confirmation::PreviewAccess;
 use self::direct::DirectResult;
 use self::outcome::exit_status;
 use super::consent::requirements::{check_count, has_implied_count, warn_about_unused_flags};
@@ -88,8 +88,10 @@ struct ChangeRun<'a> {
 
 /// What this process does with a change.
 enum RunMode {
-    /// It shows the change, and with `--plan-only` stores it.
-    Preview(PreviewAccess),
+    /// It shows what the change would do.
+    DryRun,
+    /// It stores the change as a plan, and shows it.
+    SavePlan,
     /// It asks the operator, and hands the change to a runner.
     Submit,
     /// It asks the operator, and applies the change.
@@ -101,9 +103,9 @@ enum RunMode {
 impl RunMode {
     fn choose(route: &ChangeRoute, flags: &ChangeArgs, bulk: &BulkArgs) -> Self {
         match route {
-            ChangeRoute::ToRunner(_) if flags.dry_run => Self::Preview(PreviewAccess::ReadOnly),
+            _ if flags.dry_run => Self::DryRun,
             ChangeRoute::ToRunner(_) => Self::Submit,
-            _ if flags.dry_run || bulk.plan_only => Self::Preview(PreviewAccess::Write),
+            _ if bulk.plan_only => Self::SavePlan,
             ChangeRoute::Delegated(change) => Self::ApplyConfirmed(change.consent.preview.clone()),
             ChangeRoute::Direct => Self::AskAndApply,
         }
@@ -132,7 +134,7 @@ pub async fn run(
     // matches of a filter is slow, so a run that cannot be approved fails first.
     let cannot_be_confirmed = !flags.yes && !context.console.is_interactive();
     let fails_early = match mode {
-        RunMode::Preview(_) | RunMode::ApplyConfirmed(_) => false,
+        RunMode::DryRun | RunMode::SavePlan | RunMode::ApplyConfirmed(_) => false,
         RunMode::Submit => change.applies_now,
         RunMode::AskAndApply => change.named_ids.is_none(),
     };
@@ -144,7 +146,8 @@ pub async fn run(
 
     context.console.mark_change_start();
     let result = match mode {
-        RunMode::Preview(access) => change.preview(context, access).await,
+        RunMode::DryRun => change.dry_run(context).await,
+        RunMode::SavePlan => change.save_plan(context).await,
         RunMode::Submit => change.submit_to_runner(context).await,
         RunMode::AskAndApply => change.ask_and_apply(context).await,
         RunMode::ApplyConfirmed(preview) => {
@@ -291,7 +294,7 @@ impl<'a> ChangeRun<'a> {
     }
 
     async fn ask_and_apply(&mut self, context: &mut Context<'_>) -> Result<Conclusion> {
-        match self.obtain_consent(context, PreviewAccess::Write).await? {
+        match self.obtain_consent(context).await? {
             ControlFlow::Continue(consent) => self.apply(context, &consent).await,
             ControlFlow::Break(conclusion) => Ok(conclusion),
         }
@@ -368,11 +371,7 @@ impl<'a> ChangeRun<'a> {
     /// Selects the members of the transaction's operation, and returns their number. Refuses a
     /// number that the operator does not expect.
     async fn select(&self, tx: &mut AuditedTx<'_>, consent: &Consent) -> Result<u64> {
-        if let Some(argument) = self.selected.malformed.first() {
-            return Err(Error::usage(format!("'{argument}' is not a valid id"))
-                .hint("all ids must be valid to plan them as one operation"));
-        }
-
+        self.require_valid_ids()?;
         if self.applies_now && self.action().changes_the_service() {
             // Fail before a plan is stored that could not be applied.
             tx.require_usable_schema().await?;
@@ -388,10 +387,24 @@ impl<'a> ChangeRun<'a> {
             None => {}
         }
 
+        self.require_any_head(count)?;
+        Ok(count)
+    }
+
+    fn require_valid_ids(&self) -> Result<()> {
+        match self.selected.malformed.first() {
+            Some(argument) => Err(Error::usage(format!("'{argument}' is not a valid id"))
+                .hint("all ids must be valid to plan them as one operation")),
+            None => Ok(()),
+        }
+    }
+
+    /// Refuses `--with-followers` if its ids have selected nothing.
+    fn require_any_head(&self, count: u64) -> Result<()> {
         if count == 0 && matches!(self.selected.members, MemberSelection::WithFollowers(..)) {
             return Err(Error::conflict("no waiting rows match these ids"));
         }
-        Ok(count)
+        Ok(())
     }
 
     /// How many of the previewed matches are missing from the `selected_count` members. An id is a

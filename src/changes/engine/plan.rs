@@ -1,12 +1,12 @@
 //! Stores a change as a plan, and applies it in chunks.
 
-use serde_json::json;
+use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::ChangeRun;
 use super::agreement::{Consent, OmittedItems};
 use crate::changes::consent::approver;
-use crate::changes::engine::assessment::{self, Assessment, JudgeOptions, PlanMembers};
+use crate::changes::engine::assessment::{self, Assessment, JudgeOptions};
 use crate::changes::engine::bulk::{self, PlanOptions};
 use crate::changes::engine::outcome::NOT_AGREED;
 use crate::changes::engine::trial::TrialRun;
@@ -17,7 +17,9 @@ use crate::error::{Error, Result};
 use crate::flags::recorded;
 use crate::output::terminal::ProgressIndicator;
 use crate::session::context::Context;
-use crate::store::operator::bulk::{SavedPlan, choose_canary, drop_members, save_judged_counts};
+use crate::store::operator::bulk::{
+    MemberList, SavedPlan, choose_canary, drop_members, save_judged_counts,
+};
 use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult, UnfinishedWork};
 
 pub(super) const RESERVED_LATER_NOTE: &str =
@@ -52,46 +54,31 @@ impl ChangeRun<'_> {
         context: &mut Context<'_>,
         consent: &Consent,
     ) -> Result<Conclusion> {
-        let stored = self
-            .store_plan(context, consent, &TrialRun::default())
-            .await?;
+        let stored = self.store_plan(context, consent).await?;
         let conclusion = self.apply_plan(context, &stored.plan, consent).await?;
         Ok(stored.draft.omitted.report(context.console, conclusion))
     }
 
-    /// Freezes the members as a plan. A dry run rolls it back.
+    /// Freezes the members as a plan.
     pub(super) async fn store_plan(
         &self,
         context: &mut Context<'_>,
         consent: &Consent,
-        trial: &TrialRun,
     ) -> Result<StoredPlan> {
         let progress = self.start_progress(context);
         let plan = async |tx: &mut AuditedTx<'_>| {
             let count = self.select(tx, consent).await?;
-            let options = JudgeOptions {
-                overrides: &consent.overrides,
-                trial,
-                will_prompt: false,
-            };
-            let draft = self
-                .draft_plan(tx, count, consent, &options, &progress)
-                .await?;
+            let draft = self.draft_plan(tx, count, consent, &progress).await?;
             self.check_drift_since_preview(consent, &draft)?;
 
             consent.record_granted_flags(tx, tx.parameters().clone());
             Ok(TxDecision::SavePlan(draft))
         };
 
-        let mode = if self.flags.dry_run {
-            CommitMode::DryRun
-        } else {
-            CommitMode::Apply
-        };
         StoredPlan::from_tx_result(
             context
                 .store
-                .start_operation(&self.spec, mode, plan)
+                .start_operation(&self.spec, CommitMode::Apply, plan)
                 .await?,
         )
     }
@@ -117,7 +104,6 @@ impl ChangeRun<'_> {
         tx: &mut AuditedTx<'_>,
         selected_count: u64,
         consent: &Consent,
-        options: &JudgeOptions<'_>,
         progress: &ProgressIndicator,
     ) -> Result<PlanDraft> {
         // Chunks are applied without the preview, so the items that it showed as refused must stay
@@ -147,13 +133,17 @@ impl ChangeRun<'_> {
         // With `--yes` nothing is shown, so the items are judged only as a baseline for
         // `--max-drift`.
         let assessment = if !self.applies_now || self.pace.measures_drift() || !self.flags.yes {
-            let members = PlanMembers {
-                operation: tx.operation_id(),
-                are_work_rows: self.selected.members.has_work_rows(),
-                canary_size,
-            };
+            let operation = tx.operation_id();
+            let members = MemberList::fetch_stored(tx, operation).await?;
             let verb = consent.restrict(self.verb);
-            let assessment = Assessment::for_members(tx, &verb, members, options, progress).await?;
+            let options = JudgeOptions {
+                overrides: &consent.overrides,
+                trial: &TrialRun::default(),
+                will_prompt: false,
+            };
+            let assessment =
+                Assessment::for_members(tx, &verb, &members, canary_size, &options, progress)
+                    .await?;
             let judged = assessment.judged_count.cast_signed();
             save_judged_counts(tx, judged, assessment.ready_count().cast_signed()).await?;
             Some(assessment)
@@ -162,25 +152,31 @@ impl ChangeRun<'_> {
             None
         };
 
-        let show_all = true;
-        let warnings = match &assessment {
-            Some(assessment) => assessment.warning_lines(show_all),
-            None => Vec::new(),
-        };
-        let plan_options = PlanOptions {
-            reserve: self.bulk.reserve,
-            warnings,
-        };
-        tx.resolve_parameters(recorded::merge([
-            self.verb.parameters(),
-            json!(plan_options),
-            json!({"overrides": options.overrides, "pace": self.pace.parameters()}),
-        ]));
-
+        tx.resolve_parameters(self.plan_parameters(assessment.as_ref(), &consent.overrides));
         Ok(PlanDraft {
             assessment,
             omitted,
         })
+    }
+
+    /// The parameters that a plan records. The verb must have resolved its options.
+    pub(super) fn plan_parameters(
+        &self,
+        assessment: Option<&Assessment>,
+        overrides: &[&'static str],
+    ) -> Value {
+        let show_all = true;
+        let warnings = assessment.map(|assessment| assessment.warning_lines(show_all));
+        let plan_options = PlanOptions {
+            reserve: self.bulk.reserve,
+            warnings: warnings.unwrap_or_default(),
+        };
+
+        recorded::merge([
+            self.verb.parameters(),
+            json!(plan_options),
+            json!({"overrides": overrides, "pace": self.pace.parameters()}),
+        ])
     }
 
     /// Applies a stored plan once it has the approvals that it needs.

@@ -1,106 +1,141 @@
 //! Previews a change and its requirements, for `--dry-run` and `--plan-only`.
 
-use std::cell::Cell;
-
 use super::ChangeRun;
 use super::agreement::Consent;
 use super::bulk::pace::SUGGESTED_CANARY;
-use super::confirmation::PreviewAccess;
-use super::direct::ApprovalMode;
 use super::plan::{RESERVED_LATER_NOTE, StoredPlan};
+use super::proposal::{ChangeProposal, ProposedItems};
 use crate::base::ids::IdSpace;
 use crate::changes::consent::approver;
 use crate::changes::consent::requirements::{DRY_RUN_NOTE, confirmation_flags, has_implied_count};
 use crate::changes::engine::assessment::Assessment;
 use crate::changes::engine::bulk;
-use crate::changes::engine::locks::OnLocked;
-use crate::changes::engine::trial::{self, TrialRun};
+use crate::changes::engine::trial::TrialRun;
 use crate::changes::report::PreviewReport;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::NextStep;
-use crate::session::context::Context;
-use crate::store::operator::bulk::{MemberClaim, select_members, take_all};
-use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult};
+use crate::session::context::{ChangeRoute, Context};
+use crate::store::ReadTx;
+use crate::store::operator::approvals;
+use crate::store::operator::bulk::MemberList;
 
 impl ChangeRun<'_> {
-    pub(super) async fn preview(
-        &self,
-        context: &mut Context<'_>,
-        access: PreviewAccess,
-    ) -> Result<Conclusion> {
-        let dry_run = self.flags.dry_run;
-        let consent = Consent::without_preview(self.verb);
-        let trial = if dry_run && access == PreviewAccess::Write {
-            self.run_trial(context).await?
-        } else {
+    pub(super) async fn dry_run(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let is_requester = matches!(context.route, ChangeRoute::ToRunner(_));
+        let items = self.list_items(context).await?;
+        let mut trial = if is_requester {
             TrialRun::default()
+        } else {
+            self.run_trial(context, &items).await?
         };
 
-        let (plan, assessment) = match (self.named_ids, access) {
-            (Some(ids), _) => (
-                None,
-                self.assess_ids(context, ids, &trial).await?.assessment,
-            ),
-            (None, PreviewAccess::ReadOnly) => {
-                (None, self.assess_matches(context).await?.assessment)
+        let proposal = match (self.propose(context, &items, &trial).await, &items) {
+            (Err(error), ProposedItems::Selected(members)) if lacks_access(&error) => {
+                return self.preview_counts_only(context, members, error).await;
             }
-            (None, PreviewAccess::Write) => {
-                match self.store_plan(context, &consent, &trial).await {
-                    Ok(StoredPlan { plan, draft }) => {
-                        let missing = || Error::bug("a preview has no assessment");
-                        (Some(plan), draft.assessment.ok_or_else(missing)?)
-                    }
-                    Err(error) if dry_run && cannot_write_plan(&error) => {
-                        return self.preview_counts_only(context, error).await;
-                    }
-                    Err(error) => return Err(error),
-                }
-            }
+            (proposal, _) => proposal?,
         };
+
+        let mut digest = None;
+        if let ProposedItems::Selected(members) = &items
+            && !is_requester
+            && trial.refusal.is_none()
+        {
+            digest = Some(self.predict_digest(context, members, &proposal).await?);
+            trial.needs_approver |= self.predict_approval(context, members.count()).await?;
+        }
+
+        let assessment = &proposal.assessment;
+        let conclusion = PreviewReport {
+            digest: digest.as_deref(),
+            ..self.preview_report(assessment, &self.verb.overrides())
+        }
+        .print(context)?;
+
+        trial.print_why_plan_only(context.console);
+        self.print_requirements(context, assessment, &trial);
+        if is_requester {
+            context.console.note(
+                "Requesters can't do a trial run. The runner decides whether the change needs \
+                 approval.",
+            );
+        }
+        Ok(conclusion)
+    }
+
+    pub(super) async fn save_plan(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let consent = Consent::without_preview(self.verb);
+        let StoredPlan { plan, draft } = self.store_plan(context, &consent).await?;
+        let assessment = draft
+            .assessment
+            .ok_or_else(|| Error::bug("a plan has no assessment"))?;
         context.update_layout();
 
-        let awaits_approval = plan.as_ref().is_some_and(|plan| plan.awaits);
-        let is_saved = self.bulk.plan_only && assessment.member_count > 0;
+        let is_saved = assessment.member_count > 0;
         if is_saved && self.bulk.reserve {
-            if awaits_approval {
+            if plan.awaits {
                 context.console.note(RESERVED_LATER_NOTE);
             } else {
                 bulk::reserve(context, &self.spec).await?;
             }
         }
 
-        let preview = PreviewReport {
-            action: self.action(),
-            assessment: &assessment,
-            selected_by_ids: self.named_ids.is_some(),
-            overrides: &consent.overrides,
-            digest: plan.as_ref().map(|plan| plan.digest.as_str()),
+        let conclusion = PreviewReport {
+            digest: Some(&plan.digest),
             saved_operation: is_saved.then_some(self.spec.operation_id),
-        };
-        let conclusion = preview.print(context)?;
+            ..self.preview_report(&assessment, &consent.overrides)
+        }
+        .print(context)?;
 
         if is_saved {
-            self.print_how_to_apply(context, awaits_approval);
+            self.print_how_to_apply(context, plan.awaits);
         } else {
-            trial.print_why_plan_only(context.console);
-            self.print_requirements(
-                context,
-                &assessment,
-                awaits_approval || trial.needs_approver,
-                &trial,
-            );
+            self.print_requirements(context, &assessment, &TrialRun::default());
         }
-
-        if access == PreviewAccess::ReadOnly {
-            context.console.note(
-                "Requesters can't do a trial run. The runner decides whether the change needs \
-                 approval.",
-            );
-        }
-
         Ok(conclusion)
+    }
+
+    fn preview_report<'r>(
+        &self,
+        assessment: &'r Assessment,
+        overrides: &'r [&'static str],
+    ) -> PreviewReport<'r> {
+        PreviewReport {
+            action: self.action(),
+            assessment,
+            selected_by_ids: self.named_ids.is_some(),
+            overrides,
+            digest: None,
+            saved_operation: None,
+        }
+    }
+
+    /// Computes the digest that `--plan-only` would store.
+    async fn predict_digest(
+        &self,
+        context: &mut Context<'_>,
+        members: &MemberList,
+        proposal: &ChangeProposal,
+    ) -> Result<String> {
+        let parameters = self.plan_parameters(Some(&proposal.assessment), &self.verb.overrides());
+        let digest = async |tx: &mut ReadTx<'_>| {
+            members
+                .digest(tx, self.action(), parameters, &proposal.canary)
+                .await
+        };
+        context.store.read(digest).await
+    }
+
+    /// Asks the policy about a change that may be too large for a trial.
+    async fn predict_approval(&self, context: &mut Context<'_>, count: u64) -> Result<bool> {
+        let ask = async |tx: &mut ReadTx<'_>| approvals::is_required(tx, &self.spec, count).await;
+        match context.store.read(ask).await {
+            // The grants of the first release don't allow the question.
+            Err(error) if lacks_access(&error) => Ok(false),
+            answer => answer,
+        }
     }
 
     fn print_how_to_apply(&self, context: &mut Context<'_>, awaits_approval: bool) {
@@ -117,67 +152,11 @@ impl ChangeRun<'_> {
         });
     }
 
-    /// Makes the whole change and rolls it back. A required approval is skipped, to show what would
-    /// follow it.
-    async fn run_trial(&self, context: &mut Context<'_>) -> Result<TrialRun> {
-        let is_prediction = Cell::new(false);
-        let mut attempt = self
-            .attempt_trial(context, ApprovalMode::Enforced, &is_prediction)
-            .await;
-        let needs_approver = matches!(attempt, Ok(TxResult::NeedsApprover(_)));
-        if needs_approver {
-            attempt = self
-                .attempt_trial(context, ApprovalMode::Bypassed, &is_prediction)
-                .await;
-        }
-
-        let mut trial = TrialRun::from_attempt(attempt)?;
-        trial.needs_approver = needs_approver;
-        if is_prediction.get() {
-            trial.not_tried = Some(trial::NotTried::RowsClaimable);
-        }
-        Ok(trial)
-    }
-
-    async fn attempt_trial(
-        &self,
-        context: &mut Context<'_>,
-        approval_mode: ApprovalMode,
-        is_prediction: &Cell<bool>,
-    ) -> Result<TxResult<trial::NotTried>> {
-        let consent = Consent::without_preview(self.verb);
-        let attempt = async |tx: &mut AuditedTx<'_>| {
-            let count = match self.named_ids {
-                Some(ids) => ids.len() as u64,
-                None => select_members(tx, &self.selected.members, self.action()).await?,
-            };
-            if count > trial::MAX_ITEMS as u64 {
-                return Ok(TxDecision::RollBack(trial::NotTried::TooMany));
-            }
-
-            let (claims, on_locked) = match self.named_ids {
-                Some(ids) => (vec![MemberClaim::from_ids(ids)], OnLocked::Wait),
-                None => (take_all(tx).await?, OnLocked::Defer),
-            };
-            let decision = self
-                .change_claims(tx, claims, on_locked, &consent, approval_mode)
-                .await;
-            is_prediction.set(tx.is_prediction());
-            decision
-        };
-
-        context
-            .store
-            .start_operation(&self.spec, CommitMode::DryRun, attempt)
-            .await
-    }
-
     /// Prints the requirements of the real run.
     fn print_requirements(
         &self,
         context: &mut Context<'_>,
         assessment: &Assessment,
-        awaits_approval: bool,
         trial: &TrialRun,
     ) {
         let count = assessment.member_count;
@@ -197,7 +176,7 @@ impl ChangeRun<'_> {
             required_flags.push(format!("--canary {SUGGESTED_CANARY} or --no-canary"));
         }
 
-        let other_needs: &[&str] = if awaits_approval && !self.flags.break_glass {
+        let other_needs: &[&str] = if trial.needs_approver && !self.flags.break_glass {
             &[approver::APPROVAL_REQUIREMENT]
         } else {
             &[]
@@ -210,42 +189,32 @@ impl ChangeRun<'_> {
         );
     }
 
-    /// Counts the matches in a read-only transaction. A dry run falls back to this when it cannot
-    /// write the members of a plan.
+    /// Groups the matches without judging them. A dry run falls back to this if it can't read what
+    /// the checks need.
     async fn preview_counts_only(
         &self,
         context: &mut Context<'_>,
+        members: &MemberList,
         refusal: Error,
     ) -> Result<Conclusion> {
-        let counted = context
-            .store
-            .read(async |tx| Assessment::from_counts(tx, &self.selected.members).await)
-            .await?;
-        let Some(assessment) = counted else {
-            return Err(refusal);
+        let canary_size = 0;
+        let count = async |tx: &mut ReadTx<'_>| {
+            Assessment::from_groups(tx, self.action(), members, canary_size).await
         };
-
+        let assessment = context.store.read(count).await?;
         context.update_layout();
-        let count_is_optional = true;
-        self.check_match_count(assessment.member_count, count_is_optional)?;
 
         let cause = refusal.message_with_causes();
         context.console.note(&format!(
-            "This dry run shows only counts, because creating the plan failed: {cause}"
+            "This dry run shows only counts, because checking the items failed: {cause}"
         ));
         for hint in refusal.hints() {
             context.console.note(&format!("  hint: {hint}"));
         }
 
-        let preview = PreviewReport {
-            action: self.action(),
-            assessment: &assessment,
-            selected_by_ids: false,
-            overrides: &self.verb.overrides(),
-            digest: None,
-            saved_operation: None,
-        };
-        let conclusion = preview.print(context)?;
+        let conclusion = self
+            .preview_report(&assessment, &self.verb.overrides())
+            .print(context)?;
         context.console.note(&format!(
             "{DRY_RUN_NOTE} The real run would be refused: {refusal}"
         ));
@@ -254,8 +223,7 @@ impl ChangeRun<'_> {
     }
 }
 
-/// Whether a plan could not be written because a privilege or the `whizbang_operator` schema is
-/// missing, or the server is read-only.
-fn cannot_write_plan(error: &Error) -> bool {
+/// Whether the role lacks a privilege, or the database a table.
+fn lacks_access(error: &Error) -> bool {
     matches!(error.status(), ExitStatus::Forbidden | ExitStatus::Schema)
 }

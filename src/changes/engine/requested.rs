@@ -6,7 +6,6 @@ use std::ops::ControlFlow;
 use uuid::Uuid;
 
 use super::ChangeRun;
-use super::confirmation::PreviewAccess;
 use crate::changes::request::{self, RequestAdditions};
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
@@ -33,10 +32,7 @@ impl ChangeRun<'_> {
         }
 
         if self.applies_now {
-            let consent = match self
-                .obtain_consent(context, PreviewAccess::ReadOnly)
-                .await?
-            {
+            let consent = match self.obtain_consent(context).await? {
                 ControlFlow::Continue(consent) => consent,
                 ControlFlow::Break(conclusion) => return Ok(conclusion),
             };

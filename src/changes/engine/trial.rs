@@ -8,19 +8,25 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
+use super::ChangeRun;
+use super::agreement::Consent;
+use super::direct::ApprovalMode;
+use super::locks::OnLocked;
+use super::proposal::ProposedItems;
 use crate::changes::consent::requirements::{DRY_RUN_NOTE, RunRequirements};
 use crate::domain::change::ItemOutcome;
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::terminal::Console;
-use crate::store::TxResult;
+use crate::session::context::Context;
+use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult};
 
 /// The largest number of items in a trial. Other changes wait for the rows that a trial locks, so
 /// it must stay small.
-pub(super) const MAX_ITEMS: usize = 500;
+const MAX_ITEMS: u64 = 500;
 
 /// Why a change was not tried.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) enum NotTried {
+enum NotTried {
     #[default]
     RowsLocked,
     TooMany,
@@ -31,17 +37,78 @@ pub(super) enum NotTried {
 pub(super) struct TrialRun {
     /// The outcomes by id. Empty if the change was not tried, or was refused as a whole.
     outcomes: BTreeMap<String, ItemOutcome>,
-    pub not_tried: Option<NotTried>,
+    not_tried: Option<NotTried>,
     /// Why the change would be refused as a whole.
-    refusal: Option<Error>,
+    pub refusal: Option<Error>,
     /// Whether the change needs approval.
     pub needs_approver: bool,
+}
+
+impl ChangeRun<'_> {
+    /// Makes the whole change and rolls it back. A required approval is skipped, to show what would
+    /// follow it.
+    pub(super) async fn run_trial(
+        &self,
+        context: &mut Context<'_>,
+        items: &ProposedItems<'_>,
+    ) -> Result<TrialRun> {
+        let trial = self
+            .try_once(context, items, ApprovalMode::Enforced)
+            .await?;
+        if !trial.needs_approver {
+            return Ok(trial);
+        }
+
+        Ok(TrialRun {
+            needs_approver: true,
+            ..self
+                .try_once(context, items, ApprovalMode::Bypassed)
+                .await?
+        })
+    }
+
+    async fn try_once(
+        &self,
+        context: &mut Context<'_>,
+        items: &ProposedItems<'_>,
+        approval_mode: ApprovalMode,
+    ) -> Result<TrialRun> {
+        let consent = Consent::without_preview(self.verb);
+        let on_locked = match items {
+            ProposedItems::Named(_) => OnLocked::Wait,
+            ProposedItems::Selected(_) => OnLocked::Defer,
+        };
+
+        let mut is_prediction = false;
+        let change = async |tx: &mut AuditedTx<'_>| {
+            // Starting the operation has already shown whether this role can make a change.
+            if items.count() > MAX_ITEMS {
+                return Ok(TxDecision::RollBack(NotTried::TooMany));
+            }
+
+            let decision = self
+                .change_claims(tx, items.to_claims(), on_locked, &consent, approval_mode)
+                .await;
+            is_prediction = tx.is_prediction();
+            decision
+        };
+        let attempt = context
+            .store
+            .start_operation(&self.spec, CommitMode::DryRun, change)
+            .await;
+
+        let mut trial = TrialRun::from_attempt(attempt)?;
+        if is_prediction {
+            trial.not_tried = Some(NotTried::RowsClaimable);
+        }
+        Ok(trial)
+    }
 }
 
 impl TrialRun {
     /// Builds the trial from an attempt that was rolled back. Fails only if the attempt's error
     /// would also prevent a plan.
-    pub fn from_attempt(attempt: Result<TxResult<NotTried>>) -> Result<Self> {
+    fn from_attempt(attempt: Result<TxResult<NotTried>>) -> Result<Self> {
         let mut trial = Self::default();
         match attempt {
             Ok(TxResult::Done(result)) => {
@@ -54,7 +121,7 @@ impl TrialRun {
             Ok(TxResult::RolledBack(reason) | TxResult::Planned(_, reason)) => {
                 trial.not_tried = Some(reason);
             }
-            Ok(TxResult::NeedsApprover(refusal)) => return Err(refusal),
+            Ok(TxResult::NeedsApprover(_)) => trial.needs_approver = true,
             Err(error) => match error.status() {
                 // A plan can still be made after these errors, including a lock conflict.
                 ExitStatus::Schema | ExitStatus::Forbidden | ExitStatus::Conflict => {

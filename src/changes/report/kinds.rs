@@ -184,8 +184,8 @@ pub static PLAN: ReportKind<PlanRow> = ReportKind {
         ("matched", "items"),
         (
             "digest",
-            "digest of the action, parameters and items, equal for identical plans; null if the \
-             items were only counted",
+            "digest of the action, parameters and items, equal for identical plans; null if this \
+             role can't store a plan",
         ),
         ("judged", "items checked individually before the timeout"),
         ("ready", "checked items that would be changed"),

@@ -27,6 +27,10 @@ queries! {
         FROM whizbang_operator.policy AS p
         ORDER BY p.action = 'any', p.action, p.environment"];
 
+    // Whether a change of this size needs approval.
+    // $1 action  $2 the profile's environment  $3 how many items it has
+    NEEDS_APPROVAL = ["SELECT whizbang_operator.needs_approval($1, $2, $3) AS needed"];
+
     // Whether a repair needs approval, as `plan_needs_approval` in our schema decides it.
     // $1 action  $2 the profile's environment  $3 how many messages it holds
     REPAIR_NEEDS_APPROVAL = ["
@@ -86,6 +90,21 @@ pub async fn list_rules(tx: &mut ReadTx<'_>) -> Result<Vec<ApprovalRule>> {
 #[derive(FromRow)]
 struct ApprovalNeeded {
     needed: bool,
+}
+
+/// Predicts whether a plan of `item_count` items would need approval.
+pub async fn is_required(
+    tx: &mut ReadTx<'_>,
+    spec: &OperationSpec,
+    item_count: u64,
+) -> Result<bool> {
+    tx.capabilities().require_approvals()?;
+    let query = statement(NEEDS_APPROVAL)
+        .bind(spec.action.name())
+        .bind(spec.actor.environment.clone())
+        .bind(item_count.cast_signed());
+    let row: ApprovalNeeded = tx.fetch_one("read the policy", query).await?;
+    Ok(row.needed)
 }
 
 /// Predicts whether the plan of a repair that holds `hold_count` messages would need approval.

@@ -5,6 +5,7 @@ mod chunks;
 mod claims;
 mod handover;
 mod lossy_recovery;
+mod previews;
 mod scan;
 
 use uuid::Uuid;

@@ -31,13 +31,13 @@ use crate::domain::group_example::GroupExample;
 use crate::domain::signature::ErrorGroupKey;
 use crate::error::Result;
 use crate::output::terminal::ProgressIndicator;
-use crate::store::operator::bulk::{self, MemberClaim, MemberKinds, MemberSelection};
+use crate::store::operator::bulk::{self, MemberList};
 use crate::store::{AuditedTx, ReadTx};
 
 /// The timeout for judging items. After that, counts are reported as "at least".
 const JUDGING_TIMEOUT: Duration = Duration::from_secs(3);
 /// How many items are judged at once.
-const BATCH_SIZE: i64 = 500;
+const BATCH_SIZE: usize = 500;
 
 /// The predicted result of a change.
 #[derive(Debug, Default)]
@@ -105,19 +105,9 @@ impl JudgeOptions<'_> {
     }
 }
 
-/// The stored members of an operation.
-#[derive(Clone, Copy)]
-pub(super) struct PlanMembers {
-    pub operation: Uuid,
-    pub are_work_rows: bool,
-    /// How many of them run first, as a canary.
-    pub canary_size: usize,
-}
-
 /// Plans a single member, so that the verb resolves its options before they are recorded.
 pub(super) async fn resolve_options(tx: &mut AuditedTx<'_>, verb: &dyn AnyVerb) -> Result<()> {
-    let operation = tx.operation_id();
-    let (claim, _) = bulk::fetch_member_page(tx, operation, i32::MIN, 1).await?;
+    let claim = bulk::fetch_first_member(tx).await?;
 
     let state = ForecastState::default();
     verb.forecast(tx, &claim.ids, claim.table, BatchTerms::default(), &state)
@@ -170,53 +160,23 @@ impl Assessment {
         Ok(assessment)
     }
 
-    /// Groups the members of an operation, and judges as many as the timeout allows.
+    /// Groups the members of a change, and judges as many as the timeout allows. `canary_size` of
+    /// them run first.
     pub(super) async fn for_members(
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
-        members: PlanMembers,
+        members: &MemberList,
+        canary_size: usize,
         options: &JudgeOptions<'_>,
         progress: &ProgressIndicator,
     ) -> Result<Self> {
-        let PlanMembers {
-            operation,
-            are_work_rows,
-            canary_size,
-        } = members;
-        let size = bulk::count_members(tx, operation).await?;
-        let summary = bulk::summarize(tx, operation, are_work_rows).await?;
-        let count = size.members.unsigned_abs();
-
-        let mut common = group_by_kind(&summary.kinds, count);
-        if canary_size > 0 {
-            common.push(PlanGroup::new("canary", "", canary_size as u64));
-        }
-        common.push(PlanGroup::new("streams", "", size.streams.unsigned_abs()));
-        let signatures = summary
-            .signatures
-            .into_iter()
-            .map(|(signature, count)| (ErrorGroupKey(signature).to_string(), count));
-        common.extend(signature_groups(signatures));
-
-        let errors = summary
-            .errors
-            .into_iter()
-            .map(|(signature, error)| (signature.to_string(), error))
-            .collect();
-        let mut assessment = Self {
-            member_count: count,
-            member_groups: common,
-            errors,
-            ..Self::default()
-        };
+        let mut assessment = Self::from_groups(tx, verb.action(), members, canary_size).await?;
         assessment
-            .judge_stored_members(tx, operation, verb, options, progress)
+            .judge_members(tx, members, verb, options, progress)
             .await?;
 
         if verb.action() == ChangeAction::Replay {
-            assessment.status_counts =
-                bulk::status_warnings(&summary.kinds, tx.capabilities().recovery_rules());
-            assessment.common_warnings = bulk::fetch_warnings(tx, operation)
+            assessment.common_warnings = bulk::fetch_warnings(tx, members)
                 .await?
                 .into_iter()
                 .map(|(text, count)| (text, count.unsigned_abs()))
@@ -226,11 +186,51 @@ impl Assessment {
         Ok(assessment)
     }
 
-    /// Judges the members of an operation in batches, until the timeout.
-    async fn judge_stored_members(
+    /// Groups the members of a change without judging them.
+    pub(super) async fn from_groups(
+        tx: &mut ReadTx<'_>,
+        action: ChangeAction,
+        members: &MemberList,
+        canary_size: usize,
+    ) -> Result<Self> {
+        let summary = bulk::summarize(tx, members).await?;
+
+        let mut groups = group_by_kind(&summary.kinds, members.count());
+        if canary_size > 0 {
+            groups.push(PlanGroup::new("canary", "", canary_size as u64));
+        }
+        groups.push(PlanGroup::new("streams", "", members.stream_count));
+        let signatures = summary
+            .signatures
+            .into_iter()
+            .map(|(signature, count)| (ErrorGroupKey(signature).to_string(), count));
+        groups.extend(signature_groups(signatures));
+
+        let errors = summary
+            .errors
+            .into_iter()
+            .map(|(signature, error)| (signature.to_string(), error))
+            .collect();
+        let status_counts = if action == ChangeAction::Replay {
+            bulk::status_warnings(&summary.kinds, tx.capabilities().recovery_rules())
+        } else {
+            Vec::new()
+        };
+
+        Ok(Self {
+            member_count: members.count(),
+            member_groups: groups,
+            errors,
+            status_counts,
+            ..Self::default()
+        })
+    }
+
+    /// Judges the members in batches, until the timeout.
+    async fn judge_members(
         &mut self,
         tx: &mut ReadTx<'_>,
-        operation: Uuid,
+        members: &MemberList,
         verb: &dyn AnyVerb,
         options: &JudgeOptions<'_>,
         progress: &ProgressIndicator,
@@ -240,92 +240,20 @@ impl Assessment {
         progress.begin(self.member_count);
 
         let started_at = Instant::now();
-        let mut from_ordinal = i32::MIN;
-        while started_at.elapsed() <= JUDGING_TIMEOUT {
-            let (claim, next_ordinal) =
-                bulk::fetch_member_page(tx, operation, from_ordinal, BATCH_SIZE).await?;
-            if claim.ids.is_empty() {
-                break;
-            }
-            from_ordinal = next_ordinal;
+        for claim in &members.claims {
+            for ids in claim.ids.chunks(BATCH_SIZE) {
+                if started_at.elapsed() > JUDGING_TIMEOUT {
+                    return Ok(());
+                }
 
-            let forecast = verb
-                .forecast(tx, &claim.ids, claim.table, options.terms(), &self.forecast)
-                .await?;
-            self.judge_batch(forecast, options, BATCH_SIZE as usize);
-            progress.set_position(self.judged_count);
+                let forecast = verb
+                    .forecast(tx, ids, claim.table, options.terms(), &self.forecast)
+                    .await?;
+                self.judge_batch(forecast, options, BATCH_SIZE);
+                progress.set_position(self.judged_count);
+            }
         }
         Ok(())
-    }
-
-    /// Like [`for_members`](Self::for_members), for matches that were read rather than stored.
-    pub(super) async fn for_matches(
-        tx: &mut ReadTx<'_>,
-        verb: &dyn AnyVerb,
-        members: &MemberSelection,
-        matches: &[MemberClaim],
-        options: &JudgeOptions<'_>,
-        progress: &ProgressIndicator,
-    ) -> Result<Self> {
-        let count = matches.iter().map(|claim| claim.ids.len() as u64).sum();
-        let with_subjects = true;
-        let mut assessment = Self {
-            member_count: count,
-            member_groups: group_by_kind(&MemberKinds::new(), count),
-            forecast: options.first_forecast(with_subjects),
-            ..Self::default()
-        };
-        progress.begin(count);
-
-        let started_at = Instant::now();
-        let batches = matches.iter().flat_map(|claim| {
-            claim
-                .ids
-                .chunks(BATCH_SIZE as usize)
-                .map(|ids| (claim.table, ids))
-        });
-        for (table, ids) in batches {
-            if started_at.elapsed() > JUDGING_TIMEOUT {
-                break;
-            }
-
-            let forecast = verb
-                .forecast(tx, ids, table, options.terms(), &assessment.forecast)
-                .await?;
-            assessment.judge_batch(forecast, options, BATCH_SIZE as usize);
-            progress.set_position(assessment.judged_count);
-        }
-
-        if assessment.judged_count == count {
-            assessment.group_subjects();
-        } else if let Some(kinds) = bulk::count_by_kind(tx, members).await? {
-            assessment.member_groups = group_by_kind(&kinds, count);
-        }
-
-        Ok(assessment)
-    }
-
-    /// Counts the matches without judging them, for sessions that cannot write a plan. Returns
-    /// `None` if the selection cannot be counted in a read-only transaction.
-    pub async fn from_counts(
-        tx: &mut ReadTx<'_>,
-        members: &MemberSelection,
-    ) -> Result<Option<Self>> {
-        let common = match (bulk::count_by_kind(tx, members).await?, members) {
-            (Some(kinds), _) => group_by_kind(&kinds, 0),
-            (None, MemberSelection::Ids(ids)) => {
-                group_by_kind(&MemberKinds::new(), ids.len() as u64)
-            }
-            (None, _) => return Ok(None),
-        };
-        // The first group is the total.
-        let members = common[0].span.count.unsigned_abs();
-
-        Ok(Some(Self {
-            member_count: members,
-            member_groups: common,
-            ..Self::default()
-        }))
     }
 
     /// Groups named items by type and error, like the members of a plan.

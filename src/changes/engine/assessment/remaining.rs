@@ -2,13 +2,13 @@
 
 use uuid::Uuid;
 
-use super::{Assessment, JudgeOptions, PlanMembers};
+use super::{Assessment, JudgeOptions};
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::engine::trial::TrialRun;
 use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::operator::bulk;
+use crate::store::operator::bulk::MemberList;
 
 impl Assessment {
     /// Assesses the remaining members of an operation as they are now. This only reads, so an
@@ -28,13 +28,9 @@ impl Assessment {
         let progress = context.console.start_progress(&label, None);
 
         let assess = async |tx: &mut ReadTx<'_>| {
-            let (first, _) = bulk::fetch_member_page(tx, operation, i32::MIN, 1).await?;
-            let members = PlanMembers {
-                operation,
-                are_work_rows: first.table.is_some(),
-                canary_size: 0,
-            };
-            Self::for_members(tx, verb, members, &options, &progress).await
+            let members = MemberList::fetch_stored(tx, operation).await?;
+            let canary_size = 0;
+            Self::for_members(tx, verb, &members, canary_size, &options, &progress).await
         };
 
         let assessment = context.store.read(assess).await?;

@@ -6,15 +6,25 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
+use super::MemberList;
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::Store;
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
     CANARY_CANDIDATES = [include_str!("canary/canary_candidates.sql")], needs: ["wh_dead_letters"];
+
+    // Like `CANARY_CANDIDATES`, for members that aren't stored.
+    // $1 ordinals  $2 ids
+    LISTED_CANDIDATES = ["
+        SELECT m.ordinal, error_start(d.error_text) AS text
+        FROM unnest($1::int[], $2::uuid[]) AS m (ordinal, id)
+        LEFT JOIN wh_dead_letters AS d ON d.dead_letter_id = m.id
+        ORDER BY m.ordinal"],
+        needs: ["wh_dead_letters"];
 
     // Moves members to the front by giving them negative ordinals, below any that were moved there
     // earlier.
@@ -82,12 +92,37 @@ pub struct CanaryProgress {
     pub first: i32,
 }
 
-/// Moves up to `count` members to the front, and returns how many it moved. Each is the first of
-/// its stream, and together they cover as many error signatures as possible.
+/// Moves the members of a canary to the front, and returns how many it moved.
 pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> {
+    let candidates = statement(CANARY_CANDIDATES).bind(tx.operation_id());
+    let chosen = pick_canary(tx, candidates, count).await?;
+
+    let moved_count = chosen.len();
+    let to_front = statement(MOVE_TO_FRONT)
+        .bind(tx.operation_id())
+        .bind(chosen);
+    tx.execute("move the canary to the front", to_front).await?;
+    Ok(moved_count)
+}
+
+/// Returns the ordinals that [`choose_canary`] would move.
+pub async fn predict_canary(
+    tx: &mut ReadTx<'_>,
+    members: &MemberList,
+    count: u32,
+) -> Result<Vec<i32>> {
+    let heads = members.stream_heads.clone();
+    let candidates = statement(LISTED_CANDIDATES)
+        .bind(heads.ordinals)
+        .bind(heads.ids);
+    pick_canary(tx, candidates, count).await
+}
+
+/// Picks the ordinals of up to `count` candidates that cover as many error signatures as possible.
+/// Each candidate is the first of its stream.
+async fn pick_canary(tx: &mut ReadTx<'_>, query: Statement, count: u32) -> Result<Vec<i32>> {
     let count = count as usize;
     let mut by_signature: BTreeMap<Option<ErrorSignature>, Vec<i32>> = BTreeMap::new();
-    let query = statement(CANARY_CANDIDATES).bind(tx.operation_id());
     tx.for_each_row("look for a canary", query, |row: CanaryCandidate| {
         let ordinals = by_signature
             .entry(row.text.as_deref().and_then(signature))
@@ -110,13 +145,7 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
     }
     chosen.truncate(count);
     chosen.sort_unstable();
-
-    let moved_count = chosen.len();
-    let to_front = statement(MOVE_TO_FRONT)
-        .bind(tx.operation_id())
-        .bind(chosen);
-    tx.execute("move the canary to the front", to_front).await?;
-    Ok(moved_count)
+    Ok(chosen)
 }
 
 /// Fetches the progress of the canary below ordinal `below`, which is 0 or the first ordinal of the

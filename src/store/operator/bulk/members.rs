@@ -50,14 +50,6 @@ impl MemberSelection {
         }))
     }
 
-    /// Whether it is certain to select work rows.
-    pub fn has_work_rows(&self) -> bool {
-        matches!(
-            self,
-            Self::WorkRows(_) | Self::Quarantined(_) | Self::WithFollowers(..)
-        )
-    }
-
     /// Makes a filter on dead letters select messages to run again, with one dead letter for each.
     ///
     /// Messages that were already recovered are left out, unless `include_recovered` is set or the
@@ -108,7 +100,7 @@ pub struct MatchingDeadLetters {
 }
 
 impl MatchingDeadLetters {
-    pub(super) fn new(filter: DeadLetterFilter) -> Self {
+    fn new(filter: DeadLetterFilter) -> Self {
         Self {
             filter,
             no_ops: Vec::new(),

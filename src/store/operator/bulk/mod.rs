@@ -7,6 +7,7 @@
 
 mod canary;
 mod cancel;
+mod member_list;
 mod members;
 mod no_ops;
 mod progress;
@@ -20,8 +21,11 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-pub use self::canary::{choose_canary, count_backlog, fetch_canary_progress, save_judged_counts};
+pub use self::canary::{
+    choose_canary, count_backlog, fetch_canary_progress, predict_canary, save_judged_counts,
+};
 pub use self::cancel::require_no_effect;
+pub use self::member_list::MemberList;
 pub use self::members::MemberSelection;
 pub use self::no_ops::count_no_ops;
 pub use self::progress::{
@@ -29,10 +33,8 @@ pub use self::progress::{
     fetch_results, fetch_standing, fetch_totals,
 };
 pub use self::reserve::{count_reserved, find_reserved};
-pub use self::selection::{drop_members, keep_members, preview_members, select_members};
-pub use self::summary::{
-    GroupSpan, MemberKinds, count_by_kind, count_members, fetch_member_page, summarize,
-};
+pub use self::selection::{drop_members, keep_members, list_members, select_members};
+pub use self::summary::{GroupSpan, MemberKinds, summarize};
 pub use self::warnings::{fetch_warnings, status_warnings};
 use super::operations::{self, OperationTotals};
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
@@ -58,6 +60,15 @@ queries! {
         WHERE m.operation_id = $1
         RETURNING m.ordinal, m.id,
                   CASE WHEN m.message_id = m.id THEN m.source_table END AS work_table"];
+
+    // $1 operation
+    FIRST_MEMBER = ["
+        SELECT m.ordinal, m.id,
+               CASE WHEN m.message_id = m.id THEN m.source_table END AS work_table
+        FROM whizbang_operator.members AS m
+        WHERE m.operation_id = $1
+        ORDER BY m.ordinal
+        LIMIT 1"];
 
     // The messages of some streams that an operation has skipped, or failed to change.
     // $1 operation  $2 streams
@@ -242,6 +253,13 @@ pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<MemberClaim>> {
     let delete = statement(TAKE_ALL).bind(tx.operation_id());
     let members: Vec<OperationMember> = tx.fetch_all("claim the operation's items", delete).await?;
     Ok(MemberClaim::split_by_table(members))
+}
+
+/// Reads the first member of the transaction's operation, if it has one.
+pub async fn fetch_first_member(tx: &mut AuditedTx<'_>) -> Result<MemberClaim> {
+    let query = statement(FIRST_MEMBER).bind(tx.operation_id());
+    let members: Vec<OperationMember> = tx.fetch_all("read the selected items", query).await?;
+    Ok(MemberClaim::from_members(&members))
 }
 
 /// Finds the messages of these streams that earlier chunks have left unchanged.

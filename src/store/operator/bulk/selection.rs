@@ -1,10 +1,9 @@
 //! Selects the members of an operation, and stores or returns them.
 
-use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::members::bind_filter;
-use super::{MemberClaim, MemberSelection, OperationMember};
+use super::{MemberList, MemberSelection};
 use crate::domain::change::ChangeAction;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
@@ -34,19 +33,36 @@ const ROWS_OF_ONE_TABLE: &str = concat!(
     " IS NULL"
 );
 
-queries! {
-    // Stores a batch of ids as members, in the given order. They are resolved when their turn
-    // comes. Negative ordinals stage them for `ORDER_IDS_TO_PROMOTE`.
-    // $1 operation  $2 ids  $3 ordinal of the first
-    CHOOSE_IDS = ["
-        INSERT INTO whizbang_operator.members (operation_id, ordinal, id)
-        SELECT $1, $3::int + given.ordinal::int - 1, given.id
-        FROM unnest($2::uuid[]) WITH ORDINALITY AS given (id, ordinal)"];
+// Explicit ids. A selection of them follows a part that defines `given`.
+const GIVEN_DEAD_LETTERS: &str = include_str!("given_dead_letters.sql");
+// $2 ids  $3 ordinal of the first
+const GIVEN_IDS: &str = "
+    WITH given AS (
+        SELECT $3::int + g.ordinal::int - 1 AS ordinal, g.id, NULL::text AS source_table,
+               NULL::uuid AS message_id, NULL::uuid AS stream_id
+        FROM unnest($2::uuid[]) WITH ORDINALITY AS g (id, ordinal)
+    )";
+const GIVEN_STAGED: &str = "
+    WITH given AS (
+        DELETE FROM whizbang_operator.members AS m WHERE m.operation_id = $1 RETURNING m.*
+    )";
+const AS_GIVEN: &str = "
+    SELECT $1::uuid AS operation_id, g.ordinal, g.id, g.source_table, g.message_id, g.stream_id
+    FROM given AS g";
+const IN_STREAM_ORDER: &str = include_str!("order_ids_of_dead_letters.sql");
+const IN_REVERSE_ORDER: &str = include_str!("order_ids_to_promote.sql");
 
-    ORDER_IDS_TO_PROMOTE = [include_str!("order_ids_to_promote.sql")];
-    ORDER_IDS_OF_DEAD_LETTERS = [include_str!("order_ids_of_dead_letters.sql")],
+queries! {
+    SELECT_IDS = [GIVEN_IDS, AS_GIVEN];
+    STORE_IDS = [GIVEN_IDS, INSERT_MEMBERS, AS_GIVEN];
+
+    SELECT_IDS_TO_PROMOTE = [GIVEN_IDS, IN_REVERSE_ORDER];
+    ORDER_IDS_TO_PROMOTE = [GIVEN_STAGED, INSERT_MEMBERS, IN_REVERSE_ORDER];
+
+    SELECT_IDS_OF_DEAD_LETTERS = [GIVEN_DEAD_LETTERS, IN_STREAM_ORDER], needs: ["wh_dead_letters"];
+    STORE_IDS_OF_DEAD_LETTERS = [GIVEN_DEAD_LETTERS, INSERT_MEMBERS, AS_GIVEN],
         needs: ["wh_dead_letters"];
-    CHOOSE_IDS_OF_DEAD_LETTERS = [include_str!("choose_ids_of_dead_letters.sql")],
+    ORDER_IDS_OF_DEAD_LETTERS = [GIVEN_STAGED, INSERT_MEMBERS, IN_STREAM_ORDER],
         needs: ["wh_dead_letters"];
 
     SELECT_DEAD_LETTERS = [FILTERED_DEAD_LETTERS, MATCHING, DEAD_LETTERS],
@@ -116,21 +132,47 @@ pub async fn select_members(
     tx.execute("select the items", select).await
 }
 
+/// The queries that select explicit ids for a change.
+struct IdQueries {
+    select: Query,
+    store: Query,
+    /// Sorts the ids that `store` has staged, if their order matters.
+    reorder: Option<Query>,
+}
+
+impl IdQueries {
+    fn choose(tx: &ReadTx<'_>, action: ChangeAction) -> Self {
+        if action == ChangeAction::Promote {
+            Self {
+                select: SELECT_IDS_TO_PROMOTE,
+                store: STORE_IDS,
+                reorder: Some(ORDER_IDS_TO_PROMOTE),
+            }
+        } else if tx.capabilities().has_dead_letters() {
+            Self {
+                select: SELECT_IDS_OF_DEAD_LETTERS,
+                store: STORE_IDS_OF_DEAD_LETTERS,
+                reorder: Some(ORDER_IDS_OF_DEAD_LETTERS),
+            }
+        } else {
+            Self {
+                select: SELECT_IDS,
+                store: STORE_IDS,
+                reorder: None,
+            }
+        }
+    }
+}
+
 /// Stores explicit ids as members, and returns their number. If they have to be reordered, they are
 /// staged under negative ordinals first.
 async fn store_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: ChangeAction) -> Result<u64> {
     let operation = tx.operation_id();
-    let (insert, reorder) = if action == ChangeAction::Promote {
-        (CHOOSE_IDS, Some(ORDER_IDS_TO_PROMOTE))
-    } else if tx.capabilities().has_dead_letters() {
-        (CHOOSE_IDS_OF_DEAD_LETTERS, Some(ORDER_IDS_OF_DEAD_LETTERS))
-    } else {
-        (CHOOSE_IDS, None)
-    };
+    let IdQueries { store, reorder, .. } = IdQueries::choose(tx, action);
 
     let mut first_ordinal = if reorder.is_some() { i32::MIN } else { 0 };
     for batch in ids.chunks(IDS_PER_STATEMENT) {
-        let insert = statement(insert)
+        let insert = statement(store)
             .bind(operation)
             .bind(batch.to_vec())
             .bind(first_ordinal);
@@ -148,51 +190,24 @@ async fn store_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: ChangeAction) -
     }
 }
 
-/// Like [`select_members`], but returns the members instead of storing them, so it needs no write
-/// privilege.
-pub async fn preview_members(
+/// Like [`select_members`], but returns the members instead of storing them.
+pub async fn list_members(
     tx: &mut ReadTx<'_>,
     selection: &MemberSelection,
     action: ChangeAction,
-) -> Result<Vec<MemberClaim>> {
-    if let MemberSelection::Ids(ids) = selection {
-        return Ok(vec![MemberClaim::from_ids(ids)]);
-    }
-
-    let select = selection_statement(tx, selection, action, SelectionMode::Return).await?;
-    let mut selected = Vec::new();
-    tx.for_each_row("select the items", select, |member: SelectedMember| {
-        selected.push(member.into());
-    })
-    .await?;
-
-    Ok(MemberClaim::split_by_table(selected))
-}
-
-/// A row of a selection. `insert_members.sql` lists its columns.
-#[derive(FromRow)]
-struct SelectedMember {
-    ordinal: i32,
-    id: Uuid,
-    source_table: Option<String>,
-    message_id: Option<Uuid>,
-}
-
-impl From<SelectedMember> for OperationMember {
-    fn from(member: SelectedMember) -> Self {
-        // As in `claim.sql`, a member that is named by its message is a work row.
-        let work_table = if member.message_id == Some(member.id) {
-            member.source_table
-        } else {
-            None
-        };
-
-        Self {
-            ordinal: member.ordinal,
-            id: member.id,
-            work_table,
+) -> Result<MemberList> {
+    let mode = SelectionMode::Return;
+    let select = match selection {
+        MemberSelection::Ids(ids) => {
+            let first_ordinal = 0;
+            statement(IdQueries::choose(tx, action).select)
+                .bind(mode.operation())
+                .bind(ids.clone())
+                .bind(first_ordinal)
         }
-    }
+        selection => selection_statement(tx, selection, action, mode).await?,
+    };
+    MemberList::fetch(tx, select).await
 }
 
 /// Removes these members, and returns how many there were.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::MemberKinds;
+use super::{MemberKinds, MemberList};
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::{NextRecovery, RecoveryRules};
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -17,14 +17,14 @@ use crate::store::service::writes::promotion;
 
 queries! {
     // Counts the members that arrived so often that the service may treat them as poison.
-    // $1 operation  $2 arrivals
+    // $1 dead letters  $2 arrivals
     COUNT_FREQUENT_ARRIVALS = ["
         SELECT count(*) AS count
-        FROM whizbang_operator.members AS m
-        JOIN wh_message_deduplication AS seen ON seen.message_id = m.message_id
-        WHERE m.operation_id = $1 AND m.source_table IN ('wh_inbox', 'broker')
+        FROM wh_dead_letters AS d
+        JOIN wh_message_deduplication AS seen ON seen.message_id = d.source_id
+        WHERE d.dead_letter_id = ANY ($1) AND d.source_table IN ('wh_inbox', 'broker')
           AND seen.observation_count >= $2"],
-        needs: ["wh_message_deduplication.observation_count"];
+        needs: ["wh_dead_letters", "wh_message_deduplication.observation_count"];
 
     OLD_INSTANCES = [include_str!("warnings/old_instances.sql")], needs: ["wh_dead_letters"];
 }
@@ -78,15 +78,18 @@ pub fn status_warnings(kinds: &MemberKinds, recovery: RecoveryRules) -> PlanWarn
         .collect()
 }
 
-/// Collects the warnings for an operation, whose members must be dead letters.
-pub async fn fetch_warnings(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<PlanWarnings> {
+/// Collects the warnings for a change, whose members must be dead letters.
+pub async fn fetch_warnings(tx: &mut ReadTx<'_>, members: &MemberList) -> Result<PlanWarnings> {
     let mut warnings = PlanWarnings::new();
-    warnings.extend(poison_warning(tx, operation).await?);
+    warnings.extend(poison_warning(tx, members).await?);
     warnings.extend(old_instances_warning(tx).await?);
     Ok(warnings)
 }
 
-async fn poison_warning(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<(String, i64)>> {
+async fn poison_warning(
+    tx: &mut ReadTx<'_>,
+    members: &MemberList,
+) -> Result<Option<(String, i64)>> {
     if !tx
         .capabilities()
         .has_column("wh_message_deduplication", "observation_count")
@@ -94,8 +97,9 @@ async fn poison_warning(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<(
         return Ok(None);
     }
 
+    let ids = members.claims.iter().flat_map(|claim| &claim.ids);
     let query = statement(COUNT_FREQUENT_ARRIVALS)
-        .bind(operation)
+        .bind(ids.copied().collect::<Vec<Uuid>>())
         .bind(POISON_ARRIVALS);
     let MemberCount { count } = tx.fetch_one("read the delivery counts", query).await?;
     if count == 0 {

@@ -1,7 +1,7 @@
 -- The dead letter members of an operation, with the attributes that a plan groups by. The program counts them, because
 -- only it can compute error signatures. Errors repeat in most outages, so a text is omitted if one of the previous four
 -- rows has it.
--- $1 operation
+-- $1 dead letters
 SELECT m.source_table, m.failure_reason, m.message_type, m.at, m.recovery_status, m.disposition, m.recovered, m.due, m.hash,
        CASE WHEN m.hash IN (m.hash_1, m.hash_2, m.hash_3, m.hash_4) THEN NULL ELSE error_start(m.error) END AS error_text
 FROM (
@@ -12,9 +12,8 @@ FROM (
                d.operator_disposition AS disposition, d.recovered_at IS NOT NULL AS recovered,
                d.next_recovery_at IS NULL OR d.next_recovery_at <= now() AS due,
                hashtextextended(d.error_text COLLATE "C", 0) AS hash, d.error_text AS error
-        FROM whizbang_operator.members AS m
-        JOIN wh_dead_letters AS d ON d.dead_letter_id = m.id
-        WHERE m.operation_id = $1
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = ANY ($1)
         OFFSET 0
     ) AS m
 ) AS m

@@ -1,19 +1,19 @@
--- Stages dead letter or message ids, with their streams, for order_ids_of_dead_letters.sql.
--- $1 operation  $2 ids  $3 ordinal of the first
-WITH given AS MATERIALIZED (
+-- Defines `given`: dead letter or message ids, with their streams.
+-- $2 ids  $3 ordinal of the first
+WITH named AS MATERIALIZED (
     SELECT g.id, $3::int + g.ordinal::int - 1 AS ordinal, d.source_table, d.source_id,
            coalesce(d.sent_stream_id, d.stream_id) AS stream_id
     FROM unnest($2::uuid[]) WITH ORDINALITY AS g (id, ordinal)
     LEFT JOIN dead_letters_as_sent AS d ON d.dead_letter_id = g.id
 ), message AS (
     SELECT DISTINCT ON (g.ordinal) g.ordinal, coalesce(d.sent_stream_id, d.stream_id) AS stream_id
-    FROM given AS g
+    FROM named AS g
     CROSS JOIN (VALUES ('wh_outbox'), ('wh_inbox'), ('broker'), ('wh_perspective_events')) AS source (source_table)
     JOIN dead_letters_as_sent AS d ON d.source_table = source.source_table AND d.source_id = g.id
     WHERE g.source_id IS NULL
     ORDER BY g.ordinal, d.recovered_at DESC NULLS FIRST
+), given AS (
+    SELECT g.ordinal, g.id, g.source_table, g.source_id AS message_id, coalesce(g.stream_id, m.stream_id) AS stream_id
+    FROM named AS g
+    LEFT JOIN message AS m ON m.ordinal = g.ordinal
 )
-INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
-SELECT $1, g.ordinal, g.id, g.source_table, g.source_id, coalesce(g.stream_id, m.stream_id)
-FROM given AS g
-LEFT JOIN message AS m ON m.ordinal = g.ordinal
