@@ -50,7 +50,8 @@ pub struct DeadLetter {
     /// The generation of the service when the message was dead-lettered.
     pub generation: String,
     pub disposition: Disposition,
-    /// The message is back in its queue, although the service has since changed the status.
+    /// The service has requeued the message, and then held this dead letter, so that nothing will
+    /// close it (facts §16.2).
     pub is_detached: bool,
     /// The dead letter that took this one's place, after the message was requeued and failed again.
     /// It may have been deleted since.
@@ -130,10 +131,6 @@ impl DeadLetter {
 
     /// Predicts the next step in this dead letter's recovery, under its service's rules.
     pub fn next_recovery(&self, rules: RecoveryRules) -> NextRecovery {
-        if self.is_detached {
-            return NextRecovery::InQueue;
-        }
-
         NextRecovery::from_columns(
             self.recovery_status,
             self.disposition,

@@ -28,6 +28,7 @@ impl DeadLetter {
         match self.next_recovery(rules) {
             NextRecovery::Service(at) if has_retries_left => DeadLetterState::WillBeRetried(at),
             _ if self.replaced_by.is_some() => DeadLetterState::Replaced,
+            _ if self.is_detached => DeadLetterState::Requeued,
             NextRecovery::Held => DeadLetterState::OnHold,
             NextRecovery::InQueue | NextRecovery::Done => DeadLetterState::Requeued,
             NextRecovery::GivenUp => DeadLetterState::GivenUp,

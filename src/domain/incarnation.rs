@@ -60,6 +60,10 @@ impl DeadLetter {
         }
 
         match next {
+            _ if self.is_detached => format!(
+                "its message was requeued, but a canary could run it again; close it with {}",
+                command!("dlq give-up {}", self.dead_letter_id).for_service(service)
+            ),
             NextRecovery::Done => "nothing; it was recovered".to_owned(),
             NextRecovery::GivenUp => "nothing; it was given up".to_owned(),
             NextRecovery::Held => {
@@ -76,11 +80,6 @@ impl DeadLetter {
                 "nothing; its recovery never finished, and the service only requeues pending dead \
                  letters (run {} to make it pending again)",
                 command!("dlq retry-by-service {}", self.dead_letter_id).for_service(service)
-            ),
-            NextRecovery::InQueue if self.is_detached => format!(
-                "the message was requeued and will run, but the service won't close this dead \
-                 letter; give it up afterwards with {}, or it may run again",
-                command!("dlq give-up {}", self.dead_letter_id).for_service(service)
             ),
             NextRecovery::InQueue => {
                 "nothing; the message was requeued, and this dead letter will be settled once the \

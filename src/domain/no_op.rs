@@ -50,7 +50,9 @@ impl NoOp {
         match self {
             Self::Recovered => statuses.contains(&RecoveryStatus::RECOVERED),
             Self::GivenUp | Self::GivenUpByService => statuses.contains(&RecoveryStatus::GIVEN_UP),
-            Self::Requeued => statuses.contains(&RecoveryStatus::RECOVERING),
+            Self::Requeued => [RecoveryStatus::RECOVERING, RecoveryStatus::DETACHED]
+                .iter()
+                .any(|status| statuses.contains(status)),
             _ => false,
         }
     }

@@ -95,6 +95,7 @@ static RECOVERY_STATUS_NAMES: CodeNames = CodeNames {
         (-3, "held-by-operator"),
         (-4, "on-hold"),
         (-5, "replaced"),
+        (-6, "detached"),
     ],
 };
 
@@ -115,6 +116,8 @@ impl RecoveryStatus {
     /// Only for filters, never stored: held by an operator. Unlike `held-by-operator`, this leaves
     /// out the dead letters that the service has replaced, whose columns look the same.
     pub const ON_HOLD: Self = Self(-4);
+    /// Only for filters, never stored: held by the service after its message was requeued.
+    pub const DETACHED: Self = Self(-6);
     /// Only for filters, never stored: not recovered, not given up, and not held by an operator.
     pub const UNDECIDED: Self = Self(-1);
     /// Only for filters, never stored: undecided, and the service won't retry it.

@@ -247,8 +247,8 @@ pub struct DeadLetterFilterArgs {
     pub tables: Vec<SourceTable>,
     #[command(flatten)]
     pub messages: MessageFilterArgs,
-    /// Status: pending, recovering, held, recovered, given-up, on-hold, replaced, undecided (open,
-    /// not on hold) or needs-decision (the service won't retry it)
+    /// Status: pending, recovering, held, recovered, given-up, on-hold, replaced, detached,
+    /// undecided (open, not on hold) or needs-decision (the service won't retry it)
     #[arg(
         long = "status",
         value_name = "STATUS",

@@ -11,7 +11,7 @@ use crate::output::format::{Column, Field, NestedRows};
 use crate::store::service::partial_reads::TablePart;
 
 /// The order in which to deal with equally severe checks.
-const CHECKS_BY_URGENCY: [&str; 24] = [
+const CHECKS_BY_URGENCY: [&str; 26] = [
     "standby",
     "instances",
     "runner",
@@ -23,6 +23,8 @@ const CHECKS_BY_URGENCY: [&str; 24] = [
     "blocked-streams",
     "schedules",
     "dead-letters",
+    "damaged-deliveries",
+    "detached-letters",
     "interrupted-operations",
     "poison",
     "compensation-failed",

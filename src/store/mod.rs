@@ -59,7 +59,6 @@
 //!   session is working on.
 //! - `registered_runners`: the runners, with `problem`.
 //! - `work`: the state of all three work tables.
-//! - `requeued_rows`: the work rows that name a dead letter, or none if the schema has no such link.
 //! - `events`: stored events with their bodies. `event_rows` does not look for the bodies.
 //! - `dead_letters_as_sent`: the dead letters, with the `sent_type` and `sent_stream_id` that a
 //!   broker's import may lack.

@@ -168,6 +168,16 @@ async fn advise_replay(
                 caveat: None,
             }
         }
+        _ if outlook.has_probably_run => {
+            let give_up = command!("dlq give-up {id}").for_service(service);
+            ReplayAdvice {
+                step: Some(NextStep::new(
+                    &give_up,
+                    "close it, so that it can't run again",
+                )),
+                caveat: Some("It was requeued before, and has probably run.".to_owned()),
+            }
+        }
         Some(flags) => {
             let replay = command!("replay {id} {}", flags.join(" ")).for_service(service);
             let risk = &outlook.explanation;

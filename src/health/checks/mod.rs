@@ -10,11 +10,11 @@ mod instances;
 mod interrupted_operations;
 mod invariants;
 mod library_sagas;
-mod lossy_recovery;
 mod oldest;
 mod parked_overdue;
 mod pending_approvals;
 mod poison;
+mod recovery;
 mod runner;
 pub(super) mod standby;
 mod stuck_sagas;
@@ -38,8 +38,10 @@ use crate::store::{ReadTx, Statement};
 pub const CHECKS: &[HealthCheck] = &[
     standby::CHECK,
     dead_letters::CHECK,
-    lossy_recovery::AT_RISK,
-    lossy_recovery::DAMAGED,
+    recovery::AT_RISK,
+    recovery::DAMAGED,
+    recovery::SENT,
+    recovery::DETACHED,
     oldest::CHECK,
     poison::CHECK,
     blocked_streams::CHECK,
@@ -78,7 +80,9 @@ impl HealthCheck {
     /// check's numbers are then lower bounds.
     pub fn table_part(&self) -> Option<TablePart> {
         match self.name {
-            "dead-letters" | "lossy-recovery" => Some(TablePart::DeadLetters),
+            "dead-letters" | "lossy-recovery" | "damaged-deliveries" | "detached-letters" => {
+                Some(TablePart::DeadLetters)
+            }
             "oldest" | "poison" | "blocked-streams" | "backlog" | "damaged-messages" => {
                 Some(TablePart::Outbox)
             }

@@ -67,6 +67,8 @@ struct ReleasedItem {
     handed_over: bool,
     /// The service has requeued the message since, whatever its scan did to the dead letter.
     was_requeued: bool,
+    /// The service has recorded that its receptors handled the requeued event (facts §1.18).
+    is_handled: bool,
     recovery_status: Option<i32>,
     incarnations: i64,
     error: Option<String>,
@@ -172,12 +174,14 @@ fn determine_fate(
     // proves nothing.
     let is_stored_by_recovery =
         linked_status.is_some() && item.source_table.as_deref() == Some("outbox");
+    let is_recorded_as_handled =
+        item.is_handled && item.is_in_inbox() && row.as_ref().is_none_or(|row| !row.waits);
     let evidence = if row.as_ref().is_some_and(|row| row.evident) && !is_stored_by_recovery {
         match item.source_table.as_deref() {
             Some("perspective") => Some(FateEvidence::Cursor),
             _ => Some(FateEvidence::Event),
         }
-    } else if handled_ids.contains(&item.message_id) {
+    } else if handled_ids.contains(&item.message_id) || is_recorded_as_handled {
         Some(FateEvidence::Receptor)
     } else {
         None

@@ -13,7 +13,10 @@ use crate::support::message::{BrokerImport, Message, MessageKind};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-on_eras!([B, C, D] the_overview_leads_to_the_repair_of_outbox_messages);
+on_eras!([B, C, D]
+    the_overview_leads_to_the_repair_of_outbox_messages,
+    a_damaged_message_is_reported_after_it_was_sent,
+);
 on_eras!([C, D, EPlus] doctor_reports_the_events_that_were_never_stored);
 
 fn read(db: &TestDatabase, line: &str) -> Whizbang {
@@ -26,7 +29,8 @@ fn run_check(db: &TestDatabase, name: &str) -> (Value, String) {
     let check = &report["data"][0];
     let command = check["command"].as_str().unwrap();
     let arguments = command.strip_prefix("whizbang ").unwrap();
-    (check["value"].clone(), arguments.to_owned())
+    let arguments = arguments.split(" --reason ").next().unwrap();
+    (check["measures"][0]["value"].clone(), arguments.to_owned())
 }
 
 async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
@@ -60,6 +64,29 @@ async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
         assert_eq!(identity, Some(message.identity()));
     }
     assert_eq!(run_check(&db, "damaged-messages").0, json!(0));
+}
+
+async fn a_damaged_message_is_reported_after_it_was_sent(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [replayed] = send_stream(&db).await;
+    let [retried] = send_stream(&db).await;
+    let intact = die(&mut worker, &replayed).await;
+    let damaged = die(&mut worker, &retried).await;
+    change(&db, &format!("replay {intact}"))
+        .run()
+        .expect_status(0);
+    worker.scan(10).await.unwrap();
+    assert_eq!(run_check(&db, "damaged-deliveries").0, json!(0));
+
+    for id in worker.claim(WorkTable::Outbox).await {
+        assert!(worker.complete(WorkTable::Outbox, id).await);
+    }
+
+    assert_eq!(run_check(&db, "damaged-deliveries").0, json!(1));
+    for (letter, is_damaged) in [(intact, false), (damaged, true)] {
+        let shown = read(&db, &format!("dlq show {letter}")).run().stdout;
+        assert_eq!(shown.contains("receivers can't"), is_damaged, "{shown}");
+    }
 }
 
 async fn doctor_reports_the_events_that_were_never_stored(db: TestDatabase) {

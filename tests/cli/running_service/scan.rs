@@ -7,6 +7,7 @@ use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::housekeeping::deploy;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 use crate::{on_era_e, on_eras};
@@ -15,7 +16,7 @@ on_eras!([D, EPlus] a_message_is_not_handed_over_behind_one_without_retries);
 on_eras!([D, EPlus] a_released_cohort_runs_in_order_and_undamaged);
 on_era_e!(
     the_scan_leaves_a_replayed_dead_letter_alone,
-    every_screen_knows_that_the_message_of_a_held_dead_letter_waits,
+    a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed,
     no_change_leaves_a_pending_dead_letter_at_infinity,
 );
 on_eras!([EPlus] an_event_that_was_cut_off_its_stream_is_not_appended_again);
@@ -88,7 +89,7 @@ async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
     assert_eq!(db.scalar::<i32>(status_sql).await, 3);
 }
 
-async fn every_screen_knows_that_the_message_of_a_held_dead_letter_waits(db: TestDatabase) {
+async fn a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox()).await;
     let replay = change(&db, &format!("replay {letter}")).run().json();
@@ -100,23 +101,29 @@ async fn every_screen_knows_that_the_message_of_a_held_dead_letter_waits(db: Tes
     let rows = |line: &str| read(&format!("{line} -o json")).json()["data"].clone();
 
     assert_eq!(rows("dlq list")[0]["status"], "held");
-    assert_eq!(rows("dlq list")[0]["next"], "in-queue");
     assert_eq!(rows("dlq list --status needs-decision"), json!([]));
     assert_eq!(rows("dlq groups --status needs-decision"), json!([]));
-    read("check dead-letters").expect_status(0);
-    read(&format!("dlq show {letter}")).assert_stdout_contains("dlq give-up");
-    let outcomes = rows(&format!("operation show {operation} --outcomes"));
-    assert!(outcomes.to_string().contains("waiting"), "{outcomes}");
-
-    // Nothing closes the dead letter, so it needs a decision once the message has run.
-    let claimed = worker.claim(WorkTable::Inbox).await;
-    assert!(worker.complete(WorkTable::Inbox, claimed[0]).await);
-    read("check dead-letters").expect_status(1);
     let shown = read(&format!("dlq show {letter}"));
     assert!(
         shown.next_steps()[0].starts_with("dlq give-up"),
         "{shown:?}"
     );
+    let outcomes = format!("operation show {operation} --outcomes");
+    assert!(rows(&outcomes).to_string().contains("waiting"));
+
+    let overview = read("overview");
+    assert!(!overview.stdout.contains("decision"), "{overview:?}");
+    overview.assert_stdout_contains("dlq give-up --status detached");
+    change(&db, "dlq give-up --status detached")
+        .run()
+        .expect_status(0);
+
+    let claimed = worker.claim(WorkTable::Inbox).await;
+    assert!(worker.complete(WorkTable::Inbox, claimed[0]).await);
+    deploy(&db, "g2").await;
+    worker.scan(10).await.unwrap();
+    assert!(worker.claim(WorkTable::Inbox).await.is_empty());
+    read("check dead-letters detached-letters").expect_status(0);
 }
 
 async fn no_change_leaves_a_pending_dead_letter_at_infinity(db: TestDatabase) {

@@ -53,8 +53,17 @@ impl DeadLetterRule for GiveUpVerb {
                     .push(Objection::new("given-up", "it has already been given up"));
             }
 
+            // The service no longer follows its message, so there is no link to lose.
+            if letter.is_detached {
+                item.objections
+                    .retain(|objection| objection.code != "in-queue");
+            }
+
             item.effect = match letter.replaced_by {
                 Some(_) => "This doesn't stop its message, which has a newer dead letter.".into(),
+                None if letter.is_detached => {
+                    "This doesn't stop its message, which the service has requeued.".into()
+                }
                 None => "Its message is never retried.".into(),
             };
         }

@@ -107,7 +107,7 @@ pub async fn fetch_subjects<'a>(
 
 /// Finds dead letters by their id, or by the id of a message with exactly one unrecovered dead
 /// letter.
-async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
+pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
     let mut matches_by_id = dead_letters::resolve_ids(tx, ids).await?;
     let missing: Vec<Uuid> = ids
         .iter()

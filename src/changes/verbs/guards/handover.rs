@@ -12,7 +12,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::closed_sagas::ClosedSagaGuard;
-use super::rerun;
+use super::rerun::{self, MessageHistory};
 use crate::changes::verbs::work_rows::BREAK_AT_MOST_ONCE;
 use crate::domain::change::{Objection, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
@@ -34,7 +34,6 @@ use crate::store::ReadTx;
 use crate::store::service::dead_letters::{
     self, ResolvedLetter, RowInWork, UnreadableLetter, replay_owners,
 };
-use crate::store::service::messages::rerun::EvidenceById;
 
 overrides! {
     // Flags of verbs after which the service may run a message again.
@@ -95,10 +94,10 @@ impl HandoverChecks {
         };
 
         let route = RerunRoute::Recovery;
-        let evidence =
+        let history =
             rerun::check_dead_letters(tx, planned, route, requeue, unrecovered_dead_letter_id)
                 .await?;
-        add_objections(tx, planned, &evidence).await?;
+        add_objections(tx, planned, history).await?;
         self.sagas.check(tx, planned).await
     }
 }
@@ -108,10 +107,10 @@ impl HandoverChecks {
 pub async fn add_objections<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
-    evidence: &EvidenceById,
+    MessageHistory { evidence, letters }: MessageHistory,
 ) -> Result<()> {
     let has_several_services = tx.capabilities().services.len() > 1;
-    let (owners, unreadable) = fetch_owners(tx, planned).await?;
+    let owners = by_dead_letter(letters.candidates);
     let ids: Vec<Uuid> = dead_letters_in(planned)
         .map(|letter| letter.dead_letter_id)
         .collect();
@@ -148,7 +147,8 @@ pub async fn add_objections<F: AsRef<ResolvedLetter>>(
             .find_map(|other| object_to_rival(letter, other));
         item.objections
             .extend(rival.or_else(|| object_to_newer_in_batch(letter, &ids, &owners)));
-        let unreadable_rival = unreadable
+        let unreadable_rival = letters
+            .unreadable
             .iter()
             .find(|other| other.source_id == letter.source_id);
         item.objections
@@ -304,7 +304,7 @@ pub async fn check_deletion(
     planned: &mut [PlannedItem<ResolvedLetter>],
 ) -> Result<()> {
     let has_several_services = tx.capabilities().services.len() > 1;
-    let (owners, _) = fetch_owners(tx, planned).await?;
+    let owners = fetch_owners(tx, planned).await?;
 
     for item in planned {
         let Some(resolved) = &item.facts else {
@@ -342,7 +342,7 @@ pub async fn warn_about_ownership(
     planned: &mut [PlannedItem<ResolvedLetter>],
 ) -> Result<()> {
     let has_several_services = tx.capabilities().services.len() > 1;
-    let (owners, _) = fetch_owners(tx, planned).await?;
+    let owners = fetch_owners(tx, planned).await?;
 
     for item in planned {
         if let Some(resolved) = &item.facts
@@ -364,26 +364,27 @@ fn dead_letters_in<F: AsRef<ResolvedLetter>>(
         .map(|facts| &facts.as_ref().letter)
 }
 
-/// Finds the owners of all dead letters of these messages, by dead letter id. Unreadable ones are
-/// returned separately.
+/// Finds the owners of all dead letters of these messages, by dead letter id.
 async fn fetch_owners<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
     planned: &[PlannedItem<F>],
-) -> Result<(BTreeMap<Uuid, DeadLetterCandidate>, Vec<UnreadableLetter>)> {
+) -> Result<BTreeMap<Uuid, DeadLetterCandidate>> {
     let ids: Vec<Uuid> = dead_letters_in(planned)
         .map(|letter| letter.dead_letter_id)
         .collect();
     if ids.is_empty() {
-        return Ok((BTreeMap::new(), Vec::new()));
+        return Ok(BTreeMap::new());
     }
 
     let matches = replay_owners::find(tx, &ids).await?;
-    let by_id = matches
-        .candidates
+    Ok(by_dead_letter(matches.candidates))
+}
+
+fn by_dead_letter(candidates: Vec<DeadLetterCandidate>) -> BTreeMap<Uuid, DeadLetterCandidate> {
+    candidates
         .into_iter()
         .map(|candidate| (candidate.letter.dead_letter_id, candidate))
-        .collect();
-    Ok((by_id, matches.unreadable))
+        .collect()
 }
 
 /// Objects if the message must run at most once.

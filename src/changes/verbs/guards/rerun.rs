@@ -14,6 +14,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::store::ReadTx;
+use crate::store::service::dead_letters::replay_owners::{self, ReplayCandidates};
 use crate::store::service::messages::rerun::{self, EvidenceById};
 
 overrides! {
@@ -28,8 +29,16 @@ overrides! {
     }
 }
 
-/// Objects to rerunning the dead letters that `dead_letter_id_of` picks from the items, and returns
-/// the evidence on whether their messages have run.
+/// What [`check_dead_letters`] has read, for the checks that follow it.
+#[derive(Default)]
+pub struct MessageHistory {
+    /// The evidence on whether the messages have run.
+    pub evidence: EvidenceById,
+    /// All dead letters of the messages.
+    pub letters: ReplayCandidates,
+}
+
+/// Objects to rerunning the dead letters that `dead_letter_id_of` picks from the items.
 ///
 /// `requeue` gives the time at which an item's message returns. If that is `None`, an earlier dead
 /// letter of the same stream only causes a warning.
@@ -39,13 +48,14 @@ pub async fn check_dead_letters<F>(
     route: RerunRoute,
     requeue: impl Fn(&PlannedItem<F>) -> Option<RequeueTime>,
     dead_letter_id_of: impl Fn(&PlannedItem<F>) -> Option<Uuid>,
-) -> Result<EvidenceById> {
+) -> Result<MessageHistory> {
     let ids: Vec<Uuid> = planned.iter().filter_map(&dead_letter_id_of).collect();
     if ids.is_empty() {
-        return Ok(EvidenceById::new());
+        return Ok(MessageHistory::default());
     }
 
-    let order = StreamOrder::read(tx, &ids).await?;
+    let letters = replay_owners::find(tx, &ids).await?;
+    let order = StreamOrder::read(tx, &letters, &ids).await?;
     let batch_entry = |item: &PlannedItem<F>| {
         let time = requeue(item).unwrap_or(RequeueTime::Now);
         Some((dead_letter_id_of(item)?, time))
@@ -91,7 +101,7 @@ pub async fn check_dead_letters<F>(
         }
     }
 
-    Ok(evidence)
+    Ok(MessageHistory { evidence, letters })
 }
 
 /// Objects to rerunning the work rows that `row_of` picks from the items.

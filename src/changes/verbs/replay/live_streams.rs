@@ -13,7 +13,7 @@ use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::AuditedTx;
-use crate::store::service::dead_letters::replay_order;
+use crate::store::service::dead_letters::{replay_order, replay_owners};
 use crate::store::service::writes::stream_holds::{self, StreamHold};
 
 /// The result for each stream that has claimable rows, by work table.
@@ -125,7 +125,8 @@ async fn find_overtaken_elsewhere(
         .collect();
 
     if !ids.is_empty() {
-        let order = StreamOrder::read(tx, &ids).await?;
+        let lookup = replay_owners::find(tx, &ids).await?;
+        let order = StreamOrder::read(tx, &lookup, &ids).await?;
         ids.retain(|&id| matches!(order.later_ran(id), Some((LaterRan::Yes, _))));
     }
     Ok(BTreeSet::from_iter(ids))

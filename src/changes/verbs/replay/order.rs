@@ -35,16 +35,20 @@ pub struct StreamOrder {
 }
 
 impl StreamOrder {
-    pub async fn read(tx: &mut ReadTx<'_>, dead_letter_ids: &[Uuid]) -> Result<Self> {
-        let lookup = replay_owners::find(tx, dead_letter_ids).await?;
+    /// Reads the streams of the dead letters. `lookup` has all dead letters of their messages.
+    pub async fn read(
+        tx: &mut ReadTx<'_>,
+        lookup: &ReplayCandidates,
+        dead_letter_ids: &[Uuid],
+    ) -> Result<Self> {
         let ids: BTreeSet<&Uuid> = dead_letter_ids.iter().collect();
-        let requested = select_dead_letters(&lookup, |id| ids.contains(id));
-        let mut queries = vec![replay_facts::details_query(tx, &lookup, dead_letter_ids)];
+        let requested = select_dead_letters(lookup, |id| ids.contains(id));
+        let mut queries = vec![replay_facts::details_query(tx, lookup, dead_letter_ids)];
         queries.extend(replay_order::stream_letters_query(tx, &requested));
         tx.prefetch("read the dead letters", queries).await;
 
-        let (details, _) = replay_facts::fetch_details(tx, &lookup, dead_letter_ids).await?;
-        Self::read_with_details(tx, &lookup, &details).await
+        let (details, _) = replay_facts::fetch_details(tx, lookup, dead_letter_ids).await?;
+        Self::read_with_details(tx, lookup, &details).await
     }
 
     /// Like [`read`](Self::read), for the dead letters whose `details` are already known.

@@ -45,7 +45,7 @@ impl ReplayOutlook {
         let is_redundant = is_handover && is_due;
         let has_objection = |code| item.objections.iter().any(|known| known.code == code);
         let is_back_in_queue = has_objection("already-back");
-        let has_probably_run = has_objection("ran-since");
+        let has_probably_run = has_objection("ran-since") || has_objection("already-handled");
 
         // Judge each dead letter as if it were replayed alone, even if another one in the batch has
         // the same message.

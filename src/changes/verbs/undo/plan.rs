@@ -10,7 +10,8 @@ use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::changes::engine::side_effects;
 use crate::changes::verbs;
-use crate::changes::verbs::guards::{handover, rerun};
+use crate::changes::verbs::guards::handover;
+use crate::changes::verbs::guards::rerun::{self, MessageHistory};
 use crate::changes::verbs::work_rows::{self, attempt_limit, retention};
 use crate::domain::change::{ChangeAction, ItemTarget, Objection, PlannedItem};
 use crate::domain::replay::earlier::RequeueTime;
@@ -22,7 +23,7 @@ use crate::invocation::suggest::command;
 use crate::store::operator::retention as retained;
 use crate::store::operator::undo::{self, DoneItem};
 use crate::store::service::health::instances;
-use crate::store::service::messages::rerun::{EvidenceById, dead_letters_query};
+use crate::store::service::messages::rerun::dead_letters_query;
 use crate::store::service::writes::result_check::{self, ByOrdinal, RowDifference};
 use crate::store::service::{dead_letters, service_settings};
 use crate::store::{ReadTx, Statement};
@@ -253,9 +254,9 @@ async fn check_rerun(
     // had it.
     let requeue = (route == RerunRoute::InPlace && settings.checks_earlier_letters)
         .then_some(RequeueTime::Now);
-    let evidence =
+    let history =
         rerun::check_dead_letters(tx, planned, route, |_| requeue, runnable_dead_letter_id).await?;
-    object_to_second_run(tx, planned, &runnable_ids, &evidence, settings.action).await?;
+    object_to_second_run(tx, planned, &runnable_ids, history, settings.action).await?;
 
     let unparked = |item: &UndoItem| {
         let was_parked = item.recorded.scheduled_after == Some(Instant::Infinity);
@@ -615,7 +616,7 @@ async fn object_to_second_run(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<UndoItem>],
     runnable_ids: &[Option<Uuid>],
-    evidence: &EvidenceById,
+    history: MessageHistory,
     action: ChangeAction,
 ) -> Result<()> {
     let relevant_codes: &[&str] = match action {
@@ -633,13 +634,8 @@ async fn object_to_second_run(
         return Ok(());
     }
 
-    let mut checked = verbs::dead_letters::find_unrecovered(tx, &ids).await?;
-    tx.prefetch(
-        "read the dead letters",
-        dead_letters::history_queries(tx, &ids),
-    )
-    .await;
-    handover::add_objections(tx, &mut checked, evidence).await?;
+    let mut checked = verbs::dead_letters::find(tx, &ids).await?;
+    handover::add_objections(tx, &mut checked, history).await?;
 
     let mut objections: BTreeMap<Uuid, Vec<Objection>> = checked
         .into_iter()

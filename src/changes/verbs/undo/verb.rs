@@ -214,7 +214,12 @@ impl UndoVerb {
     ///
     /// Returns `None` if a message is in two tables, because only [`find`] can then tell whether a
     /// row that could not be locked is in use or gone.
-    async fn lock_recorded(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Option<Locks>> {
+    async fn lock_recorded(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        ids: &[Uuid],
+        wait_for_lock: bool,
+    ) -> Result<Option<Locks>> {
         let UndoSettings {
             operation, method, ..
         } = self.settings;
@@ -244,7 +249,6 @@ impl UndoVerb {
         let contested = self.hold_streams_to_rejoin(tx, &recorded).await?;
         dead_letter_ids.retain(|id| !contested.contains(id));
 
-        let wait_for_lock = false;
         let locked = lock(tx, &rows, &dead_letter_ids, wait_for_lock).await?;
         Ok(Some(Locks::without_lookup(locked)))
     }
@@ -254,7 +258,7 @@ impl UndoVerb {
     async fn hold_streams_to_rejoin(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: impl IntoIterator<Item = &DoneItem> + Clone,
+        items: &[DoneItem],
     ) -> Result<BTreeSet<Uuid>> {
         // The INSERT locks no other row, and a dry run can't be overtaken.
         if self.settings.method != UndoMethod::ReinsertRow || tx.is_dry_run() {
@@ -264,7 +268,7 @@ impl UndoVerb {
         let mut contested = BTreeSet::new();
         for table in WorkTable::ALL {
             let in_table = || {
-                let items = items.clone().into_iter();
+                let items = items.iter();
                 items.filter(|item| item.work_table == Some(table) && !item.is_undone)
             };
             let streams: Vec<Uuid> = in_table().filter_map(|item| item.stream_id).collect();
@@ -342,8 +346,12 @@ impl Verb for UndoVerb {
         batch: &mut ItemBatch<'_>,
         on_locked: OnLocked,
     ) -> Result<Locks> {
-        if on_locked != OnLocked::Wait
-            && let Some(locks) = self.lock_recorded(tx, batch.ids).await?
+        let wait_for_lock = on_locked == OnLocked::Wait && batch.ids.len() == 1;
+        // The undo of a promote has no work row to look up.
+        let needs_lookup =
+            on_locked == OnLocked::Wait && self.settings.method != UndoMethod::ReinsertRow;
+        if !needs_lookup
+            && let Some(locks) = self.lock_recorded(tx, batch.ids, wait_for_lock).await?
         {
             return Ok(locks);
         }
@@ -355,15 +363,11 @@ impl Verb for UndoVerb {
             .filter(|item| item.row_exists)
             .map(|item| (item.table, item.recorded.row_id))
             .collect();
-        let recorded = items().map(|item| &item.recorded);
-        let contested = self.hold_streams_to_rejoin(tx, recorded).await?;
         let dead_letter_ids: Vec<_> = items()
             .filter(|item| item.letter_exists)
             .filter_map(|item| item.recorded.dead_letter_id)
-            .filter(|id| !contested.contains(id))
             .collect();
 
-        let wait_for_lock = batch.ids.len() == 1;
         let locked = lock(tx, &rows, &dead_letter_ids, wait_for_lock).await?;
         Ok(Locks::new(locked, located))
     }

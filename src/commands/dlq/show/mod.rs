@@ -34,9 +34,9 @@ use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
 use crate::reporting::verdicts::judge_dead_letters;
 use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
-use crate::store::service::dead_letters::campaigns;
 use crate::store::service::dead_letters::incarnations::{self, OtherSchemaCopies, OtherSchemaCopy};
 use crate::store::service::dead_letters::successors::{self, SuccessorFate};
+use crate::store::service::dead_letters::{campaigns, damage};
 use crate::store::service::messages::bodies::StoredBody;
 use crate::store::service::messages::{journey, tenants};
 use crate::store::{DecodedRow, ReadTx};
@@ -57,6 +57,8 @@ struct ServiceDeadLetters {
     recovery: RecoveryRules,
     incarnations: Vec<DecodedRow<Incarnation>>,
     missing_successors: BTreeMap<Uuid, SuccessorFate>,
+    /// Those whose messages the service's own retry has damaged.
+    damaged: BTreeSet<Uuid>,
     stacks: BTreeMap<String, Vec<String>>,
     envelopes: BTreeMap<Uuid, StoredBody>,
     other_schemas: OtherSchemaCopies,
@@ -344,6 +346,7 @@ async fn read_dead_letters(
         incarnations,
         stacks,
         missing_successors,
+        damaged: damage::find_retried_by_service(tx, &dead_letter_ids).await?,
         envelopes: if with_bodies {
             incarnations::fetch_envelopes(tx, &dead_letter_ids).await?
         } else {
@@ -365,6 +368,7 @@ pub struct DeadLetterDetails {
     next: NextRecovery,
     /// Whether the service will retry the message, and damage it in doing so.
     is_damaged_by_retry: bool,
+    was_damaged_by_retry: bool,
     state: DeadLetterState,
     /// Only meaningful if the dead letter was replaced.
     successor: SuccessorFate,
@@ -402,6 +406,7 @@ impl DeadLetterDetails {
             next: incarnation.letter.next_recovery(letters.recovery),
             is_damaged_by_retry: letters.recovery.damages(&incarnation.letter.source_table)
                 && matches!(state, DeadLetterState::WillBeRetried(_)),
+            was_damaged_by_retry: letters.damaged.contains(&id),
             state,
             successor: missing_successor.copied().unwrap_or_default(),
             tenant: letters.tenants.remove(&id),
@@ -419,9 +424,8 @@ impl DeadLetterDetails {
 
     fn is_back_in_queue(&self) -> bool {
         let replay = self.replay.as_ref();
-        let is_duplicate = self.state == DeadLetterState::NeedsDecision
-            && replay.is_some_and(|replay| replay.is_back_in_queue);
-        self.letter().is_detached || is_duplicate
+        self.state == DeadLetterState::NeedsDecision
+            && replay.is_some_and(|replay| replay.is_back_in_queue)
     }
 
     fn letter(&self) -> &DeadLetter {

@@ -13,7 +13,6 @@ use crate::domain::envelope;
 use crate::domain::judgement::Verdict;
 use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step};
 use crate::domain::signature::signature;
-use crate::invocation::suggest::command;
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
 use crate::reporting::columns::{ERROR, dead_letter_state_cell, queue_name};
 use crate::reporting::error_cells::error_cell;
@@ -90,13 +89,17 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
     ));
 
     let tone = (details.state == DeadLetterState::NeedsDecision).then_some(Tone::Warning);
-    screen.line(Text::from(describe_state(details, service, layout)).toned(tone));
+    screen.line(Text::from(describe_state(details, layout)).toned(tone));
 
-    if details.is_damaged_by_retry {
-        let warning = "This version of the service would send it in a form that receivers can't \
-                       read. Replay it or hold it before then.";
-        screen.line(Text::from(warning).toned(Tone::Warning));
-    }
+    let damage = if details.was_damaged_by_retry {
+        Some("The service's own retry put it in a form that receivers can't read.")
+    } else {
+        details.is_damaged_by_retry.then_some(
+            "This version of the service would send it in a form that receivers can't read. \
+             Replay it or hold it before then.",
+        )
+    };
+    screen.lines(damage.map(|warning| Text::from(warning).toned(Tone::Warning)));
 
     let error = details.incarnation.full_error.as_deref();
     let stack = details.stack.as_deref().unwrap_or_default();
@@ -108,14 +111,18 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
     screen
 }
 
-fn describe_state(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout) -> String {
+fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
     let letter = details.letter();
     match details.state {
-        _ if details.is_back_in_queue() => format!(
-            "Its message is back in its queue and will run from there. The service won't close \
-             this dead letter, so give it up afterwards with {}.",
-            command!("dlq give-up {}", letter.dead_letter_id).for_service(service)
-        ),
+        _ if letter.is_detached => {
+            "The service has requeued its message, but won't close this dead letter. Give it up, \
+             or a canary may run the message again."
+                .to_owned()
+        }
+        _ if details.is_back_in_queue() => {
+            "It is still open, but its message is back in its queue and will run from there."
+                .to_owned()
+        }
         DeadLetterState::NeedsDecision => {
             format!("It needs a decision. {}", explain_decision(details, layout))
         }
@@ -187,9 +194,6 @@ fn explain_decision(details: &DeadLetterDetails, layout: &Layout) -> String {
         {
             let when = format_scan_time(at, layout);
             return format!("It has no retries left, so the service will give it up {when}.");
-        }
-        (NextRecovery::HeldUntilCampaign, _) if details.incarnation.last_recovery_at.is_some() => {
-            "The service has requeued it before, so its message may have run."
         }
         (NextRecovery::HeldUntilCampaign, _) => "Only a canary campaign would retry it.",
         (NextRecovery::HeldUntilDeploy, PolicyStep::Recover { .. }) => {

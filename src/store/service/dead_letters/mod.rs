@@ -3,6 +3,7 @@
 pub mod campaigns;
 pub mod copies;
 pub mod counts;
+pub mod damage;
 pub mod due;
 pub mod groups;
 pub mod incarnations;

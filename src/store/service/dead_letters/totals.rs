@@ -33,6 +33,7 @@ struct TotalsBucket {
     reason: FailureReason,
     next: NextRecovery,
     is_replaced: bool,
+    is_detached: bool,
     /// Whether the service recovers them at its first scan after the time in [`NextRecovery`].
     retried_automatically: bool,
     is_damaged_by_recovery: bool,
@@ -146,7 +147,12 @@ impl DeadLetterVitals {
 
     /// Counts the dead letters that `--status needs-decision` matches.
     pub fn needs_decision_count(&self) -> i64 {
-        self.undecided_count() - self.retried_automatically()
+        self.undecided_count() - self.retried_automatically() - self.detached_count()
+    }
+
+    /// Counts the dead letters that `--status detached` matches.
+    pub fn detached_count(&self) -> i64 {
+        self.sum(|bucket| bucket.is_detached)
     }
 
     /// Returns how many dead letters `--status on-hold` matches, and when the oldest of
@@ -245,18 +251,14 @@ impl FromRow<'_, PgRow> for TotalsBucketRow {
 
 impl TotalsBucketRow {
     fn into_bucket(self, rules: RecoveryRules) -> TotalsBucket {
-        let next = if self.detached {
-            NextRecovery::InQueue
-        } else {
-            NextRecovery::from_columns(
-                self.status,
-                self.disposition,
-                self.recovered,
-                &self.source_table,
-                None,
-                rules,
-            )
-        };
+        let next = NextRecovery::from_columns(
+            self.status,
+            self.disposition,
+            self.recovered,
+            &self.source_table,
+            None,
+            rules,
+        );
 
         let step = next_step(self.reason, self.recovery_attempts);
         let retried_automatically = matches!(
@@ -268,6 +270,7 @@ impl TotalsBucketRow {
             reason: self.reason,
             next,
             is_replaced: self.replaced,
+            is_detached: self.detached,
             retried_automatically,
             is_damaged_by_recovery: rules.damages(&self.source_table),
             hours_ago: self.hours_ago.and_then(|ago| usize::try_from(ago).ok()),

@@ -4,7 +4,7 @@
 -- $1 failure reasons  $2 message types (LIKE)  $3 destinations (LIKE)  $4 perspectives (LIKE)  $5 streams
 -- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 minimum $9 maximum attempts  $10 never attempted
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
--- $14 source tables  $15 recovery statuses; -1: undecided, -2: needs a decision, -3: held by an operator  $16 generations
+-- $14 source tables  $15 recovery statuses, or the negative ones of domain/status.rs  $16 generations
 -- $17 matching cases, and rows that are exceptions to their case (null: any); see verdict_filter/mod.rs
 -- $18 whether status 1 means that the message is back in its queue (facts §6.31)
 -- $19 how often the service retries each failure reason, from 0 on; the last entry applies to all others
@@ -68,13 +68,14 @@ WITH passing AS NOT MATERIALIZED (
       AND ($14::text[] IS NULL OR d.source_table = ANY ($14))
       AND ($15::int[] IS NULL OR d.recovery_status = ANY ($15)
           OR -5 = ANY ($15) AND is_replaced(d)
+          OR -6 = ANY ($15) AND is_detached(d)
           OR $15 && '{-1,-2,-3,-4}' AND d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4)
-             AND (d.recovery_status <> 1 OR NOT $18::boolean) AND NOT is_detached(d)
+             AND (d.recovery_status <> 1 OR NOT $18::boolean)
              AND CASE d.operator_disposition
                  WHEN 2 THEN -3 = ANY ($15) OR -4 = ANY ($15) AND NOT is_replaced(d)
                  WHEN 3 THEN false
                  -- needs_decision.sql has the same condition.
-                 ELSE -1 = ANY ($15) OR -2 = ANY ($15) AND (
+                 ELSE -1 = ANY ($15) OR -2 = ANY ($15) AND NOT is_detached(d) AND (
                      d.recovery_status <> 0
                      OR d.source_table NOT IN ('wh_outbox', 'wh_inbox', 'wh_perspective_events', 'broker')
                      OR d.recovery_attempts >= coalesce(($19::int[])[d.failure_reason + 1], ($19)[cardinality($19)]))

@@ -165,14 +165,14 @@ fn is_replaced(letter: &str) -> String {
     format!("({} IS NOT NULL)", successor_of(letter))
 }
 
-/// Whether the message is back in its queue, although a scan or a sweep has since changed the dead
-/// letter's status (facts §16.2).
+/// Whether the service has requeued the message, and its scan has held the dead letter afterwards
+/// (facts §16.2). The service leaves a note if it holds one because the message didn't run.
 fn is_detached(letter: &str) -> String {
+    let notes = collated(&format!("{letter}.operator_notes"));
     format!(
-        "(CASE WHEN {letter}.last_recovery_at IS NOT NULL AND {letter}.recovery_status IN (0, 2, 4) \
-         AND {letter}.operator_disposition < 2 THEN (SELECT true FROM requeued_rows AS requeued \
-         WHERE requeued.id = {letter}.source_id \
-         AND requeued.dead_letter_id = {letter}.dead_letter_id LIMIT 1) END IS TRUE)"
+        "(({letter}.last_recovery_at IS NOT NULL AND {letter}.recovery_status = 2 \
+         AND {letter}.operator_disposition < 2 \
+         AND ({notes} ~ 'recovery (did not complete|cannot re-enter)') IS NOT TRUE) IS TRUE)"
     )
 }
 

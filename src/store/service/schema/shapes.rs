@@ -64,10 +64,6 @@ fn shape_definition(
         "stateful_inbox" => table("wh_inbox"),
         "stateless_inbox" => format!("(SELECT * FROM {} AS t WHERE false)", table("wh_inbox")),
         "work" => subquery(include_str!("shapes/work.sql")),
-        "requeued_rows" if can_follow_messages(schema) => {
-            subquery(include_str!("shapes/requeued_rows.sql"))
-        }
-        "requeued_rows" => subquery(NO_REQUEUED_ROWS),
         "events" if schema.has_event_body_table() => {
             subquery(include_str!("shapes/events_apart.sql"))
         }
@@ -99,15 +95,6 @@ fn shape_definition(
     })
 }
 
-/// Whether work rows name their dead letters, and the role may read them.
-fn can_follow_messages(schema: &Capabilities) -> bool {
-    ["wh_outbox", "wh_inbox_state", "wh_perspective_events"]
-        .into_iter()
-        .all(|table| {
-            schema.has_column(table, "recovered_from_dead_letter_id") && schema.can_read(table)
-        })
-}
-
 fn optional_shape(name: &str, schema: &Capabilities) -> Option<String> {
     let (_, table, columns) = OPTIONAL_SHAPES.iter().find(|(shape, ..)| *shape == name)?;
     if schema.can_read(table) {
@@ -118,7 +105,6 @@ fn optional_shape(name: &str, schema: &Capabilities) -> Option<String> {
 }
 
 const IS_UNSTORED: &str = include_str!("shapes/is_unstored.sql");
-const NO_REQUEUED_ROWS: &str = "SELECT NULL::uuid AS id, NULL::uuid AS dead_letter_id WHERE false";
 const NO_WAITS: &str = "SELECT NULL::uuid AS operation_id, NULL::text AS wait WHERE false";
 const RUNNERS_WITHOUT_PROBLEMS: &str =
     "SELECT r.*, NULL::text AS problem FROM whizbang_operator.runners AS r";

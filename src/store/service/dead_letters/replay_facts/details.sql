@@ -90,7 +90,7 @@ SELECT
                 (
                     SELECT true FROM wh_dead_letters AS dead
                     WHERE dead.stream_id = d.stream_id AND dead.source_table = 'wh_outbox' AND dead.source_id = follower.id::uuid
-                      AND dead.recovered_at IS NULL AND NOT is_replaced(dead)
+                      AND dead.recovered_at IS NULL AND NOT is_replaced(dead) AND NOT is_detached(dead)
                     LIMIT 1
                 )
             ) IS NULL

@@ -84,7 +84,7 @@ SELECT
               WHERE dead.stream_id = later.stream_id
                 AND dead.source_table = 'wh_outbox'
                 AND dead.source_id = later.event_id
-                AND dead.recovered_at IS NULL AND NOT is_replaced(dead)
+                AND dead.recovered_at IS NULL AND NOT is_replaced(dead) AND NOT is_detached(dead)
           )
         LIMIT 1
     ) IS NOT NULL AS version_gone

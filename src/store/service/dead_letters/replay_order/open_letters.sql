@@ -7,11 +7,11 @@ WITH member AS (
     -- Era B has no index for looking up the other dead letters of a message, but they are in the same stream.
     SELECT d.dead_letter_id, d.stream_id, d.queue, d.perspective_name, d.ordering_id, d.source_id, d.kind,
            (d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4) AND d.operator_disposition <> 3
-            AND NOT ($4 AND d.recovery_status = 1) AND NOT d.is_replaced
+            AND NOT ($4 AND d.recovery_status = 1) AND NOT d.is_outdated
             AND d.dead_lettered_at = max(d.dead_lettered_at) OVER (PARTITION BY d.queue, d.source_id)) IS NOT FALSE AS is_open
     FROM (
         SELECT d.dead_letter_id, d.stream_id, d.source_id, d.perspective_name, d.recovered_at, d.recovery_status,
-               d.operator_disposition, is_replaced(d) AS is_replaced, d.dead_lettered_at,
+               d.operator_disposition, is_replaced(d) OR is_detached(d) AS is_outdated, d.dead_lettered_at,
                ARRAY[hashtext(d.message_type COLLATE "C"), d.failure_reason, d.recovery_status, d.recovery_attempts] AS kind,
                CASE d.source_table WHEN 'broker' THEN 'wh_inbox' ELSE d.source_table END AS queue,
                CASE d.source_table WHEN 'wh_perspective_events' THEN d.envelope ->> 'event_id' ELSE d.source_id::text END
@@ -20,7 +20,7 @@ WITH member AS (
         WHERE d.stream_id = ANY ($2)
         UNION ALL
         SELECT d.dead_letter_id, d.sent_stream_id, d.source_id, NULL, d.recovered_at, d.recovery_status,
-               d.operator_disposition, is_replaced(d), d.dead_lettered_at,
+               d.operator_disposition, is_replaced(d) OR is_detached(d), d.dead_lettered_at,
                ARRAY[hashtext(d.message_type COLLATE "C"), d.failure_reason, d.recovery_status, d.recovery_attempts],
                'wh_inbox', d.source_id::text
         FROM streamless_letters AS d

@@ -1,5 +1,4 @@
-//! Checks for outbox messages that the recovery of an older service will damage, or has damaged
-//! (facts §3.6).
+//! Checks for harm that the service's own recovery has done, or is about to do (facts §16).
 //!
 //! `check` and `metrics` leave these out by default, because a monitoring job that exists must not
 //! begin to alert after an upgrade of whizbang.
@@ -8,17 +7,14 @@ use super::{CheckOptions, CheckReading, HealthCheck, MeasureDefinition, ServiceC
 use crate::domain::check::MeasuredValue;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::store::ReadTx;
-use crate::store::service::dead_letters::totals;
+use crate::store::service::dead_letters::{damage, totals};
 use crate::store::service::work_rows::overview;
+use crate::store::{ReadTx, Statement};
 
 pub(super) const AT_RISK: HealthCheck = HealthCheck {
     name: "lossy-recovery",
     measures: &[MeasureDefinition::count("lossy-recovery", "0", "100")],
-    prefetch: |tx, options| {
-        let query = || totals::count_query(tx, options.new_within, options.dead_letters_by_hour);
-        Vec::from_iter(is_enabled(options).then(query))
-    },
+    prefetch: prefetch_totals,
     run: |tx, cache| Box::pin(count_at_risk(tx, cache)),
 };
 
@@ -34,6 +30,27 @@ pub(super) const DAMAGED: HealthCheck = HealthCheck {
     },
     run: |tx, cache| Box::pin(count_damaged(tx, cache)),
 };
+
+pub(super) const SENT: HealthCheck = HealthCheck {
+    name: "damaged-deliveries",
+    measures: &[MeasureDefinition::count("damaged-deliveries", "0", "100")],
+    prefetch: |tx, options| {
+        Vec::from_iter(damage::count_sent_query(tx).filter(|_| is_enabled(options)))
+    },
+    run: |tx, cache| Box::pin(count_sent(tx, cache)),
+};
+
+pub(super) const DETACHED: HealthCheck = HealthCheck {
+    name: "detached-letters",
+    measures: &[MeasureDefinition::count("detached-letters", "0", "")],
+    prefetch: prefetch_totals,
+    run: |tx, cache| Box::pin(count_detached(tx, cache)),
+};
+
+fn prefetch_totals(tx: &ReadTx<'_>, options: &CheckOptions) -> Vec<Statement> {
+    let query = || totals::count_query(tx, options.new_within, options.dead_letters_by_hour);
+    Vec::from_iter(is_enabled(options).then(query))
+}
 
 fn is_enabled(options: &CheckOptions) -> bool {
     options.requested_by_name || options.is_human_readable
@@ -56,7 +73,7 @@ async fn count_at_risk(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
         "dead letters will be damaged by the service's retry",
     );
     let remedy = "This version sends outbox messages in a form that receivers can't read. Hold \
-                  them, and replay them when the cause is gone.";
+                  them. When the cause is gone, replay them with `--status on-hold`.";
 
     let command = "dlq hold --table outbox --status pending";
     Ok(reading(count, was_requested, message, command, remedy))
@@ -79,9 +96,60 @@ async fn count_damaged(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
         "waiting messages were damaged by the service's retry",
     );
     let remedy = "Receivers can't read them. Dead-letter them before they are sent, and then \
-                  replay them, which repairs them.";
+                  replay them with `--status on-hold`, which repairs them.";
 
     let command = "promote --where envelope_type=recovered";
+    Ok(reading(count, was_requested, message, command, remedy))
+}
+
+async fn count_sent(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
+    let was_requested = cache.options.requested_by_name;
+    if !is_enabled(&cache.options) {
+        return Ok(CheckReading::omitted());
+    }
+
+    let count = match damage::count_sent(tx).await {
+        Ok(Some(count)) => count,
+        // Other checks already report a table that can't be read.
+        _ if !was_requested => return Ok(CheckReading::omitted()),
+        Ok(None) => {
+            let message = "not checked, because the dead letters or the audit log can't be read";
+            let unknown = [MeasuredValue::Unknown];
+            return Ok(CheckReading::new(unknown, message.to_owned(), "doctor"));
+        }
+        Err(error) => return Err(error),
+    };
+    let message = counted(
+        count,
+        "message was sent damaged by the service's retry",
+        "messages were sent damaged by the service's retry",
+    );
+    let remedy = "Receivers drop or dead-letter such messages. Export their dead letters, which \
+                  are deleted after 7 days, and resend them from their source.";
+
+    let command = "dlq list --table outbox --status recovered";
+    Ok(reading(count, was_requested, message, command, remedy))
+}
+
+async fn count_detached(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
+    let was_requested = cache.options.requested_by_name;
+    if !is_enabled(&cache.options) {
+        return Ok(CheckReading::omitted());
+    }
+
+    let count = match cache.dead_letters(tx).await {
+        Err(_) if !was_requested => return Ok(CheckReading::omitted()),
+        totals => totals?.detached_count(),
+    };
+    let message = counted(
+        count,
+        "requeued message could run a second time",
+        "requeued messages could run a second time",
+    );
+    let remedy = "The service won't close their dead letters, and a canary may retry them. Giving \
+                  those up doesn't stop a message that is still in its queue.";
+
+    let command = "dlq give-up --status detached";
     Ok(reading(count, was_requested, message, command, remedy))
 }
 
