@@ -206,6 +206,7 @@ impl<F: ItemFilter> SelectionArgs<F> {
         if ids.is_empty() {
             if !all {
                 filter.messages().refuse_empty_text()?;
+                filter.messages().warn_about_mistakes(context.console);
             }
 
             let audit_json = json!({"filter": filter.to_audit_json(&context.settings), "all": all});

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::judgement::Verdict;
+use super::judgement::ErrorClass;
 use super::signature::ErrorGroupKey;
 use super::status::RecoveryStatus;
 use crate::base::duration;
@@ -63,7 +63,7 @@ pub struct FailureCause {
     pub example: Option<String>,
     pub message_types: CountsByValue<String>,
     pub tenants: CountsByValue<String>,
-    pub verdicts: CountsByValue<Verdict>,
+    pub classes: CountsByValue<ErrorClass>,
 }
 
 /// How many messages have each value.

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 use super::failure_reason::FailureReason;
-use super::judgement::{Judge, Judgement, Verdict};
-use super::signature::{ErrorGroupKey, group_keys};
+use super::judgement::{ClassFilter, Judge, Judgement};
+use super::signature::GroupSelector;
 use super::status::RecoveryStatus;
 use super::tables::{SourceTable, WorkTable};
 use crate::base::glob::Glob;
@@ -27,9 +27,9 @@ pub struct MessageFilter {
     pub perspectives: Vec<Glob>,
     pub stream_ids: Vec<Uuid>,
     /// Checked on the client, because the database cannot compute signatures.
-    pub signatures: Vec<ErrorGroupKey>,
+    pub groups: Vec<GroupSelector>,
     /// Also checked on the client.
-    pub verdicts: Vec<Verdict>,
+    pub classes: ClassFilter,
     /// The rules that assign verdicts.
     pub judge: Arc<Judge>,
     pub error_contains: Vec<String>,
@@ -48,34 +48,31 @@ pub struct MessageFilter {
 }
 
 impl MessageFilter {
-    /// Whether a message with this error passes the condition on signatures.
+    /// Whether a message with this error passes the condition on groups.
     pub fn admits_error(&self, error: Option<&str>) -> bool {
-        self.signatures.is_empty()
-            || group_keys(error)
-                .iter()
-                .any(|key| self.signatures.contains(key))
+        self.groups.is_empty() || GroupSelector::any_selects(&self.groups, error)
     }
 
-    /// Whether a message with this error and verdict passes the conditions that are checked on the
-    /// client.
+    /// Whether a message with this error and judgement passes the conditions that are checked on
+    /// the client.
     pub fn admits(&self, error: Option<&str>, judgement: Option<&Judgement>) -> bool {
-        self.admits_error(error)
-            && self.admits_verdict(judgement.map(|judgement| judgement.verdict))
-    }
-
-    pub fn admits_verdict(&self, verdict: Option<Verdict>) -> bool {
-        self.verdicts.is_empty() || verdict.is_some_and(|verdict| self.verdicts.contains(&verdict))
+        self.admits_error(error) && self.classes.admits(judgement.map(Judgement::class))
     }
 
     /// Whether there is a condition that the database can't check.
     pub fn has_client_side_conditions(&self) -> bool {
-        !self.signatures.is_empty() || !self.verdicts.is_empty()
+        !self.groups.is_empty() || !self.classes.is_empty()
     }
 
     /// A hint for an empty result that may be due to a mistake in the filter.
     pub fn note_when_nothing_found(&self) -> Option<&'static str> {
         if let Some(note) = WhereClause::empty_result_hint(&self.conditions) {
             Some(note)
+        } else if self.error_contains.iter().any(|text| !text.is_ascii()) {
+            Some(
+                "An error may store a letter such as ü as \\u00FC. `whizbang find` searches for \
+                 both forms.",
+            )
         } else if self.stream_ids.is_empty() {
             None
         } else {

@@ -47,12 +47,16 @@ impl NoOp {
     /// Whether `--status` explicitly selects dead letters in this state. They are then kept, so
     /// that each one is either changed or refused with a reason.
     pub fn is_selected_by(self, statuses: &[RecoveryStatus]) -> bool {
+        let has_any = |wanted: &[_]| wanted.iter().any(|status| statuses.contains(status));
+
         match self {
-            Self::Recovered => statuses.contains(&RecoveryStatus::RECOVERED),
+            Self::Recovered => has_any(&[RecoveryStatus::RECOVERED, RecoveryStatus::REQUEUED]),
             Self::GivenUp | Self::GivenUpByService => statuses.contains(&RecoveryStatus::GIVEN_UP),
-            Self::Requeued => [RecoveryStatus::RECOVERING, RecoveryStatus::DETACHED]
-                .iter()
-                .any(|status| statuses.contains(status)),
+            Self::Requeued => has_any(&[
+                RecoveryStatus::RECOVERING,
+                RecoveryStatus::DETACHED,
+                RecoveryStatus::REQUEUED,
+            ]),
             _ => false,
         }
     }

@@ -96,6 +96,11 @@ static RECOVERY_STATUS_NAMES: CodeNames = CodeNames {
         (-4, "on-hold"),
         (-5, "replaced"),
         (-6, "detached"),
+        (-7, "requeued"),
+        (-8, "will-be-retried"),
+        // The spellings of the STATUS column.
+        (-2, "needs-a-decision"),
+        (-8, "retry"),
     ],
 };
 
@@ -118,6 +123,8 @@ impl RecoveryStatus {
     pub const ON_HOLD: Self = Self(-4);
     /// Only for filters, never stored: held by the service after its message was requeued.
     pub const DETACHED: Self = Self(-6);
+    /// Only for filters, never stored: back in its queue, or handled since.
+    pub const REQUEUED: Self = Self(-7);
     /// Only for filters, never stored: not recovered, not given up, and not held by an operator.
     pub const UNDECIDED: Self = Self(-1);
     /// Only for filters, never stored: undecided, and the service won't retry it.

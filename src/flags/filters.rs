@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
 use super::at_least::at_least;
+use super::classes::ClassFilterArgs;
 use super::named_value::NamedValueParser;
 use super::time::parse_bound;
 use crate::base::glob::{Glob, MAX_PATTERN_BYTES};
@@ -14,8 +15,8 @@ use crate::base::ids::parse_uuid;
 use crate::base::json_path::WhereClause;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{AttemptBounds, DeadLetterFilter, MessageFilter, WorkFilter};
-use crate::domain::judgement::{Judge, Verdict};
-use crate::domain::signature::ErrorGroupKey;
+use crate::domain::judgement::{ClassFilter, Judge};
+use crate::domain::signature::{ErrorGroupKey, GroupSelector};
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::{Error, Result};
@@ -53,12 +54,18 @@ pub struct MessageFilterArgs {
     /// Tenant in the message's scope
     #[arg(long, value_name = "NAME")]
     tenant: Option<String>,
-    /// Error signature, as shown by `dlq groups`, or `none` for messages without an error text
+    /// Group of errors, as shown by `dlq groups`, or `none` for messages without an error text
+    #[arg(long = "group", value_name = "GROUP")]
+    groups: Vec<GroupSelector>,
+
+    // This is not an alias, because a runner of an earlier version knows only this spelling.
+    /// Like --group, with all 16 digits, as in JSON output
     #[arg(long = "signature", value_name = "SIGNATURE")]
     signatures: Vec<ErrorGroupKey>,
-    /// Recommended action for the error; see `whizbang classify`
-    #[arg(long = "verdict", value_enum, value_name = "VERDICT")]
-    verdicts: Vec<Verdict>,
+
+    #[command(flatten)]
+    classes: ClassFilterArgs,
+
     /// Text that the error contains; use `--error-matches '(?i)TEXT'` to ignore case
     #[arg(long, value_name = "TEXT")]
     error_contains: Vec<String>,
@@ -122,7 +129,9 @@ impl MessageFilterArgs {
         add_values(&mut conditions, "stream", &self.stream_ids);
         add_value(&mut conditions, "tenant", self.tenant.clone());
         add_values(&mut conditions, "signature", &self.signatures);
-        add_values(&mut conditions, "verdict", &self.verdicts);
+        add_values(&mut conditions, "group", &self.groups);
+        add_values(&mut conditions, "verdict", &self.classes.verdicts);
+        add_values(&mut conditions, "cause", &self.classes.causes);
         add_values(&mut conditions, "error-contains", &self.error_contains);
         add_values(&mut conditions, "error-matches", &self.error_matches);
         let attempts = self
@@ -187,11 +196,24 @@ impl MessageFilterArgs {
         )
     }
 
-    /// Warns about an empty text in the filter of a list. It is not an error, because a list
-    /// changes nothing.
-    pub fn warn_about_empty_text(&self, console: &mut Console) {
+    /// Warns about values that probably don't mean what they seem to. They are not errors, because
+    /// a type can have any name and a list changes nothing.
+    pub fn warn_about_mistakes(&self, console: &mut Console) {
         if let Some(flag) = self.empty_text_flag() {
             console.warn(&format!("`{flag}` is empty, so it matches every error"));
+        }
+
+        for name in self.message_types.iter().map(Glob::to_string) {
+            // A comma is also part of a qualified or generic name.
+            let is_list = name.contains(',') && !name.contains([' ', '[', '<']);
+            if name.starts_with('!') {
+                console.warn("`--type` can't exclude a type, so name the types that you want");
+            } else if is_list {
+                let flags = name.replace(',', " --type ");
+                console.warn(&format!(
+                    "`--type` takes one type, so repeat it to select several: `--type {flags}`"
+                ));
+            }
         }
     }
 
@@ -215,6 +237,9 @@ impl MessageFilterArgs {
             )));
         }
 
+        let whole_keys = self.signatures.into_iter().map(GroupSelector::Whole);
+        let classes = ClassFilter::from(self.classes);
+
         Ok(MessageFilter {
             failure_reasons: self.failure_reasons,
             message_types: self
@@ -225,9 +250,9 @@ impl MessageFilterArgs {
             destinations: self.destinations,
             perspectives: self.perspectives,
             stream_ids: self.stream_ids,
-            signatures: self.signatures,
-            judge: judge_for(&self.verdicts, settings)?,
-            verdicts: self.verdicts,
+            groups: self.groups.into_iter().chain(whole_keys).collect(),
+            judge: judge_for(&classes, settings)?,
+            classes,
             error_contains: self.error_contains,
             error_matches: self.error_matches,
             attempts: self.attempts.unwrap_or_default(),
@@ -247,8 +272,8 @@ pub struct DeadLetterFilterArgs {
     pub tables: Vec<SourceTable>,
     #[command(flatten)]
     pub messages: MessageFilterArgs,
-    /// Status: pending, recovering, held, recovered, given-up, on-hold, replaced, detached,
-    /// undecided (open, not on hold) or needs-decision (the service won't retry it)
+    /// Status: needs-decision, will-be-retried, on-hold, requeued, replaced, given-up, undecided
+    /// (the first two), detached, or the service's pending, recovering, held and recovered
     #[arg(
         long = "status",
         value_name = "STATUS",
@@ -407,15 +432,16 @@ impl WorkFilterArgs {
     }
 }
 
-/// Returns the judge for a filter. Filtering by verdict fails if the configuration file is
+/// Returns the judge for a filter. Filtering by cause or verdict fails if the configuration file is
 /// unreadable, because it may contain rules.
-pub fn judge_for(verdicts: &[Verdict], settings: &Settings) -> Result<Arc<Judge>> {
-    let judge = match verdicts {
-        [] => settings.judge.or_default(),
-        _ => settings
+pub fn judge_for(classes: &ClassFilter, settings: &Settings) -> Result<Arc<Judge>> {
+    let judge = if classes.is_empty() {
+        settings.judge.or_default()
+    } else {
+        settings
             .judge
             .require("how to classify errors")
-            .map_err(|error| error.hint("or run the command without `--verdict`"))?,
+            .map_err(|error| error.hint("or run the command without `--cause` and `--verdict`"))?
     };
     Ok(Arc::clone(judge))
 }

@@ -1,6 +1,7 @@
 //! Flags shared by several commands: ids, filters, times, and the reason for a change.
 
 pub mod at_least;
+pub mod classes;
 pub mod filters;
 pub mod global;
 pub mod ids;

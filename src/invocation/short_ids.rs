@@ -12,6 +12,7 @@ use super::shell::split_words;
 use super::suggest::program_name;
 use super::{Flag, Invocation, TypedCommand};
 use crate::base::ids::{IdSpace, ShortId};
+use crate::domain::signature::{ErrorGroupKey, GroupSelector};
 
 /// The ids that are printed in their short form. The default abbreviates nothing.
 #[derive(Clone, Debug, Default)]
@@ -28,6 +29,19 @@ impl IdAbbreviations {
         Self {
             is_enabled: true,
             ..Self::default()
+        }
+    }
+
+    pub fn is_enabled(&self) -> bool {
+        self.is_enabled
+    }
+
+    /// The form in which a group of errors is printed.
+    pub fn group(&self, key: ErrorGroupKey) -> GroupSelector {
+        if self.is_enabled {
+            GroupSelector::short(key)
+        } else {
+            GroupSelector::Whole(key)
         }
     }
 

@@ -2,7 +2,7 @@
 
 use crate::domain::alert::{AlertCause, CauseSearch};
 use crate::domain::cause::{CountsByValue, FailedMessages, FailureCause};
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::ErrorCause;
 use crate::domain::redact::Redactor;
 use crate::domain::signature::normalize_error;
 use crate::error::Result;
@@ -58,20 +58,27 @@ struct CauseDescriber<'d> {
 
 impl CauseDescriber<'_> {
     fn describe(&self, cause: &FailureCause) -> AlertCause {
-        let verdicts = cause.verdicts.most_frequent_first();
-        let verdict = verdicts.first().map(|(verdict, _)| *verdict);
-        let (advice, verb) = self.choose_remedy(verdict);
+        let classes = cause.classes.most_frequent_first();
+        let main_class = classes.first().map(|(class, _)| *class);
+        let main_cause = main_class.map(|class| class.cause);
+        let (advice, verb) = self.choose_remedy(main_cause);
 
         let mut advice = advice.to_owned();
         let mut selection = format!(
-            "{} --signature {}",
+            "{} --group {}",
             self.search.messages.filter_flags(),
             cause.key
         );
-        if let [(verdict, count), _, ..] = verdicts[..] {
+        let (alike, others): (Vec<_>, Vec<_>) = classes
+            .into_iter()
+            .partition(|(class, _)| Some(class.cause) == main_cause);
+        if let Some(main_cause) = main_cause
+            && !others.is_empty()
+        {
+            let count: i64 = alike.iter().map(|(_, count)| count).sum();
             let total = cause.count;
-            advice = format!("Verdicts are mixed, so this is for {count} of {total}. {advice}");
-            selection += &format!(" --verdict {verdict}");
+            advice = format!("The causes are mixed, so this is for {count} of {total}. {advice}");
+            selection += &format!(" --cause {main_cause}");
         }
 
         let mut message_types = CountsByValue::default();
@@ -85,7 +92,7 @@ impl CauseDescriber<'_> {
             is_new: false,
             count: cause.count,
             error: normalize_error(&self.redactor.redact_text(example)),
-            verdict,
+            verdict: main_class.map(|class| class.verdict),
             message_types: message_types.most_frequent_first(),
             tenants: cause.tenants.most_frequent_first(),
             advice,
@@ -96,16 +103,16 @@ impl CauseDescriber<'_> {
         }
     }
 
-    /// Returns what to do about a verdict, and the command that does it.
-    fn choose_remedy(&self, verdict: Option<Verdict>) -> (&'static str, &'static str) {
-        match (self.search.messages, verdict) {
-            (FailedMessages::DeadLetters { .. }, verdict) => remedy_for_dead_letters(verdict),
+    /// Returns what to do about a cause, and the command that does it.
+    fn choose_remedy(&self, cause: Option<ErrorCause>) -> (&'static str, &'static str) {
+        match (self.search.messages, cause) {
+            (FailedMessages::DeadLetters { .. }, cause) => remedy_for_dead_letters(cause),
             (FailedMessages::PoisonCandidates { .. }, _) if self.has_dead_letters => (
                 "Moving them to the dead letters unblocks their streams. They stay on hold until \
                  you replay them:",
                 "promote",
             ),
-            (FailedMessages::PoisonCandidates { .. }, Some(Verdict::Retry)) => (
+            (FailedMessages::PoisonCandidates { .. }, Some(ErrorCause::Transient)) => (
                 "The error is transient. Once it has passed, retry them:",
                 "retry",
             ),
@@ -117,13 +124,13 @@ impl CauseDescriber<'_> {
     }
 }
 
-fn remedy_for_dead_letters(verdict: Option<Verdict>) -> (&'static str, &'static str) {
-    let advice = match verdict {
-        Some(Verdict::Retry) => "The error is transient. Once it has passed, replay them:",
-        Some(Verdict::Quarantine) => "The code or the data needs a fix. After that, replay them:",
-        Some(Verdict::Probe) => "They may have taken effect. If they haven't, replay them:",
-        Some(Verdict::Page) | None => "Find and fix the cause. After that, replay them:",
-        Some(Verdict::Compensate) => {
+fn remedy_for_dead_letters(cause: Option<ErrorCause>) -> (&'static str, &'static str) {
+    let advice = match cause {
+        Some(ErrorCause::Transient) => "The error is transient. Once it has passed, replay them:",
+        Some(ErrorCause::NeedsAFix) => "The code or the data needs a fix. After that, replay them:",
+        Some(ErrorCause::CheckFirst) => "They may have taken effect. If they haven't, replay them:",
+        Some(ErrorCause::Unknown) | None => "Find and fix the cause. After that, replay them:",
+        Some(ErrorCause::Rejected) => {
             let advice = "The other side rejected them. If that is final, give them up:";
             return (advice, "dlq give-up");
         }

@@ -7,6 +7,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use crate::base::ids::{MalformedId, ShortId};
 use crate::error::Error;
+use crate::flags::classes::correct_mix_up;
 use crate::flags::ids::unresolved_short_id_error;
 use crate::invocation::suggest::{self, command, quote};
 
@@ -93,6 +94,9 @@ fn explain_invalid_value(error: &clap::Error) -> Option<Error> {
     } else {
         Error::usage(format!("{flag} cannot be '{value}'"))
     };
+    if let Some(hint) = correct_mix_up(&flag, &value) {
+        return Some(explained.hint(hint));
+    }
     if let Some(hint) = did_you_mean(error, ContextKind::SuggestedValue) {
         explained = explained.hint(hint);
     }

@@ -23,15 +23,14 @@ pub(super) fn draw(rows: &[ClassificationRow], layout: &Layout) -> Screen {
             continue;
         };
 
-        let shown = judgement.shown_verdict();
-        let cause = format!("{} (--verdict {})", shown.cause(), judgement.verdict);
+        let cause = judgement.cause();
         let reasons = [
-            ("Cause", Some(Text::from(cause))),
+            ("Cause", Some(Text::from(cause.label()))),
             ("Evidence", Some(Text::data(&judgement.why))),
             ("Rule", Some(Text::data(describe_rule(row, judgement)))),
         ];
 
-        screen.heading(shown.advice());
+        screen.heading(cause.advice());
         screen.gap().indented(|body| {
             body.append(error_excerpt::draw(row.error.as_deref()))
                 .gap()

@@ -96,7 +96,7 @@ impl DeadLetterGroupBy {
             Self::Type => Some("--type"),
             Self::Status => Some("--status"),
             Self::Generation => Some("--generation"),
-            Self::Signature => Some("--signature"),
+            Self::Signature => Some("--group"),
             Self::Stream => Some("--stream"),
             Self::Tenant => Some("--where scope.t="),
             Self::Age => None,

@@ -389,7 +389,7 @@ async fn add_replay_outlooks(
         dead_letters.extend(ids.map(|id| (service.clone(), id)));
     }
 
-    let outlooks = predict_replays(&mut context.store, &context.settings, &dead_letters).await?;
+    let outlooks = predict_replays(context, &dead_letters).await?;
     for group in results.iter_mut().flat_map(|results| &mut results.groups) {
         group.set_replay_outlooks(&outlooks);
     }

@@ -155,7 +155,7 @@ async fn advise_replay(
     };
 
     let letters = [(service.to_owned(), id)];
-    let mut outlooks = predict_replays(&mut context.store, &context.settings, &letters).await?;
+    let mut outlooks = predict_replays(context, &letters).await?;
     let Some(outlook) = outlooks.remove(&id) else {
         return Ok(ReplayAdvice::default());
     };

@@ -88,7 +88,7 @@ impl PoisonGroupBy {
             Self::Type => Some("--type"),
             Self::Destination => Some("--destination"),
             Self::Table => Some("--table"),
-            Self::Signature => Some("--signature"),
+            Self::Signature => Some("--group"),
             Self::Tenant => Some("--where scope.t="),
             Self::Age => None,
         }

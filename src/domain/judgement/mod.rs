@@ -4,6 +4,7 @@
 //! unknown deadline, breaker state or error count never decides anything.
 
 mod case;
+mod cause;
 mod configured;
 mod phrases;
 mod prospects;
@@ -18,6 +19,7 @@ use clap::ValueEnum;
 use serde::{Serialize, Serializer};
 
 pub use self::case::{CircuitBreaker, FailureCase};
+pub use self::cause::{ClassFilter, ErrorCause, ErrorClass};
 pub use self::configured::{ConfiguredRule, ErrorPattern, ExceptionName, StatusCondition};
 pub use self::prospects::VerdictProspects;
 pub use self::rules::BUILT_IN_RULES;
@@ -45,30 +47,6 @@ pub enum Verdict {
 impl Verdict {
     pub fn name(self) -> &'static str {
         self.into()
-    }
-
-    /// What people are told about the cause of the error.
-    pub fn cause(self) -> &'static str {
-        match self {
-            Self::Retry => "transient",
-            Self::Compensate => "rejected",
-            Self::Quarantine => "needs a fix",
-            Self::Probe => "check first",
-            Self::Page => "unknown",
-        }
-    }
-
-    /// Says what the cause means for running the message again.
-    pub fn advice(self) -> &'static str {
-        match self {
-            Self::Retry => "The error looks transient, so another attempt may succeed.",
-            Self::Compensate => "The request was rejected, so another attempt would fail again.",
-            Self::Quarantine => "The error needs a fix, or another attempt would fail again.",
-            Self::Probe => {
-                "The step may have taken effect. Check the other system before another attempt."
-            }
-            Self::Page => "The cause is unknown. Read the error before another attempt.",
-        }
     }
 }
 
@@ -144,13 +122,18 @@ pub struct Judgement {
 }
 
 impl Judgement {
-    /// The verdict whose [cause](Verdict::cause) and advice people see. `page` is released for two
-    /// things: an unknown error, and one that a rule knows to need a fix.
-    pub fn shown_verdict(&self) -> Verdict {
+    pub fn cause(&self) -> ErrorCause {
         if self.verdict == Verdict::Page && self.rule != rules::LAST_RULE {
-            Verdict::Quarantine
+            ErrorCause::NeedsAFix
         } else {
-            self.verdict
+            self.verdict.into()
+        }
+    }
+
+    pub fn class(&self) -> ErrorClass {
+        ErrorClass {
+            verdict: self.verdict,
+            cause: self.cause(),
         }
     }
 }

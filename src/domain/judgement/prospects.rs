@@ -1,25 +1,24 @@
 //! Predicts the verdicts for a group of rows from one representative case, so that counts and
 //! filters need not judge every row.
 
-use super::{FailureCase, Judge, Verdict};
+use super::{ErrorClass, FailureCase, Judge};
 use crate::domain::signature::ErrorSignature;
 
 /// The verdict on a representative case, and the other verdicts that individual rows may get.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct VerdictProspects {
     pub signature: Option<ErrorSignature>,
-    pub verdict: Option<Verdict>,
+    pub class: Option<ErrorClass>,
     /// The verdict on an at-most-once message.
-    pub if_at_most_once: Option<Verdict>,
+    pub if_at_most_once: Option<ErrorClass>,
     /// The number of additional repeats of the error that changes the verdict, and the verdict
     /// after them.
-    pub if_repeated: Option<(i64, Option<Verdict>)>,
+    pub if_repeated: Option<(i64, Option<ErrorClass>)>,
 }
 
 impl Judge {
     pub fn prospects(&self, case: &FailureCase<'_>) -> VerdictProspects {
-        let verdict_for =
-            |case: &FailureCase<'_>| self.judge(case).map(|judgement| judgement.verdict);
+        let class_of = |case: &FailureCase<'_>| self.judge(case).map(|judgement| judgement.class());
         let at_most_once = FailureCase {
             is_at_most_once: true,
             ..case.clone()
@@ -27,11 +26,11 @@ impl Judge {
 
         VerdictProspects {
             signature: case.signature,
-            verdict: verdict_for(case),
-            if_at_most_once: verdict_for(&at_most_once),
+            class: class_of(case),
+            if_at_most_once: class_of(&at_most_once),
             if_repeated: self
                 .repeats_to_change_verdict(case)
-                .map(|repeats| (repeats, verdict_for(&case.with_more_repeats(repeats)))),
+                .map(|repeats| (repeats, class_of(&case.with_more_repeats(repeats)))),
         }
     }
 

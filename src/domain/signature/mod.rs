@@ -5,6 +5,7 @@
 //! tests pin the values.
 
 mod dates_and_pods;
+mod group_selector;
 mod identifiers;
 mod json_answer;
 mod pattern;
@@ -21,6 +22,7 @@ use std::str::FromStr;
 use serde::{Serialize, Serializer};
 use sha2::{Digest, Sha256};
 
+pub use self::group_selector::GroupSelector;
 use self::pattern::MaskedChain;
 pub use self::template::{ErrorTemplateCache, SignatureCache};
 use super::error_text::{ErrorText, mention_other_errors};
@@ -91,7 +93,7 @@ fn compute(error: &ErrorText<'_>, rules: SignatureRules) -> Option<ErrorSignatur
     (!is_blank).then(|| ErrorSignature::hash(VERSION, &lines))
 }
 
-/// Lists the values of `--signature` that select an error: its group in this version, and in
+/// Lists the keys that select an error: its group in this version, and in
 /// earlier releases.
 pub fn group_keys(text: Option<&str>) -> [ErrorGroupKey; 3] {
     [signature, version_2_signature, version_1::signature]

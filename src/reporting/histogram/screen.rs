@@ -82,7 +82,7 @@ impl HistogramKey {
             }
             Self::MessageType => MESSAGE.with_cell(|bar| key_cell(bar, "(none)")),
             Self::Queue => Column::titled("Queue").with_cell(|bar| queue_cell(bar)),
-            // `--signature` accepts `none`.
+            // `--group` accepts `none`.
             Self::Signature => Column::titled("Group").with_cell(|bar| key_cell(bar, "none")),
             Self::Stream => Column::titled("Stream")
                 .short_ids(IdSpace::DeadLetters)

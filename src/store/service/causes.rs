@@ -92,8 +92,8 @@ pub async fn find(
     if let CauseDetail::Full(judge) = detail {
         let mut verdicts = count_verdicts(tx, messages, judge).await?;
         for cause in &mut causes {
-            for (verdict, count) in verdicts.remove(&cause.key.0).unwrap_or_default() {
-                cause.verdicts.add(Some(verdict), count);
+            for (class, count) in verdicts.remove(&cause.key.0).unwrap_or_default() {
+                cause.classes.add(Some(class), count);
             }
         }
     }
@@ -162,7 +162,7 @@ impl CauseRow {
             example: self.error.clone(),
             message_types: CountsByValue::default(),
             tenants: CountsByValue::default(),
-            verdicts: CountsByValue::default(),
+            classes: CountsByValue::default(),
         }
     }
 }

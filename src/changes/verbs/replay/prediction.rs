@@ -12,8 +12,8 @@ use crate::base::sentences::Sentences;
 use crate::changes::{ItemBatch, Verb};
 use crate::domain::change::PlannedItem;
 use crate::error::{ExitStatus, Result};
-use crate::settings::Settings;
-use crate::store::{ReadTx, Store};
+use crate::session::context::Context;
+use crate::store::ReadTx;
 
 /// The timeout of each statement. It is short, because read-only commands must answer at once.
 const STATEMENT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -113,8 +113,7 @@ impl ReplayOutlook {
 /// The dead letters of a service are left out if the role lacks privileges, the schema is too old,
 /// the configuration is unreadable, or the check times out.
 pub async fn predict_replays(
-    store: &mut Store,
-    settings: &Settings,
+    context: &mut Context<'_>,
     dead_letter_ids: &[(String, Uuid)],
 ) -> Result<BTreeMap<Uuid, ReplayOutlook>> {
     let mut ids_by_service: BTreeMap<&str, Vec<Uuid>> = BTreeMap::new();
@@ -126,7 +125,7 @@ pub async fn predict_replays(
     for (service, dead_letter_ids) in ids_by_service {
         let plan_replay = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(STATEMENT_TIMEOUT).await?;
-            let verb = ReplayVerb::new(ReplayOptions::default(), settings)?;
+            let verb = ReplayVerb::new(ReplayOptions::default(), &context.settings)?;
             let planned = verb.plan(tx, ItemBatch::from_ids(&dead_letter_ids)).await?;
 
             let predict = |item: &PlannedItem<ReplayItem>| {
@@ -137,7 +136,7 @@ pub async fn predict_replays(
             Ok(Vec::from_iter(planned.iter().map(predict)))
         };
 
-        match store.read_service(service, plan_replay).await {
+        match context.store.read_service(service, plan_replay).await {
             Ok(predicted) => outlooks.extend(predicted),
             Err(error) if prevents_prediction(error.status()) => {}
             Err(error) => return Err(error),

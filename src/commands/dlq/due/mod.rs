@@ -192,7 +192,7 @@ impl listing::PagedList for DueListing {
         let (positions, rows): (Vec<DuePosition>, Vec<DecodedRow<DeadLetter>>) =
             listed.into_iter().unzip();
 
-        let needs_verdicts = !self.filter.messages.verdicts.is_empty();
+        let needs_verdicts = !self.filter.messages.classes.is_empty();
         let judgements =
             judge_dead_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
         let rows = rows.into_iter().zip(judgements).map(|(row, judgement)| {

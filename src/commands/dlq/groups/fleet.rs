@@ -18,8 +18,7 @@ use crate::reporting::columns::{ERROR, TO_DECIDE, decision_count_cell};
 use crate::reporting::error_cells::group_error_cell;
 use crate::reporting::partial_reads;
 use crate::session::fleet::{self, Fleet, FleetAnswer};
-use crate::store::service::dead_letters::groups::SignatureGroup;
-use crate::store::service::filters::verdict_filter::VerdictCounting;
+use crate::store::service::dead_letters::groups::{GroupDetails, SignatureGroup};
 
 /// The occurrences of one error across all services.
 pub struct FleetGroup {
@@ -46,9 +45,12 @@ impl DlqGroupsArgs {
 
             // An error that is rare in each service may be the most frequent of the fleet, so
             // `--limit` is applied after merging.
-            let counting = VerdictCounting::Skip;
+            let details = GroupDetails {
+                first_appearance: true,
+                ..GroupDetails::default()
+            };
             let groups_by_schema =
-                fetch_groups(context, &filter, i64::MAX, self.work, counting).await?;
+                fetch_groups(context, &filter, i64::MAX, self.work, details).await?;
             for note in filter.messages.local_time_notes() {
                 context.console.note(&note);
             }
@@ -85,14 +87,14 @@ impl DlqGroupsArgs {
             .first()
             .and_then(|group| group.largest_line().signature)
         {
-            let filter_flags = self.filter.format_flags(&["--signature"]);
+            let filter_flags = self.filter.format_flags(&["--group", "--signature"]);
             let steps = [
                 NextStep::new(
-                    &command!("dlq list{filter_flags} --signature {signature}"),
+                    &command!("dlq list{filter_flags} --group {signature}"),
                     "list the first group",
                 ),
                 NextStep::new(
-                    &command!("replay{filter_flags} --signature {signature} --dry-run"),
+                    &command!("replay{filter_flags} --group {signature} --dry-run"),
                     "see what a replay of that group would do",
                 ),
             ];
@@ -222,7 +224,7 @@ pub static KIND: ReportKind<FleetGroup> = ReportKind {
     columns: &[
         Column::new(
             "signature",
-            "error signature, for use with `--signature`; null if there is no usable error text",
+            "error signature, for use with `--group`; null if there is no usable error text",
         )
         .with_cell(|group| group.signature().into()),
         Column::new("count", "number of dead letters that match the filter")

@@ -1,6 +1,7 @@
 //! `whizbang dlq groups`: groups dead letters by error signature.
 
 pub mod fleet;
+mod kind;
 mod suggestions;
 pub mod table;
 
@@ -10,17 +11,19 @@ use std::collections::BTreeMap;
 use clap::Args;
 use serde_json::json;
 
-use self::table::{TABLE, describe_mixed_groups};
+pub use self::kind::KIND;
+use self::suggestions::GroupAdvisor;
+use self::table::{TableStyle, describe_mixed_groups};
 use super::totals::{self, DecisionCounts};
-use crate::domain::error_text::headline;
+use crate::base::sentences::list_in_prose;
+use crate::base::text::counted;
+use crate::domain::dead_letter_state::DeadLetterTotals;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::signature::{ErrorSignature, signature};
+use crate::domain::status::RecoveryStatus;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
-use crate::output::format::{
-    Cell, Column, ColumnLookup, Format, InService, ReportKind, ReportShape, Summary,
-};
-use crate::reporting::error_cells::group_error_cell;
+use crate::output::format::{Cell, ColumnLookup, Format, InService, Layout, Summary};
 use crate::reporting::histogram::GroupLimitArgs;
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -57,89 +60,198 @@ struct ServiceGroups {
     work: Option<FailedByError>,
 }
 
+/// The lines of the report, with the totals of all groups.
+#[derive(Default)]
+struct GroupList {
+    rows: Vec<InService<ErrorLine>>,
+    /// The number of groups, including those beyond the limit.
+    group_count: i64,
+    dead_letter_count: i64,
+}
+
 impl DlqGroupsArgs {
-    /// Groups dead letters by error signature, including recovered ones unless the filter excludes
-    /// them.
+    /// Groups dead letters by error signature.
+    ///
+    /// The screen has only those that need a decision, unless there are none or `--status` is
+    /// given. All other formats include closed ones too.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let limit = self.groups.limit;
-        let layout = context.console.layout();
-        let is_human_readable = layout.is_human_readable();
-        let counting = if layout.select_columns(&KIND)?.needs(ColumnLookup::Verdict) {
-            VerdictCounting::Exact
-        } else if matches!(layout.format, Format::Table | Format::Markdown) {
-            // People only need to know which causes a group has.
-            VerdictCounting::Sample
-        } else {
-            VerdictCounting::Skip
-        };
-
+        self.filter.messages.warn_about_mistakes(context.console);
+        let details = choose_details(context.console.layout())?;
         let filter = self.filter.clone().into_filter(&context.settings)?;
-        let groups_by_schema =
-            fetch_groups(context, &filter, limit.into(), self.work, counting).await?;
+
+        let mut list = GroupList::default();
+        if context.console.layout().shows_screen() && filter.statuses.is_empty() && !self.work {
+            let to_decide = DeadLetterFilter {
+                statuses: vec![RecoveryStatus::NEEDS_DECISION],
+                ..filter.clone()
+            };
+            list = self.fetch_list(context, &to_decide, details).await?;
+        }
+        let is_narrowed = !list.rows.is_empty();
+        if !is_narrowed {
+            list = self.fetch_list(context, &filter, details).await?;
+        }
+
         context.update_layout();
-
-        let first_nonempty = groups_by_schema
-            .iter()
-            .find(|(_, service_groups)| !service_groups.dead_letters.groups.is_empty());
-        let steps = match first_nonempty {
-            Some((schema, service_groups)) if is_human_readable => {
-                suggestions::for_groups(
-                    context,
-                    schema,
-                    &self.filter,
-                    &service_groups.dead_letters.groups,
-                )
-                .await
-            }
-            _ => Vec::new(),
+        TableStyle::choose(context.console.layout(), &list.rows).apply(&mut list.rows);
+        let (status, totals) = if is_narrowed {
+            list.print_decisions(context, &filter).await?
+        } else {
+            (list.print_all(context, &filter).await?, None)
         };
-        let total: i64 = groups_by_schema
-            .values()
-            .map(|service_groups| service_groups.dead_letters.total)
-            .sum();
+        list.print_notes(context, &filter);
 
-        let mut group_count = 0;
-        let mut shown_count = 0;
-        let mut rows = Vec::new();
-        for (schema, service_groups) in groups_by_schema {
-            let ErrorLines {
-                mut lines,
-                total_groups,
-            } = service_groups.into_lines();
-            group_count += total_groups;
-            lines.truncate(limit as usize);
-            shown_count += i64::try_from(lines.len()).unwrap_or(i64::MAX);
-            rows.extend(lines.into_iter().map(|line| InService::new(&schema, line)));
+        if context.console.layout().is_human_readable() {
+            let advisor = GroupAdvisor::new(&list.rows, &self.filter, totals);
+            let steps = advisor.suggest(context).await;
+            context.console.suggest(steps);
         }
-
-        let summary = Summary::from_iter([
-            ("groups".to_owned(), json!(group_count)),
-            ("total".to_owned(), json!(total)),
-        ]);
-        let status = context.emit(&KIND, &rows, &summary)?;
-
-        let needs_decision = rows.iter().map(|line| line.needs_decision()).sum();
-        let known = (total > 0 && shown_count == group_count).then_some(DecisionCounts {
-            total,
-            needs_decision,
-        });
-        totals::print(context, &filter, known).await?;
-
-        if shown_count < group_count {
-            context
-                .console
-                .note_omitted_groups((group_count - shown_count).unsigned_abs());
-        }
-        if is_human_readable && let Some(warning) = describe_mixed_groups(&rows) {
-            context.console.warn(&warning);
-        }
-        for note in filter.messages.local_time_notes() {
-            context.console.note(&note);
-        }
-
-        context.console.suggest(steps);
         Ok(status)
     }
+
+    async fn fetch_list(
+        &self,
+        context: &mut Context<'_>,
+        filter: &DeadLetterFilter,
+        details: GroupDetails,
+    ) -> Result<GroupList> {
+        let limit = self.groups.limit;
+        let by_schema = fetch_groups(context, filter, limit.into(), self.work, details).await?;
+
+        let mut list = GroupList::default();
+        for (schema, service_groups) in by_schema {
+            list.dead_letter_count += service_groups.dead_letters.total;
+            let ErrorLines {
+                lines,
+                total_groups,
+            } = service_groups.into_lines();
+            list.group_count += total_groups;
+
+            let lines = lines.into_iter().take(limit as usize);
+            list.rows
+                .extend(lines.map(|line| InService::new(&schema, line)));
+        }
+        Ok(list)
+    }
+}
+
+fn choose_details(layout: &Layout) -> Result<GroupDetails> {
+    let for_people = matches!(layout.format, Format::Table | Format::Markdown);
+    let needs_verdicts = layout.select_columns(&KIND)?.needs(ColumnLookup::Verdict);
+
+    Ok(GroupDetails {
+        verdicts: if for_people || needs_verdicts {
+            VerdictCounting::Exact
+        } else {
+            VerdictCounting::Skip
+        },
+        first_appearance: true,
+        for_people: for_people && layout.columns.is_none(),
+    })
+}
+
+impl GroupList {
+    fn omitted_count(&self) -> u64 {
+        self.group_count.unsigned_abs() - self.rows.len() as u64
+    }
+
+    fn emit(&self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        let summary = Summary::from_iter([
+            ("groups".to_owned(), json!(self.group_count)),
+            ("total".to_owned(), json!(self.dead_letter_count)),
+        ]);
+        context.emit(&KIND, &self.rows, &summary)
+    }
+
+    /// Prints groups of dead letters in any state.
+    async fn print_all(
+        &self,
+        context: &mut Context<'_>,
+        filter: &DeadLetterFilter,
+    ) -> Result<ExitStatus> {
+        let status = self.emit(context)?;
+
+        let known = DecisionCounts {
+            total: self.dead_letter_count,
+            needs_decision: self.rows.iter().map(|line| line.needs_decision()).sum(),
+        };
+        let is_known = known.total > 0 && self.omitted_count() == 0;
+        totals::print(context, filter, is_known.then_some(known)).await?;
+        Ok(status)
+    }
+
+    /// Prints the groups of the dead letters that need a decision, and counts the others that match
+    /// `filter`.
+    async fn print_decisions(
+        &self,
+        context: &mut Context<'_>,
+        filter: &DeadLetterFilter,
+    ) -> Result<(ExitStatus, Option<DeadLetterTotals>)> {
+        let totals = totals::count_if_cheap(&mut context.store, filter).await?;
+
+        let at_least = if context.store.omissions().is_empty() {
+            ""
+        } else {
+            "At least "
+        };
+        let letters = counted(
+            self.dead_letter_count,
+            "dead letter needs",
+            "dead letters need",
+        );
+        context.console.note(&match self.group_count {
+            1 => format!("{at_least}{letters} a decision."),
+            count => format!("{at_least}{letters} a decision, with {count} different errors."),
+        });
+
+        let status = self.emit(context)?;
+        if let Some(note) = describe_others(totals) {
+            context.console.note(&note);
+        }
+        Ok((status, totals))
+    }
+
+    fn print_notes(&self, context: &mut Context<'_>, filter: &DeadLetterFilter) {
+        let console = &mut *context.console;
+        if self.omitted_count() > 0 {
+            console.note_omitted_groups(self.omitted_count());
+        }
+        if console.layout().is_human_readable()
+            && let Some(warning) = describe_mixed_groups(&self.rows)
+        {
+            console.warn(&warning);
+        }
+
+        if self.rows.is_empty()
+            && let Some(note) = filter.messages.note_when_nothing_found()
+        {
+            console.note(note);
+        }
+        for note in filter.messages.local_time_notes() {
+            console.note(&note);
+        }
+    }
+}
+
+/// Describes the dead letters that need no decision. `totals` is `None` if they weren't counted.
+fn describe_others(totals: Option<DeadLetterTotals>) -> Option<String> {
+    let Some(totals) = totals else {
+        return Some("--wide also lists the groups that need no decision.".to_owned());
+    };
+
+    let parts = [
+        (totals.will_be_retried, "will be retried", "will be retried"),
+        (totals.on_hold, "is on hold", "are on hold"),
+        (totals.closed, "is closed", "are closed"),
+    ];
+    let parts: Vec<String> = parts
+        .into_iter()
+        .filter(|(count, ..)| *count > 0)
+        .map(|(count, one, many)| counted(count, one, many))
+        .collect();
+
+    let parts = (!parts.is_empty()).then(|| list_in_prose(&parts))?;
+    Some(format!("Another {parts}. --wide includes those."))
 }
 
 /// Fetches the error groups, keyed by the schema that holds the dead letters.
@@ -148,7 +260,7 @@ async fn fetch_groups(
     filter: &DeadLetterFilter,
     limit: i64,
     with_work: bool,
-    counting: VerdictCounting,
+    details: GroupDetails,
 ) -> Result<BTreeMap<String, ServiceGroups>> {
     if with_work && !(filter.statuses.is_empty() && filter.generations.is_empty()) {
         return Err(Error::usage(
@@ -164,10 +276,6 @@ async fn fetch_groups(
         .read_each(async |tx| {
             let schema = tx.capabilities().dead_letter_schema().to_owned();
             if !groups_by_schema.contains_key(&schema) {
-                let details = GroupDetails {
-                    verdicts: counting,
-                    first_appearance: true,
-                };
                 let dead_letters = groups::group_by_signature(tx, filter, limit, details).await?;
                 let work = with_work.then(FailedByError::new);
                 groups_by_schema.insert(schema.clone(), ServiceGroups { dead_letters, work });
@@ -251,6 +359,7 @@ impl ServiceGroups {
                 error: group.error.clone(),
                 dead_letters: Some(group),
                 work_rows: counts_work.then_some(failed_count),
+                style: TableStyle::default(),
             });
         }
 
@@ -270,6 +379,7 @@ impl ServiceGroups {
             error: failed.error,
             dead_letters: None,
             work_rows: Some(failed.count),
+            style: TableStyle::default(),
         }));
 
         ErrorLines {
@@ -286,6 +396,7 @@ pub struct ErrorLine {
     /// `None` if only work rows have the error.
     dead_letters: Option<SignatureGroup>,
     work_rows: Option<i64>,
+    style: TableStyle,
 }
 
 impl ErrorLine {
@@ -303,7 +414,7 @@ impl ErrorLine {
         self.dead_letters.as_ref().map_or(0, |group| group.streams)
     }
 
-    /// A table shows a missing signature as `none`, which `--signature` accepts.
+    /// A table shows a missing signature as `none`, which `--group` accepts.
     fn signature_cell(&self) -> Cell {
         match self.signature {
             Some(signature) => signature.to_string().into(),
@@ -319,112 +430,3 @@ impl ErrorLine {
         self.dead_letters.as_ref().map(field).into()
     }
 }
-
-/// Formats a group's verdicts, as in `quarantine` or `quarantine 12, retry 2`.
-fn format_verdicts(group: &SignatureGroup) -> Option<String> {
-    match group.verdicts.as_slice() {
-        [] => None,
-        [(verdict, _)] => Some(verdict.to_string()),
-        several => {
-            let parts: Vec<String> = several
-                .iter()
-                .map(|(verdict, count)| format!("{verdict} {count}"))
-                .collect();
-            Some(parts.join(", "))
-        }
-    }
-}
-
-/// Returns whether the error first appeared in the latest generation, if that is known.
-fn is_new(group: &SignatureGroup) -> Option<bool> {
-    group.new_in.is_some().then_some(group.is_new)
-}
-
-fn sample_error(group: &SignatureGroup) -> Option<&str> {
-    group.error.as_deref()?.lines().next()
-}
-
-pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
-    name: "dead-letter-groups",
-    version: 1,
-    doc: "Dead letters that share one error",
-    columns: &[
-        InService::SERVICE,
-        Column::new(
-            "signature",
-            "error signature, for use with `--signature`; null if there is no usable error text \
-             (match these with `--signature none`)",
-        )
-        .with_cell(|line| line.signature_cell()),
-        Column::new("count", "number of dead letters that match the filter")
-            .align_right()
-            .with_cell(|line| line.count().into()),
-        Column::new(
-            "work_rows",
-            "number of failed work rows with this error (requires --work)",
-        )
-        .align_right()
-        .with_cell(|line| line.work_rows.into()),
-        Column::new("streams", "number of streams affected")
-            .align_right()
-            .with_cell(|line| line.streams().into()),
-        Column::new("first_seen", "when the first one was dead-lettered")
-            .with_cell(|line| line.dead_letters_cell(|group| group.oldest)),
-        Column::new("last_seen", "when the last one was dead-lettered")
-            .with_cell(|line| line.dead_letters_cell(|group| group.newest)),
-        Column::new(
-            "new",
-            "whether the error first appeared in the latest generation",
-        )
-        .with_cell(|line| line.dead_letters_cell(is_new)),
-        Column::new(
-            "new_in",
-            "generation in which the error first appeared, across all remaining dead letters \
-             regardless of the filter",
-        )
-        .with_cell(|line| line.dead_letters_cell(|group| group.new_in.clone())),
-        Column::new(
-            "error",
-            "error type and message, with everything masked that doesn't identify the cause",
-        )
-        .no_truncate()
-        .with_cell(|line| group_error_cell(line.error.as_deref())),
-        Column::new("sample_id", "ID of the newest dead letter")
-            .with_cell(|line| line.dead_letters_cell(|group| group.sample_id)),
-        Column::new("sample_error", "first line of that dead letter's error")
-            .with_cell(|line| line.dead_letters_cell(sample_error)),
-        Column::new(
-            "fingerprints",
-            "up to ten error fingerprints computed by the service",
-        )
-        .with_cell(|line| line.dead_letters_cell(|group| group.fingerprints.clone())),
-        Column::new(
-            "verdict",
-            "recommended action, as explained by `classify`; mixed verdicts are listed with \
-             counts, such as `quarantine 12, retry 2`",
-        )
-        .requires_lookup(ColumnLookup::Verdict)
-        .with_cell(|line| line.dead_letters_cell(format_verdicts)),
-        Column::new(
-            "needs_you",
-            "number of dead letters that are waiting for an operator's decision because the \
-             service won't recover them automatically",
-        )
-        .align_right()
-        .with_cell(|line| line.dead_letters_cell(|group| group.needs_decision)),
-        Column::new(
-            "headline",
-            "the exception and message that explain the newest error, with its real values",
-        )
-        .with_cell(|line| line.error.as_deref().map(headline).into()),
-    ],
-    id: "signature",
-    shape: ReportShape::Table(TABLE),
-    summary: &[
-        (
-            "groups",
-            "total number of groups, including those not shown",
-        ),
-        ("total", "total number of dead letters in all groups"),
-    ],
-};

@@ -1,184 +1,189 @@
-//! Suggests next steps after `dlq groups`. A change is suggested only if it would affect at least
-//! one dead letter.
+//! Suggests next steps after `dlq groups`: first the replay of everything that is safe, and then
+//! what to do with the largest group that remains.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
+use super::ErrorLine;
 use crate::base::ids::IdSpace;
-use crate::changes::verbs::replay::predict_replays;
-use crate::domain::filter::MessageFilter;
-use crate::domain::judgement::Verdict;
-use crate::domain::signature::ErrorGroupKey;
-use crate::error::Result;
-use crate::flags::filters::{DeadLetterFilterArgs, judge_for};
+use crate::changes::verbs::replay::{ReplayOutlook, predict_replays};
+use crate::domain::dead_letter_state::DeadLetterTotals;
+use crate::domain::judgement::ErrorCause;
+use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::{SuggestedCommand, command};
-use crate::output::format::NextStep;
-use crate::reporting::verdicts::judge_dead_letters;
+use crate::output::format::{InService, NextStep};
 use crate::session::context::Context;
-use crate::store::service::dead_letters;
-use crate::store::service::dead_letters::groups::SignatureGroup;
-use crate::store::{DecodedRow, ReadTx};
+use crate::store::service::dead_letters::groups::{MAX_NEWEST_IDS, SignatureGroup};
 
-/// The number of groups whose newest dead letter is checked for whether it can be replayed.
-const MAX_SAMPLES: usize = 20;
+type Step = (SuggestedCommand, String);
 
-/// The ids of the sampled dead letters, classified.
-#[derive(Default)]
-struct JudgedSamples {
-    /// Dead letters that a replay would accept.
-    replayable: BTreeSet<Uuid>,
-    /// Dead letters whose errors are transient.
-    transient: BTreeSet<Uuid>,
+/// Suggests steps for the groups of the first service that has any.
+pub(super) struct GroupAdvisor<'a> {
+    service: &'a str,
+    groups: Vec<(&'a ErrorLine, &'a SignatureGroup)>,
+    flags: &'a DeadLetterFilterArgs,
+    /// Whether a replay matches exactly the dead letters that the groups count.
+    is_count_exact: bool,
 }
 
-/// Suggests replaying the transient failures, and what to do with the first group that needs a
-/// decision, or else with the first group. Giving up comes last, so it appears only if no replay
-/// is possible.
-pub(super) async fn for_groups(
-    context: &mut Context<'_>,
-    service: &str,
-    flags: &DeadLetterFilterArgs,
-    groups: &[SignatureGroup],
-) -> Vec<NextStep> {
-    let Some(group) = groups
-        .iter()
-        .find(|group| group.needs_decision > 0)
-        .or(groups.first())
-    else {
-        return Vec::new();
-    };
+impl<'a> GroupAdvisor<'a> {
+    /// `totals` counts the matches in all states, if the groups have only those that need a
+    /// decision.
+    pub fn new(
+        rows: &'a [InService<ErrorLine>],
+        flags: &'a DeadLetterFilterArgs,
+        totals: Option<DeadLetterTotals>,
+    ) -> Self {
+        let first = rows.iter().find(|line| line.dead_letters.is_some());
+        let service = first.map_or("", |line| line.service.as_str());
+        let groups: Vec<_> = rows
+            .iter()
+            .filter(|line| line.service == service)
+            .filter_map(|line| Some((&line.row, line.dead_letters.as_ref()?)))
+            .collect();
 
-    let sample_ids: Vec<Uuid> = groups
-        .iter()
-        .take(MAX_SAMPLES)
-        .map(|group| group.sample_id)
-        .collect();
+        let listed_count: i64 = groups.iter().map(|(_, group)| group.count).sum();
+        let is_count_exact = totals.is_some_and(|totals| {
+            totals.needs_decision + totals.will_be_retried == listed_count.unsigned_abs()
+        });
 
-    // Suggestions are optional, so on error just omit the replay suggestion.
-    let JudgedSamples {
-        replayable,
-        transient,
-    } = judge_samples(context, service, &sample_ids)
-        .await
-        .unwrap_or_default();
-
-    context
-        .console
-        .abbreviate(IdSpace::DeadLetters, [group.sample_id]);
-    let key = ErrorGroupKey(group.signature);
-    let show = command!("dlq show {}", group.sample_id);
-    let mut steps = vec![(show, format!("look at the newest in group {key}"))];
-
-    if !replayable.is_disjoint(&transient) {
-        let other_flags = flags.format_flags(&["--verdict"]);
-        let replay = command!("replay --verdict retry{other_flags} --follow");
-        steps.insert(0, (replay, "replay the transient failures".to_owned()));
-    } else if replayable.contains(&group.sample_id) {
-        let other_flags = flags.format_flags(&["--signature"]);
-        let replay = command!("replay{other_flags} --signature {key}");
-        steps.push((replay, "replay that group after a fix".to_owned()));
-    }
-    if group.needs_decision > 0 {
-        steps.extend(decisions(group, flags));
-    }
-
-    steps
-        .into_iter()
-        .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose))
-        .collect()
-}
-
-/// The commands that put a group on hold or give it up, each with its purpose.
-fn decisions(
-    group: &SignatureGroup,
-    flags: &DeadLetterFilterArgs,
-) -> Vec<(SuggestedCommand, String)> {
-    // Giving up all of a mixed group could lose messages that a replay would deliver.
-    let (verdict_flag, replaced_flags, target): (_, &[&str], _) = match lasting_verdict(group) {
-        Some(verdict) => (
-            format!(" --verdict {verdict}"),
-            &["--signature", "--status", "--verdict"],
-            "part of that group",
-        ),
-        None => (String::new(), &["--signature", "--status"], "that group"),
-    };
-    let selection = format!(
-        "--status needs-decision{} --signature {}{verdict_flag}",
-        flags.format_flags(replaced_flags),
-        ErrorGroupKey(group.signature)
-    );
-
-    let hold = command!("dlq hold {selection}");
-    let mut steps = vec![(hold, format!("put {target} on hold"))];
-
-    let may_be_transient = matches!(group.verdicts[..], [] | [(Verdict::Retry, _)]);
-    if !may_be_transient {
-        let give_up = command!("dlq give-up {selection}");
-        steps.push((give_up, format!("give up {target}")));
-    }
-    steps
-}
-
-/// The most frequent verdict other than `retry`, if the group has several verdicts.
-fn lasting_verdict(group: &SignatureGroup) -> Option<Verdict> {
-    if group.verdicts.len() < 2 {
-        return None;
-    }
-
-    let mut verdicts = group.verdicts.iter().map(|(verdict, _)| *verdict);
-    verdicts.find(|verdict| *verdict != Verdict::Retry)
-}
-
-async fn judge_samples(
-    context: &mut Context<'_>,
-    service: &str,
-    ids: &[Uuid],
-) -> Result<JudgedSamples> {
-    let letters: Vec<_> = ids.iter().map(|id| (service.to_owned(), *id)).collect();
-    let replayable = predict_replays(&mut context.store, &context.settings, &letters)
-        .await?
-        .into_iter()
-        .filter(|(_, outlook)| outlook.is_replayable_in_bulk && !outlook.is_redundant)
-        .map(|(id, _)| id)
-        .collect();
-
-    let filter = MessageFilter {
-        judge: judge_for(&[], &context.settings)?,
-        ..MessageFilter::default()
-    };
-    let transient = context
-        .store
-        .read_service(service, async |tx| {
-            read_transient_ids(tx, ids, &filter).await
-        })
-        .await?;
-
-    Ok(JudgedSamples {
-        replayable,
-        transient,
-    })
-}
-
-async fn read_transient_ids(
-    tx: &mut ReadTx<'_>,
-    ids: &[Uuid],
-    filter: &MessageFilter,
-) -> Result<BTreeSet<Uuid>> {
-    let (ids, letters): (Vec<_>, Vec<_>) = dead_letters::resolve_ids(tx, ids)
-        .await?
-        .into_values()
-        .flat_map(|named| named.resolved)
-        .map(|found| (found.letter.dead_letter_id, DecodedRow::Read(found.letter)))
-        .unzip();
-    let needs_verdicts = true;
-    let judgements = judge_dead_letters(tx, filter, needs_verdicts, &letters).await?;
-
-    let mut transient = BTreeSet::new();
-    for (id, judgement) in ids.into_iter().zip(judgements) {
-        if judgement.is_some_and(|judgement| judgement.verdict == Verdict::Retry) {
-            transient.insert(id);
+        Self {
+            service,
+            groups,
+            flags,
+            is_count_exact,
         }
     }
-    Ok(transient)
+
+    pub async fn suggest(&self, context: &mut Context<'_>) -> Vec<NextStep> {
+        let lasting = self.groups.iter().find_map(|&(line, group)| {
+            let mut causes = group.causes().into_iter();
+            let cause = causes.find(|(cause, _)| *cause != ErrorCause::Transient)?;
+            (group.needs_decision > 0).then_some((line, group, cause))
+        });
+        let subject = lasting.map(|(line, group, _)| (line, group));
+        let Some((line, group)) = subject.or(self.groups.first().copied()) else {
+            return Vec::new();
+        };
+
+        context
+            .console
+            .abbreviate(IdSpace::DeadLetters, [group.sample_id]);
+        let show = (
+            command!("dlq show {}", group.sample_id),
+            format!("look at the newest in group {}", line.selector()),
+        );
+
+        let replay = self.replay_transient(context).await;
+        let decision = lasting.map(|(line, group, cause)| self.decide(line, group, cause));
+        let steps = match lasting {
+            // Nobody can decide about these without reading the error.
+            Some((.., (ErrorCause::Unknown | ErrorCause::CheckFirst, _))) => {
+                [replay, Some(show), decision]
+            }
+            _ => [replay, decision, Some(show)],
+        };
+
+        steps
+            .into_iter()
+            .flatten()
+            .map(|(command, purpose)| NextStep::new(&command.for_service(self.service), purpose))
+            .collect()
+    }
+
+    /// Suggests replaying the transient failures or, if none of them is safe, finding out why.
+    async fn replay_transient(&self, context: &mut Context<'_>) -> Option<Step> {
+        let transient: Vec<_> = self
+            .groups
+            .iter()
+            .filter(|(_, group)| group.is_open && count_transient(group) > 0)
+            .collect();
+        let selection = match transient[..] {
+            [] => return None,
+            [(line, group)] if count_transient(group) == group.count => self.select_group(line),
+            _ => {
+                let other_flags = self.flags.format_flags(&["--cause"]);
+                format!("--cause transient{other_flags}")
+            }
+        };
+
+        let groups = || transient.iter().map(|(_, group)| *group);
+        let ids = groups().flat_map(|group| &group.newest_ids).copied();
+        let outlooks = self.predict(context, ids.take(MAX_NEWEST_IDS)).await?;
+        let member_count: i64 = groups().map(|group| group.count).sum();
+        let is_sample = member_count.unsigned_abs() > MAX_NEWEST_IDS as u64;
+
+        let count: i64 = groups().map(count_transient).sum();
+        let is_safe =
+            |outlook: &&ReplayOutlook| outlook.is_replayable_in_bulk && !outlook.is_redundant;
+        let safe: Vec<&ReplayOutlook> = outlooks.values().filter(is_safe).collect();
+        if safe.is_empty() && !is_sample {
+            let purpose = "see why the transient ones would be skipped".to_owned();
+            let needs_decision = groups().any(|group| group.needs_decision > 0);
+            return needs_decision.then(|| (command!("replay {selection} --dry-run"), purpose));
+        }
+
+        let purpose = match count {
+            1 if self.is_count_exact => "replay the transient one".to_owned(),
+            _ if self.is_count_exact => format!("replay the {count} transient ones"),
+            _ => "replay the transient ones".to_owned(),
+        };
+        Some((command!("replay {selection}"), purpose))
+    }
+
+    /// Returns `None` if a replay can't be predicted, because then it probably can't be made.
+    async fn predict(
+        &self,
+        context: &mut Context<'_>,
+        ids: impl Iterator<Item = Uuid>,
+    ) -> Option<BTreeMap<Uuid, ReplayOutlook>> {
+        let letters: Vec<_> = ids.map(|id| (self.service.to_owned(), id)).collect();
+        let outlooks = predict_replays(context, &letters).await;
+        outlooks.ok().filter(|outlooks| !outlooks.is_empty())
+    }
+
+    /// The command that sets aside the members of a group that have a lasting cause.
+    fn decide(
+        &self,
+        line: &ErrorLine,
+        group: &SignatureGroup,
+        (cause, count): (ErrorCause, i64),
+    ) -> Step {
+        let other_flags =
+            self.flags
+                .format_flags(&["--group", "--signature", "--status", "--cause"]);
+        let mut selection = format!("--group {}{other_flags}", line.selector());
+        // Giving up all of a mixed group could lose messages that a replay would deliver.
+        if count < group.count || self.flags.conditions_by_flag().contains_key("cause") {
+            selection += &format!(" --cause {cause}");
+        }
+        selection += " --status needs-decision";
+
+        let letters = if group.needs_decision == group.count {
+            count.to_string()
+        } else {
+            "those".to_owned()
+        };
+        let hold = command!("dlq hold {selection}");
+        match cause {
+            ErrorCause::Rejected => (
+                command!("dlq give-up {selection}"),
+                format!("give up {letters} if the rejection is final"),
+            ),
+            ErrorCause::NeedsAFix => (hold, format!("hold {letters} until the fix")),
+            _ => (hold, format!("hold {letters} while you find out")),
+        }
+    }
+
+    fn select_group(&self, line: &ErrorLine) -> String {
+        let other_flags = self.flags.format_flags(&["--group", "--signature"]);
+        format!("--group {}{other_flags}", line.selector())
+    }
+}
+
+fn count_transient(group: &SignatureGroup) -> i64 {
+    let classes = group.classes.iter();
+    let transient = classes.filter(|(class, _)| class.cause == ErrorCause::Transient);
+    transient.map(|(_, count)| count).sum()
 }

@@ -1,14 +1,54 @@
 //! The table of `dlq groups` for people, and the warning below it.
 
+use std::collections::BTreeSet;
+
 use super::ErrorLine;
 use crate::domain::error_text::brief_headline;
-use crate::domain::judgement::Verdict;
-use crate::domain::signature::ErrorGroupKey;
-use crate::output::format::{Cell, Column, Field, InService, Tone};
+use crate::domain::signature::{ErrorGroupKey, GroupSelector};
+use crate::output::format::{Cell, Column, Field, InService, Layout, Tone, short_type};
 use crate::reporting::columns::{ERROR, TO_DECIDE, decision_count_cell};
 use crate::store::service::dead_letters::groups::SignatureGroup;
 
-/// The whole signature, because `--signature` selects what a change acts on and takes no prefix.
+/// The choices that depend on all lines of the table.
+#[derive(Clone, Copy, Default)]
+pub(super) struct TableStyle {
+    has_short_keys: bool,
+    /// Whether the number of dead letters that need a decision would only repeat the count.
+    all_need_decision: bool,
+}
+
+impl TableStyle {
+    pub fn choose(layout: &Layout, rows: &[InService<ErrorLine>]) -> Self {
+        let keys = BTreeSet::from_iter(rows.iter().map(|line| ErrorGroupKey(line.signature)));
+        let shown = BTreeSet::from_iter(keys.iter().map(|&key| layout.ids.group(key)));
+
+        Self {
+            has_short_keys: layout.ids.is_enabled() && shown.len() == keys.len(),
+            all_need_decision: rows
+                .iter()
+                .all(|line| line.needs_decision() == line.count()),
+        }
+    }
+
+    pub fn apply(self, rows: &mut [InService<ErrorLine>]) {
+        for line in rows {
+            line.row.style = self;
+        }
+    }
+}
+
+impl ErrorLine {
+    /// The group as people see it, and type it after `--group`.
+    pub(super) fn selector(&self) -> GroupSelector {
+        let key = ErrorGroupKey(self.signature);
+        if self.style.has_short_keys {
+            GroupSelector::short(key)
+        } else {
+            GroupSelector::Whole(key)
+        }
+    }
+}
+
 pub(super) const GROUP: Column = Column::titled("Group").no_truncate();
 pub(super) const COUNT: Column = Column::titled("Count").align_right();
 /// The failed messages that are still in their queues, with `--work`.
@@ -16,22 +56,39 @@ pub(super) const QUEUED: Column = Column::titled("Queued").align_right();
 pub(super) const LAST: Column = Column::titled("Last").align_right().low_priority();
 
 pub(super) const TABLE: &[Field<InService<ErrorLine>>] = &[
-    GROUP.with_cell(|line| line.signature_cell().toned(Tone::Muted)),
+    GROUP.with_cell(|line| Cell::from(line.selector().to_string()).toned(Tone::Muted)),
     COUNT.with_cell(|line| line.count().into()),
-    TO_DECIDE.with_cell(|line| decision_count_cell(line.needs_decision())),
+    TO_DECIDE.with_cell(|line| {
+        let is_shown = !line.style.all_need_decision;
+        is_shown
+            .then(|| decision_count_cell(line.needs_decision()))
+            .into()
+    }),
     QUEUED.with_cell(|line| line.work_rows.into()),
     LAST.with_cell(|line| line.dead_letters_cell(|group| Cell::Age(group.newest))),
     Column::titled("Cause")
         .medium_priority()
         .with_cell(|line| line.dead_letters_cell(cause)),
+    Column::titled("Message")
+        .low_priority()
+        .with_cell(|line| line.dead_letters_cell(message_types)),
     ERROR.with_cell(|line| error_summary_cell(line)),
 ];
 
 pub fn cause(group: &SignatureGroup) -> Option<&'static str> {
-    match group.verdicts[..] {
+    match group.causes()[..] {
         [] => None,
-        [(verdict, _)] => Some(group.shown_verdict(verdict).cause()),
+        [(cause, _)] => Some(cause.label()),
         _ => Some("mixed"),
+    }
+}
+
+/// The type that all members have, or else the number of different ones.
+fn message_types(group: &SignatureGroup) -> Option<String> {
+    let mut names = BTreeSet::from_iter(group.message_types.iter().map(|name| short_type(name)));
+    match names.len() {
+        0 | 1 => names.pop_first(),
+        count => Some(format!("{count} types")),
     }
 }
 
@@ -55,26 +112,22 @@ pub(super) fn error_summary_cell(line: &ErrorLine) -> Cell {
 
 /// Warns that acting on a whole group would treat messages alike that need different handling.
 pub(super) fn describe_mixed_groups(rows: &[InService<ErrorLine>]) -> Option<String> {
-    let mut mixed = rows
-        .iter()
-        .filter_map(|line| line.dead_letters.as_ref())
-        .filter(|group| group.verdicts.len() > 1);
-    let first = mixed.next()?;
+    let mut mixed = rows.iter().filter_map(|line| {
+        let causes = line.dead_letters.as_ref()?.causes();
+        (causes.len() > 1).then(|| (line.selector(), causes))
+    });
+    let (group, causes) = mixed.next()?;
 
-    let describe_flag = |&(verdict, _): &(Verdict, i64)| {
-        format!(
-            "`--verdict {verdict}` ({})",
-            first.shown_verdict(verdict).cause()
-        )
-    };
-    let flags: Vec<String> = first.verdicts.iter().map(describe_flag).collect();
+    let flags: Vec<String> = causes
+        .iter()
+        .map(|(cause, count)| format!("`--cause {cause}` ({count})"))
+        .collect();
     let flags = flags.join(" or ");
-    let key = ErrorGroupKey(first.signature);
 
     Some(match mixed.count() {
-        0 => format!("group {key} has mixed causes. To act on part of it, add {flags}."),
+        0 => format!("group {group} has mixed causes. To act on part of it, add {flags}."),
         others => format!(
-            "{} groups have mixed causes. To act on part of {key}, for example, add {flags}.",
+            "{} groups have mixed causes. To act on part of {group}, add {flags}.",
             others + 1
         ),
     })

@@ -68,7 +68,7 @@ impl DlqListArgs {
         if self.fail_if_new.is_some() {
             self.validate_fail_if_new(context)?;
         }
-        self.filter.messages.warn_about_empty_text(context.console);
+        self.filter.messages.warn_about_mistakes(context.console);
 
         let filter_flags = self.filter.format_flags(&[]);
         let filter = self.filter.into_filter(&context.settings)?;
@@ -200,7 +200,7 @@ impl listing::PagedList for DeadLetterListing {
         let (positions, rows): (Vec<_>, Vec<_>) = listed.into_iter().unzip();
 
         let needs_verdicts =
-            columns.needs(ColumnLookup::Verdict) || !self.filter.messages.verdicts.is_empty();
+            columns.needs(ColumnLookup::Verdict) || !self.filter.messages.classes.is_empty();
         let judgements =
             judge_dead_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
 

@@ -19,7 +19,7 @@ use crate::domain::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::filter::MessageFilter;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::ErrorCause;
 use crate::domain::tables::short_table_name;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, NamedIds, lookup_status};
@@ -64,9 +64,9 @@ struct ServiceDeadLetters {
     other_schemas: OtherSchemaCopies,
     /// For each dead letter, the campaign for its error and whether it is one of the probes.
     campaigns: BTreeMap<Uuid, (HeldCohort, bool)>,
-    /// Read only for the screen, like `verdicts`.
+    /// Read only for the screen, like `causes`.
     tenants: BTreeMap<Uuid, String>,
-    verdicts: BTreeMap<Uuid, Verdict>,
+    causes: BTreeMap<Uuid, ErrorCause>,
     trace_urls: BTreeMap<Uuid, String>,
 }
 
@@ -92,10 +92,10 @@ impl ServiceDeadLetters {
         if let Some(rules) = rules {
             let needs_verdicts = !letters.is_empty();
             let judgements = judge_dead_letters(tx, rules, needs_verdicts, &letters).await?;
-            self.verdicts = ids
+            self.causes = ids
                 .into_iter()
                 .zip(judgements)
-                .filter_map(|(id, judgement)| Some((id, judgement?.shown_verdict())))
+                .filter_map(|(id, judgement)| Some((id, judgement?.cause())))
                 .collect();
         }
         Ok(())
@@ -278,7 +278,7 @@ async fn fetch_replay_outlooks(
             ids.push((letters.service.clone(), row.letter.dead_letter_id));
         }
     }
-    predict_replays(&mut context.store, &context.settings, &ids).await
+    predict_replays(context, &ids).await
 }
 
 /// Builds a warning for each id that is malformed or matches no dead letter.
@@ -341,7 +341,7 @@ async fn read_dead_letters(
         campaigns: campaigns::fetch_by_dead_letter(tx, &dead_letter_ids, count_whole_cohort)
             .await?,
         tenants: BTreeMap::new(),
-        verdicts: BTreeMap::new(),
+        causes: BTreeMap::new(),
         trace_urls: BTreeMap::new(),
         incarnations,
         stacks,
@@ -373,7 +373,7 @@ pub struct DeadLetterDetails {
     /// Only meaningful if the dead letter was replaced.
     successor: SuccessorFate,
     tenant: Option<String>,
-    verdict: Option<Verdict>,
+    cause: Option<ErrorCause>,
     trace_url: Option<String>,
     replay: Option<ReplayOutlook>,
     copies: Option<Vec<OtherSchemaCopy>>,
@@ -410,7 +410,7 @@ impl DeadLetterDetails {
             state,
             successor: missing_successor.copied().unwrap_or_default(),
             tenant: letters.tenants.remove(&id),
-            verdict: letters.verdicts.remove(&id),
+            cause: letters.causes.remove(&id),
             trace_url: letters.trace_urls.remove(&id),
             replay: replay.cloned(),
             copies: letters.other_schemas.copies.get(&id).cloned(),
@@ -636,7 +636,7 @@ pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
         )
         .wide_only()
         .with_cell(|row| row.incarnation.body_bytes.into()),
-        Column::new("signature", "error signature, for use with `--signature`")
+        Column::new("signature", "error signature, for use with `--group`")
             .with_cell(|row| signature_cell(row.letter().error_text.as_deref())),
         Column::new("fingerprint", "error fingerprint computed by the service")
             .wide_only()

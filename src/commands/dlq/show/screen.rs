@@ -10,7 +10,7 @@ use crate::domain::campaign::HeldCohort;
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::envelope;
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::ErrorCause;
 use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step};
 use crate::domain::signature::signature;
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
@@ -231,7 +231,7 @@ fn facts(details: &DeadLetterDetails, service: Option<&str>) -> Vec<Entry> {
         _ => false,
     };
 
-    let cause = details.verdict.filter(|_| !is_settled).map(describe_cause);
+    let cause = details.cause.filter(|_| !is_settled).map(describe_cause);
     let replay = match &details.replay {
         _ if is_settled => None,
         Some(replay) => Some(Text::from(replay.describe())),
@@ -295,15 +295,15 @@ fn describe_campaign(cohort: &HeldCohort, is_probe: bool) -> String {
     }
 }
 
-fn describe_cause(verdict: Verdict) -> String {
-    let consequence = match verdict {
-        Verdict::Retry => "so a replay may succeed",
-        Verdict::Compensate => "so a replay would fail again",
-        Verdict::Quarantine => "or a replay would fail again",
-        Verdict::Probe => "because it may have taken effect",
-        Verdict::Page => "so read the error before a replay",
+fn describe_cause(cause: ErrorCause) -> String {
+    let consequence = match cause {
+        ErrorCause::Transient => "so a replay may succeed",
+        ErrorCause::Rejected => "so a replay would fail again",
+        ErrorCause::NeedsAFix => "or a replay would fail again",
+        ErrorCause::CheckFirst => "because it may have taken effect",
+        ErrorCause::Unknown => "so read the error before a replay",
     };
-    format!("{}, {consequence}", verdict.cause())
+    format!("{}, {consequence}", cause.label())
 }
 
 /// Draws the body if it was requested. `--raw` shows all that is stored, and `--payload` only the

@@ -3,7 +3,7 @@
 use super::DeadLetterDetails;
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::ErrorCause;
 use crate::domain::rerun::ALLOW_UNKNOWN_ORDER;
 use crate::invocation::suggest::command;
 use crate::output::format::NextStep;
@@ -29,12 +29,14 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
     });
     if is_replayable {
         let replay = command!("replay {id}");
-        match details.verdict {
-            Some(Verdict::Retry) => steps.insert(0, (replay, "run it again")),
-            Some(Verdict::Quarantine) => steps.push((replay, "run it again after a fix")),
-            Some(Verdict::Probe) => steps.push((replay, "run it again if it had no effect")),
-            Some(Verdict::Page) | None => steps.push((replay, "run it again")),
-            Some(Verdict::Compensate) => {}
+        match details.cause {
+            Some(ErrorCause::Transient) => steps.insert(0, (replay, "run it again")),
+            Some(ErrorCause::NeedsAFix) => steps.push((replay, "run it again after a fix")),
+            Some(ErrorCause::CheckFirst) => {
+                steps.push((replay, "run it again if it had no effect"))
+            }
+            Some(ErrorCause::Unknown) | None => steps.push((replay, "run it again")),
+            Some(ErrorCause::Rejected) => {}
         }
     }
 
@@ -50,7 +52,7 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
     } else if details.next == NextRecovery::Interrupted {
         let retry = command!("dlq retry-by-service {id}");
         steps.push((retry, "let the service try again"));
-    } else if needs_decision && details.verdict != Some(Verdict::Retry) {
+    } else if needs_decision && details.cause != Some(ErrorCause::Transient) {
         steps.push((command!("dlq hold {id}"), "put it on hold"));
     }
 

@@ -77,7 +77,7 @@ pub struct PoisonListArgs {
 
 impl PoisonListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        self.filter.messages.warn_about_empty_text(context.console);
+        self.filter.messages.warn_about_mistakes(context.console);
 
         let mut promote_flags = self.filter.format_flags(&[]);
         let mut filter = self.filter.into_filter(&context.settings)?;
@@ -300,7 +300,7 @@ impl listing::PagedList for PoisonListing {
         let has_dead_letters = tx.capabilities().has_dead_letters();
         let readable: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
         let needs_verdicts = columns.needs(ColumnLookup::Verdict)
-            || !messages.verdicts.is_empty()
+            || !messages.classes.is_empty()
             || self.by_signature;
         let mut judgements = judge_rows(tx, messages, needs_verdicts, &readable)
             .await?

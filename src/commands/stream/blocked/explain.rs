@@ -1,6 +1,7 @@
 //! `whizbang stream blocked ID`: explains why a stream's head doesn't run, which messages wait
 //! behind it, and which remedies would help.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::json;
@@ -12,7 +13,7 @@ use super::screen::StreamScreen;
 use crate::base::ids::IdSpace;
 use crate::domain::diagnosis::{HealthTopic, LaneDiagnosis, LaneStatus, diagnose};
 use crate::domain::filter::MessageFilter;
-use crate::domain::judgement::{Judgement, Verdict};
+use crate::domain::judgement::{ClassFilter, Judgement};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
@@ -40,8 +41,8 @@ const DEFAULT_SEARCH: StreamScanLimit = StreamScanLimit {
 #[derive(Default)]
 pub struct LaneFilter {
     pub tables: Vec<WorkTable>,
-    /// Matched against the verdict on the lane's subject row.
-    pub verdicts: Vec<Verdict>,
+    /// Matched against the error of the lane's subject row.
+    pub classes: ClassFilter,
 }
 
 /// Explains the stream that `id` belongs to, in each selected service that has it.
@@ -59,8 +60,8 @@ pub async fn run(
     };
     let columns = context.console.layout().select_columns(&KIND)?;
     let verdict_filter = MessageFilter {
-        verdicts: filter.verdicts.clone(),
-        judge: judge_for(&filter.verdicts, &context.settings)?,
+        classes: filter.classes.clone(),
+        judge: judge_for(&filter.classes, &context.settings)?,
         ..MessageFilter::default()
     };
     let needs_verdicts = context.console.layout().shows_screen()
@@ -263,7 +264,7 @@ async fn examine(
 /// Draws the screen of `stream blocked --oldest`. Returns `None` if no message is waiting.
 pub async fn draw_oldest(context: &mut Context<'_>) -> Result<Option<Screen>> {
     let verdict_filter = MessageFilter {
-        judge: judge_for(&[], &context.settings)?,
+        judge: Arc::clone(context.settings.judge.or_default()),
         ..MessageFilter::default()
     };
     let read = async |tx: &mut ReadTx<'_>| {
@@ -299,7 +300,7 @@ pub async fn fetch_blocked_lanes(
     settings: &Settings,
 ) -> Result<Vec<LaneDiagnosis>> {
     let verdict_filter = MessageFilter {
-        judge: judge_for(&[], settings)?,
+        judge: Arc::clone(settings.judge.or_default()),
         ..MessageFilter::default()
     };
     let needs_verdicts = true;
@@ -348,10 +349,10 @@ async fn judge_lanes(
         } else {
             None
         };
-        let verdict = judgement.as_ref().map(|judgement| judgement.verdict);
+        let class = judgement.as_ref().map(Judgement::class);
 
-        lane.rank_remedies(verdict);
-        if filter.admits_verdict(verdict) {
+        lane.rank_remedies(class.map(|class| class.verdict));
+        if filter.classes.admits(class) {
             admitted.push((lane, judgement));
         }
     }

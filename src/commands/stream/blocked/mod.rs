@@ -25,10 +25,11 @@ use crate::domain::diagnosis::{
     LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, WaitLabel, diagnose_row,
 };
 use crate::domain::filter::MessageFilter;
-use crate::domain::judgement::{Judgement, Verdict};
+use crate::domain::judgement::Judgement;
 use crate::domain::tables::{WorkTable, short_table_name};
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
+use crate::flags::classes::ClassFilterArgs;
 use crate::flags::filters::{judge_for, with_tenant};
 use crate::invocation::suggest::command;
 use crate::output::format::{
@@ -71,10 +72,10 @@ pub struct StreamBlockedArgs {
     /// Only streams with messages for this tenant
     #[arg(long, value_name = "NAME", conflicts_with_all = ["id", "oldest"])]
     tenant: Option<String>,
-    /// Only streams whose first waiting message has an error with this verdict (see
-    /// `whizbang classify`)
-    #[arg(long = "verdict", value_enum, value_name = "VERDICT")]
-    verdicts: Vec<Verdict>,
+    // These apply to the error of a stream's first waiting message.
+    #[command(flatten)]
+    classes: ClassFilterArgs,
+
     /// Count the messages behind the first one, even if that is slow
     #[arg(long, conflicts_with = "id")]
     count_followers: bool,
@@ -112,14 +113,15 @@ impl StreamBlockedArgs {
         if let Some(id) = self.id {
             let filter = explain::LaneFilter {
                 tables: self.tables,
-                verdicts: self.verdicts,
+                classes: self.classes.into(),
             };
             return explain::run(context, id, self.scan_limit, &filter).await;
         }
 
+        let classes = self.classes.into();
         let verdict_filter = MessageFilter {
-            judge: judge_for(&self.verdicts, &context.settings)?,
-            verdicts: self.verdicts,
+            judge: judge_for(&classes, &context.settings)?,
+            classes,
             ..MessageFilter::default()
         };
 

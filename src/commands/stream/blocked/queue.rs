@@ -4,7 +4,7 @@ use super::lane_report::useful_remedies;
 use crate::base::duration::format_largest_unit;
 use crate::base::text::counted;
 use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis, RowFacts, WaitCause, WaitLabel};
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::ErrorCause;
 use crate::domain::work_row::WorkRow;
 use crate::output::format::{Entry, Layout, Mark, NextStep, Screen, Text, Tone, short_type};
 use crate::reporting::error_cells::short_headline;
@@ -60,7 +60,7 @@ pub fn describe_backlog(lane: &LaneDiagnosis, layout: &Layout) -> Option<String>
 }
 
 /// Draws the lane's messages, followed by the sentences that explain them.
-pub fn draw_lane(lane: &LaneDiagnosis, verdict: Option<Verdict>, layout: &Layout) -> Screen {
+pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: &Layout) -> Screen {
     let mut screen = Screen::default();
     let Some((facts, cause)) = &lane.subject else {
         return screen;
@@ -78,7 +78,7 @@ pub fn draw_lane(lane: &LaneDiagnosis, verdict: Option<Verdict>, layout: &Layout
     if matches!(cause, WaitCause::Unknown) {
         screen.line("Use --wide to see the columns of its row.");
     }
-    screen.lines(verdict.map(Verdict::advice));
+    screen.lines(error_cause.map(ErrorCause::advice));
     screen.lines(advise_waiting(lane, cause));
 
     if lane.is_blocked && lane.counts.blockers > 1 {

@@ -6,7 +6,7 @@ use super::explain::{LaneFilter, StreamDiagnosis};
 use super::queue::{describe_backlog, describe_lane, draw_lane, only_awaits_claim, remedy_steps};
 use crate::base::text::counted;
 use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis};
-use crate::domain::judgement::{Judgement, Verdict};
+use crate::domain::judgement::{ErrorCause, Judgement};
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
 use crate::output::format::{Layout, NextStep, Screen, Text};
@@ -19,8 +19,8 @@ pub(super) struct StreamScreen<'a> {
     id: Uuid,
     filter: &'a LaneFilter,
     diagnosis: &'a StreamDiagnosis,
-    /// The lanes that answer the question, with the verdicts on their errors.
-    drawn: Vec<(&'a LaneDiagnosis, Option<Verdict>)>,
+    /// The lanes that answer the question, with the causes of their errors.
+    drawn: Vec<(&'a LaneDiagnosis, Option<ErrorCause>)>,
     /// The other lanes in which messages are late. They get one sentence together.
     delayed: Vec<&'a LaneDiagnosis>,
 }
@@ -35,7 +35,7 @@ impl<'a> StreamScreen<'a> {
         for (index, (lane, judgement)) in lanes.into_iter().enumerate() {
             let is_worst = index == 0;
             if is_worst || lane.is_about(id) || lane.condition < LaneCondition::Delayed {
-                drawn.push((lane, judgement.as_ref().map(Judgement::shown_verdict)));
+                drawn.push((lane, judgement.as_ref().map(Judgement::cause)));
             } else if lane.condition == LaneCondition::Delayed {
                 delayed.push(lane);
             }
@@ -67,7 +67,7 @@ impl<'a> StreamScreen<'a> {
             screen.heading(self.describe_empty_stream(&self.name(layout)));
         }
 
-        for &(lane, verdict) in &self.drawn {
+        for &(lane, cause) in &self.drawn {
             let name = self.name(layout);
             if self.is_flowing_everywhere() {
                 screen.heading(format!("{name} is not blocked."));
@@ -80,7 +80,7 @@ impl<'a> StreamScreen<'a> {
                 screen.heading(describe_lane(&name, lane));
             }
             screen.lines(describe_backlog(lane, layout));
-            screen.gap().append(draw_lane(lane, verdict, layout));
+            screen.gap().append(draw_lane(lane, cause, layout));
         }
 
         // A drawn message needs no introduction.
@@ -150,7 +150,7 @@ impl<'a> StreamScreen<'a> {
         let mut conditions = self.diagnosis.lanes.iter().map(|(lane, _)| lane.condition);
 
         self.filter.tables.is_empty()
-            && self.filter.verdicts.is_empty()
+            && self.filter.classes.is_empty()
             && self.diagnosis.gaps.is_empty()
             && self.diagnosis.problems.is_empty()
             && conditions.all(|condition| condition == LaneCondition::Flowing)
@@ -172,8 +172,8 @@ impl<'a> StreamScreen<'a> {
             format!("{name} is not blocked. No messages are waiting.")
         } else if !self.diagnosis.gaps.is_empty() {
             format!("{name} has no waiting messages in the rows that were searched.")
-        } else if !self.filter.verdicts.is_empty() {
-            format!("{name} is not waiting for a message with this verdict.")
+        } else if !self.filter.classes.is_empty() {
+            format!("{name} is not waiting for a message with this cause.")
         } else if tables.is_empty() {
             format!("{name} has no waiting messages.")
         } else {

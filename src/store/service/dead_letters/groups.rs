@@ -9,9 +9,10 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::domain::cause::CountsByValue;
 use crate::domain::dead_letter::{is_build, is_default_generation};
-use crate::domain::filter::{DeadLetterFilter, MessageFilter};
-use crate::domain::judgement::{FailureCase, Judge, Verdict};
+use crate::domain::filter::DeadLetterFilter;
+use crate::domain::judgement::{ErrorCause, ErrorClass, Verdict};
 use crate::domain::signature::{ErrorSignature, SignatureCache, exception_type};
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
@@ -52,10 +53,14 @@ pub struct SignatureGroup {
     pub error: Option<String>,
     /// Up to ten of the service's own error fingerprints.
     pub fingerprints: Vec<String>,
-    /// Counts by verdict, most frequent first, of as many rows as were requested.
-    pub verdicts: Vec<(Verdict, i64)>,
-    /// Whether a rule recognizes the error as one that needs a fix, although its verdict is `page`.
-    pub needs_repair: bool,
+    /// How many members have each class of error, if that was requested.
+    pub classes: BTreeMap<ErrorClass, i64>,
+    /// Whether any member has yet to be requeued or given up.
+    pub is_open: bool,
+    /// The members' types or projections, if they were requested for people.
+    pub message_types: Vec<String>,
+    /// The newest members, if they were requested for people.
+    pub newest_ids: Vec<Uuid>,
 }
 
 impl SignatureGroup {
@@ -68,23 +73,30 @@ impl SignatureGroup {
     }
 
     pub fn came_with_deploy(&self) -> bool {
-        self.is_new && self.first_application_build().is_some()
+        self.is_new && self.is_open && self.first_application_build().is_some()
     }
 
-    /// The verdict whose cause people see for the members that have `verdict`.
-    pub fn shown_verdict(&self, verdict: Verdict) -> Verdict {
-        if verdict == Verdict::Page && self.needs_repair {
-            Verdict::Quarantine
-        } else {
-            verdict
+    /// Counts the members by cause, the most frequent first.
+    pub fn causes(&self) -> Vec<(ErrorCause, i64)> {
+        self.count_by(|class| class.cause)
+    }
+
+    /// Counts the members by verdict, the most frequent first.
+    pub fn verdicts(&self) -> Vec<(Verdict, i64)> {
+        self.count_by(|class| class.verdict)
+    }
+
+    fn count_by<T: Ord + Clone>(&self, key: impl Fn(ErrorClass) -> T) -> Vec<(T, i64)> {
+        let mut counts = CountsByValue::default();
+        for (&class, &count) in &self.classes {
+            counts.add(Some(key(class)), count);
         }
-    }
-
-    pub fn shown_verdicts(&self) -> impl Iterator<Item = (Verdict, i64)> {
-        let counts = self.verdicts.iter();
-        counts.map(|&(verdict, count)| (self.shown_verdict(verdict), count))
+        counts.most_frequent_first()
     }
 }
+
+/// How many ids a group lists in [`SignatureGroup::newest_ids`].
+pub const MAX_NEWEST_IDS: usize = 500;
 
 /// Selects which of the expensive fields of a [`SignatureGroup`] to fill in.
 #[derive(Clone, Copy, Debug, Default)]
@@ -92,6 +104,8 @@ pub struct GroupDetails {
     pub verdicts: VerdictCounting,
     /// `new_in` and `is_new`, for which dead letters outside the filter must be read too.
     pub first_appearance: bool,
+    /// `message_types` and `newest_ids`. This also puts the groups that need a decision first.
+    pub for_people: bool,
 }
 
 /// The groups with the most dead letters.
@@ -129,6 +143,9 @@ struct GroupRow {
     #[sqlx(try_from = "LossyText")]
     error: Option<String>,
     fingerprints: Option<Vec<String>>,
+    is_open: bool,
+    message_types: Option<Vec<String>>,
+    newest_ids: Option<Vec<Uuid>>,
     groups: i64,
     total: i64,
 }
@@ -281,7 +298,9 @@ pub async fn group_by_signature(
         filters::bind_dead_letter_filter(GROUPS, filter, &admitted, FilterContext::from_tx(tx))
             .bind(hashes)
             .bind(numbers)
-            .bind(limit);
+            .bind(limit)
+            .bind(details.for_people)
+            .bind(MAX_NEWEST_IDS as i64);
     let rows: Vec<GroupRow> = tx.fetch_all("group the dead letters", query).await?;
 
     let signatures = index.signatures_by_number();
@@ -299,6 +318,9 @@ pub async fn group_by_signature(
             index.first_build(signature)
         };
 
+        let mut classes = verdicts.remove(&signature).unwrap_or_default();
+        classes.retain(|&class, count| *count > 0 && filter.messages.classes.admits(Some(class)));
+
         result.groups.push(SignatureGroup {
             signature,
             count: row.count,
@@ -309,31 +331,14 @@ pub async fn group_by_signature(
             is_new: new_in.is_some() && new_in == newest_generation,
             new_in,
             sample_id: row.sample_id,
-            needs_repair: needs_repair(&filter.messages.judge, row.error.as_deref(), tx.now()),
             error: row.error,
             fingerprints: row.fingerprints.unwrap_or_default(),
-            verdicts: admitted_verdicts(&filter.messages, verdicts.remove(&signature)),
+            classes,
+            is_open: row.is_open,
+            message_types: row.message_types.unwrap_or_default(),
+            newest_ids: row.newest_ids.unwrap_or_default(),
         });
     }
 
     Ok(result)
-}
-
-fn needs_repair(judge: &Judge, error: Option<&str>, now: Instant) -> bool {
-    let judgement = judge.judge(&FailureCase::from_error(error, now));
-    judgement.is_some_and(|judgement| judgement.shown_verdict() != judgement.verdict)
-}
-
-/// Returns the verdicts that pass the filter, most frequent first.
-fn admitted_verdicts(
-    filter: &MessageFilter,
-    counts: Option<BTreeMap<Verdict, i64>>,
-) -> Vec<(Verdict, i64)> {
-    let mut counts: Vec<(Verdict, i64)> = counts
-        .unwrap_or_default()
-        .into_iter()
-        .filter(|(verdict, count)| *count > 0 && filter.admits_verdict(Some(*verdict)))
-        .collect();
-    counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
-    counts
 }

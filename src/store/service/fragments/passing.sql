@@ -69,16 +69,21 @@ WITH passing AS NOT MATERIALIZED (
       AND ($15::int[] IS NULL OR d.recovery_status = ANY ($15)
           OR -5 = ANY ($15) AND is_replaced(d)
           OR -6 = ANY ($15) AND is_detached(d)
-          OR $15 && '{-1,-2,-3,-4}' AND d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4)
-             AND (d.recovery_status <> 1 OR NOT $18::boolean)
+          OR -7 = ANY ($15) AND NOT is_replaced(d)
+             AND (d.recovered_at IS NOT NULL OR d.recovery_status = 3 OR d.recovery_status = 1 AND $18::boolean OR is_detached(d))
+          OR $15 && '{-1,-2,-3,-4,-8}' AND d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4)
+             AND (d.recovery_status <> 1 OR NOT $18)
              AND CASE d.operator_disposition
                  WHEN 2 THEN -3 = ANY ($15) OR -4 = ANY ($15) AND NOT is_replaced(d)
                  WHEN 3 THEN false
                  -- needs_decision.sql has the same condition.
-                 ELSE -1 = ANY ($15) OR -2 = ANY ($15) AND NOT is_detached(d) AND (
-                     d.recovery_status <> 0
-                     OR d.source_table NOT IN ('wh_outbox', 'wh_inbox', 'wh_perspective_events', 'broker')
-                     OR d.recovery_attempts >= coalesce(($19::int[])[d.failure_reason + 1], ($19)[cardinality($19)]))
+                 ELSE -1 = ANY ($15) OR CASE
+                     WHEN d.recovery_status <> 0
+                       OR d.source_table NOT IN ('wh_outbox', 'wh_inbox', 'wh_perspective_events', 'broker')
+                       OR d.recovery_attempts >= coalesce(($19::int[])[d.failure_reason + 1], ($19)[cardinality($19)])
+                     THEN -2 = ANY ($15) AND NOT is_detached(d)
+                     ELSE -8 = ANY ($15)
+                 END
              END)
       AND ($16::text[] IS NULL OR d.generation = ANY ($16))
       AND ($17::text[] IS NULL

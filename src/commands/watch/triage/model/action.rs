@@ -249,8 +249,11 @@ fn group_filter(
     let first = groups.first()?;
     let mut flags = vec![format!("--status {}", first.letters.status())];
     if extent != SelectionExtent::WholeProblem {
-        let signatures = groups.iter().map(|group| group.key());
-        flags.extend(signatures.map(|key| format!("--signature {key}")));
+        flags.extend(
+            groups
+                .iter()
+                .map(|group| format!("--group {}", group.key())),
+        );
     }
 
     flags.push(format!("--older-than {}", first.counted_at));

@@ -12,15 +12,15 @@ use crate::base::ids::IdSpace;
 use crate::commands::saga::list::SagaRow;
 use crate::commands::saga::show::SagaDetails;
 use crate::domain::diagnosis::LaneDiagnosis;
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::ErrorCause;
 use crate::output::format::Screen;
 
 #[derive(Default)]
 pub struct SelectionFacts {
     /// The prediction for each key. A key is missing if the result is unknown.
     pub outlooks: BTreeMap<ActionKey, KeyOutlook>,
-    /// The verdicts on the errors with their counts, the most frequent first.
-    pub verdicts: Vec<(Verdict, i64)>,
+    /// The causes of the errors with their counts, the most frequent first.
+    pub causes: Vec<(ErrorCause, i64)>,
     pub background: SelectionBackground,
     /// The latest note on the selected dead letter, if it is the only one and is on hold.
     pub hold_note: Option<String>,
@@ -74,10 +74,10 @@ pub enum SelectionBackground {
 }
 
 impl SelectionFacts {
-    /// The verdict, if all the selected errors have the same.
-    pub fn verdict(&self) -> Option<Verdict> {
-        match self.verdicts[..] {
-            [(verdict, _)] => Some(verdict),
+    /// The cause, if all the selected errors have the same.
+    pub fn cause(&self) -> Option<ErrorCause> {
+        match self.causes[..] {
+            [(cause, _)] => Some(cause),
             _ => None,
         }
     }
@@ -109,9 +109,9 @@ impl SelectionFacts {
 
     /// The keys that would deal with the selection, the best one first.
     pub fn preferred_keys(&self, selection: &Selection) -> &'static [ActionKey] {
-        use ActionKey::{Approve, Compensate, Pause, Promote, Run};
+        use ActionKey::{Abandon, Approve, Compensate, Pause, Promote, Run};
 
-        let is_transient = self.verdict() == Some(Verdict::Retry);
+        let is_transient = self.cause() == Some(ErrorCause::Transient);
         match (
             selection.problem.id,
             selection.items.first().map(|item| &**item),
@@ -127,8 +127,9 @@ impl SelectionFacts {
                     _ => &[Promote],
                 }
             }
-            (_, Some(Item::DeadLetter(_) | Item::Group(_))) => match self.verdict() {
-                Some(Verdict::Retry) => &[Run, Pause],
+            (_, Some(Item::DeadLetter(_) | Item::Group(_))) => match self.cause() {
+                Some(ErrorCause::Transient) => &[Run, Pause],
+                Some(ErrorCause::Rejected) => &[Abandon, Pause],
                 Some(_) => &[Pause],
                 None => &[],
             },

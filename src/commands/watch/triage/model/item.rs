@@ -194,8 +194,8 @@ impl ListedGroup {
             error: members.first()?.letter.error_text.clone(),
             ..self.group.clone()
         };
-        if let [(_, only_count)] = &mut group.verdicts[..] {
-            *only_count = count;
+        if group.classes.len() == 1 {
+            group.classes.values_mut().for_each(|only| *only = count);
         }
 
         Some(Self {

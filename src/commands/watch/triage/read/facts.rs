@@ -3,6 +3,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::{lists, outlook};
 use crate::base::ids::IdSpace;
@@ -18,9 +19,8 @@ use crate::commands::watch::triage::model::selection::Selection;
 use crate::commands::{finding, operation, saga};
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::filter::MessageFilter;
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::ErrorCause;
 use crate::error::Result;
-use crate::flags::filters::judge_for;
 use crate::reporting::verdicts::{judge_dead_letters, judge_rows};
 use crate::session::context::Context;
 use crate::store::service::dead_letters::incarnations;
@@ -82,18 +82,18 @@ async fn add_facts(
     Ok(())
 }
 
-fn verdict_rules(context: &Context<'_>) -> Result<MessageFilter> {
-    Ok(MessageFilter {
-        judge: judge_for(&[], &context.settings)?,
+fn verdict_rules(context: &Context<'_>) -> MessageFilter {
+    MessageFilter {
+        judge: Arc::clone(context.settings.judge.or_default()),
         ..MessageFilter::default()
-    })
+    }
 }
 
-/// Adds up counts by verdict, the most frequent first.
-fn tally(verdicts: impl Iterator<Item = (Verdict, i64)>) -> Vec<(Verdict, i64)> {
+/// Adds up counts by cause, the most frequent first.
+fn tally(causes: impl Iterator<Item = (ErrorCause, i64)>) -> Vec<(ErrorCause, i64)> {
     let mut counts = BTreeMap::new();
-    for (verdict, count) in verdicts {
-        *counts.entry(verdict).or_default() += count;
+    for (cause, count) in causes {
+        *counts.entry(cause).or_default() += count;
     }
 
     let mut counts = Vec::from_iter(counts);
@@ -106,7 +106,7 @@ async fn add_message_facts(
     messages: &[&QueuedMessage],
     facts: &mut SelectionFacts,
 ) -> Result<()> {
-    let rules = verdict_rules(context)?;
+    let rules = verdict_rules(context);
     let rows = Vec::from_iter(messages.iter().map(|message| &message.row));
     let settings = &context.settings;
 
@@ -123,8 +123,8 @@ async fn add_message_facts(
     };
     let (judged, lane) = context.store.read(read).await?;
 
-    let verdicts = judged.into_iter().filter_map(|row| row.judgement);
-    facts.verdicts = tally(verdicts.map(|judgement| (judgement.shown_verdict(), 1)));
+    let causes = judged.into_iter().filter_map(|row| row.judgement);
+    facts.causes = tally(causes.map(|judgement| (judgement.cause(), 1)));
     if let Some(lane) = lane {
         let followers = lane.first_followers.iter().map(|(row, _)| row);
         let rows = lane.subject_row().into_iter().chain(followers);
@@ -148,7 +148,7 @@ async fn add_dead_letter_facts(
     letters: &[&ListedLetter],
     facts: &mut SelectionFacts,
 ) -> Result<()> {
-    let rules = verdict_rules(context)?;
+    let rules = verdict_rules(context);
     let rows: Vec<_> = letters
         .iter()
         .map(|listed| DecodedRow::Read(listed.letter.clone()))
@@ -157,8 +157,8 @@ async fn add_dead_letter_facts(
     let judge =
         async |tx: &mut ReadTx<'_>| judge_dead_letters(tx, &rules, needs_verdicts, &rows).await;
 
-    let verdicts = context.store.read(judge).await?.into_iter().flatten();
-    facts.verdicts = tally(verdicts.map(|judgement| (judgement.shown_verdict(), 1)));
+    let causes = context.store.read(judge).await?.into_iter().flatten();
+    facts.causes = tally(causes.map(|judgement| (judgement.cause(), 1)));
     if let [only] = letters {
         facts.hold_note = fetch_hold_note(context, only).await?;
     }
@@ -192,7 +192,7 @@ async fn add_group_facts(
     groups: &[&ListedGroup],
     facts: &mut SelectionFacts,
 ) -> Result<()> {
-    facts.verdicts = tally(groups.iter().flat_map(|group| group.group.shown_verdicts()));
+    facts.causes = tally(groups.iter().flat_map(|group| group.group.causes()));
 
     let total: i64 = groups.iter().map(|group| group.group.count).sum();
     let mut members: Vec<ListedLetter> = groups

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use uuid::Uuid;
 
@@ -17,10 +18,9 @@ use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::saga::repair::RepairState;
 use crate::domain::saga::{SagaDefinition, SagaStatus};
-use crate::domain::signature::{ErrorGroupKey, signature};
+use crate::domain::signature::{ErrorGroupKey, GroupSelector, signature};
 use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
-use crate::flags::filters::judge_for;
 use crate::reporting::listing::FirstLines;
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -112,7 +112,7 @@ async fn failing_messages(context: &mut Context<'_>, min_attempts: i32) -> Resul
 async fn automatic_retries(context: &mut Context<'_>) -> Result<ItemList> {
     let mut list = stream_heads(context, StreamKind::Resuming).await?;
 
-    let filter = letter_filter(context, RecoveryStatus::UNDECIDED)?;
+    let filter = letter_filter(context, RecoveryStatus::UNDECIDED);
     let letters = match newest_letters(context, filter, MAX_ITEMS).await {
         // The service keeps no dead letters.
         Err(error) if error.status() == ExitStatus::Schema => return Ok(list),
@@ -145,15 +145,15 @@ async fn stream_entries(context: &mut Context<'_>, message: Uuid) -> Result<Item
     }))
 }
 
-fn letter_filter(context: &Context<'_>, status: RecoveryStatus) -> Result<DeadLetterFilter> {
-    Ok(DeadLetterFilter {
+fn letter_filter(context: &Context<'_>, status: RecoveryStatus) -> DeadLetterFilter {
+    DeadLetterFilter {
         messages: MessageFilter {
-            judge: judge_for(&[], &context.settings)?,
+            judge: Arc::clone(context.settings.judge.or_default()),
             ..MessageFilter::default()
         },
         statuses: vec![status],
         ..DeadLetterFilter::default()
-    })
+    }
 }
 
 async fn newest_letters(
@@ -183,16 +183,17 @@ pub async fn group_members(
     context: &mut Context<'_>,
     group: GroupId,
 ) -> Result<FirstLines<ListedLetter>> {
-    let mut filter = letter_filter(context, group.letters.status())?;
-    filter.messages.signatures = vec![ErrorGroupKey(group.signature)];
+    let mut filter = letter_filter(context, group.letters.status());
+    filter.messages.groups = vec![GroupSelector::Whole(ErrorGroupKey(group.signature))];
     newest_letters(context, filter, MAX_ITEMS).await
 }
 
 async fn error_groups(context: &mut Context<'_>, letters: GroupedLetters) -> Result<ItemList> {
-    let filter = letter_filter(context, letters.status())?;
+    let filter = letter_filter(context, letters.status());
     let details = GroupDetails {
-        verdicts: VerdictCounting::Sample,
+        verdicts: VerdictCounting::Exact,
         first_appearance: letters == GroupedLetters::NeedingDecision,
+        for_people: false,
     };
     let read_groups = async |tx: &mut ReadTx<'_>| {
         let groups = groups::group_by_signature(tx, &filter, MAX_ITEMS as i64, details).await?;

@@ -3,7 +3,7 @@
 use super::{ESC, Tester, refused, works};
 use crate::commands::watch::triage::board::JobEvent;
 use crate::commands::watch::triage::model::action::ActionKey;
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::ErrorCause;
 use crate::output::terminal::{ConsentForm, ConsentOption};
 
 fn replay_form() -> ConsentForm {
@@ -26,7 +26,7 @@ fn replay_form() -> ConsentForm {
 fn walk(tester: &mut Tester, mut look: impl FnMut(&str, &mut Tester)) {
     tester.board.access.is_production = true;
     tester.predict(
-        Verdict::Page,
+        ErrorCause::Unknown,
         &[works(
             ActionKey::Promote,
             "All can be moved to the dead letters.",
@@ -39,7 +39,7 @@ fn walk(tester: &mut Tester, mut look: impl FnMut(&str, &mut Tester)) {
         works(ActionKey::Promote, "5 messages behind it can then run."),
         refused(ActionKey::Run, "It has no attempts left."),
     ];
-    tester.predict(Verdict::Quarantine, &outlooks);
+    tester.predict(ErrorCause::NeedsAFix, &outlooks);
     look("a message", tester);
 
     tester.press("hjl");
@@ -47,7 +47,7 @@ fn walk(tester: &mut Tester, mut look: impl FnMut(&str, &mut Tester)) {
         works(ActionKey::Run, "1 of 3 can be replayed in order."),
         works(ActionKey::Pause, "All can be put on hold."),
     ];
-    tester.predict(Verdict::Quarantine, &outlooks);
+    tester.predict(ErrorCause::NeedsAFix, &outlooks);
     look("a group", tester);
 
     let (job, _) = tester.start("jr");
@@ -129,7 +129,7 @@ fn the_details_scroll_and_stop_at_their_end() {
     let mut tester = Tester::with_incident();
     tester.press("l");
     tester.predict(
-        Verdict::Page,
+        ErrorCause::Unknown,
         &[works(ActionKey::Promote, &"Many words. ".repeat(80))],
     );
     tester.assert_shows("more (Tab)");

@@ -20,7 +20,7 @@ use crate::commands::watch::triage::read::ReadResult;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::{ErrorClass, Verdict};
 use crate::domain::signature::signature;
 use crate::domain::status::{Disposition, MessageStatus, RecoveryStatus};
 use crate::domain::tables::WorkTable;
@@ -207,6 +207,8 @@ fn member(number: u128, message_type: &str, error: Option<&str>) -> ListedLetter
 fn group(verdict: Verdict, members: Vec<ListedLetter>) -> Item {
     let newest = &members[0].letter;
     let count = members.len() as i64;
+    let cause = verdict.into();
+    let class = ErrorClass { verdict, cause };
     let group = SignatureGroup {
         signature: newest.error_text.as_deref().and_then(signature),
         count,
@@ -219,8 +221,10 @@ fn group(verdict: Verdict, members: Vec<ListedLetter>) -> Item {
         sample_id: newest.dead_letter_id,
         error: newest.error_text.clone(),
         fingerprints: Vec::new(),
-        verdicts: vec![(verdict, count)],
-        needs_repair: false,
+        classes: [(class, count)].into(),
+        is_open: true,
+        message_types: Vec::new(),
+        newest_ids: Vec::new(),
     };
 
     Item::Group(ListedGroup {

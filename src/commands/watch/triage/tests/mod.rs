@@ -17,7 +17,7 @@ use super::model::facts::{KeyOutlook, SelectionFacts};
 use super::model::job::JobId;
 use super::read::ReadResult;
 use super::view;
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::ErrorCause;
 use crate::output::terminal::{ConsentForm, KeyPress, TerminalInput};
 
 /// A board, and the clock of the person in front of it.
@@ -84,9 +84,9 @@ impl Tester {
     }
 
     /// Supplies the facts about the selection.
-    fn predict(&mut self, verdict: Verdict, outlooks: &[(ActionKey, KeyOutlook)]) {
+    fn predict(&mut self, cause: ErrorCause, outlooks: &[(ActionKey, KeyOutlook)]) {
         let facts = SelectionFacts {
-            verdicts: vec![(verdict, 1)],
+            causes: vec![(cause, 1)],
             outlooks: outlooks.iter().cloned().collect(),
             ..SelectionFacts::default()
         };

@@ -16,7 +16,7 @@ use crate::commands::watch::triage::model::problem::{ProblemFigure, ProblemId, a
 use crate::commands::watch::triage::read::{ReadResult, ReadTask};
 use crate::domain::change::ItemTally;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::ErrorCause;
 use crate::domain::operation::OperationState;
 use crate::error::ExitStatus;
 use crate::output::terminal::{ConsentForm, ConsentOption, FormAnswers};
@@ -129,12 +129,12 @@ fn a_key_builds_the_command_for_exactly_the_selection() {
     assert_eq!(
         command("jl j jr"),
         format!(
-            "replay --status needs-decision --signature {first} --signature {second} {cutoff} --max-items 5"
+            "replay --status needs-decision --group {first} --group {second} {cutoff} --max-items 5"
         )
     );
     assert_eq!(
         command("/capturepayment\rp"),
-        format!("dlq hold --status needs-decision --signature {second} {cutoff} --expect 2"),
+        format!("dlq hold --status needs-decision --group {second} {cutoff} --expect 2"),
         "the filter finds a group by its members, and a key leaves out what it hides"
     );
 }
@@ -333,14 +333,20 @@ fn enter_shows_the_end_of_a_long_preview_before_it_confirms() {
 fn the_advice_is_never_a_replay_that_would_be_refused() {
     let mut tester = Tester::with_incident();
     tester.press("jl");
-    tester.predict(Verdict::Retry, &[works(ActionKey::Run, "All can be.")]);
+    tester.predict(
+        ErrorCause::Transient,
+        &[works(ActionKey::Run, "All can be.")],
+    );
     tester.assert_shows("Advice");
 
-    tester.predict(Verdict::Retry, &[refused(ActionKey::Run, "It can't.")]);
+    tester.predict(
+        ErrorCause::Transient,
+        &[refused(ActionKey::Run, "It can't.")],
+    );
     assert!(!tester.frame(80, 24).contains("Advice"));
 
     let closed = KeyOutlook::SagaIsClosed("Its saga has ended.".to_owned());
-    tester.predict(Verdict::Retry, &[(ActionKey::Run, closed)]);
+    tester.predict(ErrorCause::Transient, &[(ActionKey::Run, closed)]);
     tester.assert_shows("A replay would redo work");
     assert_eq!(tester.press("r"), []);
     assert_eq!(tester.notice(), "Its saga has ended.");
@@ -437,7 +443,7 @@ fn only_keys_that_will_work_are_offered() {
         works(ActionKey::Promote, "It is moved."),
         refused(ActionKey::Run, "It has no attempts left."),
     ];
-    tester.predict(Verdict::Retry, &outlooks);
+    tester.predict(ErrorCause::Transient, &outlooks);
     assert_eq!(tester.offered_keys(), "dpm");
     assert_eq!(tester.press("r"), []);
     assert_eq!(tester.notice(), "It has no attempts left.");
@@ -525,7 +531,7 @@ fn quitting_asks_first_while_a_change_runs() {
 #[test]
 fn a_busy_service_causes_no_reads_of_lists_that_are_not_shown() {
     let mut tester = Tester::with_incident();
-    tester.predict(Verdict::Page, &[]);
+    tester.predict(ErrorCause::Unknown, &[]);
     assert!(tester.board.next_read().is_none());
 
     let mut busier = problems();

@@ -13,7 +13,7 @@ use crate::commands::watch::triage::model::item::{Item, ListSource, ListedGroup,
 use crate::commands::{finding, overview};
 use crate::domain::error_text::brief_headline;
 use crate::domain::finding::InvariantFinding;
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::ErrorCause;
 use crate::domain::operation::OperationState;
 use crate::domain::work_row::WorkState;
 use crate::output::format::{Cell, Column, Field, NestedRows, Tone, short_type};
@@ -77,7 +77,7 @@ const GROUPS: &[Field<ListedGroup>] = &[COUNT, CAUSE, LAST, TYPES, GROUP_ERROR];
 const WIDE_GROUPS: &[Field<ListedGroup>] = &[COUNT, CAUSE, LAST, TYPES, TENANTS, GROUP_ERROR];
 
 fn cause_cell(group: &ListedGroup) -> Cell {
-    let is_transient = matches!(group.group.verdicts[..], [(Verdict::Retry, _)]);
+    let is_transient = matches!(group.group.causes()[..], [(ErrorCause::Transient, _)]);
     Cell::from(cause(&group.group)).toned(is_transient.then_some(Tone::Good))
 }
 

@@ -1,25 +1,16 @@
 //! Judges a stream of cases, without repeating the work for errors that differ only in their
 //! values.
 
-use std::collections::BTreeSet;
-
-use super::{CaseRow, JudgedCases, JudgingOptions, VerdictCounting};
+use super::{CaseRow, JudgedCases, JudgingOptions};
 use crate::base::instant::Instant;
-use crate::domain::judgement::{Verdict, VerdictProspects};
+use crate::domain::judgement::VerdictProspects;
 use crate::domain::signature::{ErrorSignature, ErrorTemplateCache, signature};
-
-/// The bounds on the number of cases that [`VerdictCounting::Sample`] judges.
-const MIN_SAMPLE_SIZE: usize = 500;
-const MAX_SAMPLE_SIZE: usize = 5_000;
 
 /// Judges cases as they are read.
 pub(super) struct CaseJudge<'o> {
     options: &'o JudgingOptions<'o>,
     now: Instant,
     cache: ErrorTemplateCache<Option<CaseContext>, CaseFindings>,
-    /// The signatures of the sampled cases, with their contexts.
-    sampled: BTreeSet<(Option<ErrorSignature>, CaseContext)>,
-    sample_size: usize,
     pub judged: JudgedCases,
 }
 
@@ -44,8 +35,6 @@ impl<'o> CaseJudge<'o> {
             options,
             now,
             cache: ErrorTemplateCache::default(),
-            sampled: BTreeSet::new(),
-            sample_size: 0,
             judged: JudgedCases::default(),
         }
     }
@@ -73,34 +62,9 @@ impl<'o> CaseJudge<'o> {
         });
 
         if findings.has_wanted_signature {
-            let mut prospects = findings.prospects;
-            if options.counting == VerdictCounting::Sample && !options.needs_verdicts() {
-                prospects.verdict = self.judge_if_sampled(row, prospects.signature);
-                prospects.if_at_most_once = prospects.verdict;
-            }
-            self.judged.add_case(row, prospects, options);
+            self.judged.add_case(row, findings.prospects, options);
         }
         findings.prospects.signature
-    }
-
-    /// Judges the first cases, and after that only the first of each signature and context.
-    fn judge_if_sampled(
-        &mut self,
-        row: &CaseRow,
-        signature: Option<ErrorSignature>,
-    ) -> Option<Verdict> {
-        if self.sample_size == MAX_SAMPLE_SIZE {
-            return None;
-        }
-
-        let is_first = self.sampled.insert((signature, self.context(row)));
-        if !is_first && self.sample_size >= MIN_SAMPLE_SIZE {
-            return None;
-        }
-
-        self.sample_size += 1;
-        let case = row.case(self.options.is_dead_lettered, self.now);
-        Some(self.options.filter.judge.judge(&case)?.verdict)
     }
 
     fn context(&self, row: &CaseRow) -> CaseContext {

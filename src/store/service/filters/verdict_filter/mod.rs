@@ -18,7 +18,7 @@ use super::row_verdicts::{OccurrenceRow, fetch_past_failures};
 use crate::base::instant::Instant;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
-use crate::domain::judgement::{FailureCase, Verdict, VerdictProspects};
+use crate::domain::judgement::{ErrorClass, FailureCase, VerdictProspects};
 use crate::domain::signature::ErrorSignature;
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
@@ -87,17 +87,14 @@ impl AdmittedCases {
     pub(in crate::store) const ANY: Self = Self(None);
 }
 
-/// Row counts by signature and verdict.
-pub type VerdictCounts = BTreeMap<Option<ErrorSignature>, BTreeMap<Verdict, i64>>;
+/// Row counts by signature and class.
+pub type VerdictCounts = BTreeMap<Option<ErrorSignature>, BTreeMap<ErrorClass, i64>>;
 
 /// How the verdicts of the rows are counted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum VerdictCounting {
     #[default]
     Skip,
-    /// Counts enough rows to tell which verdicts a signature has, which is several times faster.
-    /// It ignores earlier dead letters and at-most-once guarantees.
-    Sample,
     Exact,
 }
 
@@ -149,14 +146,14 @@ struct VerdictException {
     signature: Option<ErrorSignature>,
     /// How many additional tries with the same error change the verdict.
     extra_tries: i64,
-    verdict: Option<Verdict>,
-    changed_verdict: Option<Verdict>,
+    verdict: Option<ErrorClass>,
+    changed_verdict: Option<ErrorClass>,
 }
 
 impl VerdictException {
     /// Whether the exception changes the result of the filter.
     fn changes_match(&self, filter: &MessageFilter) -> bool {
-        filter.admits_verdict(self.verdict) != filter.admits_verdict(self.changed_verdict)
+        filter.classes.admits(self.verdict) != filter.classes.admits(self.changed_verdict)
     }
 }
 
@@ -202,7 +199,7 @@ impl JudgedCases {
     ) {
         let VerdictProspects {
             signature,
-            verdict,
+            class: verdict,
             if_at_most_once: if_once,
             if_repeated,
         } = prospects;
@@ -233,7 +230,7 @@ impl JudgedCases {
                 .insert(row.key.clone(), exception(extra_tries, changed_verdict));
         }
 
-        if filter.has_client_side_conditions() && filter.admits_verdict(verdict) {
+        if filter.has_client_side_conditions() && filter.classes.admits(verdict) {
             self.keys.push(row.key.clone());
         }
     }
@@ -278,7 +275,7 @@ struct JudgingOptions<'f> {
 impl JudgingOptions<'_> {
     /// Whether every case has to be judged.
     fn needs_verdicts(&self) -> bool {
-        self.counting == VerdictCounting::Exact || !self.filter.verdicts.is_empty()
+        self.counting == VerdictCounting::Exact || !self.filter.classes.is_empty()
     }
 }
 

@@ -4,7 +4,7 @@ use super::DetailsInput;
 use crate::commands::watch::triage::board::KeyAvailability;
 use crate::commands::watch::triage::model::action::ActionKey;
 use crate::commands::watch::triage::model::facts::{KeyOutlook, SelectionFacts};
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::ErrorCause;
 use crate::output::format::{Entry, Text, Tone};
 
 /// An entry for each key whose result is known: the recommended one, those that work, and then
@@ -19,8 +19,8 @@ pub(super) fn key_entries(input: &DetailsInput<'_>) -> Vec<Entry> {
 
     let recommended = board.recommended_key(selection);
     let would_fail_again = matches!(
-        facts.verdict(),
-        Some(Verdict::Quarantine | Verdict::Compensate)
+        facts.cause(),
+        Some(ErrorCause::NeedsAFix | ErrorCause::Rejected)
     );
     let mut outlooks = Vec::from_iter(&facts.outlooks);
     outlooks.sort_by_key(|(key, outlook)| (Some(**key) != recommended, !outlook.works()));
@@ -75,9 +75,9 @@ pub(super) fn describe_lack_of_access(input: &DetailsInput<'_>) -> Option<Text> 
 
 /// The causes of the selected errors with their counts, as in `needs a fix 18, transient 5`.
 pub(super) fn describe_causes(facts: Option<&SelectionFacts>) -> Option<Text> {
-    let counts = facts?.verdicts.iter();
+    let counts = facts?.causes.iter();
     let counts: Vec<String> = counts
-        .map(|(verdict, count)| format!("{} {count}", verdict.cause()))
+        .map(|(cause, count)| format!("{} {count}", cause.label()))
         .collect();
     (!counts.is_empty()).then(|| counts.join(", ").into())
 }
@@ -93,18 +93,18 @@ pub(super) fn on_errors(input: &DetailsInput<'_>) -> Option<String> {
         .get(&ActionKey::Run)
         .is_some_and(|run| !run.works());
 
-    match facts.verdict() {
+    match facts.cause() {
         _ if facts.are_sagas_closed() => Some(
             "A replay would redo work that the saga no longer expects. Give it up instead."
                 .to_owned(),
         ),
-        // This verdict's advice is to try again.
-        Some(Verdict::Retry) if is_run_refused => None,
-        Some(Verdict::Page) if !has_error => {
+        // This cause's advice is to try again.
+        Some(ErrorCause::Transient) if is_run_refused => None,
+        Some(ErrorCause::Unknown) if !has_error => {
             Some("Look for the cause in the service's log before another attempt.".to_owned())
         }
-        Some(verdict) => Some(verdict.advice().to_owned()),
-        None if facts.verdicts.is_empty() => None,
+        Some(cause) => Some(cause.advice().to_owned()),
+        None if facts.causes.is_empty() => None,
         None => Some("The causes differ. Press Enter, and decide about each one.".to_owned()),
     }
 }

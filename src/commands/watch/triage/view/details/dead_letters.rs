@@ -122,7 +122,7 @@ pub(super) fn describe_group(input: &DetailsInput<'_>, group: &ListedGroup) -> D
         "Seen",
         Text::data(describe_period(group, members, input.layout)).one_line(),
     );
-    if summary.verdicts.len() > 1 {
+    if summary.causes().len() > 1 {
         details.field("Causes", advice::describe_causes(input.facts));
     }
 

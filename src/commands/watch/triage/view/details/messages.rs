@@ -99,8 +99,8 @@ fn draw_appendix(
 
     if let Some(lane) = lane {
         // The advice on the error is above.
-        let verdict = None;
-        screen.append(queue::draw_lane(lane, verdict, input.layout));
+        let cause = None;
+        screen.append(queue::draw_lane(lane, cause, input.layout));
 
         let steps = queue::remedy_steps(lane).into_iter();
         let steps = steps.map(|step| {

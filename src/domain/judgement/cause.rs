@@ -1,0 +1,108 @@
+//! The causes of errors, as screens name them and `--cause` selects them.
+
+use std::fmt;
+
+use clap::ValueEnum;
+
+use super::Verdict;
+
+/// What kind of problem an error shows.
+///
+/// Causes don't map one to one to verdicts. The verdict `page` is released for two things: an
+/// unknown error, and one that a rule knows to need a fix.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+pub enum ErrorCause {
+    /// Another attempt may succeed
+    Transient,
+    /// The message can't succeed until the code or the data changes
+    #[value(alias = "needs a fix")]
+    NeedsAFix,
+    /// The other side refused the request
+    Rejected,
+    /// The message may have taken effect
+    #[value(alias = "check first")]
+    CheckFirst,
+    /// No rule recognizes the error
+    Unknown,
+}
+
+impl ErrorCause {
+    /// The value of `--cause`.
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+
+    /// The words for a screen.
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Transient => "transient",
+            Self::NeedsAFix => "needs a fix",
+            Self::Rejected => "rejected",
+            Self::CheckFirst => "check first",
+            Self::Unknown => "unknown",
+        }
+    }
+
+    /// Says what the cause means for running the message again.
+    pub fn advice(self) -> &'static str {
+        match self {
+            Self::Transient => "The error looks transient, so another attempt may succeed.",
+            Self::NeedsAFix => "The error needs a fix, or another attempt would fail again.",
+            Self::Rejected => "The request was rejected, so another attempt would fail again.",
+            Self::CheckFirst => {
+                "The step may have taken effect. Check the other system before another attempt."
+            }
+            Self::Unknown => "The cause is unknown. Read the error before another attempt.",
+        }
+    }
+}
+
+impl fmt::Display for ErrorCause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self.name())
+    }
+}
+
+impl From<Verdict> for ErrorCause {
+    /// The cause of most errors with this verdict.
+    fn from(verdict: Verdict) -> Self {
+        match verdict {
+            Verdict::Retry => Self::Transient,
+            Verdict::Compensate => Self::Rejected,
+            Verdict::Quarantine => Self::NeedsAFix,
+            Verdict::Probe => Self::CheckFirst,
+            Verdict::Page => Self::Unknown,
+        }
+    }
+}
+
+/// The part of a judgement by which messages are counted and selected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ErrorClass {
+    pub verdict: Verdict,
+    pub cause: ErrorCause,
+}
+
+/// The classes that `--verdict` and `--cause` select. An empty list allows any value.
+#[derive(Clone, Debug, Default)]
+pub struct ClassFilter {
+    pub verdicts: Vec<Verdict>,
+    pub causes: Vec<ErrorCause>,
+}
+
+impl ClassFilter {
+    pub fn is_empty(&self) -> bool {
+        self.verdicts.is_empty() && self.causes.is_empty()
+    }
+
+    /// Whether a message passes. `class` is `None` if it has not failed.
+    pub fn admits(&self, class: Option<ErrorClass>) -> bool {
+        let Some(ErrorClass { verdict, cause }) = class else {
+            return self.is_empty();
+        };
+
+        (self.verdicts.is_empty() || self.verdicts.contains(&verdict))
+            && (self.causes.is_empty() || self.causes.contains(&cause))
+    }
+}
