@@ -13,6 +13,8 @@ pub enum MessageFate {
     Refused,
     /// The message is in its work table, and has failed since the operation.
     Failing,
+    /// The service has requeued the message in a form that receivers can't read, and has sent it.
+    SentDamaged,
     /// The message is unfinished in its work table, or the service has not recovered it yet.
     Waiting,
     /// There is evidence that the message ran.
@@ -27,10 +29,11 @@ pub enum MessageFate {
 
 impl MessageFate {
     /// All outcomes, worst first.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::DeadAgain,
         Self::Refused,
         Self::Failing,
+        Self::SentDamaged,
         Self::MaybeDeleted,
         Self::Waiting,
         Self::Settled,
@@ -43,7 +46,10 @@ impl MessageFate {
     }
 
     pub const fn failed_again(self) -> bool {
-        matches!(self, Self::DeadAgain | Self::Refused | Self::Failing)
+        matches!(
+            self,
+            Self::DeadAgain | Self::Refused | Self::Failing | Self::SentDamaged
+        )
     }
 
     pub fn name(self) -> &'static str {
@@ -56,6 +62,7 @@ impl MessageFate {
             Self::DeadAgain => "dead-lettered again",
             Self::Refused => "not requeued by the service",
             Self::Failing => "failed again and waiting for a retry",
+            Self::SentDamaged => "sent in a form that receivers can't read",
             Self::Waiting => "still waiting",
             Self::Processed => "processed",
             Self::Settled => "left the queue without a new failure",
@@ -90,6 +97,8 @@ pub struct OutcomeEvidence {
     pub is_settled: bool,
     /// The message may have been deleted unhandled.
     pub may_be_deleted: bool,
+    /// The service's own recovery has damaged the message.
+    pub is_damaged: bool,
 }
 
 impl OutcomeEvidence {
@@ -117,6 +126,8 @@ impl OutcomeEvidence {
             (MessageFate::Failing, Some(FateEvidence::Row))
         } else if self.is_waiting {
             (MessageFate::Waiting, Some(FateEvidence::Row))
+        } else if self.is_damaged {
+            (MessageFate::SentDamaged, Some(FateEvidence::DeadLetter))
         } else if self.has_work_row {
             (MessageFate::Processed, Some(FateEvidence::Row))
         } else if self.proof_of_run.is_some() {

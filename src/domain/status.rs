@@ -98,6 +98,7 @@ static RECOVERY_STATUS_NAMES: CodeNames = CodeNames {
         (-6, "detached"),
         (-7, "requeued"),
         (-8, "will-be-retried"),
+        (-9, "sent-damaged"),
         // The spellings of the STATUS column.
         (-2, "needs-a-decision"),
         (-8, "retry"),

@@ -273,7 +273,8 @@ pub struct DeadLetterFilterArgs {
     #[command(flatten)]
     pub messages: MessageFilterArgs,
     /// Status: needs-decision, will-be-retried, on-hold, requeued, replaced, given-up, undecided
-    /// (the first two), detached, or the service's pending, recovering, held and recovered
+    /// (the first two), detached, sent-damaged, or the service's pending, recovering, held and
+    /// recovered
     #[arg(
         long = "status",
         value_name = "STATUS",

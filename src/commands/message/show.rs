@@ -9,6 +9,7 @@ use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::changes::verbs::replay::predict_replays;
 use crate::domain::correlation::Correlation;
+use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::domain::trace::{MessageTrace, TimelineEntry};
 use crate::domain::work_row::WorkRow;
@@ -26,6 +27,7 @@ use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
 use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
 use crate::store::ReadTx;
+use crate::store::service::dead_letters::damage;
 use crate::store::service::messages::bodies::StoredBody;
 use crate::store::service::messages::{self, FoundBody, journey};
 use crate::store::service::streams::{self, delays};
@@ -149,6 +151,20 @@ async fn advise_replay(
     service: &str,
     trace: &MessageTrace,
 ) -> Result<ReplayAdvice> {
+    let newest = trace
+        .dead_letters
+        .first()
+        .map(|row| row.letter.dead_letter_id);
+    let find_damaged =
+        async |tx: &mut ReadTx<'_>| damage::find_retried_by_service(tx, newest.as_slice()).await;
+    let damaged = context.store.read_service(service, find_damaged).await?;
+    if !damaged.is_empty() {
+        return Ok(ReplayAdvice {
+            step: None,
+            caveat: Some(damage::WAS_DAMAGED.to_owned()),
+        });
+    }
+
     let is_queued = trace.work_rows.iter().any(|row| row.processed_at.is_none());
     let Some(id) = trace.open_dead_letter().filter(|_| !is_queued) else {
         return Ok(ReplayAdvice::default());
@@ -160,6 +176,9 @@ async fn advise_replay(
         return Ok(ReplayAdvice::default());
     };
 
+    let mut letters = trace.unrecovered_dead_letters();
+    let is_given_up = letters.all(|letter| letter.recovery_status == RecoveryStatus::GIVEN_UP);
+
     Ok(match outlook.flags.as_deref() {
         Some([]) => {
             let replay = command!("replay {id}").for_service(service);
@@ -168,7 +187,7 @@ async fn advise_replay(
                 caveat: None,
             }
         }
-        _ if outlook.has_probably_run => {
+        _ if outlook.has_probably_run && !is_given_up => {
             let give_up = command!("dlq give-up {id}").for_service(service);
             ReplayAdvice {
                 step: Some(NextStep::new(

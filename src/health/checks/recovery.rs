@@ -73,8 +73,8 @@ async fn count_at_risk(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
         "dead letters will be damaged by the service's retry",
     );
     let remedy = "This version sends outbox messages in a form that receivers can't read. Hold \
-                  them. When the cause is gone, replay them with `--status on-hold`.";
-
+                  them. When the cause is gone, replay the ids that `audit show OPERATION -o ids` \
+                  lists.";
     let command = "dlq hold --table outbox --status pending";
     Ok(reading(count, was_requested, message, command, remedy))
 }
@@ -96,7 +96,7 @@ async fn count_damaged(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
         "waiting messages were damaged by the service's retry",
     );
     let remedy = "Receivers can't read them. Dead-letter them before they are sent, and then \
-                  replay them with `--status on-hold`, which repairs them.";
+                  replay the ids that `audit show OPERATION -o ids` lists, which repairs them.";
 
     let command = "promote --where envelope_type=recovered";
     Ok(reading(count, was_requested, message, command, remedy))
@@ -127,7 +127,7 @@ async fn count_sent(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Che
     let remedy = "Receivers drop or dead-letter such messages. Export their dead letters, which \
                   are deleted after 7 days, and resend them from their source.";
 
-    let command = "dlq list --table outbox --status recovered";
+    let command = "dlq list --status sent-damaged";
     Ok(reading(count, was_requested, message, command, remedy))
 }
 
@@ -146,7 +146,7 @@ async fn count_detached(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result
         "requeued message could run a second time",
         "requeued messages could run a second time",
     );
-    let remedy = "The service won't close their dead letters, and a canary may retry them. Giving \
+    let remedy = "The service won't close their dead letters, and may retry them. Giving \
                   those up doesn't stop a message that is still in its queue.";
 
     let command = "dlq give-up --status detached";

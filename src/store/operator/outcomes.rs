@@ -34,6 +34,8 @@ queries! {
         needs: ["wh_message_associations"];
 }
 
+const DAMAGED: &str = "The retry by this version of the service damaged its envelope.";
+
 /// One item, with the current state of its message.
 #[derive(Clone, Debug)]
 pub struct ItemFate {
@@ -69,6 +71,8 @@ struct ReleasedItem {
     was_requeued: bool,
     /// The service has recorded that its receptors handled the requeued event (facts §1.18).
     is_handled: bool,
+    /// An older service has requeued the message, which damages it (facts §16.5).
+    is_damaged: bool,
     recovery_status: Option<i32>,
     incarnations: i64,
     error: Option<String>,
@@ -204,6 +208,7 @@ fn determine_fate(
         is_waiting: row.as_ref().is_some_and(|row| row.waits),
         has_failed: row.as_ref().is_some_and(|row| row.has_failed_since(&item)),
         proof_of_run: evidence,
+        is_damaged: item.is_damaged,
         is_settled: linked_status == Some(RecoveryStatus::RECOVERED),
         may_be_deleted: is_recovering || deletions.may_have_deleted(&item),
     };
@@ -212,6 +217,10 @@ fn determine_fate(
     let mut error = item.error.or(row.and_then(|row| row.error));
     if error.is_none() && item.never_ran {
         error = Some(NEVER_RAN.to_owned());
+    }
+
+    if fate == MessageFate::SentDamaged {
+        error = Some(DAMAGED.to_owned());
     }
 
     ItemFate {

@@ -49,14 +49,19 @@ async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
     let plain = read(&db, "check -o json").run().stdout;
     assert!(!plain.contains("lossy") && !plain.contains("damaged"));
 
+    let mut ids = Vec::new();
     for name in ["lossy-recovery", "damaged-messages"] {
         let (count, remedy) = run_check(&db, name);
         assert_eq!(count, json!(1));
-        change(&db, &remedy).run().expect_status(0);
+        let report = change(&db, &remedy).run().json();
         assert_eq!(run_check(&db, name).0, json!(0));
+
+        let operation = report["summary"]["operation_id"].as_str().unwrap();
+        let listed = read(&db, &format!("audit show {operation} -o ids")).run();
+        ids.extend(listed.stdout.lines().map(str::to_owned));
     }
 
-    change(&db, "replay --table outbox --status on-hold")
+    change(&db, &format!("replay {}", ids.join(" ")))
         .run()
         .expect_status(0);
     for message in [retried, due] {
@@ -72,9 +77,11 @@ async fn a_damaged_message_is_reported_after_it_was_sent(db: TestDatabase) {
     let [retried] = send_stream(&db).await;
     let intact = die(&mut worker, &replayed).await;
     let damaged = die(&mut worker, &retried).await;
-    change(&db, &format!("replay {intact}"))
-        .run()
-        .expect_status(0);
+    let run = |line: &str| change(&db, line).run().json();
+    run(&format!("replay {damaged}"));
+    run("undo");
+    run(&format!("replay {intact}"));
+    let handover = run(&format!("dlq retry-by-service {damaged}"));
     worker.scan(10).await.unwrap();
     assert_eq!(run_check(&db, "damaged-deliveries").0, json!(0));
 
@@ -82,10 +89,20 @@ async fn a_damaged_message_is_reported_after_it_was_sent(db: TestDatabase) {
         assert!(worker.complete(WorkTable::Outbox, id).await);
     }
 
-    assert_eq!(run_check(&db, "damaged-deliveries").0, json!(1));
+    let (count, list) = run_check(&db, "damaged-deliveries");
+    assert_eq!(count, json!(1));
+    let listed = read(&db, &format!("{list} -o ids")).run().stdout;
+    assert_eq!(listed.trim(), damaged.to_string());
+
+    let operation = handover["summary"]["operation_id"].as_str().unwrap();
+    let watched = read(&db, &format!("operation watch {operation}")).run();
+    watched.assert_stdout_contains("receivers can't read");
+    assert_ne!(watched.status, 0);
     for (letter, is_damaged) in [(intact, false), (damaged, true)] {
-        let shown = read(&db, &format!("dlq show {letter}")).run().stdout;
-        assert_eq!(shown.contains("receivers can't"), is_damaged, "{shown}");
+        for command in ["dlq show", "message show"] {
+            let shown = read(&db, &format!("{command} {letter}")).run().stdout;
+            assert_eq!(shown.contains("receivers can't"), is_damaged, "{shown}");
+        }
     }
 }
 

@@ -17,6 +17,7 @@ on_eras!([D, EPlus] a_released_cohort_runs_in_order_and_undamaged);
 on_era_e!(
     the_scan_leaves_a_replayed_dead_letter_alone,
     a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed,
+    a_dead_letter_that_is_swept_after_its_recovery_is_reported,
     no_change_leaves_a_pending_dead_letter_at_infinity,
 );
 on_eras!([EPlus] an_event_that_was_cut_off_its_stream_is_not_appended_again);
@@ -124,6 +125,27 @@ async fn a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed(db: 
     worker.scan(10).await.unwrap();
     assert!(worker.claim(WorkTable::Inbox).await.is_empty());
     read("check dead-letters detached-letters").expect_status(0);
+}
+
+async fn a_dead_letter_that_is_swept_after_its_recovery_is_reported(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [message] = send_stream(&db).await;
+    let letter = die(&mut worker, &message).await;
+    db.execute("UPDATE wh_dead_letters SET failure_reason = 1")
+        .await;
+    worker.scan(10).await.unwrap();
+    deploy(&db, "g2").await;
+
+    let overview = Whizbang::new(&db).args(["overview"]).run();
+    overview.assert_stdout_contains("dlq give-up --status detached");
+    change(&db, "dlq give-up --status detached")
+        .run()
+        .assert_stdout_contains(&letter.to_string());
+
+    let claimed = worker.claim(WorkTable::Outbox).await;
+    assert!(worker.complete(WorkTable::Outbox, claimed[0]).await);
+    worker.scan(10).await.unwrap();
+    assert!(worker.claim(WorkTable::Outbox).await.is_empty());
 }
 
 async fn no_change_leaves_a_pending_dead_letter_at_infinity(db: TestDatabase) {

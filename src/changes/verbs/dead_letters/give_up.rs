@@ -54,14 +54,17 @@ impl DeadLetterRule for GiveUpVerb {
             }
 
             // The service no longer follows its message, so there is no link to lose.
-            if letter.is_detached {
+            let is_in_queue = item.objections.iter().any(|known| known.code == "in-queue");
+            let is_detached = letter.is_detached
+                || (is_in_queue && letter.recovery_status == RecoveryStatus::PENDING);
+            if is_detached {
                 item.objections
                     .retain(|objection| objection.code != "in-queue");
             }
 
             item.effect = match letter.replaced_by {
                 Some(_) => "This doesn't stop its message, which has a newer dead letter.".into(),
-                None if letter.is_detached => {
+                None if is_detached => {
                     "This doesn't stop its message, which the service has requeued.".into()
                 }
                 None => "Its message is never retried.".into(),

@@ -18,6 +18,7 @@ use crate::reporting::columns::{ERROR, dead_letter_state_cell, queue_name};
 use crate::reporting::error_cells::error_cell;
 use crate::reporting::error_excerpt;
 use crate::store::DecodedRow;
+use crate::store::service::dead_letters::damage::WAS_DAMAGED;
 use crate::store::service::dead_letters::successors::SuccessorFate;
 
 const OTHER_DEAD_LETTERS: &[Field<DeadLetterDetails>] = &[
@@ -92,7 +93,7 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
     screen.line(Text::from(describe_state(details, layout)).toned(tone));
 
     let damage = if details.was_damaged_by_retry {
-        Some("The service's own retry put it in a form that receivers can't read.")
+        Some(WAS_DAMAGED)
     } else {
         details.is_damaged_by_retry.then_some(
             "This version of the service would send it in a form that receivers can't read. \

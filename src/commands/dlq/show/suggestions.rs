@@ -42,7 +42,8 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
 
     let needs_decision = details.state == DeadLetterState::NeedsDecision;
     let replay = details.replay.as_ref();
-    let has_probably_run = needs_decision && replay.is_some_and(|replay| replay.has_probably_run);
+    let may_run_again = !details.state.is_closed() && details.state != DeadLetterState::OnHold;
+    let has_probably_run = may_run_again && replay.is_some_and(|replay| replay.has_probably_run);
     if details.letter().is_detached || has_probably_run {
         let give_up = command!("dlq give-up {id}");
         steps.insert(0, (give_up, "close it, so that it can't run again"));

@@ -282,7 +282,8 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
         Column::new(
             "outcome",
             "dead-again, refused (the service did not requeue it), failing (still queued and has \
-             failed again), maybe-deleted (gone, possibly deleted without being handled), waiting, \
+             failed again), sent-damaged (by the retry of an older service), \
+             maybe-deleted (gone, possibly deleted without being handled), waiting, \
              settled (gone, with no new dead letter), or processed",
         )
         .with_cell(outcome_cell),

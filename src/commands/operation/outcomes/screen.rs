@@ -72,7 +72,10 @@ fn explain_deletions(screen: &mut Screen, items: &[ItemFate]) {
 
 fn mark(fate: MessageFate) -> Mark {
     match fate {
-        MessageFate::DeadAgain | MessageFate::Refused | MessageFate::Failing => Mark::Failed,
+        MessageFate::DeadAgain
+        | MessageFate::Refused
+        | MessageFate::Failing
+        | MessageFate::SentDamaged => Mark::Failed,
         MessageFate::MaybeDeleted => Mark::Unknown,
         MessageFate::Waiting => Mark::Bullet,
         MessageFate::Settled | MessageFate::Processed => Mark::Done,

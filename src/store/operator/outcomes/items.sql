@@ -7,6 +7,7 @@ SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS m
        -- The service leaves this note if it discards the requeued message (facts §16.2).
        (own.last_recovery_at >= o.started_at AND coalesce(own.operator_notes, '') COLLATE "default" !~ 'recovery did not complete') IS TRUE AS was_requeued,
        CASE WHEN own.last_recovery_at >= o.started_at THEN (SELECT true FROM handled_events AS h WHERE h.event_id = i.message_id) END IS TRUE AS is_handled,
+       (SELECT true FROM damaged_letters AS r WHERE r.dead_letter_id = coalesce(again.dead_letter_id, i.dead_letter_id)) IS TRUE AS is_damaged,
        again.dead_letter_id, again.recovered_at IS NULL AS open, coalesce(again.incarnations, 0) AS incarnations,
        coalesce(again.recovery_status, own.recovery_status) AS recovery_status,
        coalesce(again.operator_notes, own.operator_notes, '') COLLATE "default" ~ '(?n)^auto-settled by maintenance' AS never_ran,

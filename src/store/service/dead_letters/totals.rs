@@ -147,7 +147,9 @@ impl DeadLetterVitals {
 
     /// Counts the dead letters that `--status needs-decision` matches.
     pub fn needs_decision_count(&self) -> i64 {
-        self.undecided_count() - self.retried_automatically() - self.detached_count()
+        let requeued =
+            self.sum(|bucket| bucket.is_detached && bucket.status == RecoveryStatus::HELD);
+        self.undecided_count() - self.retried_automatically() - requeued
     }
 
     /// Counts the dead letters that `--status detached` matches.
@@ -270,7 +272,8 @@ impl TotalsBucketRow {
             reason: self.reason,
             next,
             is_replaced: self.replaced,
-            is_detached: self.detached,
+            is_detached: self.detached
+                && (rules.follows_message || self.status == RecoveryStatus::HELD),
             retried_automatically,
             is_damaged_by_recovery: rules.damages(&self.source_table),
             hours_ago: self.hours_ago.and_then(|ago| usize::try_from(ago).ok()),

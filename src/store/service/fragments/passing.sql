@@ -68,9 +68,10 @@ WITH passing AS NOT MATERIALIZED (
       AND ($14::text[] IS NULL OR d.source_table = ANY ($14))
       AND ($15::int[] IS NULL OR d.recovery_status = ANY ($15)
           OR -5 = ANY ($15) AND is_replaced(d)
-          OR -6 = ANY ($15) AND is_detached(d)
+          OR -6 = ANY ($15) AND (is_detached(d) OR $18::boolean AND was_swept_after_requeue(d))
+          OR -9 = ANY ($15) AND d.dead_letter_id IN (SELECT sent.dead_letter_id FROM damaged_deliveries AS sent)
           OR -7 = ANY ($15) AND NOT is_replaced(d)
-             AND (d.recovered_at IS NOT NULL OR d.recovery_status = 3 OR d.recovery_status = 1 AND $18::boolean OR is_detached(d))
+             AND (d.recovered_at IS NOT NULL OR d.recovery_status = 3 OR d.recovery_status = 1 AND $18 OR is_detached(d))
           OR $15 && '{-1,-2,-3,-4,-8}' AND d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4)
              AND (d.recovery_status <> 1 OR NOT $18)
              AND CASE d.operator_disposition

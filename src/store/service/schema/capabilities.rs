@@ -151,6 +151,14 @@ impl Capabilities {
         }
     }
 
+    /// Whether the service's retries damage outbox messages, and the role can tell them from
+    /// whizbang's replays.
+    pub fn reveals_damaging_retries(&self) -> bool {
+        self.has_dead_letters()
+            && !self.recovery_rules().follows_message
+            && (self.operations_readable || !self.has_operator_schema)
+    }
+
     /// The rules of the service's automatic recovery. We cannot inspect the sweep itself, but it
     /// changed when campaigns were added (facts §3.1), so we check for their table.
     pub fn recovery_rules(&self) -> RecoveryRules {

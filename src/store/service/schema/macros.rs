@@ -22,6 +22,7 @@ fn find_macro(name: &str) -> Option<fn(&str) -> String> {
         "successor_of" => successor_of,
         "is_replaced" => is_replaced,
         "is_detached" => is_detached,
+        "was_swept_after_requeue" => was_swept_after_requeue,
         "was_recovered" => was_recovered,
         _ => return None,
     })
@@ -168,10 +169,24 @@ fn is_replaced(letter: &str) -> String {
 /// Whether the service has requeued the message, and its scan has held the dead letter afterwards
 /// (facts §16.2). The service leaves a note if it holds one because the message didn't run.
 fn is_detached(letter: &str) -> String {
+    was_requeued_before(
+        letter,
+        &format!("{letter}.recovery_status = 2 AND {letter}.operator_disposition < 2"),
+    )
+}
+
+/// Like [`is_detached`], if a sweep has made the dead letter due again.
+fn was_swept_after_requeue(letter: &str) -> String {
+    was_requeued_before(
+        letter,
+        &format!("{letter}.recovery_status = 0 AND {letter}.operator_disposition = 0"),
+    )
+}
+
+fn was_requeued_before(letter: &str, state: &str) -> String {
     let notes = collated(&format!("{letter}.operator_notes"));
     format!(
-        "(({letter}.last_recovery_at IS NOT NULL AND {letter}.recovery_status = 2 \
-         AND {letter}.operator_disposition < 2 \
+        "(({letter}.last_recovery_at IS NOT NULL AND {state} \
          AND ({notes} ~ 'recovery (did not complete|cannot re-enter)') IS NOT TRUE) IS TRUE)"
     )
 }

@@ -71,6 +71,11 @@ fn shape_definition(
         "any_dead_letters" if schema.has_dead_letters() => table("wh_dead_letters"),
         "any_dead_letters" => subquery(include_str!("shapes/no_dead_letters.sql")),
         "dead_letters_as_sent" => subquery(include_str!("shapes/dead_letters_as_sent.sql")),
+        "damaged_letters" | "damaged_deliveries" if !schema.reveals_damaging_retries() => {
+            subquery("SELECT NULL::uuid AS dead_letter_id WHERE false")
+        }
+        "damaged_letters" => subquery(include_str!("shapes/damaged_letters.sql")),
+        "damaged_deliveries" => subquery(include_str!("shapes/damaged_deliveries.sql")),
         "streamless_letters" => subquery(include_str!("shapes/streamless_letters.sql")),
         "recorded_items" if schema.has_operator_schema => "whizbang_operator.items".to_owned(),
         "recorded_items" => subquery(NO_ITEMS),
@@ -113,8 +118,10 @@ const NO_ITEMS: &str = "
            NULL::text AS result, NULL::uuid AS message_id, NULL::uuid AS stream_id,
            NULL::jsonb AS before, NULL::jsonb AS after
     WHERE false";
-const NO_OPERATIONS: &str =
-    "SELECT NULL::uuid AS operation_id, NULL::text AS action, NULL::text AS service WHERE false";
+const NO_OPERATIONS: &str = "
+    SELECT NULL::uuid AS operation_id, NULL::text AS action, NULL::text AS service,
+           NULL::jsonb AS parameters, NULL::timestamptz AS started_at
+    WHERE false";
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,
 /// its table, and the columns that statements read.

@@ -88,9 +88,10 @@ impl From<MessageFate> for OutcomeKind {
     fn from(fate: MessageFate) -> Self {
         match fate {
             MessageFate::Processed | MessageFate::Settled => Self::Handled,
-            MessageFate::DeadAgain | MessageFate::Refused | MessageFate::Failing => {
-                Self::FailedAgain
-            }
+            MessageFate::DeadAgain
+            | MessageFate::Refused
+            | MessageFate::Failing
+            | MessageFate::SentDamaged => Self::FailedAgain,
             MessageFate::MaybeDeleted => Self::MaybeDeleted,
             MessageFate::Waiting => Self::Waiting,
         }

@@ -2,7 +2,7 @@
 -- day.
 -- $1 only those that were dead-lettered within this time (null: all)  $2 group by hour, which doubles the run time
 SELECT d.recovery_status, d.operator_disposition AS disposition, d.recovered_at IS NOT NULL AS recovered,
-       is_replaced(d) AS replaced, is_detached(d) AS detached,
+       is_replaced(d) AS replaced, is_detached(d) OR was_swept_after_requeue(d) AS detached,
        d.failure_reason, d.recovery_attempts, d.source_table, hour.ago AS hours_ago,
        count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
 FROM dead_letters_part AS d
