@@ -119,6 +119,7 @@ pub struct Error {
     hints: Vec<String>,
     source: Option<anyhow::Error>,
     not_found: bool,
+    answered_no: bool,
 }
 
 impl Error {
@@ -129,6 +130,7 @@ impl Error {
             hints: Vec::new(),
             source: None,
             not_found: false,
+            answered_no: false,
         }
     }
 
@@ -187,6 +189,19 @@ impl Error {
     pub fn because(mut self, cause: impl Into<anyhow::Error>) -> Self {
         self.source = Some(cause.into());
         self
+    }
+
+    /// The error for a question that the user answered with no.
+    pub fn answered_no(message: impl Into<String>) -> Self {
+        Self {
+            answered_no: true,
+            ..Self::new(ExitStatus::Declined, message)
+        }
+    }
+
+    /// Whether the user said no. Exit code 5 has other causes too, such as a missing approval.
+    pub fn is_answered_no(&self) -> bool {
+        self.answered_no
     }
 
     /// Formats the message followed by its chain of causes.
@@ -262,6 +277,7 @@ impl From<anyhow::Error> for Error {
             hints,
             source: Some(error),
             not_found: false,
+            answered_no: false,
         }
     }
 }

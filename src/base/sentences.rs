@@ -37,6 +37,23 @@ pub fn as_sentence(clause: &str) -> String {
     sentence
 }
 
+/// Words sentences in the style of a warning: without the first capital and, if there is only one,
+/// without its full stop.
+pub fn as_clause(sentences: &str) -> String {
+    let mut clause = sentences.to_owned();
+    if !clause.contains(". ") && clause.ends_with('.') {
+        clause.pop();
+    }
+
+    let first_word = clause.split(' ').next().unwrap_or_default();
+    if !first_word.chars().skip(1).any(char::is_uppercase)
+        && let Some(initial) = clause.get_mut(..1)
+    {
+        initial.make_ascii_lowercase();
+    }
+    clause
+}
+
 /// Joins items as in `a, b and c`.
 pub fn list_in_prose(items: &[impl Borrow<str>]) -> String {
     match items {

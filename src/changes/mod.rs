@@ -11,8 +11,6 @@ pub mod request;
 pub mod selection;
 pub mod verbs;
 
-use std::collections::BTreeMap;
-
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -25,7 +23,6 @@ pub use self::engine::run;
 pub use self::engine::selected::SelectedItems;
 use self::engine::{any_verb, bulk, items};
 pub use self::report::closing::print_follow_up;
-pub use self::report::subject::ItemSubject;
 use crate::base::instant::Instant;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::error::Result;
@@ -93,15 +90,6 @@ pub trait Verb {
         _capabilities: &Capabilities,
     ) -> Option<Instant> {
         None
-    }
-
-    /// Describes the items so that a person can recognize them. Called only when they are shown.
-    async fn fetch_subjects(
-        &self,
-        _tx: &mut ReadTx<'_>,
-        _planned: &[PlannedItem<Self::Facts>],
-    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        Ok(BTreeMap::new())
     }
 
     /// The ids of the rows that changing an item touches, as [`lock`](Self::lock) returns them.

@@ -163,6 +163,10 @@ impl<F: ItemFilter> SelectionArgs<F> {
         }
     }
 
+    pub fn is_plan_only(&self) -> bool {
+        self.bulk.plan_only
+    }
+
     /// Makes the change hold all selected dead letters first, so that the service can't recover
     /// one before the change reaches it.
     pub fn enable_reservation(&mut self) {

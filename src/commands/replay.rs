@@ -40,6 +40,7 @@ impl ReplayArgs {
         let options = ReplayOptions {
             table: self.selection.table(),
             skip_held: self.selection.is_filter_without_status(),
+            includes_outage: self.is_confirmed_at_prompt(context),
             ..self.options
         };
         let replay = ReplayVerb::new(options, &context.settings)?;
@@ -67,5 +68,17 @@ impl ReplayArgs {
         }
 
         Ok(conclusion)
+    }
+
+    /// Whether somebody sees a preview of this replay, and decides about it then.
+    fn is_confirmed_at_prompt(&self, context: &Context<'_>) -> bool {
+        match context.prior_consent() {
+            Some(consent) => consent.preview.is_some(),
+            None => {
+                context.console.is_interactive()
+                    && !self.change.yes
+                    && !self.selection.is_plan_only()
+            }
+        }
     }
 }

@@ -4,6 +4,7 @@
 //! *probes*). If these succeed, it releases the rest in waves.
 
 use crate::base::instant::Instant;
+use crate::domain::objection::Warning;
 use crate::invocation::suggest::command;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,20 +84,33 @@ impl HeldCohort {
     }
 
     /// Warns against a manual replay while the campaign may replay the same dead letter.
-    pub fn replay_warning(&self, is_probe: bool) -> Option<String> {
+    pub fn replay_warning(&self, is_probe: bool) -> Option<Warning> {
         let campaign = self.campaign.as_ref()?;
         if !self.is_running() {
             return None;
         }
 
-        let risk = if is_probe && campaign.verdict == CampaignVerdict::Pending {
-            "it is a probe in the service's canary campaign for this error, and replaying it may \
-             skew the campaign's verdict"
+        let (one, many) = if is_probe && campaign.verdict == CampaignVerdict::Pending {
+            (
+                "It is a probe in the service's canary campaign for this error, and replaying it \
+                 may skew the campaign's verdict.",
+                "They are probes in the service's canary campaigns, and replaying them may skew \
+                 the verdicts.",
+            )
         } else {
-            "the service is running a canary campaign for this error and may requeue the same \
-             messages itself"
+            (
+                "The service is running a canary campaign for this error, and may requeue the same \
+                 messages itself.",
+                "The service is running canary campaigns for their errors, and may requeue them \
+                 itself.",
+            )
         };
-        Some(format!("{risk}; see {}", command!("dlq campaigns")))
+
+        let see = format!("See {}.", command!("dlq campaigns"));
+        Some(Warning::new(
+            format!("{one} {see}"),
+            format!("{many} {see}"),
+        ))
     }
 
     /// Describes the campaign's state and its next step, in whole sentences.

@@ -1,9 +1,13 @@
-//! A change as data: its action, the objections to each item, the outcomes and their totals.
+//! A change as data: its action, the plan for each item, the outcomes and their totals.
+
+use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::tables::WorkTable;
 use crate::base::sentences::Sentences;
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 
 /// The kind of change that an operation makes.
 #[derive(
@@ -162,90 +166,6 @@ impl ChangeAction {
     }
 }
 
-/// A reason not to change an item, which is then refused unless the operator gave `flag`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Objection {
-    /// A stable kebab-case code for scripts.
-    pub code: &'static str,
-    /// The reason, as a lower-case sentence fragment.
-    pub message: String,
-    /// The flag that overrides the objection, or `None` if it can't be overridden.
-    pub flag: Option<&'static str>,
-    /// A flag that overrides this objection and no other. The prompt offers to grant it.
-    pub narrow_flag: Option<&'static str>,
-    /// The objection no longer applies if this dead letter is part of the same change.
-    pub lapses_with: Option<Uuid>,
-}
-
-impl Objection {
-    /// Creates an objection that can't be overridden.
-    pub fn new(code: &'static str, message: impl Into<String>) -> Self {
-        Self {
-            code,
-            message: message.into(),
-            flag: None,
-            narrow_flag: None,
-            lapses_with: None,
-        }
-    }
-
-    /// Creates an objection that only `flag` overrides.
-    pub fn unless(flag: &'static str, code: &'static str, message: impl Into<String>) -> Self {
-        Self {
-            flag: Some(flag),
-            ..Self::new(code, message)
-        }
-    }
-
-    #[must_use]
-    pub fn with_lapse_on(self, dead_letter: Uuid) -> Self {
-        Self {
-            lapses_with: Some(dead_letter),
-            ..self
-        }
-    }
-
-    /// Lets the operator override the objection at the prompt, which grants `narrow_flag`.
-    #[must_use]
-    pub fn or_confirmed_as(self, narrow_flag: &'static str) -> Self {
-        Self {
-            narrow_flag: Some(narrow_flag),
-            ..self
-        }
-    }
-
-    pub fn can_be_confirmed(&self) -> bool {
-        self.narrow_flag.is_some()
-    }
-
-    /// The flag that overrides the objection, and as little else as possible.
-    pub fn suggested_flag(&self) -> Option<&'static str> {
-        self.narrow_flag.or(self.flag)
-    }
-
-    /// The flag among `overrides` that overrides the objection, if there is one.
-    pub fn overridden_by(&self, overrides: &[&'static str]) -> Option<&'static str> {
-        let mut flags = self.flag.into_iter().chain(self.narrow_flag);
-        flags.find(|flag| overrides.contains(flag))
-    }
-
-    /// Whether the objection still applies when the flags in `overrides` are given.
-    pub fn applies_despite(&self, overrides: &[&'static str]) -> bool {
-        self.overridden_by(overrides).is_none()
-    }
-
-    /// Explains the objection and how to override it.
-    pub fn explain(&self) -> Sentences {
-        let mut sentences = Sentences::from_iter([&self.message]);
-        if let Some(flag) = self.suggested_flag()
-            && !self.message.contains(flag)
-        {
-            sentences.push(format!("Use {flag} to allow this."));
-        }
-        sentences
-    }
-}
-
 /// The row that an item of a change refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ItemTarget {
@@ -258,8 +178,38 @@ pub struct ItemTarget {
     pub stream_id: Option<Uuid>,
 }
 
-/// The objection code for an id that matches no row.
-pub const NOT_FOUND: &str = "not-found";
+impl ItemTarget {
+    /// Returns `None` if the item is neither a dead letter nor a work row.
+    pub fn row(&self) -> Option<ItemRow> {
+        if let Some(id) = self.dead_letter_id {
+            return Some(ItemRow { table: None, id });
+        }
+
+        let mut tables = WorkTable::ALL.into_iter();
+        let table = tables.find(|table| table.name() == self.source_table)?;
+        Some(ItemRow {
+            table: Some(table),
+            id: self.message_id,
+        })
+    }
+}
+
+/// Identifies a work row, or a dead letter if it has no table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ItemRow {
+    pub table: Option<WorkTable>,
+    pub id: Uuid,
+}
+
+impl ItemRow {
+    pub fn by_table(rows: &[Self]) -> BTreeMap<Option<WorkTable>, Vec<Uuid>> {
+        let mut ids: BTreeMap<_, Vec<Uuid>> = BTreeMap::new();
+        for row in rows {
+            ids.entry(row.table).or_default().push(row.id);
+        }
+        ids
+    }
+}
 
 /// One item of a plan: a row, the objections to changing it, and the intended effect.
 #[derive(Clone, Debug)]
@@ -269,8 +219,7 @@ pub struct PlannedItem<F> {
     /// The row, or `None` if the id matches no row or several.
     pub target: Option<ItemTarget>,
     pub objections: Vec<Objection>,
-    /// Sentences to show before the change.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Warning>,
     /// What is true after the change. The sentences are in the present tense, so that they suit
     /// both a preview and a result.
     pub effect: Sentences,
@@ -295,21 +244,27 @@ impl<F> PlannedItem<F> {
     }
 
     /// Creates the item for an id that matches no row.
-    pub fn not_found(requested_id: Uuid, message: impl Into<String>) -> Self {
-        Self::without_row(requested_id, Objection::new(NOT_FOUND, message))
+    pub fn not_found(requested_id: Uuid, message: impl Into<Sentences>) -> Self {
+        Self::without_row(
+            requested_id,
+            Objection::new(ObjectionCode::NotFound, message),
+        )
     }
 
     /// Creates the item for an id that matches several rows.
-    pub fn ambiguous(requested_id: Uuid, message: impl Into<String>) -> Self {
-        Self::without_row(requested_id, Objection::new("ambiguous", message))
+    pub fn ambiguous(requested_id: Uuid, message: impl Into<Sentences>) -> Self {
+        Self::without_row(
+            requested_id,
+            Objection::new(ObjectionCode::Ambiguous, message),
+        )
     }
 
     /// Creates the item for a row that can't be read, and so can't be checked. `problem` names the
     /// column and what is wrong with it.
     pub fn unreadable(requested_id: Uuid, target: ItemTarget, problem: &str) -> Self {
         let objection = Objection::new(
-            "unreadable",
-            format!("the row could not be read: {problem}"),
+            ObjectionCode::Unreadable,
+            format!("The row could not be read ({problem})."),
         );
         Self {
             target: Some(target),
@@ -317,7 +272,7 @@ impl<F> PlannedItem<F> {
         }
     }
 
-    fn without_row(requested_id: Uuid, objection: Objection) -> Self {
+    pub fn without_row(requested_id: Uuid, objection: Objection) -> Self {
         Self {
             requested_id,
             target: None,
@@ -326,6 +281,10 @@ impl<F> PlannedItem<F> {
             effect: Sentences::default(),
             facts: None,
         }
+    }
+
+    pub fn has_objection(&self, code: ObjectionCode) -> bool {
+        self.objections.iter().any(|known| known.code == code)
     }
 
     /// The objections that none of `overrides` overrides.
@@ -397,12 +356,26 @@ pub struct ItemOutcome {
     pub code: Option<String>,
     /// A human-readable description of the change, or of why it was not made.
     pub message: String,
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Warning>,
     /// The fields that identify or describe the row after the change.
     pub after: Value,
 }
 
 impl ItemOutcome {
+    /// Records that the item was not changed, and why.
+    #[must_use]
+    pub fn unchanged(self, result: ItemResult, code: ObjectionCode) -> Self {
+        Self {
+            result,
+            code: Some(code.name().to_owned()),
+            ..self
+        }
+    }
+
+    pub fn objection_code(&self) -> Option<ObjectionCode> {
+        ObjectionCode::from_recorded(self.code.as_deref())
+    }
+
     /// Creates the outcome of an item that is not a row.
     pub fn new(
         requested_id: impl Into<String>,

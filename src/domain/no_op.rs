@@ -18,6 +18,8 @@ pub enum NoOp {
     GivenUpByService,
     /// The dead letter's message is back in its work table.
     Requeued,
+    /// An operator has put it on hold. A promoted one is held too, but only until its replay.
+    OnHold,
     /// Held until an operator decides, and not merely reserved for an operation.
     HeldByOperator,
     /// Held in the way that the service holds a dead letter.
@@ -71,6 +73,7 @@ impl NoOp {
             Self::GivenUpByService => "already given up by the service",
             Self::Requeued => "already requeued",
             Self::HeldByOperator | Self::HeldByService => "already held",
+            Self::OnHold => "on hold",
             Self::NotHeld => "not held",
             Self::Parked => "already parked",
             Self::NotParked => "not parked",
@@ -88,6 +91,13 @@ impl NoOpCounts {
         self.0.iter().map(|(_, count)| count).sum()
     }
 
+    pub fn count(&self, wanted: NoOp) -> u64 {
+        let mut counts = self.0.iter();
+        counts
+            .find(|(state, _)| *state == wanted)
+            .map_or(0, |(_, count)| *count)
+    }
+
     /// Describes the ignored matches, in one sentence for each state.
     pub fn describe(&self) -> impl Iterator<Item = String> {
         self.0.iter().map(|&(state, count)| {
@@ -99,6 +109,7 @@ impl NoOpCounts {
             let sentence = format!("Ignoring {count} {matches} {}.", state.adjective());
             match state {
                 NoOp::GivenUp => format!("{sentence} See --override-disposition."),
+                NoOp::OnHold => format!("{sentence} See --status on-hold."),
                 _ => sentence,
             }
         })

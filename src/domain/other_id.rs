@@ -41,8 +41,7 @@ pub enum OtherId {
 /// The message for an id that is found nowhere. Only columns with an index are searched.
 pub fn not_found_message(id: Uuid) -> String {
     format!(
-        "no message or dead letter has this id (searched dead letters, outbox, inbox, projections, \
-         events, streams and the audit log); run {} to search message contents too",
+        "No message or dead letter has this id. Run {} to search the contents of messages too.",
         command!("find {id}")
     )
 }
@@ -78,26 +77,26 @@ impl OtherId {
         }
     }
 
-    /// Explains in one sentence what `id` refers to in `service`, and what to do instead.
+    /// Explains what `id` refers to in `service`, and what to do instead.
     pub fn explain(&self, id: Uuid, service: &str) -> String {
         let in_service = |command: SuggestedCommand| command.for_service(service);
         match self {
             Self::Message { tables } => {
                 let tables: Vec<&str> = tables.iter().map(|table| table.name()).collect();
                 format!(
-                    "{id} is in the {}, not a dead letter; see {}",
+                    "{id} is in the {}, and is not a dead letter. See {}.",
                     tables.join(" and the "),
                     in_service(command!("message show {id}"))
                 )
             }
             Self::Stream => format!(
-                "{id} is a stream; run {} to see what blocks it, or {} to list its dead letters",
+                "{id} is a stream. Run {} to see what blocks it, or {} to list its dead letters.",
                 in_service(command!("stream blocked {id}")),
                 in_service(command!("dlq list --stream {id}"))
             ),
             Self::Operation => {
                 format!(
-                    "{id} is an operation; run {} to see what it did",
+                    "{id} is an operation. Run {} to see what it did.",
                     in_service(command!("audit show {id}"))
                 )
             }
@@ -105,12 +104,14 @@ impl OtherId {
                 stream: Some(stream),
             } => {
                 format!(
-                    "{id} is a schedule; run {} to see its occurrences",
+                    "{id} is a schedule. Run {} to see its occurrences.",
                     in_service(command!("stream show {stream}"))
                 )
             }
             Self::Schedule { stream: None } => {
-                format!("{id} is a schedule without a stream; use the id of one of its occurrences")
+                format!(
+                    "{id} is a schedule without a stream. Use the id of one of its occurrences."
+                )
             }
             Self::Instance {
                 host_name,
@@ -121,7 +122,7 @@ impl OtherId {
                 format!(
                     "{id} is a service instance ({liveness}) on host {host_name}, last seen at {}. \
                      Commands don't accept instance ids, but {} shows how many instances are \
-                     running",
+                     running.",
                     last_heartbeat_at.rfc3339(),
                     in_service(command!("overview"))
                 )
@@ -134,13 +135,13 @@ impl OtherId {
                 };
 
                 format!(
-                    "{id} is {kind}; run {} to see what happened to it",
+                    "{id} is {kind}. Run {} to see what happened to it.",
                     in_service(command!("message show {message}"))
                 )
             }
             Self::Event { items } if items.is_empty() => {
                 format!(
-                    "{id} is an event; run {} to see what happened to it",
+                    "{id} is an event. Run {} to see what happened to it.",
                     in_service(command!("message show {id}"))
                 )
             }
@@ -151,7 +152,8 @@ impl OtherId {
                     .collect();
 
                 format!(
-                    "{id} is an event (projection items: {}); run {} to see its dead letters too",
+                    "{id} is an event with the projection items {}. Run {} to see its dead letters \
+                     too.",
                     items.join(", "),
                     in_service(command!("message show {id}"))
                 )

@@ -164,8 +164,8 @@ impl PolicyStep {
                 let end = policy.end_state.phrase();
 
                 format!(
-                    "the service will requeue it automatically{restored} (attempt {attempt} of {} \
-                     for {reason}{pause}); if the last attempt fails, the service {end}",
+                    "The service will requeue it automatically{restored} (attempt {attempt} of {} \
+                     for {reason}{pause}). If the last attempt fails, the service {end}.",
                     policy.max_attempts
                 )
             }
@@ -177,7 +177,7 @@ impl PolicyStep {
                     max => format!("all {max} retries for {reason} have been used"),
                 };
 
-                format!("the service {end}: {why}")
+                format!("The service {end}, because {why}.")
             }
         }
     }
@@ -271,24 +271,24 @@ mod tests {
         let sentence = |reason, attempts| next_step(reason, attempts).describe(reason);
         assert_eq!(
             sentence(FailureReason::TRANSPORT_EXCEPTION, 1),
-            "the service will requeue it automatically (attempt 2 of 3 for transport-exception, at \
-             least 1h after the previous one); if the last attempt fails, the service gives it up \
-             permanently"
+            "The service will requeue it automatically (attempt 2 of 3 for transport-exception, at \
+             least 1h after the previous one). If the last attempt fails, the service gives it up \
+             permanently."
         );
         assert_eq!(
             sentence(FailureReason::LEASE_EXPIRED, 0),
-            "the service will requeue it automatically (attempt 1 of 5 for lease-expired); if the \
-             last attempt fails, the service gives it up permanently"
+            "The service will requeue it automatically (attempt 1 of 5 for lease-expired). If the \
+             last attempt fails, the service gives it up permanently."
         );
         assert_eq!(
             sentence(FailureReason::MAX_ATTEMPTS_EXCEEDED, 1),
-            "the service holds it for review: its only retry for max-attempts-exceeded has been \
-             used"
+            "The service holds it for review, because its only retry for max-attempts-exceeded has \
+             been used."
         );
         assert_eq!(
             sentence(FailureReason::VALIDATION_ERROR, 0),
-            "the service holds it for review: it never retries messages that failed with \
-             validation-error"
+            "The service holds it for review, because it never retries messages that failed with \
+             validation-error."
         );
     }
 }

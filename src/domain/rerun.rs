@@ -3,15 +3,18 @@
 
 use uuid::Uuid;
 
-use super::change::Objection;
 use super::failure_reason::FailureReason;
 use super::replay::order::LaterRan;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
+use crate::base::sentences::Sentences;
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::invocation::suggest::command;
 
 /// The flag that allows a message that may have run before.
 pub const AGAIN: &str = "--again";
+/// The flag that sets how often a message may have failed with the same error.
+pub const MAX_INCARNATIONS: &str = "--max-incarnations";
 /// The flag that allows a message to run after newer ones of its stream.
 pub const ALLOW_OUT_OF_ORDER: &str = "--allow-out-of-order";
 /// The flag that allows a replay if nothing shows whether newer messages have run.
@@ -130,11 +133,11 @@ pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection>
 /// Objects to restoring any data of a purged stream, even as a dead letter.
 pub fn purged_objection(StreamPurge { stream_id, at }: StreamPurge) -> Objection {
     let message = format!(
-        "its stream was purged at {}; run {} to delete the remaining data",
+        "Its stream was purged at {}. Run {} to delete the remaining data.",
         at.rfc3339(),
         command!("stream erase {stream_id}")
     );
-    Objection::new("stream-purged", message)
+    Objection::new(ObjectionCode::StreamPurged, message)
 }
 
 /// Objects to running a message after newer ones of its stream. `evidence` says how we know.
@@ -148,28 +151,30 @@ pub fn out_of_order_objection(
 ) -> Option<Objection> {
     match later {
         LaterRan::Yes => {
-            let message = format!("newer messages in its stream have already run: {evidence}");
-            Some(Objection::unless(
-                ALLOW_OUT_OF_ORDER,
-                "out-of-order",
-                message,
-            ))
+            let message =
+                Sentences::from_iter(["Newer messages of its stream have already run.", evidence]);
+            Some(
+                Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
+                    .with_plural("Newer messages of their streams have already run."),
+            )
         }
-        LaterRan::Unknown if route == RerunRoute::Replay => {
-            let message = format!("newer messages in its stream may have already run: {evidence}");
-            let objection = Objection::unless(ALLOW_OUT_OF_ORDER, "order-unknown", message);
-            Some(objection.or_confirmed_as(ALLOW_UNKNOWN_ORDER))
-        }
+        LaterRan::Unknown if route == RerunRoute::Replay => Some(unknown_order_objection()),
         LaterRan::Unknown | LaterRan::No | LaterRan::Unordered => None,
     }
+}
+
+pub fn unknown_order_objection() -> Objection {
+    let message = "Newer messages of its stream may have run already.";
+    Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OrderUnknown, message)
+        .or_confirmed_as(ALLOW_UNKNOWN_ORDER)
 }
 
 /// Objects to requeuing an event whose stream refused it, while the service still keeps its inbox
 /// row (facts §4).
 pub fn refused_row_objection() -> Objection {
-    let message = "the event never ran, and it can't be requeued until maintenance deletes its \
-                   inbox row, which usually takes 10 minutes but never happens in debug mode";
-    Objection::new("refused-row-remains", message)
+    let message = "The event never ran, and can't be requeued until maintenance deletes its inbox \
+                   row. That usually takes 10 minutes, but never happens in debug mode.";
+    Objection::new(ObjectionCode::RefusedRowRemains, message)
 }
 
 /// Objects if the service would dead-letter the message again, because its stream is sealed or
@@ -184,10 +189,10 @@ fn closed_stream_objection(evidence: &RerunEvidence) -> Option<Objection> {
 
     if is_appended && let Some(sealed_at) = stream.sealed_at {
         let message = format!(
-            "its stream was sealed at {} and accepts no more events",
+            "Its stream was sealed at {}, and accepts no more events.",
             sealed_at.rfc3339()
         );
-        return Some(Objection::new("stream-sealed", message));
+        return Some(Objection::new(ObjectionCode::StreamSealed, message));
     }
 
     let needs_events =
@@ -210,42 +215,42 @@ fn removed_event_objection(evidence: &RerunEvidence) -> Option<Objection> {
 
     match evidence.table? {
         WorkTable::Outbox if evidence.is_event => Some(Objection::new(
-            "event-removed",
-            "its event was truncated or archived from its stream, and the service would append it \
-             a second time",
+            ObjectionCode::EventRemoved,
+            "Its event was truncated or archived from its stream, and the service would append it \
+             a second time.",
         )),
         // An inbox dead letter doesn't say whether its message is an event.
         WorkTable::Inbox if evidence.may_be_cut_off => Some(Objection::unless(
             AGAIN,
-            "event-removed",
-            "if it is an event, it was truncated or archived from its stream, and the service \
-             would append it a second time",
+            ObjectionCode::EventRemoved,
+            "If it is an event, it was truncated or archived from its stream, and the service \
+             would append it a second time.",
         )),
         _ => None,
     }
 }
 
 fn archived_stream_objection(stream: &StreamLifecycle) -> Objection {
-    let advice = "restore the stream from the service's C# code first";
+    let advice = "Restore the stream from the service's C# code first.";
     match &stream.restore {
         Some(StreamRestore::Running) => Objection::new(
-            "awaits-restore",
-            "its stream is being restored from the archive; the service will recover the message \
-             afterwards",
+            ObjectionCode::AwaitsRestore,
+            "Its stream is being restored from the archive. The service will recover the message \
+             afterwards.",
         ),
         Some(StreamRestore::Failed { error }) => {
             let error = error.as_deref().unwrap_or("no error was recorded");
             let message =
-                format!("restoring its stream from the archive failed ({error}); {advice}");
-            Objection::new("restore-failed", message)
+                format!("Its stream could not be restored from the archive ({error}). {advice}");
+            Objection::new(ObjectionCode::RestoreFailed, message)
         }
         None if stream.archived.is_none() => Objection::new(
-            "awaits-restore",
+            ObjectionCode::AwaitsRestore,
             "its stream was archived, and whizbang can't tell whether it has been restored",
         ),
         None => Objection::new(
-            "stream-archived",
-            format!("its stream is archived; {advice}"),
+            ObjectionCode::StreamArchived,
+            format!("Its stream is archived. {advice}"),
         ),
     }
 }
@@ -259,10 +264,10 @@ fn offloaded_body_objection(evidence: &RerunEvidence) -> Option<Objection> {
     };
 
     let message = format!(
-        "its body is offloaded{place}, and no handler would receive it from the inbox; resend it \
-         through the broker"
+        "Its body is offloaded{place}, and no handler would receive it from the inbox. Resend it \
+         through the broker."
     );
-    Some(Objection::new("body-offloaded", message))
+    Some(Objection::new(ObjectionCode::BodyOffloaded, message))
 }
 
 fn missing_body_objection(evidence: &RerunEvidence) -> Option<Objection> {
@@ -271,8 +276,8 @@ fn missing_body_objection(evidence: &RerunEvidence) -> Option<Objection> {
     }
 
     let message =
-        "its event no longer has a body, so the projection can never apply it; give it up instead";
-    Some(Objection::new("event-body-missing", message))
+        "Its event no longer has a body, so the projection can never apply it. Give it up instead.";
+    Some(Objection::new(ObjectionCode::EventBodyMissing, message))
 }
 
 fn completed_objection(evidence: &RerunEvidence) -> Option<Objection> {
@@ -284,7 +289,11 @@ fn completed_objection(evidence: &RerunEvidence) -> Option<Objection> {
         WorkTable::Perspective => "the projection has already applied this event",
         _ => "the service has already handled this event, so its receptors would run twice",
     };
-    Some(Objection::unless(AGAIN, "already-handled", message))
+    Some(Objection::unless(
+        AGAIN,
+        ObjectionCode::AlreadyHandled,
+        message,
+    ))
 }
 
 fn superseded_objection(evidence: &RerunEvidence, route: RerunRoute) -> Option<Objection> {
@@ -304,5 +313,9 @@ fn superseded_objection(evidence: &RerunEvidence, route: RerunRoute) -> Option<O
     let message = format!(
         "the newer event {event_id} supersedes it, and running it would bring back the old state"
     );
-    Some(Objection::unless(ALLOW_OUT_OF_ORDER, "superseded", message))
+    Some(Objection::unless(
+        ALLOW_OUT_OF_ORDER,
+        ObjectionCode::Superseded,
+        message,
+    ))
 }

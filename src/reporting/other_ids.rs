@@ -46,5 +46,5 @@ pub async fn explain(context: &mut Context<'_>, id: Uuid) -> Result<String> {
 }
 
 pub fn not_found_message(id: Uuid) -> String {
-    format!("{id} was not found in an indexed search of messages, dead letters, events and streams")
+    format!("no message, dead letter, event or stream has the id {id}")
 }

@@ -12,6 +12,28 @@ pub const APPROVAL_REQUIREMENT: &str = "approval from another database role";
 pub const BREAK_GLASS_HINT: &str = "in an emergency, `--break-glass` skips the approval; this is \
                                     recorded permanently in the audit log";
 
+/// Whether a change that is about to be confirmed will need an approver.
+#[derive(Clone, Copy, Debug)]
+pub enum ApprovalNeed {
+    Certain,
+    /// It does unless many of the items that were not checked are skipped.
+    Likely,
+    /// It is large enough only with the items that the prompt offers.
+    IfRiskIsAccepted,
+}
+
+impl ApprovalNeed {
+    pub fn describe(self) -> &'static str {
+        match self {
+            Self::Certain => "This change needs an approver, so it will wait for one.",
+            Self::Likely => "A change of this size needs an approver, and will wait for one.",
+            Self::IfRiskIsAccepted => {
+                "All of them need an approver. Those that stay in order can go ahead without one."
+            }
+        }
+    }
+}
+
 /// The error for an operation that waits for approval, with the next steps.
 pub fn awaiting_approval_error(operation: Uuid, action: &str) -> Error {
     Error::new(

@@ -1,8 +1,11 @@
 //! Checks the flags that a change requires, and lists the missing ones at the end of a dry run.
 
-use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
 
-use crate::domain::change::{ChangeAction, Objection, PlannedItem};
+use std::collections::BTreeMap;
+
+use crate::domain::change::{ChangeAction, PlannedItem};
+use crate::domain::objection::SuggestedFlags;
 use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
 use crate::output::terminal::Console;
@@ -95,7 +98,9 @@ pub struct RunRequirements {
     pub ready_count: u64,
     /// How many more items each set of override flags would allow. Items that no flag helps are not
     /// counted.
-    pub ready_with_flags: BTreeMap<String, u64>,
+    pub ready_with_flags: BTreeMap<SuggestedFlags, u64>,
+    /// The flags that each refused dead letter needs, or `None` if no flag helps.
+    pub flags_by_letter: BTreeMap<Uuid, Option<SuggestedFlags>>,
 }
 
 impl RunRequirements {
@@ -104,18 +109,31 @@ impl RunRequirements {
         if item.is_ready(overrides) {
             self.ready_count += 1;
         } else if item.facts.is_some() {
-            // This is `None` if any objection has no override flag.
-            let flags: Option<BTreeSet<&str>> = item
-                .remaining_objections(overrides)
-                .map(Objection::suggested_flag)
-                .collect();
-            if let Some(flags) = flags
-                && !flags.is_empty()
-            {
-                let key = Vec::from_iter(flags).join(" ");
-                *self.ready_with_flags.entry(key).or_default() += 1;
+            let flags = self.find_flags(item, overrides);
+            if let Some(flags) = flags.as_ref().filter(|flags| !flags.is_empty()) {
+                *self.ready_with_flags.entry(flags.clone()).or_default() += 1;
+            }
+            self.flags_by_letter
+                .extend(item.dead_letter_id().map(|id| (id, flags)));
+        }
+    }
+
+    /// Returns `None` if any objection has no override flag. An item that waits for another needs
+    /// the flags of that one.
+    fn find_flags<F>(
+        &self,
+        item: &PlannedItem<F>,
+        overrides: &[&'static str],
+    ) -> Option<SuggestedFlags> {
+        let mut flags = Vec::new();
+        for objection in item.remaining_objections(overrides) {
+            if !objection.is_consequence() {
+                flags.push(objection.suggested_flag?);
+            } else if let Some(earlier) = self.flags_by_letter.get(&objection.lapses_with?) {
+                flags.extend(earlier.as_ref()?.iter());
             }
         }
+        Some(flags.into_iter().collect())
     }
 
     /// Prints the requirements of the real run: `required_flags`, any indispensable override flags,
@@ -143,7 +161,7 @@ impl RunRequirements {
         }
 
         let mut flags = required_flags.to_vec();
-        flags.extend(required_overrides.cloned());
+        flags.extend(required_overrides.map(SuggestedFlags::to_string));
         let flags = flags.join(" ");
 
         let mut needs = vec![flags.as_str()];
@@ -166,18 +184,12 @@ impl RunRequirements {
     /// Prints which flags would allow more items.
     pub fn print_override_flags(&self, console: &mut Console) {
         let more = if self.ready_count > 0 { " more" } else { "" };
-        let flags: BTreeSet<&str> = self
-            .ready_with_flags
-            .keys()
-            .flat_map(|flags| flags.split(' '))
-            .collect();
+        let sets = self.ready_with_flags.keys();
+        let flags: SuggestedFlags = sets.flat_map(SuggestedFlags::iter).collect();
         let count: u64 = self.ready_with_flags.values().sum();
 
         if count > 0 {
-            console.note(&format!(
-                "{count}{more} would be changed with {}.",
-                Vec::from_iter(flags).join(" ")
-            ));
+            console.note(&format!("{count}{more} would be changed with {flags}."));
         }
     }
 }

@@ -55,7 +55,7 @@ impl Consent {
             unseen_ids.remove(id);
         }
         let skipped = |id: &Uuid| {
-            let message = "it would not be changed";
+            let message = "The preview showed it as skipped.";
             ItemOutcome::new(id.to_string(), ItemResult::Skipped, message)
         };
 

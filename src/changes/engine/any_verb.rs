@@ -9,9 +9,10 @@ use uuid::Uuid;
 use super::precedence::LapsedObjections;
 use super::{interference, items};
 use crate::base::instant::Instant;
-use crate::changes::{ItemBatch, ItemSubject, OnLocked, Verb};
+use crate::changes::{ItemBatch, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::consent::Baseline;
+use crate::domain::replay::earlier::follower_objection;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::operator::bulk::MemberClaim;
@@ -33,7 +34,6 @@ pub struct BatchTerms<'a> {
 /// The plan of a batch, for display only. It lacks the facts that are needed to apply it.
 pub struct BatchForecast {
     pub items: Vec<PlannedItem<()>>,
-    pub subjects: BTreeMap<Uuid, ItemSubject>,
     /// The items that are ready only if the operator accepts a risk at the prompt, each with the
     /// time at which the service would change it anyway.
     pub confirmable: BTreeMap<Uuid, Option<Instant>>,
@@ -44,14 +44,14 @@ pub struct BatchForecast {
 /// How a preview plans its next batch.
 #[derive(Debug, Default)]
 pub struct ForecastState {
-    /// The dead letters that earlier batches would change.
+    /// The dead letters of earlier batches.
+    pub judged_ids: BTreeSet<Uuid>,
+    /// Those that would be changed.
     pub ready_ids: BTreeSet<Uuid>,
-    /// Those that they would change if the operator accepts the risk, including `ready_ids`.
+    /// Those that would be changed if the operator accepts the risk, including `ready_ids`.
     pub ready_if_confirmed: BTreeSet<Uuid>,
     /// Whether a prompt follows, at which the operator can accept a risk.
     pub will_prompt: bool,
-    /// Whether to fetch the descriptions of the items too.
-    pub with_subjects: bool,
 }
 
 /// The dyn-compatible interface of a [`Verb`]. It is implemented for every verb.
@@ -113,11 +113,14 @@ impl<V: Verb> AnyVerb for V {
     ) -> LocalBoxFuture<'a, Result<BatchForecast>> {
         Box::pin(async move {
             let mut planned = self.plan(tx, ItemBatch::new(ids, table)).await?;
-            let subjects = if state.with_subjects {
-                self.fetch_subjects(tx, &planned).await?
-            } else {
-                BTreeMap::new()
-            };
+            for objection in planned.iter_mut().flat_map(|item| &mut item.objections) {
+                // The plan of one batch doesn't know that the others are part of the same change.
+                if let Some(earlier) = objection.lapses_with
+                    && state.judged_ids.contains(&earlier)
+                {
+                    *objection = follower_objection(earlier);
+                }
+            }
 
             interference::object(tx, &mut planned, terms.baseline, terms.baseline.plan).await?;
             LapsedObjections::take_from(&mut planned, terms.overrides, &state.ready_ids);
@@ -153,7 +156,6 @@ impl<V: Verb> AnyVerb for V {
                 .collect();
             Ok(BatchForecast {
                 items,
-                subjects,
                 confirmable,
                 offered_flags,
             })

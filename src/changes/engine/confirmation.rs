@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use super::agreement::Consent;
 use super::proposal::ChangeProposal;
 use super::{ChangeRun, interference};
+use crate::changes::consent::approver::ApprovalNeed;
 use crate::changes::consent::prompt::{self, ConfirmationQuestion, RiskAnswer};
 use crate::changes::engine::assessment::Assessment;
 use crate::changes::engine::trial::TrialRun;
@@ -54,7 +55,7 @@ impl ChangeRun<'_> {
         }
 
         let answer = if must_ask {
-            self.ask(context, &assessment)?
+            self.ask(context, &assessment).await?
         } else {
             RiskAnswer::Avoided
         };
@@ -92,14 +93,43 @@ impl ChangeRun<'_> {
     }
 
     /// Shows the preview, and asks for the reason and the confirmation.
-    fn ask(&mut self, context: &mut Context<'_>, assessment: &Assessment) -> Result<RiskAnswer> {
-        preview_screen::show_before_prompt(context.console, self.action(), assessment);
+    async fn ask(
+        &mut self,
+        context: &mut Context<'_>,
+        assessment: &Assessment,
+    ) -> Result<RiskAnswer> {
+        let approval = self.find_approval_need(context, assessment).await?;
+        preview_screen::show_before_prompt(context.console, self.action(), assessment, approval);
         self.note_ignored_matches(context);
         context.console.prepare_prompt();
 
         let answer = prompt::ask_about(context, self.action(), assessment, self.needs_reason)?;
         self.ensure_reason(context)?;
         Ok(answer)
+    }
+
+    /// Asks the policy which answers to the prompt would need an approver.
+    async fn find_approval_need(
+        &self,
+        context: &mut Context<'_>,
+        assessment: &Assessment,
+    ) -> Result<Option<ApprovalNeed>> {
+        let all_count = assessment.ready_if_confirmed();
+        if self.flags.break_glass || !self.predict_approval(context, all_count).await? {
+            return Ok(None);
+        }
+
+        let safe_count = assessment.ready_at_most();
+        let has_choice = 0 < safe_count && safe_count < all_count;
+        Ok(Some(
+            if has_choice && !self.predict_approval(context, safe_count).await? {
+                ApprovalNeed::IfRiskIsAccepted
+            } else if assessment.is_fully_judged() {
+                ApprovalNeed::Certain
+            } else {
+                ApprovalNeed::Likely
+            },
+        ))
     }
 
     /// Warns about the target of a change that has no preview. The name of the service is fetched

@@ -4,6 +4,7 @@ use super::ChangeRun;
 use super::agreement::Consent;
 use super::plan::PlanDraft;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
+use crate::changes::engine::assessment::AssessmentDetail;
 use crate::changes::engine::locks::OnLocked;
 use crate::changes::engine::outcome::malformed;
 use crate::domain::change::{ItemOutcome, ItemResult};
@@ -107,7 +108,9 @@ impl ChangeRun<'_> {
         }
 
         if !self.fits_one_transaction(count) {
-            let draft = self.draft_plan(tx, count, consent, progress).await?;
+            let draft = self
+                .draft_plan(tx, count, consent, &AssessmentDetail::Nothing, progress)
+                .await?;
             return Ok(TxDecision::SavePlan(draft));
         }
 

@@ -9,8 +9,9 @@ use uuid::Uuid;
 
 use super::any_verb::{AnyVerb, BatchForecast, BatchTerms, ForecastState};
 use super::locks::OnLocked;
-use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::consent::{AuditPosition, Baseline};
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::session::context::Context;
@@ -59,12 +60,12 @@ fn objection(change: &LaterChange) -> Option<Objection> {
     );
     if change.is_after_preview {
         let message = format!("it was changed after your preview by {who}");
-        return Some(Objection::new("changed-since-preview", message));
+        return Some(Objection::new(ObjectionCode::ChangedSincePreview, message));
     }
 
     (change.sets_aside && !change.is_by_planner).then(|| {
-        let message = format!("it was set aside after the plan was stored, by {who}");
-        Objection::new("set-aside", message)
+        let message = format!("It was set aside by {who} after the plan was stored.");
+        Objection::new(ObjectionCode::SetAside, message)
     })
 }
 

@@ -6,11 +6,12 @@ use uuid::Uuid;
 
 use super::any_verb::BatchTerms;
 use super::locks::{self, OnLocked};
-use super::outcome::{NOT_AGREED, refused, refused_by_server};
+use super::outcome::{refused, refused_by_server};
 use super::precedence::LapsedObjections;
 use super::{interference, side_effects};
 use crate::changes::{ItemBatch, Verb};
-use crate::domain::change::{ItemOutcome, ItemResult, ItemTarget, Objection, PlannedItem};
+use crate::domain::change::{ItemOutcome, ItemResult, ItemTarget, PlannedItem};
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::error::{Error, Result};
 use crate::store::AuditedTx;
 use crate::store::operator::bulk::MemberClaim;
@@ -96,7 +97,10 @@ fn object_to_moved_rows<F>(
     for (item, locked) in planned.iter_mut().zip(locked_targets) {
         if locked.is_some() && item.target != locked {
             item.target = locked;
-            let gone = Objection::new("gone", "another session removed the row in the meantime");
+            let gone = Objection::new(
+                ObjectionCode::Gone,
+                "another session removed the row in the meantime",
+            );
             item.objections.insert(0, gone);
         }
     }
@@ -238,10 +242,11 @@ fn object_to_left_out<F>(
 
         if let Some(shown) = left_out.iter().find(is_same_item) {
             let message = format!(
-                "it was not included in the change you confirmed (preview: {})",
+                "It was not part of the change that you confirmed. {}",
                 shown.message
             );
-            item.objections.push(Objection::new(NOT_AGREED, message));
+            item.objections
+                .push(Objection::new(ObjectionCode::NotAgreed, message));
         }
     }
 }
@@ -253,7 +258,7 @@ pub(super) fn object_to_unexpected_count<F>(planned: &mut [PlannedItem<F>], expe
         && expected != matched
     {
         let mismatch = Objection::new(
-            "expectation",
+            ObjectionCode::Expectation,
             format!("{matched} of the ids matched, but --expect is {expected}"),
         );
         for item in planned {

@@ -7,9 +7,8 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
-use crate::domain::change::{ItemTarget, Objection, PlannedItem};
-
-const LOCKED_CODE: &str = "locked";
+use crate::domain::change::{ItemTarget, PlannedItem};
+use crate::domain::objection::{Objection, ObjectionCode};
 
 /// The policy for an item whose row is locked by another session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,7 +52,7 @@ impl Locks {
 }
 
 pub fn objection(message: &str) -> Objection {
-    Objection::new(LOCKED_CODE, message)
+    Objection::new(ObjectionCode::Locked, message)
 }
 
 /// Objects to the followers of locked items, so that they cannot overtake those items. Returns the
@@ -63,10 +62,7 @@ pub(super) fn hold_back_followers<F>(planned: &mut [PlannedItem<F>]) -> BTreeSet
     let mut blocked_streams = BTreeSet::new();
     for (index, item) in planned.iter_mut().enumerate() {
         let stream = item.target.as_ref().and_then(|target| target.stream_id);
-        let is_locked = item
-            .objections
-            .iter()
-            .any(|objection| objection.code == LOCKED_CODE);
+        let is_locked = item.has_objection(ObjectionCode::Locked);
         let is_follower = stream.is_some_and(|stream| blocked_streams.contains(&stream));
         if !is_locked && !is_follower {
             continue;

@@ -56,6 +56,7 @@ use super::{SelectedItems, new_operation_spec, reason_before_preview, resolve_re
 use crate::domain::change::{ChangeAction, ItemOutcome};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::ConfirmedPreview;
+use crate::domain::no_op::{NoOp, NoOpCounts};
 use crate::error::{Error, Result};
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::terminal::ProgressIndicator;
@@ -80,8 +81,8 @@ struct ChangeRun<'a> {
     applies_now: bool,
     /// Whether a large change may run without `--expect` or `--max-items`.
     count_is_optional: bool,
-    /// How many matches of the filter were not selected, because they need no change.
-    no_op_count: u64,
+    /// The matches of the filter that were not selected, because they need no change.
+    no_ops: NoOpCounts,
     /// The notes about those matches that have yet to be printed.
     no_op_notes: Vec<String>,
 }
@@ -222,7 +223,7 @@ impl<'a> ChangeRun<'a> {
             needs_reason,
             named_ids: named,
             applies_now,
-            no_op_count: 0,
+            no_ops: NoOpCounts::default(),
             no_op_notes: Vec::new(),
         })
     }
@@ -271,7 +272,7 @@ impl<'a> ChangeRun<'a> {
             .read(async |tx| count_no_ops(tx, members).await)
             .await?;
         self.no_op_notes = counts.describe().collect();
-        self.no_op_count = counts.total();
+        self.no_ops = counts;
         Ok(())
     }
 
@@ -285,9 +286,13 @@ impl<'a> ChangeRun<'a> {
     /// Refuses a number of selected matches that the operator does not expect.
     ///
     /// `--expect` may include the matches that need no change, as a list with the same filter does.
+    /// It may also include only those on hold, which version 0.3.0 counted as matches.
     fn check_match_count(&self, count: u64, count_is_optional: bool) -> Result<()> {
+        let ignored = [self.no_ops.total(), self.no_ops.count(NoOp::OnHold)];
         let expected = match self.flags.expect {
-            Some(expected) if expected == count + self.no_op_count => Some(count),
+            Some(expected) if ignored.iter().any(|ignored| expected == count + ignored) => {
+                Some(count)
+            }
             expected => expected,
         };
         check_count(count, expected, self.bulk.max_items, count_is_optional)

@@ -4,12 +4,9 @@ use serde_json::Value;
 
 use crate::base::sentences::Sentences;
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally, PlannedItem};
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::error::{Error, ExitStatus};
 use crate::store::OperationResult;
-
-pub(super) const SERVER_REFUSED: &str = "server-refused";
-/// The code of an item that the confirmed preview showed as refused.
-pub(super) const NOT_AGREED: &str = "not-agreed";
 
 /// The outcome of an item that was changed. `after` describes the new state of its row.
 pub fn done<F>(item: &PlannedItem<F>, message: impl Into<String>, after: Value) -> ItemOutcome {
@@ -42,18 +39,16 @@ pub fn mark_handed_over_as_pending(result: &OperationResult) -> OperationResult 
 /// The outcome of an item whose row was no longer in the expected state.
 pub fn moved<F>(item: &PlannedItem<F>) -> ItemOutcome {
     let message = "The row changed in the meantime.";
-    ItemOutcome {
-        result: ItemResult::Skipped,
-        code: Some("moved".to_owned()),
-        ..done(item, message, Value::Null)
-    }
+    done(item, message, Value::Null).unchanged(ItemResult::Skipped, ObjectionCode::Moved)
 }
 
 /// The outcome of an item with objections. Override flags are named only if they would help.
 pub fn refused<F>(item: &PlannedItem<F>, overrides: &[&'static str]) -> ItemOutcome {
     let objections = item.decisive_objections(overrides);
+    let code = objections.first().map(|first| first.code.name().to_owned());
+
     let mut reasons = Sentences::default();
-    for objection in &objections {
+    for objection in without_consequences(objections) {
         reasons.extend(objection.explain().iter());
     }
 
@@ -65,27 +60,31 @@ pub fn refused<F>(item: &PlannedItem<F>, overrides: &[&'static str]) -> ItemOutc
 
     ItemOutcome {
         result,
-        code: objections
-            .first()
-            .map(|objection| objection.code.to_owned()),
+        code,
         ..done(item, reasons, Value::Null)
     }
 }
 
-pub(super) fn refused_by_server<F>(item: &PlannedItem<F>, error: &Error) -> ItemOutcome {
-    ItemOutcome {
-        result: ItemResult::Failed,
-        code: Some(SERVER_REFUSED.to_owned()),
-        ..done(item, error.message_with_causes(), Value::Null)
+/// Leaves out the objections that only follow from another item's, unless there are no others.
+pub fn without_consequences(mut objections: Vec<&Objection>) -> Vec<&Objection> {
+    if !objections
+        .iter()
+        .all(|objection| objection.is_consequence())
+    {
+        objections.retain(|objection| !objection.is_consequence());
     }
+    objections
+}
+
+pub(super) fn refused_by_server<F>(item: &PlannedItem<F>, error: &Error) -> ItemOutcome {
+    done(item, error.message_with_causes(), Value::Null)
+        .unchanged(ItemResult::Failed, ObjectionCode::ServerRefused)
 }
 
 /// The outcome of an argument that is not an id.
 pub fn malformed(argument: &str) -> ItemOutcome {
-    ItemOutcome {
-        code: Some("malformed-id".to_owned()),
-        ..ItemOutcome::new(argument, ItemResult::Failed, "not a valid id")
-    }
+    ItemOutcome::new(argument, ItemResult::Failed, "It is not a valid id.")
+        .unchanged(ItemResult::Failed, ObjectionCode::MalformedId)
 }
 
 /// The exit code of a change: 0 if all items were done, 3 if some were, and 6 if none were.

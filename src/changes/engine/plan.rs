@@ -6,13 +6,14 @@ use uuid::Uuid;
 use super::ChangeRun;
 use super::agreement::{Consent, OmittedItems};
 use crate::changes::consent::approver;
+use crate::changes::engine::assessment::AssessmentDetail;
 use crate::changes::engine::assessment::{self, Assessment, JudgeOptions};
 use crate::changes::engine::bulk::{self, PlanOptions};
-use crate::changes::engine::outcome::NOT_AGREED;
 use crate::changes::engine::trial::TrialRun;
 use crate::changes::report::{self, ItemReport, ReportStage};
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::conclusion::Conclusion;
+use crate::domain::objection::ObjectionCode;
 use crate::error::{Error, Result};
 use crate::flags::recorded;
 use crate::output::terminal::ProgressIndicator;
@@ -66,9 +67,16 @@ impl ChangeRun<'_> {
         consent: &Consent,
     ) -> Result<StoredPlan> {
         let progress = self.start_progress(context);
+        let detail = if self.applies_now {
+            AssessmentDetail::Nothing
+        } else {
+            self.choose_detail(context)
+        };
         let plan = async |tx: &mut AuditedTx<'_>| {
             let count = self.select(tx, consent).await?;
-            let draft = self.draft_plan(tx, count, consent, &progress).await?;
+            let draft = self
+                .draft_plan(tx, count, consent, &detail, &progress)
+                .await?;
             self.check_drift_since_preview(consent, &draft)?;
 
             consent.record_granted_flags(tx, tx.parameters().clone());
@@ -104,6 +112,7 @@ impl ChangeRun<'_> {
         tx: &mut AuditedTx<'_>,
         selected_count: u64,
         consent: &Consent,
+        detail: &AssessmentDetail,
         progress: &ProgressIndicator,
     ) -> Result<PlanDraft> {
         // Chunks are applied without the preview, so the items that it showed as refused must stay
@@ -140,6 +149,7 @@ impl ChangeRun<'_> {
                 overrides: &consent.overrides,
                 trial: &TrialRun::default(),
                 will_prompt: false,
+                detail: detail.clone(),
             };
             let assessment =
                 Assessment::for_members(tx, &verb, &members, canary_size, &options, progress)
@@ -247,9 +257,9 @@ impl ChangeRun<'_> {
 
         let outcome = |id: &Uuid| {
             if consent.refused_ids().contains(id) {
-                let message = "It was not included in the change you confirmed.";
+                let message = "It was not part of the change that you confirmed.";
                 ItemOutcome {
-                    code: Some(NOT_AGREED.to_owned()),
+                    code: Some(ObjectionCode::NotAgreed.name().to_owned()),
                     ..ItemOutcome::new(id.to_string(), ItemResult::Skipped, message)
                 }
             } else {

@@ -6,7 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use crate::domain::change::{Objection, PlannedItem};
+use crate::domain::change::PlannedItem;
+use crate::domain::objection::Objection;
 
 /// The objections that have lapsed, by the id of their item. Each applies again if the earlier item
 /// fails.
@@ -98,11 +99,13 @@ mod tests {
     use super::*;
     use crate::base::sentences::Sentences;
     use crate::domain::change::ItemTarget;
+    use crate::domain::objection::ObjectionCode;
 
     fn item(number: u128, waits_for: Option<u128>) -> PlannedItem<()> {
         let id = Uuid::from_u128(number);
         let objection = |earlier| {
-            Objection::unless("--force", "out-of-order", "").with_lapse_on(Uuid::from_u128(earlier))
+            Objection::unless("--force", ObjectionCode::OutOfOrder, "")
+                .with_lapse_on(Uuid::from_u128(earlier))
         };
 
         PlannedItem {
@@ -142,7 +145,9 @@ mod tests {
         );
 
         let mut refused = item(2, Some(1));
-        refused.objections.push(Objection::new("too-long", ""));
+        refused
+            .objections
+            .push(Objection::new(ObjectionCode::TooLong, ""));
         assert_eq!(
             readiness([item(1, None), refused, item(3, Some(2))], &[]),
             [true, false, false]
@@ -160,7 +165,9 @@ mod tests {
         ];
         let lapsed = LapsedObjections::take_from(&mut items, &[], &BTreeSet::new());
 
-        items[2].objections.push(Objection::new("locked", ""));
+        items[2]
+            .objections
+            .push(Objection::new(ObjectionCode::Locked, ""));
         lapsed.reinstate(&mut items, &[]);
 
         assert_eq!(

@@ -129,7 +129,11 @@ impl ChangeRun<'_> {
     }
 
     /// Asks the policy about a change that may be too large for a trial.
-    async fn predict_approval(&self, context: &mut Context<'_>, count: u64) -> Result<bool> {
+    pub(super) async fn predict_approval(
+        &self,
+        context: &mut Context<'_>,
+        count: u64,
+    ) -> Result<bool> {
         let ask = async |tx: &mut ReadTx<'_>| approvals::is_required(tx, &self.spec, count).await;
         match context.store.read(ask).await {
             // The grants of the first release don't allow the question.
@@ -197,9 +201,9 @@ impl ChangeRun<'_> {
         members: &MemberList,
         refusal: Error,
     ) -> Result<Conclusion> {
-        let canary_size = 0;
+        let detail = self.choose_detail(context);
         let count = async |tx: &mut ReadTx<'_>| {
-            Assessment::from_groups(tx, self.action(), members, canary_size).await
+            Assessment::without_judging(tx, self.action(), members, &detail).await
         };
         let assessment = context.store.read(count).await?;
         context.update_layout();

@@ -6,8 +6,10 @@
 use uuid::Uuid;
 
 use super::ChangeRun;
+use crate::changes::engine::assessment::AssessmentDetail;
 use crate::changes::engine::assessment::{Assessment, JudgeOptions};
 use crate::changes::engine::trial::TrialRun;
+use crate::changes::report;
 use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -65,6 +67,21 @@ impl<'a> ChangeRun<'a> {
         Ok(ProposedItems::Selected(members))
     }
 
+    /// Whether this is the dry run of a change that would prompt.
+    fn previews_prompt(&self, context: &Context<'_>) -> bool {
+        let console = &context.console;
+        console.is_interactive() && console.layout().shows_screen() && !self.flags.yes
+    }
+
+    /// What the preview needs to show.
+    pub(super) fn choose_detail(&self, context: &Context<'_>) -> AssessmentDetail {
+        if self.applies_now || report::is_default_human_layout(context.console.layout()) {
+            AssessmentDetail::for_people(self.action(), &context.settings)
+        } else {
+            AssessmentDetail::PlanGroups
+        }
+    }
+
     /// Predicts the outcomes of the items, or takes them from `trial` if it has them.
     pub(super) async fn propose(
         &self,
@@ -75,7 +92,8 @@ impl<'a> ChangeRun<'a> {
         let options = JudgeOptions {
             overrides: &self.verb.overrides(),
             trial,
-            will_prompt: self.applies_now,
+            will_prompt: self.applies_now || self.previews_prompt(context),
+            detail: self.choose_detail(context),
         };
         let progress = self.start_progress(context);
         let assess = async |tx: &mut ReadTx<'_>| {

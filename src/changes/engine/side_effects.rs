@@ -4,6 +4,7 @@
 use serde_json::{Value, json};
 
 use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::objection::Warning;
 use crate::error::Result;
 use crate::store::AuditedTx;
 use crate::store::service::writes::table_writes::TableWrites;
@@ -31,7 +32,7 @@ pub(super) async fn observe(
         }
         None => (
             json!(UNKNOWN_TABLES),
-            "can't tell whether other tables changed, because track_counts is off".to_owned(),
+            "other tables may have changed unnoticed, because track_counts is off".to_owned(),
         ),
     };
 
@@ -39,7 +40,7 @@ pub(super) async fn observe(
         .iter_mut()
         .filter(|outcome| outcome.result == ItemResult::Done)
     {
-        outcome.warnings.push(warning.clone());
+        outcome.warnings.push(Warning::general(warning.as_str()));
         if let Some(after) = outcome.after.as_object_mut() {
             after.insert("side_effects".to_owned(), recorded.clone());
         }
@@ -49,12 +50,11 @@ pub(super) async fn observe(
 }
 
 /// The warning for undoing an item with these recorded side effects.
-pub fn undo_warning(recorded: &Value) -> Option<String> {
+pub fn undo_warning(recorded: &Value) -> Option<Warning> {
     if recorded == UNKNOWN_TABLES {
-        return Some(
-            "the original change may have written to other tables, which are not restored"
-                .to_owned(),
-        );
+        return Some(Warning::general(
+            "The original change may have written to other tables, which are not restored.",
+        ));
     }
 
     let tables: Vec<&str> = recorded
@@ -63,8 +63,8 @@ pub fn undo_warning(recorded: &Value) -> Option<String> {
         .filter_map(Value::as_str)
         .collect();
 
-    Some(format!(
-        "the original change also wrote to {}, which is not restored",
+    Some(Warning::general(format!(
+        "The original change also wrote to {}, which is not restored.",
         tables.join(", ")
-    ))
+    )))
 }

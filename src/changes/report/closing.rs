@@ -6,7 +6,8 @@ use super::ReportStage;
 use crate::base::ids::IdSpace;
 use crate::changes::engine::bulk::pace::runs_messages;
 use crate::changes::engine::outcome::HANDED_OVER;
-use crate::domain::change::{ChangeAction, ItemTally, NOT_FOUND};
+use crate::domain::change::{ChangeAction, ItemTally};
+use crate::domain::objection::ObjectionCode;
 use crate::invocation::suggest::command;
 use crate::output::format::NextStep;
 use crate::output::terminal::Console;
@@ -26,7 +27,9 @@ impl Subtotals {
         let mut subtotals = Self::default();
         for (code, count) in codes {
             match code {
-                Some(NOT_FOUND) => subtotals.not_found += count,
+                Some(code) if code == ObjectionCode::NotFound.name() => {
+                    subtotals.not_found += count
+                }
                 Some(HANDED_OVER) => subtotals.handed_over += count,
                 _ => {}
             }

@@ -84,7 +84,14 @@ const ITEM_COLUMNS: &[Field<ChangeItemRow>] = &[
         "warnings about the item (printed to standard error with table output)",
     )
     .wide_only()
-    .with_cell(|item| Cell::List(item.outcome.warnings.clone())),
+    .with_cell(|item| {
+        let warnings = item.outcome.warnings.iter();
+        Cell::List(
+            warnings
+                .map(|warning| warning.about_one.to_string())
+                .collect(),
+        )
+    }),
     Column::new("message", "what was done, or why the item was not changed")
         .no_truncate()
         .with_cell(|item| item.outcome.message.as_str().into()),

@@ -1,12 +1,12 @@
 //! Prints a change, before and after it is made. Only this module knows the released output
 //! formats.
 
+mod causes;
 pub mod closing;
 mod kinds;
 mod preview;
 pub mod preview_screen;
 mod result_screen;
-pub mod subject;
 pub mod warnings;
 pub mod wording;
 
@@ -25,11 +25,10 @@ use self::wording::ActionWording;
 use super::engine::assessment::Assessment;
 use super::engine::outcome::{HANDED_OVER, exit_status, mark_handed_over_as_pending};
 use crate::base::ids::IdSpace;
-use crate::base::sentences::Sentences;
-use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally, NOT_FOUND};
+use crate::base::sentences::as_clause;
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
-use crate::domain::group_example::GroupExample;
-use crate::domain::signature::mask_variable_parts;
+use crate::domain::objection::ObjectionCode;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
@@ -69,7 +68,7 @@ fn should_list_results(layout: &Layout, selected_by_ids: bool, item_count: usize
 }
 
 /// Whether the output is human-readable and has the default columns.
-fn is_default_human_layout(layout: &Layout) -> bool {
+pub(super) fn is_default_human_layout(layout: &Layout) -> bool {
     layout.is_human_readable() && layout.columns.is_none()
 }
 
@@ -91,24 +90,6 @@ pub(super) fn check_layout(
         ReportStage::Result => layout.select_columns(&RESULTS)?,
     };
     Ok(())
-}
-
-/// Words the reason of one item as the reason of its whole group.
-///
-/// Items are grouped by their first objection. The example's other objections are left out, because
-/// they would invite overrides that the rest of the group doesn't need.
-fn describe_example(example: &GroupExample) -> String {
-    let reason = Sentences::split(&example.text);
-    if example.is_shared {
-        return reason.to_string();
-    }
-
-    let mut sentences = reason.iter();
-    let first = sentences.next().unwrap_or_default();
-    match sentences.next().filter(|next| next.starts_with("Use --")) {
-        Some(remedy) => format!("For example: {first} {remedy}"),
-        None => format!("For example: {first}"),
-    }
 }
 
 /// Lets a terminal abbreviate the ids of the items that are rows of the service.
@@ -154,21 +135,22 @@ pub(super) fn print_item_warnings(
     // With a single item, there is no need to say which one is meant.
     if outcomes.len() == 1 {
         for warning in changed.flat_map(|outcome| &outcome.warnings) {
-            console.warn(warning);
+            console.warn(&as_clause(&warning.about_one.to_string()));
         }
         return;
     }
 
+    let total = changed.clone().count() as u64;
     let mut warnings = ItemWarnings::default();
     for outcome in changed {
         warnings.add(&outcome.requested_id, &outcome.warnings);
     }
     let lines = match stage {
-        ReportStage::Preview => warnings.format_all_lines(),
-        ReportStage::Result => warnings.format_lines().collect(),
+        ReportStage::Preview => warnings.format_lines(Some(total)),
+        ReportStage::Result => warnings.format_first_lines(total),
     };
     for line in lines {
-        console.warn(&line);
+        console.warn(&as_clause(&line));
     }
 }
 
@@ -241,7 +223,7 @@ impl<'a> ItemReport<'a> {
         let run = RunResults {
             action: self.action,
             operation: self.recorded_operation(),
-            groups: group_outcomes(outcomes, is_default_human_layout(layout)),
+            groups: group_outcomes(outcomes),
             tally: self.result.tally(),
         };
         report_run(context, run, &ItemWarnings::from_outcomes(outcomes))
@@ -306,13 +288,13 @@ impl<'a> ItemReport<'a> {
             return outcomes;
         };
 
-        let shown: BTreeSet<(&str, String)> = previewed
+        let shown: BTreeSet<(&str, &str)> = previewed
             .iter()
             .flat_map(|item| {
                 let id = item.requested_id.as_str();
                 item.warnings
                     .iter()
-                    .map(move |text| (id, mask_variable_parts(text)))
+                    .map(move |warning| (id, warning.about_many.as_str()))
             })
             .collect();
         for ItemOutcome {
@@ -322,8 +304,8 @@ impl<'a> ItemReport<'a> {
         } in &mut outcomes
         {
             // A runner doesn't know what its requester was shown.
-            warnings.retain(|text| {
-                !previewed.is_empty() && !shown.contains(&(requested_id, mask_variable_parts(text)))
+            warnings.retain(|warning| {
+                !previewed.is_empty() && !shown.contains(&(requested_id, &warning.about_many))
             });
         }
         outcomes
@@ -425,8 +407,8 @@ pub(super) fn report_run(
     // Machine-readable formats have the warnings in the summary.
     let console = &mut *context.console;
     if console.layout().is_human_readable() {
-        for line in warnings.format_lines() {
-            console.warn(&line);
+        for line in warnings.format_first_lines(stored_tally.done) {
+            console.warn(&as_clause(&line));
         }
     }
 
@@ -515,35 +497,24 @@ fn sum_subtotals(groups: &[ResultGroup]) -> Subtotals {
     Subtotals::from_codes(codes)
 }
 
-/// Groups outcomes by result and code, in the same order as the audit log. `by_reason` also groups
-/// by message.
-fn group_outcomes(outcomes: &[ItemOutcome], by_reason: bool) -> Vec<ResultGroup> {
-    let mut by_key: BTreeMap<(&str, Option<&String>, String), (i64, GroupExample)> =
-        BTreeMap::new();
+/// Groups outcomes by result and code, in the same order as the audit log.
+fn group_outcomes(outcomes: &[ItemOutcome]) -> Vec<ResultGroup> {
+    let mut by_key = BTreeMap::new();
     for outcome in outcomes {
-        let reason = if by_reason {
-            mask_variable_parts(&outcome.message)
-        } else {
-            String::new()
-        };
-        let key = (outcome.result.name(), outcome.code.as_ref(), reason);
-        let (count, example) = by_key
-            .entry(key)
-            .or_insert_with(|| (0, GroupExample::new(&outcome.message)));
-        *count += 1;
-        example.add(&outcome.message);
+        let result = outcome.result.name();
+        let group = by_key.entry((result, &outcome.code));
+        let group = group.or_insert_with(|| ResultGroup {
+            result: result.to_owned(),
+            code: outcome.code.clone(),
+            count: 0,
+            message: Some(outcome.message.clone()),
+            is_shared: true,
+        });
+        group.count += 1;
+        group.is_shared &= group.message.as_ref() == Some(&outcome.message);
     }
 
-    let mut groups: Vec<ResultGroup> = by_key
-        .into_iter()
-        .map(|((result, code, _), (count, example))| ResultGroup {
-            result: result.to_owned(),
-            code: code.cloned(),
-            count,
-            message: Some(example.text),
-            is_shared: example.is_shared,
-        })
-        .collect();
+    let mut groups = Vec::from_iter(by_key.into_values());
     groups.sort_by(|a, b| a.result.cmp(&b.result).then(b.count.cmp(&a.count)));
     groups
 }
@@ -561,18 +532,10 @@ fn emit_groups(
         groups.truncate(1);
     }
 
-    let is_human_readable = context.console.layout().is_human_readable();
-    let mut rows = Vec::with_capacity(groups.len());
-    for mut group in groups {
-        group.message = group.example().map(|example| {
-            if is_human_readable {
-                example.to_string()
-            } else {
-                example.text
-            }
-        });
-        rows.push(ResultRow { operation, group });
-    }
+    let rows: Vec<ResultRow> = groups
+        .into_iter()
+        .map(|group| ResultRow { operation, group })
+        .collect();
 
     let mut summary = Summary::new();
     summary.insert("operation_id".to_owned(), json!(operation));
@@ -591,7 +554,7 @@ fn emit_groups(
 fn preview_counts(ready: u64, unchanged: u64, outcomes: &[ItemOutcome]) -> PreviewCounts {
     let unknown = outcomes
         .iter()
-        .filter(|outcome| outcome.code.as_deref() == Some(NOT_FOUND))
+        .filter(|outcome| outcome.objection_code() == Some(ObjectionCode::NotFound))
         .count() as u64;
 
     PreviewCounts {

@@ -34,7 +34,6 @@ impl PreviewReport<'_> {
     pub fn print(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let Assessment {
             member_count: members,
-            judged_count: judged,
             items,
             ..
         } = self.assessment;
@@ -55,7 +54,7 @@ impl PreviewReport<'_> {
             self.print_groups(context)?;
         }
 
-        let skipped = judged - self.assessment.ready_count();
+        let skipped = self.assessment.skipped_count();
         let counts = preview_counts(members.saturating_sub(skipped), skipped, items);
         let status = if self.selected_by_ids {
             ExitStatus::Ok
@@ -143,7 +142,7 @@ impl PreviewReport<'_> {
             return format!("{action}: {members} matched; the items were not checked individually");
         }
 
-        let ready = self.assessment.ready_count();
+        let ready = judged - self.assessment.skipped_count();
         let past_tense = self.action.past_tense();
         let mut text = format!("{action}: {members} matched, {ready} would be {past_tense}");
         let skipped = judged - ready;

@@ -3,32 +3,44 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::subject::ItemSubject;
+use super::causes::CauseSummary;
 use super::wording::ActionWording;
-use super::{
-    ReportStage, abbreviate_ids, describe_example, is_changed, print_item_warnings,
-    should_list_items,
-};
+use super::{ReportStage, abbreviate_ids, is_changed, print_item_warnings, should_list_items};
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
-use crate::base::sentences::{Sentences, capitalize};
-use crate::changes::engine::assessment::{Assessment, RiskOffer};
+use crate::base::sentences::{Sentences, as_clause, as_sentence, capitalize};
+use crate::changes::consent::approver::ApprovalNeed;
+use crate::changes::engine::assessment::{
+    Assessment, ItemProspect, RiskOffer, SkipReason, error_headline,
+};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::recovery_policy::SCAN_INTERVAL;
 use crate::error::Result;
+use crate::output::format::short_type;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text};
 use crate::output::terminal::Console;
+use crate::store::service::messages::subjects::ItemSubject;
 
-/// How many types, errors and reasons are listed without `--wide`.
+/// How many types and errors are listed without `--wide`.
 const MAX_LINES: usize = 3;
+/// The same for the reasons to skip items.
+const MAX_REASONS: usize = 5;
 
 /// The types and errors of items, by the id that was requested.
 type ItemSubjects = BTreeMap<String, ItemSubject>;
 
 /// Shows the change that a prompt is about, with its warnings.
-pub fn show_before_prompt(console: &mut Console, action: ChangeAction, assessment: &Assessment) {
+pub fn show_before_prompt(
+    console: &mut Console,
+    action: ChangeAction,
+    assessment: &Assessment,
+    approval: Option<ApprovalNeed>,
+) {
     abbreviate_ids(console, action, &assessment.items);
-    let screen = ChangePreview::before_prompt(action).draw(assessment, console.layout());
+    let mut screen = ChangePreview::before_prompt(action).draw(assessment, console.layout());
+    if let Some(approval) = approval {
+        screen.gap().line(approval.describe());
+    }
     console.show_before_prompt(&screen);
 
     // The rarest warning may matter most, and this is the last chance to read it.
@@ -53,7 +65,7 @@ pub(super) fn print_warnings(console: &mut Console, assessment: &Assessment, sho
         print_item_warnings(console, &assessment.items, ReportStage::Preview);
     } else {
         for line in assessment.warning_lines(show_all || wide) {
-            console.warn(&line);
+            console.warn(&as_clause(&line));
         }
     }
 }
@@ -89,20 +101,21 @@ impl ChangePreview {
     }
 
     pub fn draw(self, assessment: &Assessment, layout: &Layout) -> Screen {
-        let Assessment {
-            items, subjects, ..
-        } = assessment;
+        let items = &assessment.items;
+        let subjects = &assessment.description.subjects;
+        let causes = CauseSummary::of(assessment);
+
         let (mut screen, skipped) = if should_list_items(assessment, layout.wide) {
-            let skipped = self.draw_skipped_items(items, subjects);
-            (self.draw_ready_items(items, subjects), skipped)
+            let mut screen = self.draw_ready_items(items, subjects, &causes);
+            if assessment.offer.count > 0 {
+                screen.gap().append(draw_offer(assessment, layout.now));
+            }
+            (screen, self.draw_skipped_items(items, subjects))
         } else {
             let skipped = self.draw_skip_reasons(assessment, layout.wide);
-            (self.draw_summary(assessment, layout.wide), skipped)
+            (self.draw_summary(assessment, &causes, layout), skipped)
         };
 
-        if assessment.offer.count > 0 {
-            screen.gap().append(draw_offer(assessment, layout.now));
-        }
         screen.gap().append(skipped);
         screen
     }
@@ -118,7 +131,7 @@ impl ChangePreview {
     /// Draws the predicted outcomes of items that have no type or error.
     pub fn draw_items(self, items: &[ItemOutcome]) -> Screen {
         let subjects = ItemSubjects::new();
-        let mut screen = self.draw_ready_items(items, &subjects);
+        let mut screen = self.draw_ready_items(items, &subjects, &CauseSummary::default());
         screen
             .gap()
             .append(self.draw_skipped_items(items, &subjects));
@@ -127,19 +140,30 @@ impl ChangePreview {
 
     /// Draws the rest of a stored plan, of which only the size is known.
     pub fn draw_remaining(self, count: u64) -> Screen {
-        let mut screen = self.begin(&format!("up to {}", self.wording.count(count)));
+        let mut screen = self.begin(
+            &format!("up to {}", self.wording.count(count)),
+            &CauseSummary::default(),
+        );
         screen.indented(|details| {
             details.line("Each one is checked again, and is skipped if it can't be changed.");
         });
         screen
     }
 
-    fn begin(self, items: &str) -> Screen {
-        Screen::with_headline(if self.is_dry_run {
+    /// Draws the headline. A cause that speaks against the change comes right after it.
+    fn begin(self, items: &str, causes: &CauseSummary) -> Screen {
+        let title = if self.is_dry_run {
             self.wording.prediction(items)
         } else {
             self.wording.title(items)
-        })
+        };
+
+        let mut screen = Screen::with_headline(match causes.reassurance() {
+            Some(sentence) => format!("{} {sentence}", as_sentence(&title)),
+            None => title,
+        });
+        screen.append(draw_warnings(causes.warnings()));
+        screen
     }
 
     fn begin_without_changes(self, matched_count: u64) -> Screen {
@@ -153,7 +177,8 @@ impl ChangePreview {
     /// Names an item by its type, if that is known, and its id.
     fn name(self, item: &ItemOutcome, subjects: &ItemSubjects) -> String {
         let subject = subjects.get(&item.requested_id);
-        let name = subject.and_then(ItemSubject::short_name);
+        let name = subject.map(|subject| short_type(&subject.name));
+        let name = name.filter(|name| !name.is_empty());
         format!(
             "{} {}",
             name.as_deref().unwrap_or(self.wording.noun),
@@ -161,10 +186,15 @@ impl ChangePreview {
         )
     }
 
-    fn draw_ready_items(self, items: &[ItemOutcome], subjects: &ItemSubjects) -> Screen {
+    fn draw_ready_items(
+        self,
+        items: &[ItemOutcome],
+        subjects: &ItemSubjects,
+        causes: &CauseSummary,
+    ) -> Screen {
         let details = |item: &ItemOutcome| -> Vec<Text> {
             let subject = subjects.get(&item.requested_id);
-            let error = subject.and_then(ItemSubject::short_error);
+            let error = subject.and_then(error_headline);
             let error = error.map(|error| Text::data(error).one_line());
             let effect = Sentences::split(&item.message);
             error
@@ -183,8 +213,8 @@ impl ChangePreview {
         let ready: Vec<&ItemOutcome> = items.iter().filter(|item| is_changed(item)).collect();
         let mut screen = match ready[..] {
             [] => self.begin_without_changes(items.len() as u64),
-            [only] => self.begin(&self.name(only, subjects)),
-            _ => self.begin(&self.wording.count(ready.len() as u64)),
+            [only] => self.begin(&self.name(only, subjects), causes),
+            _ => self.begin(&self.wording.count(ready.len() as u64), causes),
         };
         screen.indented(|list| {
             match ready[..] {
@@ -207,30 +237,45 @@ impl ChangePreview {
     }
 
     /// Describes the items by their types, their errors and the effect that they share.
-    fn draw_summary(self, assessment: &Assessment, show_all: bool) -> Screen {
+    fn draw_summary(
+        self,
+        assessment: &Assessment,
+        causes: &CauseSummary,
+        layout: &Layout,
+    ) -> Screen {
         let matched = assessment.member_count;
         let all_matches = self.wording.count(matched);
-        let mut screen = match assessment.ready_if_confirmed() {
-            0 => self.begin_without_changes(matched),
+        let items = match assessment.ready_if_confirmed() {
+            0 => return self.begin_without_changes(matched),
             ready if !assessment.is_fully_judged() => {
-                self.begin(&format!("up to {}", self.wording.count(ready)))
+                format!("up to {}", self.wording.count(ready))
             }
-            ready if ready == matched => self.begin(&all_matches),
-            ready => self.begin(&format!("{ready} of {all_matches}")),
+            ready if ready == matched => all_matches,
+            ready => format!("{ready} of {all_matches}"),
         };
 
+        let mut screen = self.begin(&items, causes);
         screen.indented(|summary| {
-            summary.entries(describe_members(assessment, show_all));
-            if let Some(size) = assessment.canary_size() {
-                summary.line(format!("A canary of {size} runs first."));
+            summary.entries(describe_members(assessment, layout.wide));
+            if assessment.canary_size > 0 {
+                summary.line(format!(
+                    "A canary of {} runs first.",
+                    assessment.canary_size
+                ));
             }
-            match assessment.judged_count {
-                _ if assessment.is_fully_judged() => summary,
-                0 => summary.line("They were not checked individually."),
-                count => summary.line(format!("Only the first {count} were checked.")),
-            };
-        });
+            summary.lines(match assessment.judged_count {
+                _ if assessment.is_fully_judged() => None,
+                0 => Some("They were not checked individually.".to_owned()),
+                count => Some(format!("Only the first {count} were checked.")),
+            });
 
+            if assessment.offer.count > 0 {
+                summary
+                    .gap()
+                    .entries(describe_order(assessment, layout.wide));
+                summary.lines(explain_offer(&assessment.offer, layout.now));
+            }
+        });
         screen
     }
 
@@ -241,43 +286,78 @@ impl ChangePreview {
             return screen;
         }
 
-        let mut reasons = assessment.skip_reasons();
-        let do_overlap = reasons.iter().map(|(count, _)| count).sum::<u64>() > skipped_count;
-        let has_others = !show_all && truncate(&mut reasons).is_some();
-        let reasons = reasons
-            .iter()
-            .map(|(count, reason)| Entry::counted(count, describe_example(reason)));
+        let mut reasons = assessment.skips.list();
+        if !show_all && reasons.len() > MAX_REASONS {
+            let others = SkipReason {
+                count: reasons
+                    .drain(MAX_REASONS - 1..)
+                    .map(|reason| reason.count)
+                    .sum(),
+                sentences: vec![
+                    "They have other reasons, which --dry-run --wide shows.".to_owned(),
+                ],
+            };
+            reasons.push(others);
+        }
+        let entries = reasons.into_iter().filter_map(|reason| {
+            let mut sentences = reason.sentences.into_iter();
+            Some(Entry::counted(reason.count, sentences.next()?).details(sentences))
+        });
 
         let items = self.wording.count(skipped_count);
-        let title = if do_overlap {
-            format!("Skipping {items}, some of them for several reasons.")
-        } else {
+        let title = if assessment.is_fully_judged() {
             format!("Skipping {items}.")
+        } else {
+            format!("Skipping at least {items}.")
         };
         screen.entries([Entry::marked(Mark::Warning, title)]);
         screen.indented(|list| {
-            list.entries(reasons);
-            if has_others {
-                list.line(Text::muted("--dry-run --wide shows the other reasons."));
-            }
+            list.entries(entries);
         });
         screen
     }
 }
 
-/// Lists the types and errors of the items, and the effects that all of them share.
-fn describe_members(assessment: &Assessment, show_all: bool) -> Vec<Entry> {
-    let describe = |mut counts: Vec<(u64, String)>, others: &str| -> Vec<String> {
-        let omitted = (!show_all).then(|| truncate(&mut counts)).flatten();
-        let listed = counts.iter().map(|(count, text)| format!("{count} {text}"));
-        listed
-            .chain(omitted.map(|count| format!("{count} {others}")))
-            .collect()
-    };
+/// Lists counts as in `3 OrderPlaced`. `others` names those beyond the limit, and the `unlisted`
+/// ones.
+fn list_counts(
+    mut counts: Vec<(String, i64)>,
+    mut unlisted: i64,
+    others: &str,
+    show_all: bool,
+) -> Vec<String> {
+    if !show_all && counts.len() > MAX_LINES {
+        unlisted += counts
+            .drain(MAX_LINES - 1..)
+            .map(|(_, count)| count)
+            .sum::<i64>();
+    }
 
-    let types = describe(assessment.type_counts(), "of other types").join(", ");
-    let types = (!types.is_empty()).then(|| Text::data(types));
-    let errors = describe(assessment.error_counts(), "with other errors");
+    let listed = counts.iter().map(|(text, count)| format!("{count} {text}"));
+    let rest = (unlisted > 0).then(|| format!("{unlisted} {others}"));
+    listed.chain(rest).collect()
+}
+
+fn list_types(assessment: &Assessment, prospect: ItemProspect, show_all: bool) -> String {
+    let counts = assessment.description.type_counts(prospect);
+    list_counts(counts, 0, "of other types", show_all).join(", ")
+}
+
+/// Lists the types and errors of the items that would be changed, and the effects that all of them
+/// share.
+fn describe_members(assessment: &Assessment, show_all: bool) -> Vec<Entry> {
+    let description = &assessment.description;
+
+    // If the operator has a choice, each alternative has its own types.
+    let types = list_types(assessment, ItemProspect::Ready, show_all);
+    let types = (!types.is_empty() && assessment.offer.count == 0).then(|| Text::data(types));
+    let rare_count = description.undescribed_count();
+    let errors = list_counts(
+        description.error_counts(),
+        rare_count,
+        "with other errors",
+        show_all,
+    );
     let errors = errors.iter().map(|error| Text::data(error).one_line());
     let effects = shared_effects(assessment).into_iter().map(Text::from);
 
@@ -297,6 +377,35 @@ fn describe_members(assessment: &Assessment, show_all: bool) -> Vec<Entry> {
     .into_iter()
     .flatten()
     .collect()
+}
+
+/// Counts the items that stay in order, and those that the operator can choose to include.
+fn describe_order(assessment: &Assessment, show_all: bool) -> Vec<Entry> {
+    let safe_count = assessment.ready_count();
+    let in_order = if safe_count == 1 {
+        "stays in order"
+    } else {
+        "stay in order"
+    };
+    let parts = [
+        (safe_count, in_order, ItemProspect::Ready),
+        (
+            assessment.offer.count,
+            "may arrive after newer messages",
+            ItemProspect::AtRisk,
+        ),
+    ];
+
+    let entry = |(count, words, prospect): (u64, &str, ItemProspect)| {
+        let types = list_types(assessment, prospect, show_all);
+        let types = assessment
+            .is_fully_judged()
+            .then(|| Text::data(types).one_line());
+        let entry = Entry::counted(count, words);
+        types.into_iter().fold(entry, Entry::cell)
+    };
+    let parts = parts.into_iter().filter(|(count, ..)| *count > 0);
+    parts.map(entry).collect()
 }
 
 /// The sentences that are true of every item that would be changed, if all of those are known.
@@ -319,12 +428,6 @@ fn shared_effects(assessment: &Assessment) -> Vec<String> {
     candidates.filter(is_shared).map(str::to_owned).collect()
 }
 
-/// Shortens a list to make room for a last line about the rest, and returns the sum of the counts
-/// that were removed.
-fn truncate<T>(counts: &mut Vec<(u64, T)>) -> Option<u64> {
-    (counts.len() > MAX_LINES).then(|| counts.drain(MAX_LINES - 1..).map(|(count, _)| count).sum())
-}
-
 /// Explains the risk of the items that the operator can choose to include.
 fn draw_offer(assessment: &Assessment, now: Instant) -> Screen {
     let offer = &assessment.offer;
@@ -332,22 +435,22 @@ fn draw_offer(assessment: &Assessment, now: Instant) -> Screen {
         _ if assessment.member_count == 1 => {
             "It may arrive after newer messages of its stream.".to_owned()
         }
-        count if !assessment.is_fully_judged() => {
-            format!("At least {count} may arrive after newer messages of their streams.")
-        }
         1 => "1 may arrive after newer messages of its stream.".to_owned(),
         count => format!("{count} may arrive after newer messages of their streams."),
     };
 
-    let mut details = vec![
-        "Nothing shows whether those have already run.".to_owned(),
+    let mut screen = Screen::default();
+    screen.entries([Entry::marked(Mark::Warning, risk).details(explain_offer(offer, now))]);
+    screen
+}
+
+fn explain_offer(offer: &RiskOffer, now: Instant) -> Vec<String> {
+    let mut sentences = vec![
+        "Nothing shows whether the newer ones have already run.".to_owned(),
         "That is harmless unless a receiver depends on their order.".to_owned(),
     ];
-    details.extend(describe_automatic_retry(offer, now));
-
-    let mut screen = Screen::default();
-    screen.entries([Entry::marked(Mark::Warning, risk).details(details)]);
-    screen
+    sentences.extend(describe_automatic_retry(offer, now));
+    sentences
 }
 
 /// Says that leaving the items out doesn't avoid the risk, if the service retries them anyway.

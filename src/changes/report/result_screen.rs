@@ -1,10 +1,11 @@
 //! Draws what a change did.
 
-use super::describe_example;
 use super::wording::ActionWording;
 use crate::base::sentences::Sentences;
 use crate::changes::engine::outcome::HANDED_OVER;
-use crate::domain::change::{ItemOutcome, ItemResult, NOT_FOUND};
+use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::objection::ObjectionCode;
+use crate::domain::objection::{find_suggested_flag, with_flag};
 use crate::output::format::{Entry, Mark, Screen, Text, Tone};
 use crate::store::operator::bulk::ResultGroup;
 
@@ -25,7 +26,12 @@ impl ResultSection {
     fn of(result: &str, code: Option<&str>) -> Self {
         match code {
             Some(HANDED_OVER) => Self::HandedOver,
-            Some(NOT_FOUND) if result == ItemResult::Failed.name() => Self::NotFound,
+            Some(code)
+                if code == ObjectionCode::NotFound.name()
+                    && result == ItemResult::Failed.name() =>
+            {
+                Self::NotFound
+            }
             _ if result == ItemResult::Done.name() => Self::Done,
             _ if result == ItemResult::Pending.name() => Self::Pending,
             _ if result == ItemResult::Skipped.name() => Self::Skipped,
@@ -117,18 +123,27 @@ pub(super) fn draw_groups(wording: ActionWording, groups: &[ResultGroup]) -> Scr
 
         section.begin(&mut screen, wording, &wording.count(count.unsigned_abs()));
         if !section.is_change() {
-            let reasons = groups.filter_map(|group| {
-                Some(Entry::counted(
-                    group.count,
-                    describe_example(&group.example()?),
-                ))
-            });
+            let reasons = groups.filter_map(reason_entry);
             screen.indented(|details| {
                 details.entries(reasons);
             });
         }
     }
     screen
+}
+
+/// Says why the items of a group were not changed. Only the first one's message is known.
+fn reason_entry(group: &ResultGroup) -> Option<Entry> {
+    let message = group.message.as_deref()?;
+    let entry = |sentence: &str| Entry::counted(group.count, sentence);
+
+    Some(match ObjectionCode::from_recorded(group.code.as_deref()) {
+        _ if group.count == 1 => entry(message),
+        Some(code) => entry(&with_flag(code.about_many(), find_suggested_flag(message)))
+            .details(code.needs_details().then_some(message)),
+        None if group.is_shared => entry(message),
+        None => entry("Their reasons are similar to that of the first.").details([message]),
+    })
 }
 
 fn begin(wording: ActionWording, is_empty: bool) -> Screen {

@@ -1,15 +1,14 @@
-//! Groups the warnings about many items. Warnings that differ only in ids, numbers and times count
-//! as one kind.
+//! Counts the warnings about many items.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
 use crate::base::text::counted;
 use crate::domain::change::{ItemOutcome, ItemResult};
-use crate::domain::group_example::GroupExample;
+use crate::domain::objection::Warning;
 use crate::domain::replay::restore::DEFAULTED_COLUMNS;
-use crate::domain::signature::mask_variable_parts;
 
 /// How many kinds of warning a plan records.
 const MAX_RECORDED_KINDS: usize = 8;
@@ -19,6 +18,7 @@ const MAX_PRINTED_KINDS: usize = 3;
 /// The warnings about a set of items, counted by kind.
 #[derive(Clone, Debug, Default)]
 pub struct ItemWarnings {
+    /// The key is the wording for many items.
     kinds: BTreeMap<String, WarningKind>,
 }
 
@@ -27,7 +27,7 @@ struct WarningKind {
     count: u64,
     /// The id of the first item with this warning.
     first_id: String,
-    example: GroupExample,
+    first: Warning,
 }
 
 impl ItemWarnings {
@@ -46,95 +46,101 @@ impl ItemWarnings {
     pub fn add<'w>(
         &mut self,
         requested_id: impl ToString,
-        texts: impl IntoIterator<Item = &'w String>,
+        warnings: impl IntoIterator<Item = &'w Warning>,
     ) {
-        for text in texts {
-            let kind = self
-                .kinds
-                .entry(mask_variable_parts(text))
-                .or_insert_with(|| WarningKind {
-                    count: 0,
-                    first_id: requested_id.to_string(),
-                    example: GroupExample::new(text),
-                });
-            kind.example.add(text);
+        let mut counted_kinds = BTreeSet::new();
+        for warning in warnings {
+            if !counted_kinds.insert(&warning.about_many) {
+                continue;
+            }
+
+            let kind = self.kinds.entry(warning.about_many.clone());
+            let kind = kind.or_insert_with(|| WarningKind {
+                count: 0,
+                first_id: requested_id.to_string(),
+                first: warning.clone(),
+            });
             kind.count += 1;
         }
     }
 
     pub fn merge(&mut self, other: Self) {
         for (key, kind) in other.kinds {
-            if let Some(existing) = self.kinds.get_mut(&key) {
-                existing.count += kind.count;
-                existing.example.add(&kind.example.text);
-                existing.example.is_shared &= kind.example.is_shared;
-            } else {
-                self.kinds.insert(key, kind);
-            }
+            let count = kind.count;
+            let entry = self.kinds.entry(key);
+            entry
+                .and_modify(|known| known.count += count)
+                .or_insert(kind);
         }
     }
 
-    /// The most frequent kinds of warnings, each with its count and an example.
+    /// The most frequent kinds of warnings, each with its count.
     pub fn top_kinds(&self) -> impl Iterator<Item = (u64, String)> {
         self.most_frequent_first()
             .into_iter()
             .take(MAX_RECORDED_KINDS)
-            .map(|kind| (kind.count, kind.example.to_string()))
+            .map(|kind| (kind.count, kind.text()))
     }
 
     fn most_frequent_first(&self) -> Vec<&WarningKind> {
         let mut kinds: Vec<&WarningKind> = self.kinds.values().collect();
-        kinds.sort_by_key(|kind| std::cmp::Reverse(kind.count));
+        kinds.sort_by_key(|kind| Reverse(kind.count));
         kinds
     }
 
-    /// Formats one sentence for each kind, the most frequent first.
-    pub fn format_all_lines(&self) -> Vec<String> {
+    /// Formats each kind, the most frequent first. `total` is the number of changed items, or
+    /// `None` if only some of them were checked.
+    pub fn format_lines(&self, total: Option<u64>) -> Vec<String> {
         let kinds = self.most_frequent_first().into_iter();
-        kinds.map(WarningKind::format_line).collect()
+        kinds.map(|kind| kind.format_line(total)).collect()
     }
 
-    /// Like [`format_all_lines`](Self::format_all_lines), but only counts the rarer kinds.
-    pub fn format_lines(&self) -> impl Iterator<Item = String> {
-        let mut lines = self.format_all_lines();
+    /// Like [`format_lines`](Self::format_lines), but only counts the rarer kinds.
+    pub fn format_first_lines(&self, total: u64) -> Vec<String> {
+        let mut lines = self.format_lines(Some(total));
         let omitted_count = lines.len().saturating_sub(MAX_PRINTED_KINDS);
         lines.truncate(MAX_PRINTED_KINDS);
 
         if omitted_count > 0 {
-            lines.push(format!(
-                "{} not shown, but `-o json` has them all",
-                counted(
-                    omitted_count as u64,
-                    "other warning is",
-                    "other warnings are"
-                )
-            ));
+            let others = counted(omitted_count, "other warning is", "other warnings are");
+            lines.push(format!("{others} not shown, but `-o json` has them all."));
         }
-        lines.into_iter()
+        lines
     }
 
     pub fn to_json(&self) -> Value {
+        let to_json = |kind: &WarningKind| {
+            let message = kind.first.about_one.to_string();
+            json!({"count": kind.count, "id": kind.first_id, "message": message})
+        };
         self.most_frequent_first()
             .into_iter()
-.map(|kind| {
-json!({"count": kind.count, "id": kind.first_id, "message": kind.example.text})
-})
+            .map(to_json)
             .collect()
     }
 }
 
 impl WarningKind {
-    fn format_line(&self) -> String {
-        let text = &self.example.text;
+    fn text(&self) -> String {
         match self.count {
-            1 => format!("{}: {text}", self.first_id),
-            count => format!("{} and {} more: {text}", self.first_id, count - 1),
+            1 => self.first.about_one.to_string(),
+            _ => self.first.about_many.clone(),
+        }
+    }
+
+    fn format_line(&self, total: Option<u64>) -> String {
+        let text = self.text();
+        match (self.count, total) {
+            (1, _) => format!("{text} This applies to {}.", self.first_id),
+            (count, Some(total)) if count >= total => text,
+            (count, Some(total)) => format!("{text} This applies to {count} of the {total}."),
+            (count, None) => format!("{text} This applies to at least {count}."),
         }
     }
 }
 
 /// Names the columns that a replay could not restore, if there are any.
-fn lost_columns_warning(outcome: &ItemOutcome) -> Option<String> {
+fn lost_columns_warning(outcome: &ItemOutcome) -> Option<Warning> {
     let lost: Vec<&str> = outcome.after["lost"]
         .as_array()?
         .iter()
@@ -144,41 +150,42 @@ fn lost_columns_warning(outcome: &ItemOutcome) -> Option<String> {
     if lost.is_empty() {
         return None;
     }
-    Some(format!("it was requeued without its {}", lost.join(", ")))
+
+    let lost = lost.join(", ");
+    Some(Warning::new(
+        format!("It was requeued without its {lost}."),
+        format!("They were requeued without their {lost}."),
+    ))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use uuid::Uuid;
 
     #[test]
-    fn warnings_that_differ_only_in_numbers_are_grouped() {
-        let outcome = |warning: &str, lost: Value| ItemOutcome {
-            requested_id: Uuid::from_u128(7).to_string(),
-            target: None,
-            result: ItemResult::Done,
-            code: None,
-            message: String::new(),
-            warnings: vec![warning.to_owned()],
+    fn warnings_are_counted_by_their_wording_for_many() {
+        let seen = |times: u32| Warning::new(format!("It was seen {times} times."), "They recur.");
+        let outcome = |id: &str, warnings: Vec<Warning>, lost: Value| ItemOutcome {
+            warnings,
             after: json!({"lost": lost}),
+            ..ItemOutcome::new(id, ItemResult::Done, "")
         };
-        let mut warnings =
-            ItemWarnings::from_outcomes(&[outcome("it was seen 3 times", json!([]))]);
-        warnings.merge(ItemWarnings::from_outcomes(&[
-            outcome("it was seen 41 times", json!(["scope"])),
-            outcome("it waits", json!([])),
-        ]));
 
-        let id = Uuid::from_u128(7);
+        let mut warnings = ItemWarnings::from_outcomes(&[outcome("a", vec![seen(3)], json!([]))]);
+        warnings.merge(ItemWarnings::from_outcomes(&[outcome(
+            "b",
+            vec![seen(41), seen(42)],
+            json!(["scope"]),
+        )]));
+
         assert_eq!(
-            warnings.format_lines().collect::<Vec<_>>(),
+            warnings.format_lines(Some(3)),
             [
-                format!("{id} and 1 more: it was seen 3 times"),
-                format!("{id}: it waits"),
-                format!("{id}: it was requeued without its scope"),
+                "They recur. This applies to 2 of the 3.",
+                "It was requeued without its scope. This applies to b.",
             ]
         );
+        assert_eq!(warnings.format_lines(Some(2))[0], "They recur.");
         assert_eq!(warnings.to_json()[0]["count"], 2);
     }
 }

@@ -7,7 +7,8 @@ use uuid::Uuid;
 use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done};
-use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::error::Result;
 use crate::store::operator::erasure::{self, StreamLeftovers};
 use crate::store::service::writes::purges;
@@ -35,15 +36,14 @@ impl Verb for EraseStreamVerb {
         tx.capabilities().require_erasure()?;
         let purged_streams = erasure::count_leftovers(tx, Some(batch.ids)).await?;
 
-        let mut warnings = vec![
-            "this can't be undone and no copy is kept; ids, reasons and command lines remain in \
-             the audit log"
-                .to_owned(),
-        ];
+        let mut warnings = vec![Warning::general(
+            "This can't be undone, and no copy is kept. Ids, reasons and command lines remain in \
+             the audit log.",
+        )];
         if tx.capabilities().dead_letters_left_in_public {
-            warnings.push(
-                "old copies of dead letters in public.wh_dead_letters are not deleted".to_owned(),
-            );
+            warnings.push(Warning::general(
+                "Old copies of dead letters in public.wh_dead_letters are not deleted.",
+            ));
         }
 
         let planned = batch.ids.iter().map(|&stream| {
@@ -92,7 +92,7 @@ impl Verb for EraseStreamVerb {
 fn plan_stream(
     stream: Uuid,
     leftovers: Option<&StreamLeftovers>,
-    warnings: &[String],
+    warnings: &[Warning],
 ) -> PlannedItem<()> {
     let mut item = PlannedItem {
         requested_id: stream,
@@ -110,8 +110,8 @@ fn plan_stream(
 
     let Some(leftovers) = leftovers else {
         item.objections.push(Objection::new(
-            "not-purged",
-            "the stream has not been purged; run `streams purge` in the library's .NET tool first",
+            ObjectionCode::NotPurged,
+            "The stream has not been purged. Run `streams purge` in the library's .NET tool first.",
         ));
         return item;
     };
@@ -119,7 +119,8 @@ fn plan_stream(
     item.effect = describe_effect(leftovers.dead_letters, leftovers.saved_rows);
     if leftovers.dead_letters == 0 && leftovers.saved_rows == 0 {
         let message = "the stream has nothing left to erase";
-        item.objections.push(Objection::new("erased", message));
+        item.objections
+            .push(Objection::new(ObjectionCode::Erased, message));
     } else {
         item.warnings = warnings.to_vec();
     }

@@ -7,8 +7,9 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
-use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::finding::InvariantFinding;
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::error::Result;
 use crate::store::operator::findings;
 use crate::store::{AuditedTx, ReadTx};
@@ -38,7 +39,7 @@ impl ResolveFindingVerb {
                     })
                     .collect();
                 let message = format!(
-                    "several findings match this id; specify one of: {}",
+                    "Several findings match this id. Specify one of {}.",
                     candidates.join(", ")
                 );
                 PlannedItem::ambiguous(id, message)
@@ -71,16 +72,21 @@ impl ResolveFindingVerb {
         let mut objections = Vec::new();
         match finding.state.as_str() {
             "open" => {}
-            "resolved" => objections.push(Objection::new("resolved", "it is already resolved")),
+            "resolved" => objections.push(Objection::new(
+                ObjectionCode::Resolved,
+                "it is already resolved",
+            )),
             _ => objections.push(Objection::new(
-                "closed",
+                ObjectionCode::Closed,
                 "it is already closed because the latest check didn't find it",
             )),
         }
 
         let mut warnings = Vec::new();
         if finding.needs_approval {
-            warnings.push("this needs approval because money is at risk".to_owned());
+            warnings.push(Warning::general(
+                "This needs approval, because money is at risk.",
+            ));
         }
 
         PlannedItem {
@@ -140,8 +146,9 @@ impl Verb for ResolveFindingVerb {
             if let Some(finding) = &item.facts
                 && let Some(earlier_id) = id_by_finding.insert(finding.finding_id, id)
             {
-                let message = format!("{earlier_id} refers to the same finding");
-                item.objections.push(Objection::new("duplicate", message));
+                let message = format!("The same finding was also specified as {earlier_id}.");
+                item.objections
+                    .push(Objection::new(ObjectionCode::Duplicate, message));
             }
             planned.push(item);
         }

@@ -7,6 +7,7 @@ use crate::base::sentences::as_sentence;
 use crate::commands::stream::blocked::explain::{remedy_lines, useful_remedies};
 use crate::commands::stream::blocked::queue::remedy_steps;
 use crate::domain::diagnosis::{LaneDiagnosis, describe_queue};
+use crate::domain::objection::SuggestedFlags;
 use crate::domain::text_search::{ContentSearch, TextMatch};
 use crate::invocation::suggest::{SuggestedCommand, command, quote};
 use crate::output::format::NextStep;
@@ -107,10 +108,12 @@ impl HitGroup {
         let mut follow_ups = vec![FollowUp::run(inspect, service, look)];
         follow_ups.extend(self.describe_replay());
 
-        let can_replay = self
-            .replays
-            .iter()
-            .any(|replay| replay.is_replayable_in_bulk);
+        let can_replay = self.replays.iter().any(|replay| {
+            replay
+                .flags_in_bulk
+                .as_ref()
+                .is_some_and(SuggestedFlags::is_empty)
+        });
         let can_select_all = filter.is_some() || self.hits().len() <= MAX_NAMED_IDS;
         if can_replay && can_select_all {
             let selection = filter.unwrap_or(&ids);
@@ -136,13 +139,13 @@ impl HitGroup {
             [only] if only.is_replayable => FollowUp::Reassurance(only.describe()),
             [only] => FollowUp::Caveat(only.describe()),
             all if replayable_count == all.len() => return None,
-            [first, ..] if replayable_count == 0 => {
-                // There may be no remedy.
-                let example = format!("{} {}", first.explanation, first.format_remedy());
-                FollowUp::Caveat(format!(
-                    "A replay would skip all of them. For example: {}",
-                    example.trim_end()
-                ))
+            all @ [first, ..] if replayable_count == 0 => {
+                let is_shared = all.iter().all(|other| other.about_many == first.about_many);
+                FollowUp::Caveat(if is_shared {
+                    format!("A replay would skip all of them. {}", first.about_many)
+                } else {
+                    "A replay would skip all of them, and explain why.".to_owned()
+                })
             }
             _ => FollowUp::Caveat(format!(
                 "A replay would requeue {replayable_count} of them and explain why it skips the \

@@ -179,8 +179,8 @@ async fn advise_replay(
     let mut letters = trace.unrecovered_dead_letters();
     let is_given_up = letters.all(|letter| letter.recovery_status == RecoveryStatus::GIVEN_UP);
 
-    Ok(match outlook.flags.as_deref() {
-        Some([]) => {
+    Ok(match &outlook.flags {
+        Some(flags) if flags.is_empty() => {
             let replay = command!("replay {id}").for_service(service);
             ReplayAdvice {
                 step: Some(NextStep::new(&replay, "run it again")),
@@ -198,7 +198,7 @@ async fn advise_replay(
             }
         }
         Some(flags) => {
-            let replay = command!("replay {id} {}", flags.join(" ")).for_service(service);
+            let replay = command!("replay {id} {flags}").for_service(service);
             let risk = &outlook.explanation;
             ReplayAdvice {
                 step: Some(NextStep::new(&replay, "run it again, despite the risk")),

@@ -6,6 +6,7 @@ use uuid::Uuid;
 
 use super::cases::{Reconciliation, SagaCase};
 use super::{RepairIntent, screen};
+use crate::base::sentences::as_clause;
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::change::{ItemOutcome, ItemTally};
@@ -118,9 +119,11 @@ fn print_warnings(context: &mut Context<'_>, reconciliation: &Reconciliation) {
     {
         let outcome = &repaired.outcome;
         for warning in &outcome.warnings {
-            context
-                .console
-                .warn(&format!("{}: {warning}", outcome.requested_id));
+            context.console.warn(&format!(
+                "{}: {}",
+                outcome.requested_id,
+                as_clause(&warning.about_one.to_string())
+            ));
         }
     }
 }

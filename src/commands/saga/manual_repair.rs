@@ -9,6 +9,7 @@ use crate::commands::reconcile::refresh_findings;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::finding::InvariantFinding;
+use crate::domain::objection::Warning;
 use crate::domain::saga::repair::{RepairForecast, SagaRepair};
 use crate::domain::saga::{Saga, SagaDefinition};
 use crate::error::{Error, ExitStatus, Result};
@@ -211,7 +212,12 @@ fn describe_change(
     };
     let predicted = ItemOutcome {
         code: forecast.refusal_code.clone(),
-        warnings: forecast.warnings.clone(),
+        warnings: forecast
+            .warnings
+            .iter()
+            .cloned()
+            .map(Warning::general)
+            .collect(),
         ..ItemOutcome::new(&task.saga.saga_id, result, &forecast.description)
     };
 

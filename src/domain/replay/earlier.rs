@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::domain::change::Objection;
+use crate::base::sentences::Sentences;
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
@@ -154,38 +155,54 @@ impl DeadLetterQueues {
             Some(RequeueTime::Never) if requeue == RequeueTime::Never => true,
             Some(RequeueTime::Never) => {
                 let replay = command!("replay --stream {}", letter.queue.stream_id);
-                let advice = format!("the service has no retries left for that one; use {replay}");
+                let advice =
+                    format!("The service has no retries left for that one, so use {replay}.");
                 return Some(overtaking_objection(nearest, &advice));
             }
         };
         if !is_requeued_first {
             let is_staggered = requeue == RequeueTime::AtRandom && nearest.failed_before(letter);
             let remedy = if is_staggered {
-                "pass `--stagger 0s`".to_owned()
+                "Pass `--stagger 0s`.".to_owned()
             } else {
                 let replay = command!("replay --stream {}", letter.queue.stream_id);
-                format!("use {replay}")
+                format!("Use {replay}.")
             };
             let advice =
-                format!("the service can't be relied on to requeue that one first; {remedy}");
+                format!("The service can't be relied on to requeue that one first. {remedy}");
             return Some(overtaking_objection(nearest, &advice));
         }
 
-        let first_missing = earlier
-            .find(|other| !batch.contains_key(&other.dead_letter_id))
-            .unwrap_or(nearest);
-        let objection = overtaking_objection(first_missing, "requeue that one too, or give it up");
-        Some(objection.with_lapse_on(nearest.dead_letter_id))
+        let first_missing = earlier.find(|other| !batch.contains_key(&other.dead_letter_id));
+        Some(match first_missing {
+            Some(missing) => overtaking_objection(missing, "Requeue that one too, or give it up.")
+                .with_lapse_on(nearest.dead_letter_id),
+            None => follower_objection(nearest.dead_letter_id),
+        })
     }
 }
 
 fn overtaking_objection(earlier: &StreamDeadLetter, advice: &str) -> Objection {
+    let mut objection = earlier_letter_objection(earlier.dead_letter_id)
+        .with_plural("Earlier messages of their streams are still dead letters.");
+    objection.about_one.extend(Sentences::split(advice).iter());
+    objection
+}
+
+/// The objection to a message that only waits for another item of the same change.
+pub fn follower_objection(earlier: Uuid) -> Objection {
+    earlier_letter_objection(earlier)
+        .with_plural("They must wait for earlier messages that are skipped.")
+        .with_suggestion(None)
+        .with_lapse_on(earlier)
+}
+
+fn earlier_letter_objection(earlier: Uuid) -> Objection {
     let message = format!(
-        "it could run before an earlier message of its stream, which is still dead letter {}; \
-         {advice}",
-        earlier.dead_letter_id
+        "It could run before an earlier message of its stream, which is still dead letter \
+         {earlier}."
     );
-    Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message)
+    Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
 }
 
 /// Sorts a queue by the best evidence that all of its messages have, and drops those whose position

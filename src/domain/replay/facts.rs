@@ -19,8 +19,8 @@ pub struct ReplayFacts {
     /// The service does the replay, because only it can fully restore an inbox message
     /// (facts §3.6).
     pub is_delegated_to_service: bool,
-    /// The message failed on its way from the inbox to a handler. The service stores an event before
-    /// that, so a message that isn't stored can run as a command (facts §4).
+    /// The message failed on its way from the inbox to a handler. The service stores an event
+    /// before that, so a message that isn't stored can run as a command (facts §4).
     pub was_dispatched: bool,
     /// The message's stream. The all-zero id of old producers becomes `None` (facts §6.17).
     pub stream_id: Option<Uuid>,
@@ -36,6 +36,9 @@ pub struct ReplayFacts {
     pub position: Option<i64>,
     /// How often the message was dead-lettered with the same signature in the same generation.
     pub same_error_incarnations: usize,
+    /// Those repeats are excused, because the error is transient and only the service has retried
+    /// the message.
+    pub failed_in_outage: bool,
     /// Another item of this operation that is the same message.
     pub duplicate_item: Option<Uuid>,
 }

@@ -1,5 +1,7 @@
 //! Reads who holds a dead letter from its notes. Each decision by an operator adds a line to them.
 
+use crate::domain::objection::Warning;
+
 // The markers between the actor and the reason in a note.
 const HOLD_MARKER: &str = ": hold: ";
 const PROMOTE_MARKER: &str = ": promote: ";
@@ -10,8 +12,8 @@ const RESERVATION_MARKER: &str = ": reserved for operation ";
 /// An operator's hold on a dead letter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeadLetterHolder {
-    /// A sentence saying who holds the dead letter, since when and why.
-    pub description: String,
+    /// Says who holds the dead letter, since when and why.
+    pub description: Warning,
     /// The message was only promoted to unblock its stream, and is to be replayed with others once
     /// the cause is fixed.
     pub is_promoted: bool,
@@ -36,12 +38,10 @@ pub fn from_notes(notes: &str) -> Option<DeadLetterHolder> {
         .lines()
         .next_back()
         .filter(|line| !line.trim().is_empty());
-    let sentence = match last_note {
-        Some(note) => format!("it is held by an operator: {note}"),
-        None => "it is held by an operator".to_owned(),
-    };
+    let note = last_note.map(|note| format!(" (\"{note}\")"));
+    let about_one = format!("It is held by an operator{}.", note.unwrap_or_default());
     Some(DeadLetterHolder {
-        description: sentence,
+        description: Warning::new(about_one, "They are held by an operator."),
         is_promoted: false,
         is_imported: last_note.is_some_and(|note| note.contains(IMPORT_MARKER)),
     })
@@ -53,7 +53,10 @@ fn holder_from_decision(line: &str) -> Option<DeadLetterHolder> {
     let action = if promoted { "promoted" } else { "put on hold" };
 
     Some(DeadLetterHolder {
-        description: format!("it was {action} by {actor} at {time}: {reason}"),
+        description: Warning::new(
+            format!("It was {action} by {actor} at {time} (\"{reason}\")."),
+            format!("They were {action} by {actor} (\"{reason}\")."),
+        ),
         is_promoted: promoted,
         is_imported: false,
     })
@@ -77,31 +80,24 @@ mod tests {
         let notes = "2026-12-01T08:00:00Z bob: hold: old\n\
                      2026-12-02T08:00:00Z ann@ops: hold: wait: the fix is not out [INC-7]\n\
                      2026-12-03T08:00:00Z bob: seen";
-        let sentence = "it was put on hold by ann@ops at 2026-12-02T08:00:00Z: wait: the fix is \
-                        not out [INC-7]";
-        let holder = |sentence: &str, promoted| {
-            Some(DeadLetterHolder {
-                description: sentence.to_owned(),
-                is_promoted: promoted,
-                is_imported: false,
-            })
+        let holder = |notes: &str| {
+            from_notes(notes).map(|held| (held.description.about_one.to_string(), held.is_promoted))
         };
-        assert_eq!(from_notes(notes), holder(sentence, false));
+        let sentence = "It was put on hold by ann@ops at 2026-12-02T08:00:00Z (\"wait: the fix is \
+                        not out [INC-7]\").";
+        assert_eq!(holder(notes), Some((sentence.to_owned(), false)));
+
+        let reserved = format!("{notes}\n2026-12-04T08:00:00Z bob: reserved for operation 1: r");
+        assert_eq!(holder(&reserved), None);
+
+        let sentence = "It is held by an operator (\"finance looks at it\").";
         assert_eq!(
-            from_notes(&format!(
-                "{notes}\n2026-12-04T08:00:00Z bob: reserved for operation 1: r"
-            )),
-            None
-        );
-        assert_eq!(
-            from_notes("finance looks at it"),
-            holder("it is held by an operator: finance looks at it", false)
+            holder("finance looks at it"),
+            Some((sentence.to_owned(), false))
         );
 
-        let promotion = "it was promoted by bob at 2026-12-03T08:00:00Z: never run this";
-        assert_eq!(
-            from_notes("2026-12-03T08:00:00Z bob: promote: never run this"),
-            holder(promotion, true)
-        );
+        let sentence = "It was promoted by bob at 2026-12-03T08:00:00Z (\"never run this\").";
+        let promoted = holder("2026-12-03T08:00:00Z bob: promote: never run this");
+        assert_eq!(promoted, Some((sentence.to_owned(), true)));
     }
 }

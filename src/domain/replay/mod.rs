@@ -11,4 +11,4 @@ pub mod order;
 pub mod ownership;
 pub mod placement;
 pub mod restore;
-mod warnings;
+pub mod warnings;

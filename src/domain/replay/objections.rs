@@ -8,12 +8,14 @@ use super::order::LaterEvents;
 use super::ownership::DeadLetterOwner;
 use super::placement::{StreamPlacement, TailReason};
 use super::restore::{ColumnRestoration, EVENT_FLAGS};
-pub use super::warnings::warnings;
 use crate::base::instant::Instant;
-use crate::domain::change::Objection;
+use crate::base::sentences::as_sentence;
 use crate::domain::dead_letter::DeadLetter;
+use crate::domain::objection::{Objection, ObjectionCode, SuggestedFlag};
 use crate::domain::recovery_policy::policy_for;
-use crate::domain::rerun::{self, AGAIN, ALLOW_OUT_OF_ORDER, NEVER_STORED_REASONS, RerunRoute};
+use crate::domain::rerun::{
+    self, AGAIN, ALLOW_OUT_OF_ORDER, MAX_INCARNATIONS, NEVER_STORED_REASONS, RerunRoute,
+};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::invocation::suggest::command;
@@ -83,8 +85,8 @@ fn identity_objections(facts: &ReplayFacts) -> Vec<Objection> {
 
     if let Some(other) = facts.duplicate_item {
         objections.push(Objection::new(
-            "twice",
-            format!("{other} was also selected and is the same message"),
+            ObjectionCode::Twice,
+            format!("The same message was also selected as {other}."),
         ));
     }
 
@@ -92,8 +94,8 @@ fn identity_objections(facts: &ReplayFacts) -> Vec<Objection> {
         && is_unrecovered(letter)
     {
         let message =
-            format!("the message failed again later; replay its newer dead letter, {newer}");
-        objections.push(Objection::new("newer-incarnation", message));
+            format!("The message failed again later. Replay its newer dead letter, {newer}.");
+        objections.push(Objection::new(ObjectionCode::NewerIncarnation, message));
     }
 
     if !choice.other_open.is_empty() && is_unrecovered(letter) {
@@ -103,14 +105,13 @@ fn identity_objections(facts: &ReplayFacts) -> Vec<Objection> {
             .map(|other| describe_dead_letter(&other.letter))
             .collect();
         let message = format!(
-            "the message has other open dead letters, from which the service could run it again: \
-             {}",
+            "The service could run the message again from its other open dead letters, {}.",
             others.join(", ")
         );
 
         objections.push(Objection::unless(
             "--supersede-older",
-            "older-incarnations",
+            ObjectionCode::OlderIncarnations,
             message,
         ));
     }
@@ -139,18 +140,23 @@ fn state_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection>
 
     if let Some(newer) = recovered_successor(facts, rules) {
         let message = format!("the message was recovered from a newer dead letter, {newer}");
-        return Some(Objection::new("recovered", message));
+        return Some(Objection::new(ObjectionCode::Recovered, message));
     }
 
     if rules.skip_held
         && let Some(holder) = &facts.details.holder
         && !holder.is_promoted
     {
-        let message = holder.description.clone();
-        return Some(Objection::unless(OVERRIDE_DISPOSITION, "held", message));
+        let message = holder.description.about_one.clone();
+        return Some(Objection::unless(
+            OVERRIDE_DISPOSITION,
+            ObjectionCode::Held,
+            message,
+        ));
     }
 
-    let given_up = |message: &str| Objection::unless(OVERRIDE_DISPOSITION, "given-up", message);
+    let given_up =
+        |message: &str| Objection::unless(OVERRIDE_DISPOSITION, ObjectionCode::GivenUp, message);
     match (letter.recovery_status, letter.disposition) {
         (RecoveryStatus::GIVEN_UP, _) => Some(given_up("it was given up")),
         (_, Disposition::MARK_PERMANENTLY_FAILED) => {
@@ -160,19 +166,19 @@ fn state_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection>
         (RecoveryStatus::RECOVERING, _) if rules.follows_message => None,
         (RecoveryStatus::RECOVERING, _) => {
             let message = format!(
-                "the service started to requeue it but did not finish; hold it first with {}",
+                "The service started to requeue it, but did not finish. Hold it first with {}.",
                 command!("dlq hold {}", letter.dead_letter_id)
             );
-            Some(Objection::new("recovering", message))
+            Some(Objection::new(ObjectionCode::Recovering, message))
         }
         (RecoveryStatus::PENDING, Disposition::RETRY_NOW) if repeats_handover(facts, rules) => {
             let message = "it has already been handed to the service, which will requeue it";
-            Some(Objection::new("already-handed-over", message))
+            Some(Objection::new(ObjectionCode::AlreadyHandedOver, message))
         }
         (RecoveryStatus::PENDING | RecoveryStatus::HELD, _) => None,
         (status, _) => {
-            let message = format!("unknown recovery status {status}");
-            Some(Objection::new("unknown-status", message))
+            let message = format!("Its recovery status, {status}, is unknown.");
+            Some(Objection::new(ObjectionCode::UnknownStatus, message))
         }
     }
 }
@@ -193,14 +199,17 @@ fn already_recovered_objection(facts: &ReplayFacts) -> Objection {
         None => "before".to_owned(),
     };
     let outcome = if facts.details.refused_row_remains {
-        "its stream then refused the event, which never ran".to_owned()
+        "Its stream then refused the event, which never ran.".to_owned()
     } else if facts.details.is_in_work_table {
-        format!("the message is now in the {table}")
+        format!("The message is now in the {table}.")
     } else {
-        format!("the message is no longer in the {table}, so it was processed or deleted")
+        format!("The message is no longer in the {table}, so it was processed or deleted.")
     };
 
-    Objection::new("recovered", format!("it was recovered {when}; {outcome}"))
+    Objection::new(
+        ObjectionCode::Recovered,
+        format!("It was recovered {when}. {outcome}"),
+    )
 }
 
 /// Finds the newer dead letter that superseded this one and was recovered (facts §6.32).
@@ -222,10 +231,10 @@ fn recovered_successor(facts: &ReplayFacts, rules: ReplayRules) -> Option<Uuid> 
 pub fn already_ran_objection(table: Option<WorkTable>) -> Objection {
     let table = table.map_or("work table", WorkTable::name);
     let message = format!(
-        "the message was already requeued and is no longer in the {table}; it has probably run and \
-         would run twice"
+        "The message was already requeued, and is no longer in the {table}. It has probably run, \
+         and would run twice."
     );
-    Objection::unless(AGAIN, "ran-since", message)
+    Objection::unless(AGAIN, ObjectionCode::RanSince, message)
 }
 
 /// Whether the message was replayed before and is gone without a sign of failure.
@@ -259,7 +268,7 @@ fn destination_objections(
             "it can't be replayed because its source table '{}' is unknown",
             letter.source_table
         );
-        return vec![Objection::new("unknown-table", message)];
+        return vec![Objection::new(ObjectionCode::UnknownTable, message)];
     };
 
     let mut objections = Vec::new();
@@ -267,7 +276,7 @@ fn destination_objections(
         objections.push(rerun::refused_row_objection());
     } else if details.is_in_work_table && is_unrecovered(letter) {
         let message = format!("the message is already in the {table} and would run twice");
-        objections.push(Objection::new("already-back", message));
+        objections.push(Objection::new(ObjectionCode::AlreadyBack, message));
     }
 
     let reason = letter.failure_reason;
@@ -278,29 +287,29 @@ fn destination_objections(
         && restoration.lost.contains(&"is_event")
         && policy_for(reason).max_attempts > 0
     {
-        let message = "can't tell whether the message is an event, and no instance of the service \
-                       is running; start an instance, or replay it when the inbox contains another \
-                       message of this type";
-        objections.push(Objection::new("service-only", message));
+        let message = "Only the service can tell whether the message is an event, and no instance \
+                       is running. Start one, or replay the message when the inbox contains \
+                       another of this type.";
+        objections.push(Objection::new(ObjectionCode::ServiceOnly, message));
     } else if !rules.follows_message
         && NEVER_STORED_REASONS.contains(&reason)
         && details.event.is_none()
     {
         let message =
             "its event is not in the event store, and this version of the service would not add it";
-        objections.push(Objection::new("never-stored", message));
+        objections.push(Objection::new(ObjectionCode::NeverStored, message));
     }
 
     if let Some(column) = &details.overlong_column {
         let message = format!("its {column} is too long for the {table}");
-        objections.push(Objection::new("too-long", message));
+        objections.push(Objection::new(ObjectionCode::TooLong, message));
     }
 
     if table == WorkTable::Perspective {
         objections.extend(projection_objections(facts));
     } else if details.body == DeadLetterBody::Missing {
         let message = "its body (event_data) is missing, and there is no other copy";
-        objections.push(Objection::new("body-missing", message));
+        objections.push(Objection::new(ObjectionCode::BodyMissing, message));
     }
 
     objections
@@ -312,21 +321,24 @@ fn projection_objections(facts: &ReplayFacts) -> Vec<Objection> {
 
     if facts.stream_id.is_none() {
         let message = "it has no stream, and a projection needs one";
-        objections.push(Objection::new("no-stream", message));
+        objections.push(Objection::new(ObjectionCode::NoStream, message));
     }
 
     if let Some(item_id) = details.conflicting_item {
         let message = format!("its projection already has this event as work row {item_id}");
-        objections.push(Objection::new("unique-conflict", message));
+        objections.push(Objection::new(ObjectionCode::UniqueConflict, message));
     }
 
     match details.event_id {
-        None => objections.push(Objection::new("event-missing", "it has no event id")),
+        None => objections.push(Objection::new(
+            ObjectionCode::EventMissing,
+            "it has no event id",
+        )),
         Some(event) if details.event.is_none() => {
             let message = format!(
                 "event {event} is not in the event store, so the projection could never apply it"
             );
-            objections.push(Objection::new("event-missing", message));
+            objections.push(Objection::new(ObjectionCode::EventMissing, message));
         }
         Some(_) => {}
     }
@@ -351,19 +363,23 @@ pub fn ownership_objection(
     match candidate.owner {
         DeadLetterOwner::Own => None,
         DeadLetterOwner::Foreign => Some(Objection::new(
-            "foreign",
+            ObjectionCode::Foreign,
             format!(
-                "it belongs to another service: {}",
-                candidate.owner_evidence
+                "It belongs to another service. {}",
+                as_sentence(&candidate.owner_evidence)
             ),
         )),
         DeadLetterOwner::Unknown if several_services => {
             let id = candidate.letter.dead_letter_id;
             let message = format!(
-                "dead letter {id} may belong to another service: {}",
-                candidate.owner_evidence
+                "Dead letter {id} may belong to another service. {}",
+                as_sentence(&candidate.owner_evidence)
             );
-            Some(Objection::unless(ASSUME_OWN, "owner-unknown", message))
+            Some(Objection::unless(
+                ASSUME_OWN,
+                ObjectionCode::OwnerUnknown,
+                message,
+            ))
         }
         DeadLetterOwner::Unknown => None,
     }
@@ -381,7 +397,7 @@ fn guarantee_objections(
             format!("it is a scheduled message that must run only once (schedule {schedule})");
         objections.push(Objection::unless(
             "--break-at-most-once",
-            "at-most-once",
+            ObjectionCode::AtMostOnce,
             message,
         ));
     }
@@ -396,18 +412,10 @@ fn guarantee_objections(
             "its newer dead letter {newer} was requeued and the message is no longer in the \
              {table}, so it has run or been deleted"
         );
-        objections.push(Objection::unless(AGAIN, "ran-since", message));
+        objections.push(Objection::unless(AGAIN, ObjectionCode::RanSince, message));
     }
 
-    if facts.same_error_incarnations >= rules.max_incarnations {
-        let generation = &letter.generation;
-        let message = format!(
-            "it failed {} times with the same error in generation {generation}, and will probably \
-             fail again",
-            facts.same_error_incarnations
-        );
-        objections.push(Objection::unless(AGAIN, "died-again", message));
-    }
+    objections.extend(repeated_failure_objection(facts, rules));
 
     objections.extend(
         restoration
@@ -417,24 +425,47 @@ fn guarantee_objections(
     objections
 }
 
+/// Objects if the message has failed too often with the same error.
+///
+/// `--again` overrides this too, but isn't suggested, because it also admits messages that have
+/// probably run.
+fn repeated_failure_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection> {
+    let count = facts.same_error_incarnations;
+    if count < rules.max_incarnations || facts.failed_in_outage {
+        return None;
+    }
+
+    let generation = &facts.choice.chosen.letter.generation;
+    let message =
+        format!("It failed {count} times with the same error in generation {generation}.");
+    let higher_limit = SuggestedFlag {
+        name: MAX_INCARNATIONS,
+        value: Some(count + 1),
+    };
+    Some(
+        Objection::unless(AGAIN, ObjectionCode::DiedAgain, message)
+            .with_suggestion(Some(higher_limit)),
+    )
+}
+
 /// The objection to a replay that can't restore `column`.
 fn lost_column_objection(column: &str) -> Objection {
     let (code, message) = match column {
         "scope" => (
-            "scope-lost",
+            ObjectionCode::ScopeLost,
             "its tenant scope is lost, so it would run without a tenant",
         ),
         "is_event" => (
-            "kind-lost",
-            "can't tell whether it is an event, so it would be handled as a command",
+            ObjectionCode::KindLost,
+            "It may be an event, but would be handled as a command.",
         ),
         EVENT_FLAGS => (
-            "flags-lost",
-            "can't tell whether the event is ephemeral or collective, so it would be stored \
-             permanently as an ordinary event",
+            ObjectionCode::FlagsLost,
+            "It may be an ephemeral or collective event, but would be stored permanently as an \
+             ordinary one.",
         ),
         _ => (
-            "lossy",
+            ObjectionCode::Lossy,
             "one of its original column values can't be restored",
         ),
     };
@@ -451,11 +482,10 @@ pub fn overtaken_objection(placement: StreamPlacement) -> Option<Objection> {
         "newer messages are waiting, and it would be placed {}",
         placement.description()
     );
-    Some(Objection::unless(
-        ALLOW_OUT_OF_ORDER,
-        "out-of-order",
-        message,
-    ))
+    Some(
+        Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
+            .with_plural("They would run after newer messages that are waiting."),
+    )
 }
 
 /// Objects if a received event would be stored after later ones that wait in the inbox.
@@ -470,9 +500,8 @@ pub fn inbox_overtaken_objection(later: LaterEvents, handed_over: bool) -> Optio
 
     let message =
         "newer events of its stream are waiting in the inbox, and it would be stored after them";
-    Some(Objection::unless(
-        ALLOW_OUT_OF_ORDER,
-        "out-of-order",
-        message,
-    ))
+    Some(
+        Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
+            .with_plural("They would run after newer messages that are waiting."),
+    )
 }

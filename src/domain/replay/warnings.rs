@@ -6,6 +6,7 @@ use super::order::CursorPosition;
 use super::placement::StreamPlacement;
 use super::restore::ColumnRestoration;
 use crate::base::instant::Instant;
+use crate::domain::objection::Warning;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
 
@@ -17,7 +18,7 @@ pub fn warnings(
     facts: &ReplayFacts,
     restoration: &ColumnRestoration,
     rules: ReplayRules,
-) -> Vec<String> {
+) -> Vec<Warning> {
     let details = &facts.details;
     let is_kind_assumed = restoration.inferred.contains(&"is_event") && !facts.evidence.is_event;
     let mut warnings = Vec::new();
@@ -42,30 +43,39 @@ pub fn warnings(
     }
 
     if details.body == DeadLetterBody::InEventStore && facts.table != Some(WorkTable::Perspective) {
-        let warning = "its dead letter has no body, so the body comes from the event store";
-        warnings.push(warning.to_owned());
+        let warning = Warning::new(
+            "Its dead letter has no body, so the body comes from the event store.",
+            "Their dead letters have no bodies, so those come from the event store.",
+        );
+        warnings.push(warning);
     }
     warnings.extend(observations_warning(details, rules));
     warnings.extend(unrecovered_copies_warning(facts));
     warnings.extend(appended_event_warning(facts, rules));
     if restoration.inferred.contains(&"flags") && !is_kind_assumed {
-        let warning = "assuming that it has the same flags as other events of its type";
-        warnings.push(warning.to_owned());
+        let warning = Warning::new(
+            "It is assumed to have the same flags as other events of its type.",
+            "They are assumed to have the same flags as other events of their types.",
+        );
+        warnings.push(warning);
     }
 
     warnings
 }
 
-fn assumed_kind_warning(facts: &ReplayFacts) -> String {
-    let kind = if facts.typical_columns.is_event == Some(true) {
-        "an event"
+fn assumed_kind_warning(facts: &ReplayFacts) -> Warning {
+    let (one, many) = if facts.typical_columns.is_event == Some(true) {
+        ("an event", "events")
     } else {
-        "a command"
+        ("a command", "commands")
     };
-    format!("assuming that it is {kind}, like other messages of its type")
+    Warning::new(
+        format!("It is assumed to be {one}, like other messages of its type."),
+        format!("They are assumed to be {many}, like other messages of their types."),
+    )
 }
 
-fn closed_dead_letters_warning(facts: &ReplayFacts) -> Option<String> {
+fn closed_dead_letters_warning(facts: &ReplayFacts) -> Option<Warning> {
     let closed = &facts.choice.closed;
     if closed.is_empty() {
         return None;
@@ -75,20 +85,23 @@ fn closed_dead_letters_warning(facts: &ReplayFacts) -> Option<String> {
         .iter()
         .map(|letter| describe_dead_letter(letter))
         .collect();
-    Some(format!(
-        "the message's other dead letters are closed and will stay closed: {}",
-        others.join(", ")
+    Some(Warning::new(
+        format!(
+            "The message's other dead letters, {}, are closed and will stay closed.",
+            others.join(", ")
+        ),
+        "Their messages have other dead letters, which are closed and will stay closed.",
     ))
 }
 
-fn changed_position_warning(facts: &ReplayFacts) -> Option<String> {
+fn changed_position_warning(facts: &ReplayFacts) -> Option<Warning> {
     match facts.placement {
         StreamPlacement::Tail(..) | StreamPlacement::Among(_)
             if facts.table == Some(WorkTable::Outbox) =>
         {
-            Some(format!(
-                "it will be placed {}",
-                facts.placement.description()
+            Some(Warning::new(
+                format!("It will be placed {}.", facts.placement.description()),
+                "They won't return to exactly their original positions in their streams.",
             ))
         }
         _ => None,
@@ -96,32 +109,38 @@ fn changed_position_warning(facts: &ReplayFacts) -> Option<String> {
 }
 
 /// Describes what delayed the row before it was dead-lettered. A replay does not restore that.
-fn former_delay_warning(details: &ReplayDetails, rules: ReplayRules) -> Option<String> {
+fn former_delay_warning(details: &ReplayDetails, rules: ReplayRules) -> Option<Warning> {
     let delay = match details.scheduled_for {
-        _ if details.was_coalescing => "it was waiting to be grouped".to_owned(),
-        Some(Instant::Infinity) => "it was parked".to_owned(),
-        Some(time) if time > rules.now => format!("it was scheduled for {}", time.rfc3339()),
+        _ if details.was_coalescing => "It was waiting to be grouped".to_owned(),
+        Some(Instant::Infinity) => "It was parked".to_owned(),
+        Some(time) if time > rules.now => format!("It was scheduled for {}", time.rfc3339()),
         _ => return None,
     };
 
-    Some(format!(
-        "{delay} before it failed; after a replay it can run immediately"
+    Some(Warning::new(
+        format!("{delay} before it failed. After a replay it can run immediately."),
+        "They were parked or delayed before they failed. After a replay they can run immediately.",
     ))
 }
 
-fn unpublishable_id_warning(facts: &ReplayFacts) -> Option<String> {
+fn unpublishable_id_warning(facts: &ReplayFacts) -> Option<Warning> {
     let letter = &facts.choice.chosen.letter;
     if letter.source_id.get_version_num() == 7 {
         return None;
     }
 
     let edit = command!("dlq edit {}", letter.dead_letter_id);
-    Some(format!(
-        "the service publishes only UUIDv7 message ids; {edit} sends a copy with a new id"
+    Some(Warning::new(
+        format!(
+            "The service publishes only UUIDv7 message ids. Use {edit} to send a copy with a new \
+             id."
+        ),
+        "The service publishes only UUIDv7 message ids. Use `dlq edit` to send copies with new \
+         ids.",
     ))
 }
 
-fn missing_stream_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<String> {
+fn missing_stream_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<Warning> {
     let may_starve = facts.stream_id.is_none()
         && rules.has_split_inbox
         && (facts.is_delegated_to_service || !rules.follows_message);
@@ -129,53 +148,78 @@ fn missing_stream_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<Str
         return None;
     }
 
-    let warning = "it has no stream, so it won't be claimed while another instance owns any \
-                   stream; if that continues, it will be deleted";
-    Some(warning.to_owned())
+    Some(streamless_warning())
 }
 
-fn projection_warnings(details: &ReplayDetails) -> Vec<String> {
+/// The warning about a row without a stream in the inbox of era D (facts §4).
+pub fn streamless_warning() -> Warning {
+    Warning::new(
+        "It has no stream, so it won't be claimed while another instance owns any stream. If that \
+         continues, it will be deleted.",
+        "They have no stream, so they won't be claimed while another instance owns any stream. If \
+         that continues, they will be deleted.",
+    )
+}
+
+fn projection_warnings(details: &ReplayDetails) -> Vec<Warning> {
     let mut warnings = Vec::new();
     match details.cursor {
         CursorPosition::Past => {
-            warnings.push("its projection is already past this event and will rewind to it");
+            warnings.push(Warning::new(
+                "Its projection is already past this event, and will rewind to it.",
+                "Their projections are already past their events, and will rewind to them.",
+            ));
         }
-        CursorPosition::On => warnings.push("its projection's cursor is already at this event"),
+        CursorPosition::On => warnings.push(Warning::new(
+            "Its projection's cursor is already at this event.",
+            "Their projections' cursors are already at their events.",
+        )),
         CursorPosition::Before | CursorPosition::Missing => {}
     }
     if details.event.is_some_and(|event| !event.is_stamped) {
-        warnings.push("the projection can't apply its event until the event is stamped");
+        warnings.push(Warning::new(
+            "The projection can't apply its event until the event is stamped.",
+            "The projections can't apply their events until those are stamped.",
+        ));
     }
 
-    warnings.into_iter().map(str::to_owned).collect()
+    warnings
 }
 
-fn observations_warning(details: &ReplayDetails, rules: ReplayRules) -> Option<String> {
+fn observations_warning(details: &ReplayDetails, rules: ReplayRules) -> Option<Warning> {
     let count = details.observation_count?;
     if count < POISON_OBSERVATION_COUNT || rules.reset_observations {
         return None;
     }
 
-    Some(format!(
-        "it was seen {count} times, so the service may treat it as poison; `--reset-observations` \
-         resets the count"
+    Some(Warning::new(
+        format!(
+            "It was seen {count} times, so the service may treat it as poison. Use \
+             `--reset-observations` to reset the count."
+        ),
+        "They were seen so often that the service may treat them as poison. Use \
+         `--reset-observations` to reset their counts.",
     ))
 }
 
-fn unrecovered_copies_warning(facts: &ReplayFacts) -> Option<String> {
+fn unrecovered_copies_warning(facts: &ReplayFacts) -> Option<Warning> {
     let schemas = &facts.choice.chosen.schemas_with_copy;
     if schemas.is_empty() {
         return None;
     }
 
-    Some(format!(
-        "an unrecovered copy of this dead letter exists in {}, so a service that reads it may also \
-         run the message",
-        schemas.join(", ")
+    Some(Warning::new(
+        format!(
+            "An unrecovered copy of this dead letter exists in {}, so a service that reads it may \
+             also run the message.",
+            schemas.join(", ")
+        ),
+        "Other schemas have unrecovered copies of them, so another service may also run the \
+         messages.",
     ))
 }
 
-fn appended_event_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<String> {
+fn appended_event_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<Warning> {
     let will_be_appended = rules.follows_message
         && facts.details.saved_is_event == Some(true)
         && facts.details.event.is_none()
@@ -184,5 +228,8 @@ fn appended_event_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<Str
         return None;
     }
 
-    Some("the service will add its event to the event store, which can't be undone".to_owned())
+    Some(Warning::new(
+        "The service will add its event to the event store, which can't be undone.",
+        "The service will add their events to the event store, which can't be undone.",
+    ))
 }

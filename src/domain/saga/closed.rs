@@ -2,12 +2,12 @@
 //! are no longer expected.
 
 use super::SagaStatus;
-use crate::domain::change::{Objection, PlannedItem};
+use crate::base::sentences::Sentences;
+use crate::domain::change::PlannedItem;
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 
 /// The flag for messages of sagas that are closed, or may be.
 pub const INCLUDE_CLOSED_SAGAS: &str = "--include-closed-sagas";
-/// The code of the objection to a message whose saga is closed.
-pub const SAGA_CLOSED: &str = "saga-closed";
 
 /// A saga that a message belongs to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub struct MessageSaga {
 pub struct MessageSagas {
     pub configured: Vec<MessageSaga>,
     /// Warnings about the library's sagas that are not configured, which never cause a refusal.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Warning>,
 }
 
 impl MessageSagas {
@@ -41,20 +41,23 @@ impl MessageSaga {
     pub fn objection(&self) -> Option<Objection> {
         let saga = format!("{} {}", self.saga, self.saga_id);
         let closed = |status: &str| {
-            let message = format!("its saga ({saga}) {status}");
-            Objection::unless(INCLUDE_CLOSED_SAGAS, SAGA_CLOSED, message)
+            let message = format!("Its saga ({saga}) {status}.");
+            Objection::unless(INCLUDE_CLOSED_SAGAS, ObjectionCode::SagaClosed, message)
         };
         let unknown = |why: &str| {
-            let message = format!("can't tell whether its saga ({saga}) is closed: {why}");
-            Objection::unless(INCLUDE_CLOSED_SAGAS, "saga-unknown", message)
+            let message = Sentences::from_iter([&format!("Its saga ({saga}) may be closed."), why]);
+            Objection::unless(INCLUDE_CLOSED_SAGAS, ObjectionCode::SagaUnknown, message)
         };
 
         let objection = match &self.status {
             Ok(SagaStatus::Running) => return None,
-            Ok(SagaStatus::Compensating) => closed("is being compensated"),
-            Ok(SagaStatus::CompensationFailed) => closed("has a failed compensation"),
+            Ok(SagaStatus::Compensating) => {
+                closed("is being compensated").with_plural("Their sagas are being compensated.")
+            }
+            Ok(SagaStatus::CompensationFailed) => closed("has a failed compensation")
+                .with_plural("The compensations of their sagas have failed."),
             Ok(status @ (SagaStatus::Succeeded | SagaStatus::Failed | SagaStatus::Ended)) => {
-                closed(&format!("has ended ({status})"))
+                closed(&format!("has ended ({status})")).with_plural("Their sagas have ended.")
             }
             Ok(SagaStatus::Unknown) => {
                 unknown("neither `state` nor `terminal` says whether it has ended")
@@ -84,7 +87,7 @@ mod tests {
                     .all(|objection| objection.flag == Some(INCLUDE_CLOSED_SAGAS))
             );
 
-            objection.map(|objection| objection.code)
+            objection.map(|objection| objection.code.name())
         };
 
         for status in SagaStatus::ALL {

@@ -22,8 +22,8 @@ pub use host::{CommandHost, ConsentForm, ConsentOption, FormAnswers, HostMessage
 pub use keyboard::{KeyPress, TerminalInput};
 pub use progress::{ProgressIndicator, ProgressReader};
 pub use prompt::{
-    ask_for_word, choose, confirm, confirm_with_default, declined_error, is_declined,
-    parse_yes_or_no, prompt_line, type_to_confirm, wait_for_enter,
+    ask_for_word, choose, confirm, confirm_with_default, declined_error, parse_yes_or_no,
+    prompt_line, type_to_confirm, wait_for_enter,
 };
 pub use screen::FullScreen;
 pub use status_line::StatusLine;

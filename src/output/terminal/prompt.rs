@@ -195,14 +195,7 @@ fn prompt_error(error: io::Error) -> Error {
     }
 }
 
-const DECLINED_MESSAGE: &str = "declined; nothing was changed";
-
 /// The error for a question that was answered with no.
 pub fn declined_error() -> Error {
-    Error::new(ExitStatus::Declined, DECLINED_MESSAGE)
-}
-
-/// Whether the user said no. Exit code 5 has other causes too, such as a missing approval.
-pub fn is_declined(error: &Error) -> bool {
-    error.to_string() == DECLINED_MESSAGE
+    Error::answered_no("declined; nothing was changed")
 }

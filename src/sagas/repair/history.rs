@@ -139,7 +139,7 @@ impl RepairHistory {
 
         let warning = |plan: &RepairOperation| {
             format!(
-                "operation {} is already planned to {} saga {}; cancel it if you continue",
+                "operation {} is already planned to {} saga {}, so cancel it if you continue",
                 plan.id, plan.options.repair, task.saga.saga_id
             )
         };

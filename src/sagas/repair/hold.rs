@@ -198,7 +198,7 @@ impl HeldSagaMessages {
             let count = hold.ids.len();
             let messages = if count == 1 { "message" } else { "messages" };
             let show = command!("audit show {}", hold.operation);
-            format!("held {count} saga {messages}; see {show}")
+            format!("Held {count} saga {messages}. See {show}.")
         };
         self.holds.iter().map(warning).collect()
     }

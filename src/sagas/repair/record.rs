@@ -12,6 +12,7 @@ use super::task::{RepairInitiator, RepairTask};
 use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::invariant::RepairPolicy;
+use crate::domain::objection::Warning;
 use crate::domain::saga::repair::{
     ParticipantAnswer, RepairForecast, RepairKey, RepairResult, RepairState, SagaRepair,
 };
@@ -111,14 +112,15 @@ impl AttemptResult {
         }
     }
 
-    fn warnings(&self) -> Vec<String> {
+    fn warnings(&self) -> Vec<Warning> {
         let parked = self.parked_ids.iter().map(|id| {
             format!(
                 "the saga's message {id} was parked, so it was not put on hold. If it is \
                  unparked, it can redo what was compensated"
             )
         });
-        self.held.warnings().into_iter().chain(parked).collect()
+        let texts = self.held.warnings().into_iter().chain(parked);
+        texts.map(Warning::general).collect()
     }
 }
 

@@ -7,6 +7,8 @@ use uuid::Uuid;
 
 use super::repairs;
 use crate::base::ids::parse_uuid;
+use crate::base::sentences::as_sentence;
+use crate::domain::objection::Warning;
 use crate::domain::saga::closed::{MessageSaga, MessageSagas};
 use crate::domain::saga::library::{ABANDONED, ROLLED_BACK};
 use crate::domain::saga::repair::SagaRepair;
@@ -202,13 +204,16 @@ fn library_warning(
     owners: &Result<SagaOwners>,
     configured: &[SagaDefinition],
     stream: Uuid,
-) -> Option<String> {
+) -> Option<Warning> {
     let owner = match owners {
         Ok(owners) => owners.get(&stream)?,
         Err(error) => {
-            return Some(format!(
-                "can't tell whether it belongs to a saga that has ended: {}",
-                error.message_with_causes()
+            return Some(Warning::new(
+                format!(
+                    "It may belong to a saga that has ended. {}",
+                    as_sentence(&error.message_with_causes())
+                ),
+                "They may belong to sagas that have ended, because the sagas could not be read.",
             ));
         }
     };
@@ -219,13 +224,18 @@ fn library_warning(
 
     let state = owner.state.as_deref()?;
     if state == ABANDONED {
-        return Some(format!(
-            "its saga ({name} {saga_id}) was abandoned, and must be re-driven to finish"
+        return Some(Warning::new(
+            format!("Its saga ({name} {saga_id}) was abandoned, and must be re-driven to finish."),
+            "Their sagas were abandoned, and must be re-driven to finish.",
         ));
     }
     if state == ROLLED_BACK {
-        return Some(format!(
-            "its saga ({name} {saga_id}) was rolled back, so this may redo work that was undone"
+        return Some(Warning::new(
+            format!(
+                "Its saga ({name} {saga_id}) was rolled back, so this may redo work that was \
+                 undone."
+            ),
+            "Their sagas were rolled back, so this may redo work that was undone.",
         ));
     }
 
@@ -233,9 +243,12 @@ fn library_warning(
     if !terminal_states.iter().any(|terminal| terminal == state) {
         return None;
     }
-    Some(format!(
-        "its saga ({name} {saga_id}) has already ended as {state}, \
-         and no longer expects this message"
+    Some(Warning::new(
+        format!(
+            "Its saga ({name} {saga_id}) has already ended as {state}, and no longer expects this \
+             message."
+        ),
+        "Their sagas have already ended, and no longer expect them.",
     ))
 }
 

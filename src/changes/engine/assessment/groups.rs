@@ -4,10 +4,13 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::{Assessment, ObjectionKey};
-use crate::domain::change::ItemResult;
+use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::failure_reason::FailureReason;
+use crate::domain::signature::ErrorGroupKey;
 use crate::domain::tables::short_table_name;
-use crate::store::operator::bulk::{GroupSpan, MemberKinds};
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::operator::bulk::{self, GroupSpan, MemberKinds, MemberList};
 
 /// How many example items the `plan` report shows.
 const MAX_SAMPLES: usize = 5;
@@ -23,7 +26,7 @@ pub struct PlanGroup {
 }
 
 impl PlanGroup {
-    pub(super) fn new(by: &'static str, value: impl Into<String>, count: u64) -> Self {
+    fn new(by: &'static str, value: impl Into<String>, count: u64) -> Self {
         let count = i64::try_from(count).unwrap_or(i64::MAX);
         Self {
             property: by,
@@ -46,12 +49,40 @@ impl PlanGroup {
 }
 
 impl Assessment {
+    /// Groups all members, whether or not they would be changed.
+    pub(super) async fn group_members(
+        &mut self,
+        tx: &mut ReadTx<'_>,
+        action: ChangeAction,
+        members: &MemberList,
+    ) -> Result<()> {
+        let summary = bulk::summarize(tx, members).await?;
+
+        let mut groups = group_by_kind(&summary.kinds, members.count());
+        if self.canary_size > 0 {
+            groups.push(PlanGroup::new("canary", "", self.canary_size as u64));
+        }
+        groups.push(PlanGroup::new("streams", "", members.stream_count));
+        let signatures = summary
+            .signatures
+            .into_iter()
+            .map(|(signature, count)| (ErrorGroupKey(signature).to_string(), count));
+        groups.extend(signature_groups(signatures));
+        self.member_groups = groups;
+
+        if action == ChangeAction::Replay {
+            let rules = tx.capabilities().recovery_rules();
+            self.status_counts = bulk::status_warnings(&summary.kinds, rules);
+        }
+        Ok(())
+    }
+
     /// The rows of the `plan` report.
     pub fn groups(&self) -> Vec<PlanGroup> {
         let at_least = self.judged_count < self.member_count;
         let mut groups = self.member_groups.clone();
 
-        for (ObjectionKey { code, flag }, (count, _)) in &self.objections {
+        for (ObjectionKey { code, flag }, count) in &self.objections {
             let value = match flag {
                 Some(flag) => format!("{code} ({flag} overrides)"),
                 None => (*code).to_owned(),
@@ -86,11 +117,8 @@ impl Assessment {
             let text = format!("{code}, overridden by {flag}");
             groups.push(PlanGroup::new("warning", text, *count).with_lower_bound(at_least));
         }
-        for (text, count) in &self.status_counts {
+        for (text, count) in self.status_counts.iter().chain(&self.common_warnings) {
             groups.push(PlanGroup::new("warning", text, count.unsigned_abs()));
-        }
-        for (text, count) in &self.common_warnings {
-            groups.push(PlanGroup::new("warning", text, *count));
         }
         for (count, text) in self.warnings.top_kinds() {
             groups.push(PlanGroup::new("warning", text, count).with_lower_bound(at_least));
@@ -100,7 +128,7 @@ impl Assessment {
 }
 
 /// Makes a group of each signature and its count, the most frequent first.
-pub(super) fn signature_groups(counts: impl Iterator<Item = (String, i64)>) -> Vec<PlanGroup> {
+fn signature_groups(counts: impl Iterator<Item = (String, i64)>) -> Vec<PlanGroup> {
     let mut counts = Vec::from_iter(counts);
     counts.sort_by_key(|(signature, count)| (Reverse(*count), signature.clone()));
     counts
@@ -111,7 +139,7 @@ pub(super) fn signature_groups(counts: impl Iterator<Item = (String, i64)>) -> V
 
 /// Groups the members: the total, then by table, reason and type. If `kinds` is empty, the only
 /// group is the total, with `member_count` items.
-pub(super) fn group_by_kind(kinds: &MemberKinds, member_count: u64) -> Vec<PlanGroup> {
+fn group_by_kind(kinds: &MemberKinds, member_count: u64) -> Vec<PlanGroup> {
     const KEYS: [&str; 4] = ["all", "table", "reason", "type"];
 
     if kinds.is_empty() {

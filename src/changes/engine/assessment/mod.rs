@@ -5,37 +5,42 @@
 //! individually and predict its outcome, which is too slow to do for every member of a large
 //! change.
 
+mod description;
 mod groups;
 mod offer;
 mod remaining;
-mod summary;
+mod skips;
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use uuid::Uuid;
 
+use self::description::AssessedRow;
+pub use self::description::{ChangeDescription, ItemProspect, error_headline};
 pub use self::groups::PlanGroup;
-use self::groups::{group_by_kind, signature_groups};
 pub use self::offer::RiskOffer;
-use super::outcome::{done, malformed, refused};
+pub use self::skips::{SkipReason, SkipReasons};
+use super::bulk::pace::runs_messages;
+use super::outcome::{done, malformed, refused, without_consequences};
 use super::trial::TrialRun;
-use crate::changes::ItemSubject;
 use crate::changes::consent::requirements::RunRequirements;
 use crate::changes::engine::any_verb::{AnyVerb, BatchForecast, BatchTerms, ForecastState};
-use crate::changes::report::MAX_LISTED_ITEMS;
 use crate::changes::report::warnings::ItemWarnings;
-use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
-use crate::domain::group_example::GroupExample;
-use crate::domain::signature::ErrorGroupKey;
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemRow, PlannedItem};
+use crate::domain::judgement::Judge;
+use crate::domain::objection::{Objection, Warning};
 use crate::error::Result;
 use crate::output::terminal::ProgressIndicator;
+use crate::settings::Settings;
 use crate::store::operator::bulk::{self, MemberList};
 use crate::store::{AuditedTx, ReadTx};
 
 /// The timeout for judging items. After that, counts are reported as "at least".
 const JUDGING_TIMEOUT: Duration = Duration::from_secs(3);
+/// How many warnings are shown, unless the user asks for all.
+const MAX_WARNINGS: usize = 3;
 /// How many items are judged at once.
 const BATCH_SIZE: usize = 500;
 
@@ -50,16 +55,18 @@ pub struct Assessment {
     /// All judged items that would not be changed.
     pub refused_ids: Vec<Uuid>,
     forecast: ForecastState,
-    /// Descriptions by id, if the items are few or were named.
-    pub subjects: BTreeMap<String, ItemSubject>,
+    /// The rows of the items, for the description.
+    rows: Vec<AssessedRow>,
+    pub description: ChangeDescription,
     /// The members grouped by table, reason, type and error, with the numbers of streams and canary
     /// messages.
     member_groups: Vec<PlanGroup>,
-    /// The error text of each signature in `common`.
-    errors: BTreeMap<String, String>,
+    /// How many members run first.
+    pub canary_size: usize,
     requirements: RunRequirements,
-    /// The count and an example for each objection code and override hint.
-    objections: BTreeMap<ObjectionKey, (u64, GroupExample)>,
+    pub skips: SkipReasons,
+    /// The items that have each objection. One item can have several.
+    objections: BTreeMap<ObjectionKey, u64>,
     /// Items that had no objection but did not succeed in the trial, counted by reason.
     trial_failures: BTreeMap<String, u64>,
     /// Overridden objections, counted by code and flag.
@@ -67,7 +74,7 @@ pub struct Assessment {
     /// The dead letters, counted by what would happen to them without a replay.
     status_counts: Vec<(String, i64)>,
     /// Warnings that are counted over all members, regardless of objections.
-    common_warnings: Vec<(String, u64)>,
+    common_warnings: Vec<(String, i64)>,
     warnings: ItemWarnings,
     /// The items that the operator can include at the prompt.
     pub offer: RiskOffer,
@@ -80,23 +87,33 @@ struct ObjectionKey {
     flag: Option<&'static str>,
 }
 
+/// What an assessment reads besides the outcomes of the items.
+#[derive(Clone)]
+pub(super) enum AssessmentDetail {
+    Nothing,
+    /// The rows of the `plan` report, which cover all members.
+    PlanGroups,
+    /// The description for people. It has causes if there are rules to judge the errors by.
+    Description(Option<Arc<Judge>>),
+}
+
+impl AssessmentDetail {
+    pub fn for_people(action: ChangeAction, settings: &Settings) -> Self {
+        let judge = settings.judge.require("how to classify errors").ok();
+        Self::Description(judge.filter(|_| runs_messages(action)).cloned())
+    }
+}
+
 pub(super) struct JudgeOptions<'a> {
     pub overrides: &'a [&'static str],
     /// The result of the dry run's rolled-back attempt.
     pub trial: &'a TrialRun,
-    /// Whether a prompt follows, at which the operator can accept a risk.
+    /// Whether the change has a prompt, at which the operator can accept a risk.
     pub will_prompt: bool,
+    pub detail: AssessmentDetail,
 }
 
 impl JudgeOptions<'_> {
-    fn first_forecast(&self, with_subjects: bool) -> ForecastState {
-        ForecastState {
-            will_prompt: self.will_prompt,
-            with_subjects,
-            ..ForecastState::default()
-        }
-    }
-
     fn terms(&self) -> BatchTerms<'_> {
         BatchTerms {
             overrides: self.overrides,
@@ -116,12 +133,24 @@ pub(super) async fn resolve_options(tx: &mut AuditedTx<'_>, verb: &dyn AnyVerb) 
 }
 
 impl Assessment {
+    fn new(member_count: u64, will_prompt: bool) -> Self {
+        Self {
+            member_count,
+            forecast: ForecastState {
+                will_prompt,
+                ..ForecastState::default()
+            },
+            ..Self::default()
+        }
+    }
+
     /// Predicts what a prompt would offer for these ids, without locking or writing anything.
     pub async fn predict(tx: &mut ReadTx<'_>, verb: &dyn AnyVerb, ids: &[Uuid]) -> Result<Self> {
         let options = JudgeOptions {
             overrides: &verb.overrides(),
             trial: &TrialRun::default(),
             will_prompt: true,
+            detail: AssessmentDetail::Nothing,
         };
         Self::for_ids(tx, verb, ids, &[], &options, None).await
     }
@@ -135,12 +164,8 @@ impl Assessment {
         options: &JudgeOptions<'_>,
         expected: Option<u64>,
     ) -> Result<Self> {
-        let with_subjects = true;
-        let mut assessment = Self {
-            member_count: (ids.len() + malformed_ids.len()) as u64,
-            forecast: options.first_forecast(with_subjects),
-            ..Self::default()
-        };
+        let member_count = (ids.len() + malformed_ids.len()) as u64;
+        let mut assessment = Self::new(member_count, options.will_prompt);
 
         let terms = BatchTerms {
             expected_count: expected,
@@ -150,18 +175,21 @@ impl Assessment {
             .forecast(tx, ids, None, terms, &assessment.forecast)
             .await?;
         assessment.judge_batch(forecast, options, usize::MAX);
-        assessment.group_subjects();
 
         assessment.judged_count = assessment.member_count;
         for argument in malformed_ids {
-            assessment.items.push(malformed(argument));
+            let outcome = malformed(argument);
+            assessment.skips.add_outcome(&outcome);
+            assessment.items.push(outcome);
         }
 
+        if let AssessmentDetail::Description(judge) = &options.detail {
+            assessment.describe(tx, judge.as_deref()).await?;
+        }
         Ok(assessment)
     }
 
-    /// Groups the members of a change, and judges as many as the timeout allows. `canary_size` of
-    /// them run first.
+    /// Judges as many members as the timeout allows. `canary_size` of them run first.
     pub(super) async fn for_members(
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
@@ -170,60 +198,65 @@ impl Assessment {
         options: &JudgeOptions<'_>,
         progress: &ProgressIndicator,
     ) -> Result<Self> {
-        let mut assessment = Self::from_groups(tx, verb.action(), members, canary_size).await?;
+        let mut assessment = Self {
+            canary_size,
+            ..Self::new(members.count(), options.will_prompt)
+        };
         assessment
             .judge_members(tx, members, verb, options, progress)
             .await?;
+        assessment
+            .add_detail(tx, verb.action(), members, &options.detail)
+            .await?;
 
         if verb.action() == ChangeAction::Replay {
-            assessment.common_warnings = bulk::fetch_warnings(tx, members)
-                .await?
-                .into_iter()
-                .map(|(text, count)| (text, count.unsigned_abs()))
-                .collect();
+            assessment.common_warnings = bulk::fetch_warnings(tx, members).await?;
         }
-
         Ok(assessment)
     }
 
-    /// Groups the members of a change without judging them.
-    pub(super) async fn from_groups(
+    /// Counts the members of a change without judging them.
+    pub(super) async fn without_judging(
         tx: &mut ReadTx<'_>,
         action: ChangeAction,
         members: &MemberList,
-        canary_size: usize,
+        detail: &AssessmentDetail,
     ) -> Result<Self> {
-        let summary = bulk::summarize(tx, members).await?;
+        let will_prompt = false;
+        let mut assessment = Self::new(members.count(), will_prompt);
+        assessment.add_detail(tx, action, members, detail).await?;
+        Ok(assessment)
+    }
 
-        let mut groups = group_by_kind(&summary.kinds, members.count());
-        if canary_size > 0 {
-            groups.push(PlanGroup::new("canary", "", canary_size as u64));
+    async fn add_detail(
+        &mut self,
+        tx: &mut ReadTx<'_>,
+        action: ChangeAction,
+        members: &MemberList,
+        detail: &AssessmentDetail,
+    ) -> Result<()> {
+        match detail {
+            AssessmentDetail::Nothing => Ok(()),
+            AssessmentDetail::PlanGroups => self.group_members(tx, action, members).await,
+            AssessmentDetail::Description(judge) => {
+                let rows = members.claims.iter().flat_map(|claim| {
+                    let table = claim.table;
+                    claim.ids.iter().map(move |&id| ItemRow { table, id })
+                });
+                let unjudged = rows.skip(self.judged_count as usize);
+                self.rows.extend(unjudged.map(|row| AssessedRow {
+                    requested_id: row.id,
+                    row,
+                    prospect: ItemProspect::Ready,
+                }));
+                self.describe(tx, judge.as_deref()).await
+            }
         }
-        groups.push(PlanGroup::new("streams", "", members.stream_count));
-        let signatures = summary
-            .signatures
-            .into_iter()
-            .map(|(signature, count)| (ErrorGroupKey(signature).to_string(), count));
-        groups.extend(signature_groups(signatures));
+    }
 
-        let errors = summary
-            .errors
-            .into_iter()
-            .map(|(signature, error)| (signature.to_string(), error))
-            .collect();
-        let status_counts = if action == ChangeAction::Replay {
-            bulk::status_warnings(&summary.kinds, tx.capabilities().recovery_rules())
-        } else {
-            Vec::new()
-        };
-
-        Ok(Self {
-            member_count: members.count(),
-            member_groups: groups,
-            errors,
-            status_counts,
-            ..Self::default()
-        })
+    async fn describe(&mut self, tx: &mut ReadTx<'_>, judge: Option<&Judge>) -> Result<()> {
+        self.description = ChangeDescription::read(tx, &self.rows, judge).await?;
+        Ok(())
     }
 
     /// Judges the members in batches, until the timeout.
@@ -235,8 +268,6 @@ impl Assessment {
         options: &JudgeOptions<'_>,
         progress: &ProgressIndicator,
     ) -> Result<()> {
-        let with_subjects = self.member_count <= MAX_LISTED_ITEMS as u64;
-        self.forecast = options.first_forecast(with_subjects);
         progress.begin(self.member_count);
 
         let started_at = Instant::now();
@@ -256,27 +287,6 @@ impl Assessment {
         Ok(())
     }
 
-    /// Groups named items by type and error, like the members of a plan.
-    fn group_subjects(&mut self) {
-        let mut types = BTreeMap::new();
-        let mut signatures = BTreeMap::new();
-        for subject in self.subjects.values() {
-            *types.entry(subject.name.clone()).or_default() += 1;
-            if let Some((signature, error)) = subject.signature() {
-                *signatures.entry(signature.to_string()).or_default() += 1;
-                self.errors.insert(signature.to_string(), error);
-            }
-        }
-
-        for (by, counts) in [("type", types), ("signature", signatures)] {
-            let mut counts: Vec<(String, u64)> = counts.into_iter().collect();
-            counts.sort_by_key(|(_, count)| Reverse(*count));
-            for (value, count) in counts {
-                self.member_groups.push(PlanGroup::new(by, value, count));
-            }
-        }
-    }
-
     /// Adds a batch of items, and keeps up to `max_outcomes` outcomes in total.
     fn judge_batch(
         &mut self,
@@ -284,23 +294,33 @@ impl Assessment {
         options: &JudgeOptions<'_>,
         max_outcomes: usize,
     ) {
-        for (id, subject) in forecast.subjects {
-            self.subjects.insert(id.to_string(), subject);
-        }
-
         self.offer.flags.extend(forecast.offered_flags);
 
         for item in &forecast.items {
-            let outcome = match forecast.confirmable.get(&item.requested_id) {
+            let (outcome, prospect) = match forecast.confirmable.get(&item.requested_id) {
                 Some(&happens_anyway_at) => {
                     self.offer.add(item.requested_id, happens_anyway_at);
-                    self.predict_done(item, options)
+                    // A trial has no prompt, so it has skipped the item.
+                    let outcome = self.predict_done(item, options.overrides, None);
+                    (outcome, ItemProspect::AtRisk)
                 }
-                None => self.judge_item(item, options),
+                None => match self.judge_item(item, options) {
+                    outcome if outcome.result == ItemResult::Done => (outcome, ItemProspect::Ready),
+                    outcome => (outcome, ItemProspect::Skipped),
+                },
             };
+
             self.judged_count += 1;
-            if outcome.result != ItemResult::Done {
+            self.forecast.judged_ids.extend(item.dead_letter_id());
+            if prospect == ItemProspect::Skipped {
                 self.refused_ids.push(item.requested_id);
+            }
+            if let Some(row) = item.target.as_ref().and_then(|target| target.row()) {
+                self.rows.push(AssessedRow {
+                    requested_id: item.requested_id,
+                    row,
+                    prospect,
+                });
             }
             if self.items.len() < max_outcomes {
                 self.items.push(outcome);
@@ -319,6 +339,7 @@ impl Assessment {
             let code = failure.code.as_deref().unwrap_or_default();
             let reason = format!("{code}: {}", failure.message);
             *self.trial_failures.entry(reason).or_default() += 1;
+            self.skips.add_outcome(failure);
             return failure.clone();
         }
 
@@ -329,25 +350,31 @@ impl Assessment {
         }
 
         self.forecast.ready_ids.extend(item.dead_letter_id());
-        self.predict_done(item, options)
+        self.predict_done(item, overrides, options.trial.outcome(item.requested_id))
     }
 
     /// Predicts the outcome of an item that would be changed, and counts its warnings.
-    fn predict_done(&mut self, item: &PlannedItem<()>, options: &JudgeOptions<'_>) -> ItemOutcome {
+    fn predict_done(
+        &mut self,
+        item: &PlannedItem<()>,
+        overrides: &[&'static str],
+        trial_outcome: Option<&ItemOutcome>,
+    ) -> ItemOutcome {
         self.forecast
             .ready_if_confirmed
             .extend(item.dead_letter_id());
 
         // An operator who overrides an objection with a flag is still told about it.
-        let overridden: Vec<String> = item
-            .overridden_objections(options.overrides)
-            .map(|objection| objection.message.clone())
+        let overridden: Vec<Warning> = item
+            .overridden_objections(overrides)
+            .map(Objection::to_warning)
+            .filter(|warning| !item.warnings.contains(warning))
             .collect();
         self.warnings
             .add(item.requested_id, item.warnings.iter().chain(&overridden));
 
-        let mut outcome = match options.trial.outcome(item.requested_id) {
-            Some(trial_outcome) => trial_outcome.clone(),
+        let mut outcome = match trial_outcome {
+            Some(outcome) => outcome.clone(),
             None => done(item, item.effect.clone(), serde_json::Value::Null),
         };
         outcome.warnings.extend(overridden);
@@ -357,28 +384,42 @@ impl Assessment {
     fn count_objections<F>(&mut self, item: &PlannedItem<F>, overrides: &[&'static str]) {
         for objection in &item.objections {
             if let Some(flag) = objection.overridden_by(overrides) {
-                *self.overridden.entry((objection.code, flag)).or_default() += 1;
+                *self
+                    .overridden
+                    .entry((objection.code.name(), flag))
+                    .or_default() += 1;
             }
         }
 
-        for objection in item.decisive_objections(overrides) {
-            // The prompt deals with this one, so something else keeps the item out.
-            if objection.can_be_confirmed() && self.forecast.will_prompt {
-                continue;
-            }
+        // The prompt deals with those that can be confirmed, so something else keeps the item out.
+        let mut objections = item.decisive_objections(overrides);
+        objections.retain(|objection| !(objection.can_be_confirmed() && self.forecast.will_prompt));
 
+        for objection in &objections {
             let key = ObjectionKey {
-                code: objection.code,
+                code: objection.code.name(),
                 flag: objection.flag,
             };
-            let explanation = objection.explain().to_string();
-            let (count, example) = self
-                .objections
-                .entry(key)
-                .or_insert_with(|| (0, GroupExample::new(&explanation)));
-            *count += 1;
-            example.add(&explanation);
+            *self.objections.entry(key).or_default() += 1;
         }
+        if !objections.is_empty() {
+            self.skips.add(&without_consequences(objections));
+        }
+    }
+
+    /// Lists the warnings, the most frequent first.
+    pub fn warning_lines(&self, show_all: bool) -> Vec<String> {
+        let total = self.is_fully_judged().then(|| self.ready_if_confirmed());
+        let common = self.common_warnings.iter().map(|(text, _)| text.clone());
+        let mut lines: Vec<String> = common.chain(self.warnings.format_lines(total)).collect();
+
+        if !show_all && lines.len() > MAX_WARNINGS {
+            let omitted_count = lines.drain(MAX_WARNINGS - 1..).count();
+            lines.push(format!(
+                "There are {omitted_count} other warnings, which --dry-run --wide shows."
+            ));
+        }
+        lines
     }
 
     /// How many of the judged items would be changed.
@@ -407,7 +448,7 @@ impl Assessment {
 
     pub fn requirements(&self) -> RunRequirements {
         RunRequirements {
-            ready_count: self.ready_at_most(),
+            ready_count: self.ready_if_confirmed(),
             ..self.requirements.clone()
         }
     }

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::{Assessment, JudgeOptions};
+use super::{Assessment, AssessmentDetail, JudgeOptions};
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::engine::trial::TrialRun;
 use crate::error::Result;
@@ -23,6 +23,7 @@ impl Assessment {
             trial: &TrialRun::default(),
             // The overrides of a stored plan are fixed, so no prompt can add one.
             will_prompt: false,
+            detail: AssessmentDetail::for_people(verb.action(), &context.settings),
         };
         let label = format!("{}: checking items", verb.action().name());
         let progress = context.console.start_progress(&label, None);

@@ -4,8 +4,9 @@ use super::NoteAuthor;
 use super::rule::DeadLetterRule;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::{handover, other_incarnations};
-use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
@@ -49,17 +50,19 @@ impl DeadLetterRule for GiveUpVerb {
             if letter.recovery_status == RecoveryStatus::GIVEN_UP
                 && letter.disposition == Disposition::MARK_PERMANENTLY_FAILED
             {
-                item.objections
-                    .push(Objection::new("given-up", "it has already been given up"));
+                item.objections.push(Objection::new(
+                    ObjectionCode::GivenUp,
+                    "it has already been given up",
+                ));
             }
 
             // The service no longer follows its message, so there is no link to lose.
-            let is_in_queue = item.objections.iter().any(|known| known.code == "in-queue");
+            let is_in_queue = item.has_objection(ObjectionCode::InQueue);
             let is_detached = letter.is_detached
                 || (is_in_queue && letter.recovery_status == RecoveryStatus::PENDING);
             if is_detached {
                 item.objections
-                    .retain(|objection| objection.code != "in-queue");
+                    .retain(|objection| objection.code != ObjectionCode::InQueue);
             }
 
             item.effect = match letter.replaced_by {

@@ -9,9 +9,10 @@ use super::{DispositionGuard, NoteAuthor};
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::changes::verbs::guards::other_incarnations;
-use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, is_build, is_default_generation};
 use crate::domain::no_op::NoOp;
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::SourceTable;
@@ -111,22 +112,27 @@ impl DeadLetterRule for HoldVerb {
                     Some(successor) => format!("dead letter {successor} has replaced it"),
                     None => "it is already held".to_owned(),
                 };
-                item.objections.push(Objection::new("held", message));
+                item.objections.push(
+                    Objection::new(ObjectionCode::Held, message)
+                        .with_plural("They are already on hold, or have been replaced."),
+                );
             }
 
             item.effect = effect.into();
             if self.options.until_deploy && stays_held {
-                item.warnings.push(
-                    "this service doesn't release held dead letters on deploy, so it stays held \
-                     until an operator or one of the service's canary campaigns releases it"
-                        .to_owned(),
-                );
+                item.warnings.push(Warning::new(
+                    "This service doesn't release held dead letters on deploy, so it stays held \
+                     until an operator or a canary campaign releases it.",
+                    "This service doesn't release held dead letters on deploy, so they stay held \
+                     until an operator or a canary campaign releases them.",
+                ));
             } else if self.options.until_deploy && shows_default_generation(letter) {
-                item.warnings.push(
-                    "an ordinary deploy won't release it, because this service's generation \
-                     changes only when Whizbang is upgraded"
-                        .to_owned(),
-                );
+                item.warnings.push(Warning::new(
+                    "An ordinary deploy won't release it, because this service's generation \
+                     changes only when Whizbang is upgraded.",
+                    "An ordinary deploy won't release them, because this service's generation \
+                     changes only when Whizbang is upgraded.",
+                ));
             }
         }
 

@@ -20,9 +20,10 @@ use uuid::Uuid;
 use self::release_cohort::CohortOptions;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
-use crate::changes::{ItemSubject, Locks, done, moved};
-use crate::domain::change::{ItemOutcome, ItemTarget, Objection, PlannedItem};
+use crate::changes::{Locks, done, moved};
+use crate::domain::change::{ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::other_id::{OtherId, not_found_message};
 use crate::domain::replay::choice::replay_table;
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -32,7 +33,6 @@ use crate::flags::recorded::overrides;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::operator::images;
-use crate::store::service::dead_letters::replay_facts;
 use crate::store::service::dead_letters::{self, LetterMatches, ResolvedLetter, UnreadableLetter};
 use crate::store::service::messages::other_ids;
 use crate::store::service::writes::dispositions::{
@@ -85,26 +85,6 @@ impl NoteAuthor {
     }
 }
 
-/// Fetches the types and errors by which a preview describes dead letters.
-pub async fn fetch_subjects<'a>(
-    tx: &mut ReadTx<'_>,
-    letters: impl IntoIterator<Item = (Uuid, &'a DeadLetter)>,
-) -> Result<BTreeMap<Uuid, ItemSubject>> {
-    let letters = Vec::from_iter(letters);
-    let ids = letters
-        .iter()
-        .map(|(_, letter)| letter.dead_letter_id)
-        .collect();
-    let mut errors = replay_facts::fetch_error_texts(tx, ids).await?;
-
-    let mut subjects = BTreeMap::new();
-    for (requested_id, letter) in letters {
-        let error = errors.remove(&letter.dead_letter_id);
-        subjects.insert(requested_id, ItemSubject::from_dead_letter(letter, error));
-    }
-    Ok(subjects)
-}
-
 /// Finds dead letters by their id, or by the id of a message with exactly one unrecovered dead
 /// letter.
 pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
@@ -131,7 +111,8 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<R
                 "dead letter {} is specified twice",
                 resolved.letter.dead_letter_id
             );
-            item.objections.push(Objection::new("duplicate", message));
+            item.objections
+                .push(Objection::new(ObjectionCode::Duplicate, message));
         }
         planned.push(item);
     }
@@ -149,8 +130,10 @@ pub async fn find_unrecovered(
         if let Some(resolved) = &item.facts
             && is_recovered(&resolved.letter)
         {
-            item.objections
-                .push(Objection::new("recovered", "it has already been recovered"));
+            item.objections.push(Objection::new(
+                ObjectionCode::Recovered,
+                "it has already been recovered",
+            ));
         }
     }
     object_to_requeued(tx, &mut planned).await?;
@@ -174,11 +157,12 @@ async fn object_to_requeued(
         if still_queued.get(&letter.dead_letter_id) == Some(&true) {
             let table = replay_table(letter).map_or("work table", WorkTable::name);
             let message = format!(
-                "its message is back in the {table} and will run from there; use {} to dead-letter \
-                 it again",
+                "Its message is back in the {table}, and will run from there. Use {} to \
+                 dead-letter it again.",
                 command!("promote {}", letter.source_id)
             );
-            item.objections.push(Objection::new("in-queue", message));
+            item.objections
+                .push(Objection::new(ObjectionCode::InQueue, message));
         }
     }
 
@@ -187,7 +171,7 @@ async fn object_to_requeued(
 
 fn describe_unknown_id(id: Uuid, other: Option<&OtherId>) -> String {
     match other {
-        Some(other) => format!("no dead letter has this id: {}", other.explain(id, "")),
+        Some(other) => other.explain(id, ""),
         None => not_found_message(id),
     }
 }
@@ -267,7 +251,7 @@ fn ambiguous_item(id: Uuid, letters: &[&DeadLetter]) -> PlannedItem<ResolvedLett
         })
         .collect();
     let candidates = candidates.join(", ");
-    let message = format!("the message has several dead letters; specify one of: {candidates}");
+    let message = format!("The message has several dead letters. Specify one of {candidates}.");
     PlannedItem::ambiguous(id, message)
 }
 
@@ -329,7 +313,11 @@ pub fn object_if_given_up(letter: &DeadLetter) -> Option<Objection> {
     } else {
         return None;
     };
-    Some(Objection::unless(OVERRIDE_DISPOSITION, "given-up", message))
+    Some(Objection::unless(
+        OVERRIDE_DISPOSITION,
+        ObjectionCode::GivenUp,
+        message,
+    ))
 }
 
 /// Records the before-images, applies a decision, and returns the outcomes.

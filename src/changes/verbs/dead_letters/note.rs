@@ -8,6 +8,7 @@ use super::rule::DeadLetterRule;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::objection::Warning;
 use crate::error::Result;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::{AuditedTx, ReadTx};
@@ -46,9 +47,9 @@ impl DeadLetterRule for NoteVerb {
                 && resolved.letter.recovered_at.is_some()
             {
                 item.warnings.push(
-                    "it has been recovered, so the service will eventually delete it along with \
-                     the note"
-                        .to_owned(),
+Warning::new("It has been recovered, so the service will eventually delete it along with the \
+              note.", "They have been recovered, so the service will eventually delete them along \
+                       with the note.")
                 );
             }
         }

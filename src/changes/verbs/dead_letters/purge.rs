@@ -11,7 +11,8 @@ use super::rule::DeadLetterRule;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover;
 use crate::changes::{done, moved};
-use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::choice::is_unrecovered;
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
@@ -45,7 +46,6 @@ impl DeadLetterRule for PurgeVerb {
 
     const ACTION: ChangeAction = ChangeAction::Purge;
     const ACCEPTS_RECOVERED: bool = true;
-    const DESCRIBES_ITEMS: bool = false;
 
     fn overrides(&self) -> Vec<&'static str> {
         self.guard.override_flags()
@@ -72,19 +72,21 @@ impl DeadLetterRule for PurgeVerb {
                 .get(&letter.dead_letter_id)
                 .is_some_and(|event| progress.is_partial(*event))
             {
-                item.warnings.push(
-                    "its collective event was partially applied, and the service will also delete \
-                     that progress; `dlq restore` restores both"
-                        .to_owned(),
-                );
+                item.warnings.push(Warning::new(
+                    "Its collective event was partially applied, and the service will also delete \
+                     that progress. `dlq restore` restores both.",
+                    "Their collective events were partially applied, and the service will also \
+                     delete that progress. `dlq restore` restores both.",
+                ));
             }
 
             if is_unrecovered(letter) && letter.recovery_status != RecoveryStatus::GIVEN_UP {
                 let message = format!(
-                    "it is {}; only recovered or given-up dead letters can be purged",
+                    "It is {}. Only recovered or given-up dead letters can be purged.",
                     letter.recovery_status
                 );
-                item.objections.push(Objection::new("unfinished", message));
+                item.objections
+                    .push(Objection::new(ObjectionCode::Unfinished, message));
             }
 
             item.effect = format!("Its status was {}.", letter.recovery_status).into();
@@ -119,12 +121,8 @@ impl DeadLetterRule for PurgeVerb {
 
             // The row is locked and finished, so this is the only remaining reason why it was not
             // deleted.
-            let message = "its envelope is a JSON null, which `dlq restore` can't restore";
-            ItemOutcome {
-                result: ItemResult::Skipped,
-                code: Some("odd-body".to_owned()),
-                ..done(item, message, Value::Null)
-            }
+            let message = "Its envelope is a JSON null, which `dlq restore` can't restore.";
+            done(item, message, Value::Null).unchanged(ItemResult::Skipped, ObjectionCode::OddBody)
         };
 
         Ok(items.iter().map(|(_, item)| outcome(item)).collect())

@@ -11,7 +11,8 @@ use super::rule::DeadLetterRule;
 use crate::base::duration::format_exact;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
-use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::recovery_policy::PolicyStep;
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::RecoveryStatus;
@@ -50,7 +51,6 @@ impl DeadLetterRule for ReleaseCohortVerb {
     type Facts = ResolvedLetter;
 
     const ACTION: ChangeAction = ChangeAction::ReleaseCohort;
-    const DESCRIBES_ITEMS: bool = false;
     /// There is a single chunk, because the service releases a cohort completely or not at all.
     const CHUNK_SIZE: u32 = i32::MAX.unsigned_abs();
 
@@ -86,7 +86,7 @@ impl DeadLetterRule for ReleaseCohortVerb {
                 letter.error_fingerprint.as_deref() == Some(self.options.fingerprint.as_str());
             if letter.recovery_status != RecoveryStatus::HELD || !is_in_cohort {
                 item.objections.push(Objection::new(
-                    "not-held",
+                    ObjectionCode::NotHeld,
                     "the service no longer holds it for this error",
                 ));
             }
@@ -94,13 +94,13 @@ impl DeadLetterRule for ReleaseCohortVerb {
             let step = RecoveryAttempts::Reset.next_step(rules, letter);
             if rules.damages(&letter.source_table) && matches!(step, PolicyStep::Recover { .. }) {
                 let message = format!(
-                    "this version of the service would send it in a form that receivers can't \
-                     read; {} avoids that",
+                    "This version of the service would send it in a form that receivers can't \
+                     read. {} avoids that.",
                     command!("replay {}", letter.dead_letter_id)
                 );
                 item.objections.push(Objection::unless(
                     "--allow-lossy",
-                    "lossy-recovery",
+                    ObjectionCode::LossyRecovery,
                     message,
                 ));
             }
@@ -131,11 +131,11 @@ impl DeadLetterRule for ReleaseCohortVerb {
             return;
         }
 
-        let message = "the service releases all dead letters held for an error together, and some \
-                       of these can't be released; hold those first";
+        let message = "The service releases all dead letters held for an error together, and some \
+                       of these can't be released. Hold those first.";
         for item in planned.iter_mut().filter(|item| item.is_ready(overrides)) {
             item.objections
-                .push(Objection::new("whole-cohort", message));
+                .push(Objection::new(ObjectionCode::WholeCohort, message));
         }
     }
 

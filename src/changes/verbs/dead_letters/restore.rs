@@ -7,7 +7,8 @@ use uuid::Uuid;
 use crate::changes::engine::side_effects;
 use crate::changes::verbs::guards::rerun;
 use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
-use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::error::Result;
 use crate::store::operator::retention::{self, PruneSummary};
 use crate::store::service::writes::purges::{self, PurgedLetter};
@@ -97,23 +98,23 @@ fn plan_item(purged: PurgedLetter, pruned: Option<PruneSummary>) -> PlannedItem<
     let mut objections = Vec::new();
     if purged.there {
         objections.push(Objection::new(
-            "present",
+            ObjectionCode::Present,
             "the service already has a dead letter with this id",
         ));
     }
     if !purged.kept {
         let pruned_note = pruned
-            .map(|pruned| format!(": it was {pruned}"))
+            .map(|pruned| format!(" It was {pruned}."))
             .unwrap_or_default();
         objections.push(Objection::new(
-            "pruned",
-            format!("its saved row is no longer in the audit log{pruned_note}"),
+            ObjectionCode::Pruned,
+            format!("Its saved row is no longer in the audit log.{pruned_note}"),
         ));
     }
     if !purged.fields.is_empty() {
         let fields = purged.fields.join(", ");
-        let message = format!("the saved row has columns that the table no longer has: {fields}");
-        objections.push(Objection::new("columns", message));
+        let message = format!("The saved row has columns that the table no longer has ({fields}).");
+        objections.push(Objection::new(ObjectionCode::Columns, message));
     }
 
     let mut warnings = Vec::new();
@@ -121,9 +122,10 @@ fn plan_item(purged: PurgedLetter, pruned: Option<PruneSummary>) -> PlannedItem<
         warnings.extend(side_effects::undo_warning(recorded));
     }
     if purged.recovered {
-        warnings.push(
-            "it has been recovered, so the service will eventually delete it again".to_owned(),
-        );
+        warnings.push(Warning::new(
+            "It has been recovered, so the service will eventually delete it again.",
+            "They have been recovered, so the service will eventually delete them again.",
+        ));
     }
 
     PlannedItem {

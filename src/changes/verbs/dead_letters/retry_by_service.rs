@@ -10,6 +10,7 @@ use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAtte
 use crate::changes::verbs::work_rows::retry::RetryOptions;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
+use crate::domain::objection::Warning;
 use crate::domain::recovery_policy::{PolicyStep, policy_for};
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -99,9 +100,10 @@ impl DeadLetterRule for RetryByServiceVerb {
             item.effect = effect.into();
 
             if letter.recovery_status == RecoveryStatus::RECOVERING {
-                item.warnings.push(
-                    "the service started to recover it earlier but did not finish".to_owned(),
-                );
+                item.warnings.push(Warning::new(
+                    "The service started to recover it earlier, but did not finish.",
+                    "The service started to recover them earlier, but did not finish.",
+                ));
             }
         }
 
@@ -134,8 +136,8 @@ impl DeadLetterRule for RetryByServiceVerb {
             dead_letters::apply_decision(tx, items, decision, disposition, &self.author, |_| at)
                 .await?;
 
-        // An UPDATE does not wake the instances, so notify them (facts §5). With `--at`, nothing is
-        // due yet.
+        // An UPDATE does not wake the instances, so notify them (facts §5). With `--at`, nothing
+        // is due yet.
         if at.is_none() {
             wakeups::wake_all(tx, wakeups::DEAD_LETTER_PAYLOAD).await?;
         }

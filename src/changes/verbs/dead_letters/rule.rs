@@ -1,14 +1,11 @@
 //! Turns the rule of a change to dead letters into a [`Verb`].
 
-use std::collections::BTreeMap;
-
 use serde_json::{Value, json};
-use uuid::Uuid;
 
-use super::{fetch_subjects, find, find_unrecovered, lock};
+use super::{find, find_unrecovered, lock};
 use crate::base::instant::Instant;
 use crate::changes::engine::bulk::DEFAULT_CHUNK_SIZE;
-use crate::changes::{ItemBatch, ItemSubject, Locks, OnLocked, Verb};
+use crate::changes::{ItemBatch, Locks, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
@@ -29,8 +26,6 @@ pub trait DeadLetterRule {
     const ACTION: ChangeAction;
     /// Whether the change also applies to dead letters that were recovered or requeued.
     const ACCEPTS_RECOVERED: bool = false;
-    /// Whether a preview looks up the type and the error of each dead letter.
-    const DESCRIBES_ITEMS: bool = true;
     /// The default number of items in one transaction.
     const CHUNK_SIZE: u32 = DEFAULT_CHUNK_SIZE;
 
@@ -107,21 +102,6 @@ impl<R: DeadLetterRule> Verb for R {
 
     fn judge_batch(&self, planned: &mut [PlannedItem<R::Facts>], overrides: &[&'static str]) {
         DeadLetterRule::judge_batch(self, planned, overrides);
-    }
-
-    async fn fetch_subjects(
-        &self,
-        tx: &mut ReadTx<'_>,
-        planned: &[PlannedItem<R::Facts>],
-    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        if !R::DESCRIBES_ITEMS {
-            return Ok(BTreeMap::new());
-        }
-
-        let letters = planned
-            .iter()
-            .filter_map(|item| Some((item.requested_id, &item.facts.as_ref()?.as_ref().letter)));
-        fetch_subjects(tx, letters).await
     }
 
     async fn lock(

@@ -8,8 +8,9 @@ use super::rule::DeadLetterRule;
 use super::{NoteAuthor, dead_letter_id};
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
-use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
@@ -32,7 +33,6 @@ impl DeadLetterRule for SweepVerb {
     type Facts = ResolvedLetter;
 
     const ACTION: ChangeAction = ChangeAction::Sweep;
-    const DESCRIBES_ITEMS: bool = false;
 
     fn overrides(&self) -> Vec<&'static str> {
         self.handover.override_flags()
@@ -61,8 +61,10 @@ impl DeadLetterRule for SweepVerb {
             } else if letter.disposition == Disposition::MARK_PERMANENTLY_FAILED {
                 // The sweep would make it pending, but the service would still skip it
                 // (facts §6.8).
-                item.objections
-                    .push(Objection::new("given-up", "it was given up by an operator"));
+                item.objections.push(Objection::new(
+                    ObjectionCode::GivenUp,
+                    "it was given up by an operator",
+                ));
             }
 
             let step = RecoveryAttempts::Kept.next_step(tx.capabilities().recovery_rules(), letter);
@@ -103,17 +105,20 @@ impl SweepVerb {
     /// Explains why the service's sweep would skip a dead letter.
     fn unsweepable_objection(&self, letter: &DeadLetter) -> Objection {
         if letter.recovery_status == RecoveryStatus::GIVEN_UP {
-            return Objection::new("given-up", "a sweep skips dead letters that were given up");
+            return Objection::new(
+                ObjectionCode::GivenUp,
+                "a sweep skips dead letters that were given up",
+            );
         }
 
         if letter.disposition == Disposition::HOLD_INDEFINITELY
             || letter.recovery_status == RecoveryStatus::HELD
         {
-            return Objection::new("held", "a sweep skips held dead letters");
+            return Objection::new(ObjectionCode::Held, "a sweep skips held dead letters");
         }
 
         let generation = &self.options.generation;
         let message = format!("it was already swept for generation {generation}");
-        Objection::new("swept", message)
+        Objection::new(ObjectionCode::Swept, message)
     }
 }

@@ -7,9 +7,10 @@ use super::{DispositionGuard, NoteAuthor};
 use crate::base::instant::Instant;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
-use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::{NextRecovery, RecoveryRules};
 use crate::domain::no_op::NoOp;
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::recovery_policy::next_step;
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::Disposition;
@@ -120,13 +121,15 @@ impl DeadLetterRule for UnholdVerb {
 impl HeldLetter {
     fn object_if_not_held(&self, recovery: RecoveryRules) -> Option<Objection> {
         let message = match self.resolved.letter.next_recovery(recovery) {
-            NextRecovery::Service(_) => "it is not held; the service will recover it automatically",
+            NextRecovery::Service(_) => {
+                "It is not held. The service will recover it automatically."
+            }
             NextRecovery::Interrupted => {
-                "it is not held; the service started to recover it but did not finish"
+                "It is not held. The service started to recover it, but did not finish."
             }
             _ => return None,
         };
-        Some(Objection::new("not-held", message))
+        Some(Objection::new(ObjectionCode::NotHeld, message))
     }
 
     fn describe_effect(&self) -> String {

@@ -13,9 +13,11 @@ use uuid::Uuid;
 
 use super::closed_sagas::ClosedSagaGuard;
 use super::rerun::{self, MessageHistory};
+use crate::base::sentences::Sentences;
 use crate::changes::verbs::work_rows::BREAK_AT_MOST_ONCE;
-use crate::domain::change::{Objection, PlannedItem};
+use crate::domain::change::PlannedItem;
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step, policy_for};
 use crate::domain::replay::choice::{
     DeadLetterCandidate, DeadLetterConflict, conflict, is_unrecovered, needs_service_to_requeue,
@@ -168,7 +170,7 @@ fn unrecovered_dead_letter_id<F: AsRef<ResolvedLetter>>(item: &PlannedItem<F>) -
 fn already_requeued_objection(letter: &DeadLetter) -> Objection {
     let table = replay_table(letter).map_or("work table", WorkTable::name);
     let message = format!("the message is already back in the {table} and would run twice");
-    Objection::new("already-back", message)
+    Objection::new(ObjectionCode::AlreadyBack, message)
 }
 
 /// Objects if the message can also run from another dead letter, or already has.
@@ -176,22 +178,22 @@ fn object_to_rival(letter: &DeadLetter, other: &DeadLetterCandidate) -> Option<O
     let id = other.letter.dead_letter_id;
     match conflict(letter, other)? {
         DeadLetterConflict::Unrecovered if letter.replaced_by.is_some() => {
-            let message = format!("dead letter {id} has replaced it; use that one instead");
-            Some(Objection::new("other-incarnation", message))
+            let message = format!("Dead letter {id} has replaced it. Use that one instead.");
+            Some(Objection::new(ObjectionCode::OtherIncarnation, message))
         }
         DeadLetterConflict::Unrecovered => {
             let message = format!(
-                "the message has another dead letter, {id} ({}), and would run twice; give up on \
-                 one of them first",
+                "The message has another dead letter, {id} ({}), and would run twice. Give up one \
+                 of them first.",
                 other.letter.recovery_status
             );
-            Some(Objection::new("other-incarnation", message))
+            Some(Objection::new(ObjectionCode::OtherIncarnation, message))
         }
         DeadLetterConflict::RecoveredSince => {
             let message = format!(
                 "the message was recovered from a newer dead letter, {id}, and would run twice"
             );
-            Some(Objection::new("ran-since", message))
+            Some(Objection::new(ObjectionCode::RanSince, message))
         }
     }
 }
@@ -224,16 +226,16 @@ fn object_to_newer_in_batch(
          twice"
     );
 
-    Some(Objection::new("other-incarnation", message))
+    Some(Objection::new(ObjectionCode::OtherIncarnation, message))
 }
 
 /// The objection for a message that has another, unreadable dead letter.
 pub fn unreadable_rival_objection(letter: &UnreadableLetter) -> Objection {
     let message = format!(
-        "the message may also run from another dead letter: {}",
+        "The message may also run from dead letter {}.",
         letter.describe()
     );
-    Objection::new("unreadable", message)
+    Objection::new(ObjectionCode::Unreadable, message)
 }
 
 /// The effect of a handover on the count of the service's recovery attempts.
@@ -323,12 +325,11 @@ pub async fn check_deletion(
         });
         if let Some(other) = dependent {
             let message = format!(
-                "another dead letter ({}) relies on it as proof that the message ran; delete that \
-                 one first",
+                "Dead letter {} relies on it as proof that the message ran. Delete that one first.",
                 other.letter.dead_letter_id
             );
             item.objections
-                .push(Objection::new("still-needed", message));
+                .push(Objection::new(ObjectionCode::StillNeeded, message));
         }
     }
 
@@ -349,7 +350,7 @@ pub async fn warn_about_ownership(
             && let Some(candidate) = owners.get(&resolved.letter.dead_letter_id)
             && let Some(objection) = ownership_objection(candidate, has_several_services)
         {
-            item.warnings.push(objection.message);
+            item.warnings.push(objection.to_warning());
         }
     }
     Ok(())
@@ -396,7 +397,7 @@ fn object_if_at_most_once(resolved: &ResolvedLetter) -> Option<Objection> {
     );
     Some(Objection::unless(
         BREAK_AT_MOST_ONCE,
-        "at-most-once",
+        ObjectionCode::AtMostOnce,
         message,
     ))
 }
@@ -406,72 +407,96 @@ fn describe_consequences(
     rules: RecoveryRules,
     resolved: &ResolvedLetter,
     attempts: RecoveryAttempts,
-) -> Vec<String> {
+) -> Vec<Warning> {
     let letter = &resolved.letter;
     let id = letter.dead_letter_id;
     let reason = letter.failure_reason;
     let is_service_only = needs_service_to_requeue(rules, letter);
     let step = attempts.next_step(rules, letter);
 
-    let mut sentences = vec![step.describe(reason)];
-    match step {
-        PolicyStep::End { policy } if is_service_only && policy.max_attempts == 0 => {}
-        PolicyStep::End { .. } if is_service_only => {
-            let retry = command!("dlq retry-by-service {id}");
-            sentences.push(format!(
-                "{retry} resets its retry count if its error is retryable"
-            ));
+    let mut about_one = Sentences::from(step.describe(reason));
+    let mut warnings = Vec::new();
+    let about_many = match step {
+        PolicyStep::End { policy } => {
+            if !is_service_only {
+                about_one.push(format!("{} replays it anyway.", command!("replay {id}")));
+            } else if policy.max_attempts > 0 {
+                let retry = command!("dlq retry-by-service {id}");
+                about_one.push(format!("{retry} resets its retry count."));
+            }
+            match policy.end_state {
+                RecoveryEndState::Held => {
+                    "They have no retries left, so the service holds them for review."
+                }
+                RecoveryEndState::GivenUp => {
+                    "They have no retries left, so the service gives them up permanently."
+                }
+            }
         }
-        PolicyStep::End { .. } => {
-            sentences.push(format!("{} replays it anyway", command!("replay {id}")));
+        PolicyStep::Recover { policy, .. } => {
+            // The risk comes first, because a summary shows only a few warnings.
+            warnings.push(describe_recovery_risk(rules, letter));
+            match policy.end_state {
+                RecoveryEndState::Held => {
+                    "The service will requeue them, and holds those whose last attempt fails."
+                }
+                RecoveryEndState::GivenUp => {
+                    "The service will requeue them, and gives up those whose last attempt fails."
+                }
+            }
         }
-        // The risk comes first, because a summary shows only a few warnings.
-        PolicyStep::Recover { .. } => sentences.insert(0, describe_recovery_risk(rules, letter)),
-    }
+    };
+    warnings.push(Warning::new(about_one, about_many));
 
     if rules.follows_message && resolved.was_parked {
-        sentences.push(format!(
-            "it will still be parked when it is requeued, and will block the messages behind it \
-             until you run {}",
-            command!("unpark {}", letter.source_id)
+        let unpark = command!("unpark {}", letter.source_id);
+        warnings.push(Warning::new(
+            format!(
+                "It will still be parked when it is requeued, and will block the messages behind \
+                 it until you run {unpark}."
+            ),
+            "They will still be parked when they are requeued, and will block the messages behind \
+             them until you unpark them.",
         ));
     }
 
-    sentences
+    warnings
 }
 
 /// Describes the data that the service's recovery loses (facts §3.1, §3.6), and suggests a replay
 /// if that avoids the loss.
-fn describe_recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> String {
+fn describe_recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> Warning {
     let risk = match SourceTable::from_wh_name(&letter.source_table) {
         Some(SourceTable::Broker) if rules.follows_message => {
-            "loses its position in the stream, and hides it from projections if it was imported \
-             without a session"
+            "loses a message's position in its stream, and hides it from projections if it was \
+             imported without a session"
         }
-        Some(_) if rules.follows_message => "loses its position in the stream",
+        Some(_) if rules.follows_message => "loses a message's position in its stream",
         Some(SourceTable::Outbox) => {
-            "can lose the message, because it sends it without its tenant and with an envelope \
-             type that receivers can't read"
+            "can lose a message, because it sends it without its tenant and with an envelope type \
+             that receivers can't read"
         }
         Some(SourceTable::Inbox) => {
-            "runs it as a command, without its tenant and its position in the stream"
+            "runs a message as a command, without its tenant and its position in the stream"
         }
         Some(SourceTable::Broker) => {
-            "runs it as a command without its tenant, and discards it if it was imported under its \
-             envelope's type"
+            "runs a message as a command without its tenant, and discards it if it was imported \
+             under its envelope's type"
         }
-        Some(SourceTable::Perspective) => "loses its partition and priority",
-        None => "loses an unknown part of the message",
+        Some(SourceTable::Perspective) => "loses a row's partition and priority",
+        None => "loses an unknown part of a message",
     };
 
+    let risk = format!("Recovery by the service {risk}.");
     if needs_service_to_requeue(rules, letter) {
-        format!("recovery by the service {risk}")
-    } else {
-        format!(
-            "recovery by the service {risk}; {} avoids that",
-            command!("replay {}", letter.dead_letter_id)
-        )
+        return Warning::general(risk);
     }
+
+    let replay = command!("replay {}", letter.dead_letter_id);
+    Warning::new(
+        format!("{risk} Use {replay} to avoid that."),
+        format!("{risk} A replay avoids that."),
+    )
 }
 
 /// Objects if only the service can requeue the message, and its policy never does.
@@ -482,7 +507,7 @@ pub fn object_if_never_recovered(rules: RecoveryRules, letter: &DeadLetter) -> O
             "the service never recovers messages that failed with {reason}, so it would hold this \
              one again"
         );
-        return Some(Objection::new("never-recovered", message));
+        return Some(Objection::new(ObjectionCode::NeverRecovered, message));
     }
     None
 }

@@ -5,10 +5,13 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 use crate::domain::change::PlannedItem;
+use crate::domain::objection::Warning;
 use crate::domain::replay::choice::replay_table;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::{self, ResolvedLetter};
+
+const ABOUT_MANY: &str = "The service may requeue their messages from other dead letters.";
 
 /// Warns if the service will requeue a message from another dead letter, regardless of the decision
 /// about this one.
@@ -42,17 +45,23 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter
                 && replay_table(other) == replay_table(letter)
                 && other.next_recovery(recovery).may_be_recovered();
             if may_be_requeued {
-                item.warnings.push(format!(
-                    "the service {} requeue the message from its other dead letter {}",
-                    other.next_recovery(recovery).will_or_may(),
-                    other.dead_letter_id
+                item.warnings.push(Warning::new(
+                    format!(
+                        "The service {} requeue the message from its other dead letter {}.",
+                        other.next_recovery(recovery).will_or_may(),
+                        other.dead_letter_id
+                    ),
+                    ABOUT_MANY,
                 ));
             }
         }
         for other in &incarnations.unreadable {
-            item.warnings.push(format!(
-                "the service may requeue the message from its other dead letter {}",
-                other.describe()
+            item.warnings.push(Warning::new(
+                format!(
+                    "The service may requeue the message from its other dead letter {}.",
+                    other.describe()
+                ),
+                ABOUT_MANY,
             ));
         }
     }

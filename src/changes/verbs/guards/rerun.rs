@@ -5,10 +5,11 @@ use uuid::Uuid;
 
 use crate::changes::verbs::replay::StreamOrder;
 use crate::domain::change::PlannedItem;
-use crate::domain::replay::earlier::{RequeueBatch, RequeueTime};
+use crate::domain::replay::earlier::{RequeueBatch, RequeueTime, follower_objection};
 use crate::domain::replay::order::LaterRan;
 use crate::domain::rerun::{
     RerunRoute, StreamPurge, objections, out_of_order_objection, purged_objection,
+    unknown_order_objection,
 };
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -84,10 +85,13 @@ pub async fn check_dead_letters<F>(
         } else if let Some(earlier) = earlier.and_then(|objection| objection.lapses_with)
             && !batch.contains_key(&earlier)
         {
-            item.warnings.push(format!(
-                "it could run before an earlier message of its stream, which is still dead letter \
-                 {earlier}"
-            ));
+            item.warnings.push(
+                follower_objection(earlier)
+                    .with_plural(
+                        "They could run before earlier messages that are still dead letters.",
+                    )
+                    .to_warning(),
+            );
         }
 
         if route == RerunRoute::InPlace && requeue.is_some() {
@@ -95,9 +99,7 @@ pub async fn check_dead_letters<F>(
         }
 
         if later == LaterRan::Unknown && route == RerunRoute::InPlace {
-            item.warnings.push(format!(
-                "can't tell whether newer messages in its stream have already run: {explanation}"
-            ));
+            item.warnings.push(unknown_order_objection().to_warning());
         }
     }
 

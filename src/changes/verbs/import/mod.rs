@@ -15,7 +15,8 @@ use self::file::ImportFile;
 use super::dead_letters::NoteAuthor;
 use super::guards::rerun::{self, RerunGuard};
 use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
-use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::rerun::{RerunRoute, objections};
 use crate::domain::tables::{SourceTable, short_table_name};
 use crate::error::{Error, Result};
@@ -149,31 +150,29 @@ impl ImportVerb {
         let candidate = match candidate {
             Ok(candidate) => candidate,
             Err(reason) => {
-                let mut item = PlannedItem::not_found(
-                    id,
-                    format!("line {}: {reason}", self.file.line_number(id)),
-                );
-                for objection in &mut item.objections {
-                    objection.code = "malformed";
-                }
-                return item;
+                let message = format!("Line {} is invalid ({reason}).", self.file.line_number(id));
+                let objection = Objection::new(ObjectionCode::Malformed, message);
+                return PlannedItem::without_row(id, objection);
             }
         };
 
         let mut objections = Vec::new();
         if SourceTable::from_wh_name(&candidate.source_table).is_none() {
-            let message = format!("unknown source table '{}'", candidate.source_table);
-            objections.push(Objection::new("unknown-table", message));
+            let message = format!(
+                "Its source table, '{}', is unknown.",
+                candidate.source_table
+            );
+            objections.push(Objection::new(ObjectionCode::UnknownTable, message));
         }
 
         if candidate.there && candidate.same {
             objections.push(Objection::new(
-                "already-there",
+                ObjectionCode::AlreadyThere,
                 "it already exists in the service",
             ));
         } else if candidate.there {
             objections.push(Objection::new(
-                "differs",
+                ObjectionCode::Differs,
                 "the service already has a different dead letter with this id, which is kept",
             ));
         }
@@ -182,7 +181,10 @@ impl ImportVerb {
         let effect = if !candidate.open {
             "It is added unchanged, because it is closed."
         } else if self.as_they_were {
-            warnings.push("the service may recover it immediately".to_owned());
+            warnings.push(Warning::new(
+                "The service may recover it immediately.",
+                "The service may recover them immediately.",
+            ));
             "It is added unchanged."
         } else {
             "It is added and put on hold."
@@ -278,9 +280,9 @@ impl Verb for ImportVerb {
             }
 
             let message =
-                "another session added it first, or the broker message already has a dead letter";
+                "Another session added it first, or the broker message already has a dead letter.";
             ItemOutcome {
-                code: Some("already-there".to_owned()),
+                code: Some(ObjectionCode::AlreadyThere.name().to_owned()),
                 message: message.to_owned(),
                 ..moved(item)
             }

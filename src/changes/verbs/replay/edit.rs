@@ -9,8 +9,9 @@ use super::verb::{ReplayVerb, to_requeue_message};
 use crate::base::sentences::Sentences;
 use crate::changes::verbs::work_rows::append_woken;
 use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
-use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::facts::DeadLetterBody;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{WorkTable, short_table_name};
@@ -58,16 +59,16 @@ impl Verb for EditVerb {
         for item in &mut planned {
             let Some(replay) = &item.facts else { continue };
             if replay.message.table == Some(WorkTable::Outbox) {
-                item.warnings.push(
-                    "receivers treat the new id as a different message and will handle it even if \
-                     they already handled the original"
-                        .to_owned(),
-                );
+                item.warnings.push(Warning::general(
+                    "Receivers treat the new id as a different message, and will handle it even if \
+                     they already handled the original.",
+                ));
             }
 
             if replay.message.details.event.is_some() {
-                item.warnings
-                    .push("its event in the event store keeps the old body".to_owned());
+                item.warnings.push(Warning::general(
+                    "The event in the event store keeps the old body.",
+                ));
             }
 
             let places = match self.changed_paths.len() {
@@ -217,20 +218,22 @@ pub fn object_to_uneditable(planned: &mut [PlannedItem<ReplayItem>], recovery: R
         let Some(replay) = &item.facts else { continue };
         if replay.message.table == Some(WorkTable::Perspective) {
             let message = "a projection row only references an event, and events can't be edited";
-            item.objections.push(Objection::new("no-body", message));
+            item.objections
+                .push(Objection::new(ObjectionCode::NoBody, message));
         } else if recovery.follows_message && replay.message.table == Some(WorkTable::Inbox) {
             let message = "only the service can fully requeue an inbox message, and it doesn't \
                            accept an edited body";
             item.objections
-                .push(Objection::new("service-only", message));
+                .push(Objection::new(ObjectionCode::ServiceOnly, message));
         } else if replay.message.details.body == DeadLetterBody::InEventStore {
             let message = "its body exists only in the event store, and events can't be edited";
-            item.objections.push(Objection::new("no-body", message));
+            item.objections
+                .push(Objection::new(ObjectionCode::NoBody, message));
         } else if recovery.follows_message && replay.message.details.event.is_some() {
             let message = "the service would store the edited event alongside the original, so \
                            projections would apply both";
             item.objections
-                .push(Objection::new("event-stored", message));
+                .push(Objection::new(ObjectionCode::EventStored, message));
         }
     }
 }

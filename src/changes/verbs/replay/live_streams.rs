@@ -7,7 +7,8 @@ use uuid::Uuid;
 use super::order::StreamOrder;
 use super::plan::ReplayItem;
 use crate::changes::engine::locks;
-use crate::domain::change::{ItemOutcome, ItemResult, Objection, PlannedItem};
+use crate::domain::change::{ItemOutcome, ItemResult, PlannedItem};
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::order::LaterRan;
 use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
@@ -63,7 +64,7 @@ pub(super) async fn hold(
             let message = "a worker has just claimed newer messages in its stream";
             item.objections.push(Objection::unless(
                 ALLOW_OUT_OF_ORDER,
-                "out-of-order",
+                ObjectionCode::OutOfOrder,
                 message,
             ));
         }
@@ -145,10 +146,10 @@ fn report_failed_hold(item: &mut PlannedItem<ReplayItem>, holds: &StreamHolds) {
         Some(StreamHold::Contested) => item.objections.push(locks::objection(
             "another row in its stream is locked by another session",
         )),
-        Some(StreamHold::TooLong) => item.warnings.push(format!(
-            "stream {stream_id} has too many waiting messages to hold them back, so some may run \
-             out of order"
-        )),
+        Some(StreamHold::TooLong) => item.warnings.push(Warning::general(format!(
+            "Stream {stream_id} has too many waiting messages to hold them back, so some may run \
+             out of order."
+        ))),
         Some(StreamHold::Held) | None => {}
     }
 }
@@ -173,10 +174,10 @@ pub(super) async fn warn_about_arrivals(
         if outcome.result == ItemResult::Done
             && let Some(stream) = held_stream(item).filter(|stream| overtaken.contains(stream))
         {
-            outcome.warnings.push(format!(
-                "stream {stream} ran out of order, because a new message arrived during the replay \
-                 and was claimed first"
-            ));
+            outcome.warnings.push(Warning::general(format!(
+                "Stream {stream} ran out of order, because a new message arrived during the replay \
+                 and was claimed first."
+            )));
         }
     }
     Ok(())

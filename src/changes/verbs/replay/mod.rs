@@ -13,5 +13,5 @@ mod verb;
 pub use edit::{EditVerb, object_to_uneditable};
 pub use options::ReplayOptions;
 pub use order::StreamOrder;
-pub use prediction::{ReplayOutlook, predict_replays};
+pub use prediction::{ReplayOutlook, harmless_flag, predict_replays};
 pub use verb::{ReplayVerb, from_plan};

@@ -9,7 +9,7 @@ use crate::error::Result;
 use crate::flags::at_least::at_least;
 use crate::flags::recorded::{self, overrides};
 
-/// After this many failures with the same signature in one generation, a replay needs `--again`.
+/// After this many failures with the same signature in one generation, a replay skips a message.
 const DEFAULT_MAX_INCARNATIONS: u32 = 2;
 
 overrides! {
@@ -51,10 +51,16 @@ pub struct ReplayOptions {
     #[arg(skip)]
     #[serde(default, rename = "found_unasked")]
     pub skip_held: bool,
+    // Includes transient failures that only the service has retried, however often. It is set if
+    // somebody confirms a preview, because a script expects them to be skipped.
+    #[arg(skip)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub includes_outage: bool,
+
     #[command(flatten)]
     #[serde(skip)]
     pub overrides: ReplayOverrides,
-    /// Require --again for messages that have failed this many times with the same error
+    /// Skip messages that have failed this many times with the same error
     #[arg(
         long,
         value_name = "N",
@@ -81,6 +87,7 @@ impl Default for ReplayOptions {
         Self {
             table: None,
             skip_held: false,
+            includes_outage: false,
             overrides: ReplayOverrides::default(),
             max_incarnations: DEFAULT_MAX_INCARNATIONS,
             at_tail: false,
@@ -91,6 +98,14 @@ impl Default for ReplayOptions {
 }
 
 impl ReplayOptions {
+    /// The options of a replay without flags. `will_prompt` means that somebody confirms it.
+    pub fn plain(will_prompt: bool) -> Self {
+        Self {
+            includes_outage: will_prompt,
+            ..Self::default()
+        }
+    }
+
     /// Reads the options of a recorded plan. Fails if a value cannot be read. Unknown options are
     /// ignored.
     pub fn from_recorded(parameters: &Value) -> Result<Self> {

@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::replay::choice::replay_table;
 use crate::domain::replay::earlier::{DeadLetterQueues, RequeueBatch, StreamDeadLetter};
 use crate::domain::replay::facts::{ReplayDetails, TypicalColumns};
@@ -136,12 +136,13 @@ impl StreamOrder {
         }
 
         let message = format!(
-            "its former place is now ahead of an earlier message that was requeued; use {} instead",
+            "Its former place is now ahead of an earlier message that was requeued. Use {} \
+             instead.",
             command!("replay {dead_letter_id}")
         );
         Some(Objection::unless(
             ALLOW_OUT_OF_ORDER,
-            "out-of-order",
+            ObjectionCode::OutOfOrder,
             message,
         ))
     }

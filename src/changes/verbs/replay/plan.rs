@@ -16,29 +16,34 @@ use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::unreadable_rival_objection;
 use crate::domain::change::{ItemTarget, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
+use crate::domain::judgement::{ErrorCause, Judge};
+use crate::domain::objection::ObjectionCode;
 use crate::domain::recovery_policy::policy_for;
 use crate::domain::replay::choice::{DeadLetterChoice, choose, is_unrecovered, replay_table};
 use crate::domain::replay::earlier::{RequeueBatch, RequeueTime};
 use crate::domain::replay::facts::{BeforeImage, ReplayDetails, ReplayFacts};
 use crate::domain::replay::objections::{
-    ReplayRules, inbox_overtaken_objection, objections, overtaken_objection, warnings,
+    ReplayRules, inbox_overtaken_objection, objections, overtaken_objection,
 };
 use crate::domain::replay::order::LaterRan;
 use crate::domain::replay::placement::{
     StreamPlacement, UnplacedMessage, WaitingNeighbours, place_messages,
 };
 use crate::domain::replay::restore::{ColumnRestoration, plan_restoration};
+use crate::domain::replay::warnings::warnings;
 use crate::domain::saga::closed::MessageSagas;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::{WorkTable, short_table_name};
 use crate::error::{Error, Result};
 use crate::store::ReadTx;
 use crate::store::operator::closed_sagas::SagaLookup;
+use crate::store::service::dead_letters::replay_facts::IdenticalFailures;
 use crate::store::service::dead_letters::{
     UnreadableLetter, campaigns, replay_facts, replay_owners,
 };
 use crate::store::service::health::instances;
 use crate::store::service::messages::rerun;
+use crate::store::service::messages::subjects;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::service_settings;
 
@@ -112,6 +117,7 @@ pub async fn plan(
     ids: &[Uuid],
     options: &ReplayOptions,
     sagas: SagaLookup<'_>,
+    outage_judge: Option<&Judge>,
 ) -> Result<Vec<PlannedItem<ReplayItem>>> {
     let (candidates, choices) = resolve_ids(tx, ids, options).await?;
     let letters: Vec<&DeadLetter> = choices
@@ -130,8 +136,12 @@ pub async fn plan(
             .collect());
     }
 
-    let planner =
+    let mut planner =
         ReplayPlanner::read(tx, options, sagas, &candidates, &letters, &chosen_ids).await?;
+    if let Some(judge) = outage_judge {
+        planner.find_outage_failures(tx, judge).await?;
+    }
+
     let mut planned = planner.plan_items(choices, &candidates.unreadable, &unknown)?;
     planner.object_to_overtaking(&mut planned);
     planner.place_outbox_rows(&mut planned);
@@ -176,8 +186,8 @@ fn ambiguous_item(requested_id: Uuid, letters: &[Rc<DeadLetter>]) -> PlannedItem
         .collect();
     let candidates = candidates.join(", ");
     let message = format!(
-        "the message has open dead letters from several tables; use --table or specify one of: \
-         {candidates}"
+        "The message has open dead letters from several tables. Use --table, or specify one of \
+         {candidates}."
     );
 
     PlannedItem::ambiguous(requested_id, message)
@@ -207,7 +217,9 @@ struct ReplayPlanner<'a> {
     unreadable_details: BTreeMap<Uuid, String>,
     order: StreamOrder,
     /// How many times each dead letter's message has failed with the same error.
-    same_error_counts: BTreeMap<Uuid, usize>,
+    identical_failures: BTreeMap<Uuid, IdenticalFailures>,
+    /// The dead letters whose repeated failures are due to an outage.
+    failed_in_outage: BTreeSet<Uuid>,
     evidence: rerun::EvidenceById,
     sagas: BTreeMap<Uuid, MessageSagas>,
 }
@@ -225,7 +237,8 @@ impl<'a> ReplayPlanner<'a> {
         let (details, unreadable_details) =
             replay_facts::fetch_details(tx, candidates, ids).await?;
         let order = StreamOrder::read_with_details(tx, candidates, &details).await?;
-        let same_error_counts = replay_facts::count_identical_failures(tx, candidates, ids).await?;
+        let identical_failures =
+            replay_facts::count_identical_failures(tx, candidates, ids).await?;
         let evidence = rerun::fetch_for_dead_letters(tx, ids.to_vec()).await?;
         let retention = service_settings::fetch_inbox_retention(tx).await?;
         let sagas = super::sagas::find_by_dead_letter(tx, sagas, letters.iter().copied()).await?;
@@ -256,10 +269,31 @@ impl<'a> ReplayPlanner<'a> {
             details,
             unreadable_details,
             order,
-            same_error_counts,
+            identical_failures,
+            failed_in_outage: BTreeSet::new(),
             evidence,
             sagas,
         })
+    }
+
+    /// Finds the messages that failed too often only because the service retried them while a
+    /// transient error lasted.
+    async fn find_outage_failures(&mut self, tx: &mut ReadTx<'_>, judge: &Judge) -> Result<()> {
+        let limit = self.rules.max_incarnations;
+        let retried_by_service: Vec<Uuid> = self
+            .identical_failures
+            .iter()
+            .filter(|(_, failures)| failures.count >= limit.max(2) && !failures.was_replayed)
+            .map(|(id, _)| *id)
+            .collect();
+
+        self.failed_in_outage = subjects::of_dead_letters(tx, &retried_by_service, Some(judge))
+            .await?
+            .into_iter()
+            .filter(|(_, subject)| subject.cause == Some(ErrorCause::Transient))
+            .map(|(id, _)| id)
+            .collect();
+        Ok(())
     }
 
     /// Plans each id on its own, in the given order.
@@ -347,7 +381,11 @@ impl<'a> ReplayPlanner<'a> {
                 .unwrap_or_else(|| (LaterRan::Unknown, "its table is unknown".to_owned())),
             placement: StreamPlacement::Alone(self.time_without_neighbours(table, &details)),
             position: None,
-            same_error_incarnations: self.same_error_counts.get(&id).copied().unwrap_or_default(),
+            same_error_incarnations: self
+                .identical_failures
+                .get(&id)
+                .map_or(0, |failures| failures.count),
+            failed_in_outage: self.failed_in_outage.contains(&id),
             duplicate_item: duplicate_of,
             details,
             evidence: self.evidence.get(&id).cloned().unwrap_or_default(),
@@ -504,8 +542,11 @@ impl<'a> ReplayPlanner<'a> {
         // Warn that a message may run twice even if `--again` allows it.
         if can_be_overridden && self.options.overrides.again {
             for objection in &item.objections {
-                if matches!(objection.code, "ran-since" | "already-handled") {
-                    item.warnings.push(objection.message.clone());
+                if matches!(
+                    objection.code,
+                    ObjectionCode::RanSince | ObjectionCode::AlreadyHandled
+                ) {
+                    item.warnings.push(objection.to_warning());
                 }
             }
         }

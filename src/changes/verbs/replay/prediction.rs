@@ -1,6 +1,6 @@
 //! Predicts what a replay would do, for read-only commands. It uses the replay's own plan.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use uuid::Uuid;
@@ -11,6 +11,9 @@ use super::verb::ReplayVerb;
 use crate::base::sentences::Sentences;
 use crate::changes::{ItemBatch, Verb};
 use crate::domain::change::PlannedItem;
+use crate::domain::objection::SuggestedFlags;
+use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -24,10 +27,14 @@ pub struct ReplayOutlook {
     pub is_replayable: bool,
     /// The effect, or the reasons for the refusal, as whole sentences.
     pub explanation: String,
-    /// Whether the dead letter could be replayed together with the earlier ones of its stream.
-    pub is_replayable_in_bulk: bool,
+    /// The same for several dead letters. It is empty if the dead letter can be replayed.
+    pub about_many: String,
+    /// Whether the dead letter has to wait for an earlier one of its stream.
+    pub follows_dead_letter: bool,
     /// The flags that a replay needs, or `None` if no flag helps.
-    pub flags: Option<Vec<&'static str>>,
+    pub flags: Option<SuggestedFlags>,
+    /// The same, if the earlier dead letters of its stream are replayed too.
+    pub flags_in_bulk: Option<SuggestedFlags>,
     /// Whether the message is in its queue already, whatever the dead letter's status says.
     pub is_back_in_queue: bool,
     /// Whether the message was requeued before, and has left its queue without failing.
@@ -42,47 +49,32 @@ impl ReplayOutlook {
             .facts
             .as_ref()
             .is_some_and(|replay| replay.message.is_delegated_to_service);
-        let is_redundant = is_handover && is_due;
-        let has_objection = |code| item.objections.iter().any(|known| known.code == code);
-        let is_back_in_queue = has_objection("already-back");
-        let has_probably_run = has_objection("ran-since") || has_objection("already-handled");
 
         // Judge each dead letter as if it were replayed alone, even if another one in the batch has
         // the same message.
         let mut decisive = item.decisive_objections(&[]);
-        decisive.retain(|objection| objection.code != "twice");
-        if decisive.is_empty() {
-            return Self {
-                is_replayable: true,
-                explanation: item.effect.to_string(),
-                is_replayable_in_bulk: true,
-                flags: Some(Vec::new()),
-                is_back_in_queue,
-                has_probably_run,
-                is_redundant,
-            };
-        }
+        decisive.retain(|objection| objection.code != ObjectionCode::Twice);
 
-        let reasons: Sentences = decisive
-            .iter()
-            .map(|objection| objection.message.as_str())
-            .collect();
-        let flags: Option<BTreeSet<&str>> = decisive
-            .iter()
-            .map(|objection| objection.suggested_flag())
-            .collect();
-        let replayable_in_bulk = decisive
-            .iter()
-            .all(|objection| objection.lapses_with.is_some());
+        let reasons = decisive.iter().flat_map(|known| known.about_one.iter());
+        let explanation = match decisive[..] {
+            [] => item.effect.clone(),
+            _ => reasons.collect(),
+        };
+        let about_many: Sentences = decisive.iter().map(|known| known.about_many).collect();
+        let flag = |known: &&Objection| known.suggested_flag.or(known.flag.map(Into::into));
+        let lasting = decisive.iter().filter(|known| known.lapses_with.is_none());
 
         Self {
-            is_replayable: false,
-            explanation: reasons.to_string(),
-            is_replayable_in_bulk: replayable_in_bulk,
-            flags: flags.map(Vec::from_iter),
-            is_back_in_queue,
-            has_probably_run,
-            is_redundant,
+            is_replayable: decisive.is_empty(),
+            explanation: explanation.to_string(),
+            about_many: about_many.to_string(),
+            follows_dead_letter: decisive.iter().any(|known| known.lapses_with.is_some()),
+            flags: decisive.iter().map(flag).collect(),
+            flags_in_bulk: lasting.map(flag).collect(),
+            is_back_in_queue: item.has_objection(ObjectionCode::AlreadyBack),
+            has_probably_run: item.has_objection(ObjectionCode::RanSince)
+                || item.has_objection(ObjectionCode::AlreadyHandled),
+            is_redundant: is_handover && is_due,
         }
     }
 
@@ -101,10 +93,20 @@ impl ReplayOutlook {
 
     /// The sentence that names the override flags. It is empty if none would help.
     pub fn format_remedy(&self) -> String {
-        match self.flags.as_deref() {
-            None | Some([]) => String::new(),
-            Some(flags) => format!("Use {} to replay it anyway.", flags.join(" ")),
+        match &self.flags {
+            Some(flags) if !flags.is_empty() => format!("Use {flags} to replay it anyway."),
+            _ => String::new(),
         }
+    }
+}
+
+/// The flag for transient failures that is safe to add to a suggested replay. A prompt needs none,
+/// because it asks about the messages whose order is unknown.
+pub fn harmless_flag(will_prompt: bool) -> &'static str {
+    if will_prompt {
+        ALLOW_UNKNOWN_ORDER
+    } else {
+        MAX_INCARNATIONS
     }
 }
 
@@ -121,11 +123,12 @@ pub async fn predict_replays(
         ids_by_service.entry(service).or_default().push(*id);
     }
 
+    let options = ReplayOptions::plain(context.console.is_interactive());
     let mut outlooks = BTreeMap::new();
     for (service, dead_letter_ids) in ids_by_service {
         let plan_replay = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(STATEMENT_TIMEOUT).await?;
-            let verb = ReplayVerb::new(ReplayOptions::default(), &context.settings)?;
+            let verb = ReplayVerb::new(options, &context.settings)?;
             let planned = verb.plan(tx, ItemBatch::from_ids(&dead_letter_ids)).await?;
 
             let predict = |item: &PlannedItem<ReplayItem>| {

@@ -47,12 +47,7 @@ impl UnknownIds {
             .get(&requested_id)
             .filter(|other| !may_be_in_other_table(other));
         let message = match (other, self.table) {
-            (Some(other), _) => {
-                format!(
-                    "no dead letter has this id: {}",
-                    other.explain(requested_id, "")
-                )
-            }
+            (Some(other), _) => other.explain(requested_id, ""),
             (None, Some(table)) => {
                 format!("no dead letter from the {table} has this id or message id")
             }

@@ -3,6 +3,7 @@
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -13,13 +14,14 @@ use super::{live_streams, sagas};
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::changes::engine::bulk;
-use crate::changes::verbs::dead_letters::fetch_subjects;
 use crate::changes::verbs::dead_letters::save_before_images;
 use crate::changes::verbs::work_rows::append_woken;
-use crate::changes::{HANDED_OVER, ItemBatch, ItemSubject, Locks, OnLocked, Verb, done, moved};
+use crate::changes::{HANDED_OVER, ItemBatch, Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::judgement::Judge;
 use crate::domain::no_op::NoOp;
+use crate::domain::objection::Warning;
 use crate::domain::recovery_policy::longest_wait;
 use crate::domain::replay::choice::{DeadLetterChoice, replay_table};
 use crate::domain::saga::SagaDefinition;
@@ -45,6 +47,8 @@ pub struct ReplayVerb {
     /// Messages of closed sagas of these kinds are not replayed.
     sagas: Vec<SagaDefinition>,
     library_sagas: bool,
+    /// Recognizes the failures of an outage, if the replay includes those.
+    outage_judge: Option<Arc<Judge>>,
     /// The service's number of partitions, cached on first use.
     partition_count: Cell<Option<i32>>,
 }
@@ -88,6 +92,12 @@ impl ReplayVerb {
         Ok(Self {
             options,
             sagas,
+            outage_judge: settings
+                .judge
+                .require("how to classify errors")
+                .ok()
+                .filter(|_| options.includes_outage)
+                .cloned(),
             library_sagas: settings.library_sagas.value,
             partition_count: Cell::new(None),
         })
@@ -132,10 +142,13 @@ impl Verb for ReplayVerb {
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         let overrides = self.options.overrides;
+        let skips_held = self.options.skip_held && !overrides.override_disposition;
+
         selected
             .one_per_message(overrides.again)
             .without_no_ops(NoOp::closed_states(overrides.override_disposition))
             .without_no_ops([NoOp::Requeued])
+            .without_no_ops(skips_held.then_some(NoOp::OnHold))
     }
 
     async fn plan(
@@ -148,7 +161,14 @@ impl Verb for ReplayVerb {
             include_library: self.library_sagas,
             allow_unknown: self.options.overrides.include_closed_sagas,
         };
-        plan(tx, batch.ids, &self.options, sagas).await
+        plan(
+            tx,
+            batch.ids,
+            &self.options,
+            sagas,
+            self.outage_judge.as_deref(),
+        )
+        .await
     }
 
     /// Warns how long the service may take to pick up the messages that are handed to it.
@@ -163,9 +183,15 @@ impl Verb for ReplayVerb {
         let wait = format_exact(longest_wait(count as u64));
 
         for item in planned.iter_mut().filter(|item| handed_over(item)) {
-            item.warnings.push(format!(
-                "unless the service is busy, it will requeue the message within {wait}, behind any \
-                 others waiting in its stream"
+            item.warnings.push(Warning::new(
+                format!(
+                    "Unless the service is busy, it will requeue the message within {wait}, behind \
+                     any others waiting in its stream."
+                ),
+                format!(
+                    "Unless the service is busy, it will requeue them within {wait}, behind any \
+                     others waiting in their streams."
+                ),
             ));
         }
     }
@@ -181,18 +207,6 @@ impl Verb for ReplayVerb {
             DeadLetterState::WillBeRetried(at) => Some(at.unwrap_or(Instant::NegInfinity)),
             _ => None,
         }
-    }
-
-    async fn fetch_subjects(
-        &self,
-        tx: &mut ReadTx<'_>,
-        planned: &[PlannedItem<ReplayItem>],
-    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        let letters = planned.iter().filter_map(|item| {
-            let letter = &item.facts.as_ref()?.message.choice.chosen.letter;
-            Some((item.requested_id, letter.as_ref()))
-        });
-        fetch_subjects(tx, letters).await
     }
 
     /// Uses larger chunks if the outbox has no index by stream. Every chunk then scans the outbox,

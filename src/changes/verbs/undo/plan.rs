@@ -13,7 +13,8 @@ use crate::changes::verbs;
 use crate::changes::verbs::guards::handover;
 use crate::changes::verbs::guards::rerun::{self, MessageHistory};
 use crate::changes::verbs::work_rows::{self, attempt_limit, retention};
-use crate::domain::change::{ChangeAction, ItemTarget, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemTarget, PlannedItem};
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::rerun::RerunRoute;
 use crate::domain::tables::WorkTable;
@@ -81,19 +82,29 @@ pub async fn find(
             .and_then(|stream| requeued_since.get(&stream));
         let mut item = drift.plan_item(id, done, table, settings);
         if let Some(later_operation) = later_operation {
-            item.warnings.push(format!(
-                "other messages of its stream were requeued since, and may now run without it; to \
-                 withdraw them too, run {}",
-                command!("undo {later_operation}")
-            ));
+            item.warnings.push(later_requeue_warning(*later_operation));
         }
         if !has_image && let Some(pruned) = pruned {
             let message = format!("its saved row was {pruned}");
-            item.objections = vec![Objection::new("pruned", message)];
+            item.objections = vec![Objection::new(ObjectionCode::Pruned, message)];
         }
         item
     });
     Ok(planned.collect())
+}
+
+fn later_requeue_warning(later_operation: Uuid) -> Warning {
+    let undo = command!("undo {later_operation}");
+    Warning::new(
+        format!(
+            "Other messages of its stream were requeued since, and may now run without it. To \
+             withdraw those too, run {undo}."
+        ),
+        format!(
+            "Other messages of their streams were requeued since, and may now run without them. To \
+             withdraw those too, run {undo}."
+        ),
+    )
 }
 
 /// Returns the recorded item for each id, in order.
@@ -164,10 +175,7 @@ pub async fn plan(
     let mut planned = find(tx, ids, settings).await?;
     let retention = service_settings::fetch_inbox_retention(tx).await?;
     for item in &mut planned {
-        let is_pruned = item
-            .objections
-            .iter()
-            .any(|objection| objection.code == "pruned");
+        let is_pruned = item.has_objection(ObjectionCode::Pruned);
         if !is_pruned {
             plan_restored_row(tx, item, settings, retention);
         }
@@ -299,15 +307,17 @@ async fn warn_about_lasting_effects(
     for item in planned {
         let Some(facts) = &item.facts else { continue };
         if rewinds.contains(&facts.recorded.ordinal) {
-            item.warnings
-                .push("the projection will still rewind to this event".to_owned());
+            item.warnings.push(Warning::new(
+                "The projection will still rewind to this event.",
+                "The projections will still rewind to their events.",
+            ));
         }
         if added.contains(&facts.recorded.ordinal) {
-            item.warnings.push(
-                "the event that the service stored when it requeued the message stays in the event \
-                 store"
-                .to_owned(),
-        );
+            item.warnings.push(Warning::new(
+                "The event that the service stored when it requeued the message stays in the event \
+                 store.",
+                "The events that the service stored when it requeued them stay in the event store.",
+            ));
         }
     }
 
@@ -401,7 +411,7 @@ impl RowDrift {
         let is_due = letter.is_some_and(|letter| letter.due);
         let objection = if done.is_undone {
             Some(Objection::new(
-                "already-undone",
+                ObjectionCode::AlreadyUndone,
                 "it has already been undone",
             ))
         } else {
@@ -449,7 +459,7 @@ fn object_if_changed_since(
     ) && !done.has_dead_letter_after_image
     {
         return Some(Objection::new(
-            "not-recorded",
+            ObjectionCode::NotRecorded,
             "it was changed by an older version of whizbang, which did not record the dead \
              letter's resulting state",
         ));
@@ -464,7 +474,7 @@ fn object_if_changed_since(
         row.and_then(|row| describe_row_change(row, table, settings.method))
             .or_else(|| describe_dead_letter_change(letter?, settings.method))?
     };
-    Some(Objection::new("moved-on", message))
+    Some(Objection::new(ObjectionCode::MovedOn, message))
 }
 
 /// Describes a change of the work row that prevents the undo.
@@ -591,8 +601,9 @@ fn warn_about_restored_row(
     let is_leased = row.instance_id.is_some() && settings.method == UndoMethod::RestoreRow;
 
     if runs_sooner {
-        item.warnings
-            .extend(work_rows::object_if_at_most_once(&row).map(|objection| objection.message));
+        item.warnings.extend(
+            work_rows::object_if_at_most_once(&row).map(|objection| objection.to_warning()),
+        );
         if !settings.reset_attempts && row.is_at_cap(settings.max_attempts) {
             item.warnings
                 .push(attempt_limit::at_limit_warning(&row, settings.max_attempts));
@@ -619,13 +630,13 @@ async fn object_to_second_run(
     history: MessageHistory,
     action: ChangeAction,
 ) -> Result<()> {
-    let relevant_codes: &[&str] = match action {
-        ChangeAction::Promote => &["ran-since"],
+    let relevant_codes: &[ObjectionCode] = match action {
+        ChangeAction::Promote => &[ObjectionCode::RanSince],
         _ => &[
-            "already-back",
-            "other-incarnation",
-            "ran-since",
-            "at-most-once",
+            ObjectionCode::AlreadyBack,
+            ObjectionCode::OtherIncarnation,
+            ObjectionCode::RanSince,
+            ObjectionCode::AtMostOnce,
         ],
     };
 

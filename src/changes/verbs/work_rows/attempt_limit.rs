@@ -6,7 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::rule::PlannedRow;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::{Objection, PlannedItem};
+use crate::domain::change::PlannedItem;
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::flags::at_least::at_least;
@@ -69,40 +70,52 @@ impl AttemptLimitArgs {
             item.warnings.push(warning);
         } else {
             let message = format!(
-                "{warning}; use {RESET_ATTEMPTS} to give it new attempts, or --keep-attempts to \
-                 allow this"
+                "{} Use {RESET_ATTEMPTS} to give it new attempts, or --keep-attempts to accept \
+                 that.",
+                warning.about_one
             );
-            item.objections
-                .push(Objection::unless(RESET_ATTEMPTS, "at-cap", message));
+            item.objections.push(Objection::unless(
+                RESET_ATTEMPTS,
+                ObjectionCode::AtCap,
+                message,
+            ));
         }
     }
 }
 
 /// Warns that the next claim dead-letters a row at the attempt limit.
-pub fn at_limit_warning(row: &WorkRow, max_attempts: i32) -> String {
+pub fn at_limit_warning(row: &WorkRow, max_attempts: i32) -> Warning {
     let unit = if row.failures.is_some() {
         "failures"
     } else {
         "attempts"
     };
 
-    format!(
-        "it has used {} of {max_attempts} {unit}, so the service will dead-letter it without \
-         running it",
-        row.tries()
+    Warning::new(
+        format!(
+            "It has used {} of {max_attempts} {unit}, so the service will dead-letter it without \
+             running it.",
+            row.tries()
+        ),
+        "They have used all their attempts, so the service will dead-letter them without running \
+         them.",
     )
 }
 
 /// Warns if maintenance dead-letters an inbox row past the attempt limit, even while it is parked
 /// (facts §6.35).
-pub fn parked_past_limit_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<String> {
+pub fn parked_past_limit_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<Warning> {
     let is_exhausted = row.table == WorkTable::Inbox && row.attempts > DEFAULT_MAX_ATTEMPTS;
     if !is_exhausted || !capabilities.has_function("wh_drop_exhausted_inbox_rows") {
         return None;
     }
-    Some(format!(
-        "after {} attempts, the service's maintenance would dead-letter it even while parked; \
-         recovery would then run it",
-        row.attempts
+    Some(Warning::new(
+        format!(
+            "After {} attempts, the service's maintenance would dead-letter it even while it is \
+             parked. Recovery would then run it.",
+            row.attempts
+        ),
+        "The service's maintenance would dead-letter them even while they are parked. Recovery \
+         would then run them.",
     ))
 }

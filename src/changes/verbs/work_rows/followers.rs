@@ -10,11 +10,14 @@ use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::domain::change::PlannedItem;
 use crate::domain::followers::{self, BlockingImpact, OtherBlockers, QueuedRow};
+use crate::domain::objection::Warning;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::work_rows::followers as store;
+
+const BLOCKING_MANY: &str = "They block the messages behind them until they run.";
 
 /// The queue of each affected stream, read once before any lock is taken.
 #[derive(Debug)]
@@ -80,7 +83,7 @@ impl StreamQueues {
 
     /// Builds the warning for scheduling a row for later: either the followers that it blocks, or
     /// that later messages can overtake it.
-    pub fn blocking_warning(&self, row: &WorkRow) -> Option<String> {
+    pub fn blocking_warning(&self, row: &WorkRow) -> Option<Warning> {
         // A row without a stream has no followers.
         row.stream_id?;
         if row.coalesce_group.is_some() {
@@ -90,9 +93,10 @@ impl StreamQueues {
         let stream = match row.table {
             WorkTable::Inbox if row.is_unstored => "the later events of its stream",
             WorkTable::Inbox => {
-                return Some(
-                    "it doesn't block its stream, so later messages can run before it".to_owned(),
-                );
+                return Some(Warning::new(
+                    "It doesn't block its stream, so later messages can run before it.",
+                    "They don't block their streams, so later messages can run before them.",
+                ));
             }
             WorkTable::Outbox => "its stream",
             WorkTable::Perspective => "its stream in this projection",
@@ -105,12 +109,19 @@ impl StreamQueues {
             Some(BlockingImpact {
                 follower_count: rows,
                 ..
-            }) => Some(format!(
-                "it blocks {stream}, so {} behind it until it runs",
-                counted(rows, "message waits", "messages wait")
+            }) => Some(Warning::new(
+                format!(
+                    "It blocks {stream}, so {} behind it until it runs.",
+                    counted(rows, "message waits", "messages wait")
+                ),
+                BLOCKING_MANY,
             )),
-            None => Some(format!(
-                "it blocks {stream}, so any messages behind it wait until it runs (not counted)"
+            None => Some(Warning::new(
+                format!(
+                    "It blocks {stream}, so any messages behind it wait until it runs. They were \
+                     not counted."
+                ),
+                BLOCKING_MANY,
             )),
         }
     }
@@ -152,13 +163,6 @@ impl StreamQueues {
         }
     }
 
-    /// Whether removing this row may unblock any follower. This agrees with
-    /// [`describe_unblocked`](Self::describe_unblocked).
-    pub fn unblocks_any(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> bool {
-        let frees_any = |behind: BlockingImpact| behind.is_blocking && behind.freed_count > 0;
-        self.can_block(row) && self.rows_behind(row, removed).is_none_or(frees_any)
-    }
-
     /// Whether the row can block its stream.
     ///
     /// In most eras, a row that waits to be grouped cannot (facts §6.16).
@@ -169,17 +173,19 @@ impl StreamQueues {
 
     /// Describes the earlier rows that still block this one, ignoring those that the same change
     /// makes `claimable`.
-    fn still_blocked_warning(&self, row: &WorkRow, claimable: &BTreeSet<Uuid>) -> Option<String> {
+    fn still_blocked_warning(&self, row: &WorkRow, claimable: &BTreeSet<Uuid>) -> Option<Warning> {
         // A row that waits to be grouped is never blocked by another.
         if !self.can_block(row) || row.coalesce_group.is_some() {
             return None;
         }
 
         match self.rows_behind(row, claimable) {
-            None => Some(
-                "it may still be blocked by earlier messages in its stream (not checked)"
-                    .to_owned(),
-            ),
+            None => Some(Warning::new(
+                "It may still be blocked by earlier messages in its stream, which were not \
+                 checked.",
+                "They may still be blocked by earlier messages in their streams, which were not \
+                 checked.",
+            )),
             Some(BlockingImpact {
                 earlier_blocker_count: 0,
                 ..
@@ -187,9 +193,12 @@ impl StreamQueues {
             Some(BlockingImpact {
                 earlier_blocker_count: blockers,
                 ..
-            }) => Some(format!(
-                "it is still blocked by {} ahead of it in its stream",
-                format_message_count(blockers)
+            }) => Some(Warning::new(
+                format!(
+                    "It is still blocked by {} ahead of it in its stream.",
+                    format_message_count(blockers)
+                ),
+                "They are still blocked by messages ahead of them in their streams.",
             )),
         }
     }

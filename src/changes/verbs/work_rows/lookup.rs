@@ -8,7 +8,8 @@ use super::followers::StreamQueues;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::changes::Locks;
-use crate::domain::change::{ChangeAction, ItemTarget, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemTarget, PlannedItem};
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::other_id::{OtherId, not_found_message};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -108,9 +109,9 @@ pub(super) async fn find(
             Some(OtherId::Message { tables }) => {
                 let tables: Vec<&str> = tables.iter().map(|table| table.name()).collect();
                 let reason = describe_unknown_id(id, table, dead_letters, action);
-                format!("{reason}: it is in the {}", tables.join(" and the "))
+                format!("{reason} It is in the {}.", tables.join(" and the "))
             }
-            Some(other) => format!("no work row has this id: {}", other.explain(id, "")),
+            Some(other) => other.explain(id, ""),
         };
         planned.push(PlannedItem::not_found(id, message));
     }
@@ -133,41 +134,41 @@ fn describe_unknown_id(
     let unrecovered = letters().find(|letter| letter.recovered_at.is_none());
     let Some(latest) = unrecovered.or_else(|| letters().next()) else {
         if let Some(letter) = matches.and_then(|matches| matches.unreadable.first()) {
-            return format!("the message is dead letter {}", letter.describe());
+            return format!("The message is dead letter {}.", letter.describe());
         }
         return match table {
-            Some(table) => format!("no row in the {table} table has this id"),
+            Some(table) => format!("No row in the {table} table has this id."),
             None => not_found_message(id),
         };
     };
 
     let dead_letter_id = latest.dead_letter_id;
     let subject = if dead_letter_id == id {
-        "this is a dead letter".to_owned()
+        "This is a dead letter".to_owned()
     } else {
-        format!("the message is dead letter {dead_letter_id}")
+        format!("The message is dead letter {dead_letter_id}")
     };
     if latest.recovered_at.is_some() {
-        return format!("{subject}, which has already been recovered and has no work row left");
+        return format!("{subject}, which has already been recovered and has no work row left.");
     }
 
     let replay = command!("replay {dead_letter_id}");
     match action {
         ChangeAction::Promote => {
             format!(
-                "{subject} already; see {}",
+                "{subject} already. See {}.",
                 command!("dlq show {dead_letter_id}")
             )
         }
         ChangeAction::Park => {
             let hold = command!("dlq hold {dead_letter_id}");
-            format!("{subject}; use {hold} to hold it")
+            format!("{subject}. Use {hold} to hold it.")
         }
         ChangeAction::Unpark => {
             let unhold = command!("dlq unhold {dead_letter_id}");
-            format!("{subject}; use {unhold} or {replay} to let it run")
+            format!("{subject}. Use {unhold} or {replay} to let it run.")
         }
-        _ => format!("{subject}; use {replay} to replay it"),
+        _ => format!("{subject}. Use {replay} to replay it."),
     }
 }
 
@@ -183,7 +184,7 @@ fn plan_row(
     };
     if !rows.is_empty() {
         let tables = tables.join(" and ");
-        let message = format!("the id is in {tables}; choose one with --table");
+        let message = format!("The id is in {tables}. Choose one with --table.");
         return PlannedItem::ambiguous(id, message);
     }
 
@@ -205,13 +206,13 @@ fn plan_row(
     let mut warnings = Vec::new();
     if row.was_refused() {
         let message = format!(
-            "its stream refused the event, so it never ran and is now a dead letter; see {}",
+            "Its stream refused the event, so it never ran and is now a dead letter. See {}.",
             command!("dlq show {id}")
         );
-        objections.push(Objection::new("processed", message));
+        objections.push(Objection::new(ObjectionCode::Processed, message));
     } else if row.processed_at.is_some() {
         objections.push(Objection::new(
-            "processed",
+            ObjectionCode::Processed,
             "the row has already been processed",
         ));
     }
@@ -224,9 +225,10 @@ fn plan_row(
         && live_instances.contains(&holder)
     {
         let message = format!("live instance {holder} is working on it");
-        objections.push(Objection::unless("--steal", "leased", message));
-        warnings.push(format!(
-            "instance {holder} may overwrite this change when it reports its result"
+        objections.push(Objection::unless("--steal", ObjectionCode::Leased, message));
+        warnings.push(Warning::new(
+            format!("Instance {holder} may overwrite this change when it reports its result."),
+            "Their instances may overwrite this change when they report their results.",
         ));
     }
 

@@ -22,7 +22,9 @@ use self::rule::PlannedRow;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::changes::verbs::guards::rerun;
-use crate::domain::change::{Objection, PlannedItem};
+use crate::domain::change::PlannedItem;
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::replay::warnings::streamless_warning;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -108,9 +110,12 @@ async fn warn_about_parked(
             && let Some(park) = parks.iter().find(|park| park.is_in_effect(row))
         {
             let parked_ago = park.started_at.ago(now);
-            item.warnings.push(format!(
-                "it was parked {parked_ago} by {} (\"{}\")",
-                park.actor, park.reason
+            item.warnings.push(Warning::new(
+                format!(
+                    "It was parked {parked_ago} by {} (\"{}\").",
+                    park.actor, park.reason
+                ),
+                format!("They were parked by {} (\"{}\").", park.actor, park.reason),
             ));
         }
     }
@@ -131,13 +136,13 @@ async fn check_parked(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<PlannedRow
 pub fn object_if_at_most_once(row: &WorkRow) -> Option<Objection> {
     let schedule = row.at_most_once_schedule.as_ref()?;
     let message = format!(
-        "it belongs to schedule {schedule} and must run at most once; it may already have run and \
-         would run again"
+        "It belongs to schedule {schedule}, and must run at most once. It may already have run, \
+         and would run again."
     );
 
     Some(Objection::unless(
         BREAK_AT_MOST_ONCE,
-        "at-most-once",
+        ObjectionCode::AtMostOnce,
         message,
     ))
 }
@@ -147,16 +152,19 @@ pub fn object_if_at_most_once(row: &WorkRow) -> Option<Objection> {
 /// Claims never take such a row, and its schedule belongs to the coalesce worker (facts §1.1).
 pub fn object_if_coalescing(row: &WorkRow) -> Option<Objection> {
     let note = coalescing_note(row)?;
-    let message =
-        format!("{note}; it is never claimed, and the grouping worker controls its schedule");
-    Some(Objection::new("coalescing", message))
+    let message = format!(
+        "{} It is never claimed, and the grouping worker controls its schedule.",
+        note.about_one
+    );
+    Some(Objection::new(ObjectionCode::Coalescing, message))
 }
 
 /// Describes the group in which the row waits to be coalesced, if any.
-pub fn coalescing_note(row: &WorkRow) -> Option<String> {
+pub fn coalescing_note(row: &WorkRow) -> Option<Warning> {
     let group = row.coalesce_group.as_ref()?;
-    Some(format!(
-        "it is waiting to be grouped with other messages (group {group})"
+    Some(Warning::new(
+        format!("It is waiting to be grouped with other messages (group {group})."),
+        "They are waiting to be grouped with other messages.",
     ))
 }
 
@@ -169,10 +177,10 @@ pub fn object_if_state_missing(row: &WorkRow, table: Option<WorkTable>) -> Optio
 
     let retry = suggest_command("retry", row.message_id, table);
     let message = format!(
-        "it can't be claimed because its wh_inbox_state row is missing; run {retry} to create the \
-         row"
+        "It can't be claimed, because its wh_inbox_state row is missing. Run {retry} to create the \
+         row."
     );
-    Some(Objection::new("state-missing", message))
+    Some(Objection::new(ObjectionCode::StateMissing, message))
 }
 
 /// Formats a command to suggest in a sentence. `table` is the value of `--table`.
@@ -214,21 +222,19 @@ pub fn append_woken(effect: &Sentences, woken: Option<&WokenInstances>) -> Sente
 }
 
 /// Warns if a row may not be claimed although it is due and nothing blocks it (facts §4).
-pub fn claim_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<String> {
+pub fn claim_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<Warning> {
     match row.table {
-        WorkTable::Inbox if row.stream_id.is_none() && capabilities.has_split_inbox() => Some(
-            "it has no stream, so it won't be claimed while another instance owns any stream, and \
-             will be deleted if it stays unclaimed"
-                .to_owned(),
-        ),
+        WorkTable::Inbox if row.stream_id.is_none() && capabilities.has_split_inbox() => {
+            Some(streamless_warning())
+        }
         WorkTable::Perspective
             if row.partition_number.is_none()
                 && capabilities.has_column("wh_perspective_events", "partition_number") =>
         {
-            Some(
-                "it has no partition, so only an instance that owns its stream can claim it"
-                    .to_owned(),
-            )
+            Some(Warning::new(
+                "It has no partition, so only an instance that owns its stream can claim it.",
+                "They have no partition, so only instances that own their streams can claim them.",
+            ))
         }
         _ => None,
     }

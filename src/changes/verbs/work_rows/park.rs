@@ -9,8 +9,9 @@ use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, attempt_limit};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::flags::time::FutureTime;
@@ -117,8 +118,10 @@ impl WorkRowRule for ParkRule {
             };
 
             if row.is_parked() && until == Instant::Infinity {
-                item.objections
-                    .push(Objection::new("parked", "it is already parked"));
+                item.objections.push(Objection::new(
+                    ObjectionCode::Parked,
+                    "it is already parked",
+                ));
             }
 
             // Parking until a time can make a row run sooner: it may be scheduled for later, or be
@@ -138,11 +141,13 @@ impl WorkRowRule for ParkRule {
             if let Some(warning) = attempt_limit::parked_past_limit_warning(row, tx.capabilities())
             {
                 let promote = work_rows::suggest_command("promote", row.message_id, batch.table);
-                let message =
-                    format!("{warning}; use {promote} to hold it as a dead letter instead");
+                let message = format!(
+                    "{} Use {promote} to hold it as a dead letter instead.",
+                    warning.about_one
+                );
                 item.objections.push(Objection::unless(
                     attempt_limit::RESET_ATTEMPTS,
-                    "past-cap",
+                    ObjectionCode::PastCap,
                     message,
                 ));
             } else if until != Instant::Infinity

@@ -15,9 +15,10 @@ use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVer
 use crate::changes::verbs::work_rows::{followers, tails};
 use crate::changes::{self, done};
 use crate::domain::backoff::{self, DEFAULT_MAX_ATTEMPTS, ScheduledWait};
-use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::failure_reason::FailureReason;
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::Disposition;
 use crate::domain::tables::{SourceTable, WorkTable};
@@ -144,36 +145,39 @@ impl PromoteRule {
         if row.is_state_missing {
             let retry = work_rows::suggest_command("retry", row.message_id, batch.table);
             let message = format!(
-                "its wh_inbox_state row is missing, so the service's function would destroy the \
-                 message; run {retry} first to create the row"
+                "Its wh_inbox_state row is missing, so the service's function would destroy the \
+                 message. Run {retry} first to create the row."
             );
             item.objections
-                .push(Objection::new("state-missing", message));
+                .push(Objection::new(ObjectionCode::StateMissing, message));
         }
 
-        if item
-            .objections
-            .iter()
-            .any(|objection| objection.code == "leased")
-        {
-            item.warnings.push(
-                "an instance may still process it, so a replay could run it twice".to_owned(),
-            );
+        if item.has_objection(ObjectionCode::Leased) {
+            item.warnings.push(Warning::new(
+                "An instance may still process it, so a replay could run it twice.",
+                "Instances may still process them, so a replay could run them twice.",
+            ));
         }
 
         if left_to_service {
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
             if row.stream_id.is_some() {
-                item.warnings.push(UNORDERED_WARNING.to_owned());
+                item.warnings.push(Warning::new(
+                    "The service may requeue it out of order with the other messages of its \
+                     stream.",
+                    "The service may requeue them out of order with the other messages of their \
+                     streams.",
+                ));
             }
         }
 
         if left_to_service && recovery.follows_message {
             if row.scheduled_for == Some(Instant::Infinity) {
-                item.warnings.push(
-                    "it is parked and will stay parked when the service requeues it".to_owned(),
-                );
+                item.warnings.push(Warning::new(
+                    "It is parked, and will stay parked when the service requeues it.",
+                    "They are parked, and will stay parked when the service requeues them.",
+                ));
             }
         } else {
             item.warnings.extend(lost_delay_warning(row, batch.now));
@@ -255,22 +259,23 @@ async fn unknown_generation_error(tx: &mut ReadTx<'_>) -> Result<Error> {
     .hint(hint))
 }
 
-const UNORDERED_WARNING: &str =
-    "the service may requeue it out of order with the other messages of its stream";
-const OVERTAKEN_WARNING: &str =
-    "it will run out of order if it is replayed after the messages behind it have run";
-
 /// Warns about the earlier dead letters from which the service may requeue the message.
 fn earlier_dead_letter_warnings(
     row: &WorkRow,
     earlier: &LetterMatches,
     recovery: RecoveryRules,
-) -> Vec<String> {
+) -> Vec<Warning> {
+    let about_many =
+        "The service may requeue them from their earlier dead letters, unless you also hold those.";
+
     let mut warnings = Vec::new();
     for letter in &earlier.unreadable {
-        warnings.push(format!(
-            "can't tell whether the service will requeue it from its earlier dead letter {}",
-            letter.describe()
+        warnings.push(Warning::new(
+            format!(
+                "The service may requeue it from its earlier dead letter {}.",
+                letter.describe()
+            ),
+            about_many,
         ));
     }
 
@@ -282,10 +287,13 @@ fn earlier_dead_letter_warnings(
         if may_be_requeued {
             let id = letter.dead_letter_id;
             let certainty = letter.next_recovery(recovery).will_or_may();
-            warnings.push(format!(
-                "the service {certainty} requeue it from its earlier dead letter {id}, unless \
-                 you also hold that one with {}",
-                command!("dlq hold {id}")
+            warnings.push(Warning::new(
+                format!(
+                    "The service {certainty} requeue it from its earlier dead letter {id}, unless \
+                     you also hold that one with {}.",
+                    command!("dlq hold {id}")
+                ),
+                about_many,
             ));
         }
     }
@@ -295,22 +303,26 @@ fn earlier_dead_letter_warnings(
 /// Warns if the row is delayed in a way that a replay would not restore.
 ///
 /// A back-off does not count, because it is short and meant to end.
-fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
+fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<Warning> {
     let is_planned =
         backoff::explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now)
             == ScheduledWait::Planned;
     let delay = match row.scheduled_for {
-        _ if row.coalesce_group.is_some() => work_rows::coalescing_note(row)?,
-        Some(Instant::Infinity) => "it is parked".to_owned(),
-        Some(time) if is_planned => format!("it is scheduled for {}", time.rfc3339()),
+        _ if row.coalesce_group.is_some() => "It is waiting to be grouped".to_owned(),
+        Some(Instant::Infinity) => "It is parked".to_owned(),
+        Some(time) if is_planned => format!("It is scheduled for {}", time.rfc3339()),
         _ => return None,
     };
 
     Some(match row.at_most_once_schedule {
-        Some(_) => {
-            format!("{delay} and must run at most once, so a replay needs `--break-at-most-once`")
-        }
-        None => format!("{delay} now, but after a replay it could run immediately"),
+        Some(_) => Warning::new(
+            format!("{delay}, and must run at most once. A replay needs `--break-at-most-once`."),
+            "They must run at most once, so a replay needs `--break-at-most-once`.",
+        ),
+        None => Warning::new(
+            format!("{delay} now, but after a replay it could run immediately."),
+            "They are parked or delayed now, but after a replay they could run immediately.",
+        ),
     })
 }
 
@@ -409,8 +421,10 @@ impl WorkRowRule for PromoteRule {
 
             self.check_row(item, recovery);
             if let Some(reason) = unreplayable {
-                item.warnings.push(format!(
-                    "it can't be replayed after it is promoted: {reason}"
+                item.warnings.push(Warning::new(
+                    format!("It can't be replayed after it is promoted, because {reason}."),
+                    "They can't be replayed after they are promoted, because their streams or \
+                     events are missing.",
                 ));
             }
         }
@@ -439,15 +453,8 @@ impl WorkRowRule for PromoteRule {
             .collect();
 
         for item in planned {
-            let Some(facts @ PlannedRow { row, batch, .. }) = &item.facts else {
-                continue;
-            };
-            item.effect = self.describe_effect(facts, &removed);
-            if self.options.fate != PromotedFate::GiveUp
-                && row.table != WorkTable::Perspective
-                && batch.queues.unblocks_any(row, &removed)
-            {
-                item.warnings.push(OVERTAKEN_WARNING.to_owned());
+            if let Some(facts) = &item.facts {
+                item.effect = self.describe_effect(facts, &removed);
             }
         }
     }
@@ -561,11 +568,8 @@ impl PromoteRule {
                 .refused
                 .get(&row.message_id)
                 .map_or("", String::as_str);
-            return ItemOutcome {
-                result: ItemResult::Failed,
-                code: Some("not-moved".to_owned()),
-                ..done(item, reason, Value::Null)
-            };
+            return done(item, reason, Value::Null)
+                .unchanged(ItemResult::Failed, ObjectionCode::NotMoved);
         };
         let state = states.get(&dead_letter_id).map(|written| &written.state);
         let shown_id = show_id.then_some(dead_letter_id);

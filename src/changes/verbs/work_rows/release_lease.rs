@@ -12,8 +12,9 @@ use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVer
 use crate::changes::verbs::work_rows::{self, attempt_limit, followers};
 use crate::changes::{done, moved};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
@@ -62,14 +63,11 @@ impl WorkRowRule for ReleaseLeaseRule {
                 item.objections
                     .extend(work_rows::object_if_state_missing(row, batch.table));
                 item.objections
-                    .push(Objection::new("no-lease", "it is not leased"));
+                    .push(Objection::new(ObjectionCode::NoLease, "it is not leased"));
                 continue;
             };
 
-            let is_holder_alive = item
-                .objections
-                .iter()
-                .any(|objection| objection.code == "leased");
+            let is_holder_alive = item.has_objection(ObjectionCode::Leased);
             let lease_state = match row.lease_expiry {
                 _ if is_holder_alive => "The instance is still running.".to_owned(),
                 Some(expiry) if expiry < now => {
@@ -88,8 +86,11 @@ impl WorkRowRule for ReleaseLeaseRule {
             let future_schedule = row.scheduled_for.filter(|time| *time > now);
             if let Some(time) = future_schedule {
                 item.warnings.push(match time {
-                    Instant::Infinity => "it stays parked".to_owned(),
-                    time => format!("it is still scheduled for {}", time.rfc3339()),
+                    Instant::Infinity => Warning::new("It stays parked.", "They stay parked."),
+                    time => Warning::new(
+                        format!("It is still scheduled for {}.", time.rfc3339()),
+                        "They are still scheduled for later.",
+                    ),
                 });
             }
 

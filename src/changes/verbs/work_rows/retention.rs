@@ -9,7 +9,8 @@ use uuid::Uuid;
 use super::rule::{PlannedRow, RowBatch};
 use super::{rows, suggest_command};
 use crate::base::instant::Instant;
-use crate::domain::change::{Objection, PlannedItem};
+use crate::domain::change::PlannedItem;
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -95,9 +96,12 @@ pub fn check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
     let RowBatch { now, table, .. } = *facts.batch;
 
     match deletion_warning(&facts.row, facts.new_schedule, retention, now, table) {
-        Some(message) if !facts.will_be_due() => {
-            item.objections
-                .push(Objection::unless(ACCEPT_DELETION, "deletion", message));
+        Some(warning) if !facts.will_be_due() => {
+            item.objections.push(Objection::unless(
+                ACCEPT_DELETION,
+                ObjectionCode::Deletion,
+                warning.about_one,
+            ));
         }
         warning => item.warnings.extend(warning),
     }
@@ -110,7 +114,7 @@ pub fn deletion_warning(
     retention: Duration,
     now: Instant,
     table: Option<WorkTable>,
-) -> Option<String> {
+) -> Option<Warning> {
     let deleted_at = row.created_at.saturating_add(retention);
     let due_at = due_at.map_or(now, |due_at| due_at.max(now));
     if row.table != WorkTable::Inbox || due_at <= deleted_at.saturating_sub(CLAIM_MARGIN) {
@@ -120,18 +124,28 @@ pub fn deletion_warning(
     let deleted_at_text = deleted_at.rfc3339();
     Some(if due_at > now {
         let promote = suggest_command("promote", row.message_id, table);
-        format!(
-            "the service will delete this inbox row after {deleted_at_text}, even if it is \
-             unprocessed; use {promote} to keep it permanently"
+        Warning::new(
+            format!(
+                "The service will delete this inbox row after {deleted_at_text}, even if it is \
+                 unprocessed. Use {promote} to keep it permanently."
+            ),
+            "The service will delete them before they are due. Promote them to keep them \
+             permanently.",
         )
     } else if deleted_at > now {
-        format!(
-            "the service will delete this inbox row after {deleted_at_text} unless an instance \
-             claims it first"
+        Warning::new(
+            format!(
+                "The service will delete this inbox row after {deleted_at_text} unless an instance \
+                 claims it first."
+            ),
+            "The service will delete them within a day unless an instance claims them first.",
         )
     } else {
-        "it is past the service's retention period, so the next maintenance run will delete it \
-         unless an instance claims it first"
-            .to_owned()
+        Warning::new(
+            "It is past the service's retention period, so the next maintenance run will delete it \
+             unless an instance claims it first.",
+            "They are past the service's retention period, so the next maintenance run will delete \
+             them unless an instance claims them first.",
+        )
     })
 }

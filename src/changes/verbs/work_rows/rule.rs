@@ -1,15 +1,13 @@
 //! Turns the rule of a change to work rows into a [`Verb`].
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use serde_json::{Value, json};
-use uuid::Uuid;
 
 use super::followers::StreamQueues;
 use super::{WorkRowGuardArgs, is_due, lookup};
 use crate::base::instant::Instant;
-use crate::changes::{ItemBatch, ItemSubject, Locks, OnLocked, Verb, done};
+use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -197,18 +195,6 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             .as_ref()
             .map(|facts| self.rule.predict_after(facts));
         done(item, item.effect.clone(), after.unwrap_or_default())
-    }
-
-    async fn fetch_subjects(
-        &self,
-        _tx: &mut ReadTx<'_>,
-        planned: &[PlannedItem<PlannedRow>],
-    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
-        let subject = |item: &PlannedItem<PlannedRow>| {
-            let row = &item.facts.as_ref()?.row;
-            Some((item.requested_id, ItemSubject::from_work_row(row)))
-        };
-        Ok(planned.iter().filter_map(subject).collect())
     }
 
     async fn lock(

@@ -7,7 +7,8 @@ use uuid::Uuid;
 
 use super::lookup;
 use super::rule::PlannedRow;
-use crate::domain::change::{Objection, PlannedItem};
+use crate::domain::change::PlannedItem;
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -87,5 +88,5 @@ pub(super) async fn object_to_followers_of_earlier_chunks(
 
 fn objection(follower: Uuid) -> Objection {
     let message = format!("its follower {follower} can't be promoted, and would run without it");
-    Objection::new("follower-stays", message)
+    Objection::new(ObjectionCode::FollowerStays, message)
 }

@@ -13,8 +13,9 @@ use crate::changes::verbs::work_rows::reschedule::{reschedule, rescheduled_value
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, followers};
-use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
@@ -139,12 +140,12 @@ impl WorkRowRule for UnparkRule {
                 Some(restored) => item.effect.clone_from(&restored.effect),
                 None if row.coalesce_group.is_some() => {
                     item.objections
-                        .push(Objection::new("not-parked", "it is not parked"));
+                        .push(Objection::new(ObjectionCode::NotParked, "it is not parked"));
                 }
                 None => item.objections.push(Objection::new(
-                    "not-parked",
+                    ObjectionCode::NotParked,
                     format!(
-                        "it is not parked; if it is waiting for a retry, use {} to run it now",
+                        "It is not parked. If it is waiting for a retry, use {} to run it now.",
                         work_rows::suggest_command("retry", row.message_id, batch.table)
                     ),
                 )),

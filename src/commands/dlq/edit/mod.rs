@@ -72,7 +72,7 @@ impl DlqEditArgs {
         if let Some(draft) = &mut draft {
             draft.keep &= match &result {
                 Ok(conclusion) => conclusion.operation_id.is_none(),
-                Err(error) => !terminal::is_declined(error),
+                Err(error) => !error.is_answered_no(),
             };
 
             if draft.keep {

@@ -7,9 +7,10 @@ use uuid::Uuid;
 
 use super::ErrorLine;
 use crate::base::ids::IdSpace;
-use crate::changes::verbs::replay::{ReplayOutlook, predict_replays};
+use crate::changes::verbs::replay::{ReplayOutlook, harmless_flag, predict_replays};
 use crate::domain::dead_letter_state::DeadLetterTotals;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::objection::SuggestedFlags;
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{InService, NextStep};
@@ -115,10 +116,15 @@ impl<'a> GroupAdvisor<'a> {
         let is_sample = member_count.unsigned_abs() > MAX_NEWEST_IDS as u64;
 
         let count: i64 = groups().map(count_transient).sum();
-        let is_safe =
-            |outlook: &&ReplayOutlook| outlook.is_replayable_in_bulk && !outlook.is_redundant;
-        let safe: Vec<&ReplayOutlook> = outlooks.values().filter(is_safe).collect();
-        if safe.is_empty() && !is_sample {
+        let will_prompt = context.console.is_interactive();
+        let harmless = harmless_flag(will_prompt);
+        let safe: Vec<(&ReplayOutlook, &SuggestedFlags)> = outlooks
+            .values()
+            .filter_map(|outlook| Some((outlook, outlook.flags_in_bulk.as_ref()?)))
+            .filter(|(outlook, flags)| !outlook.is_redundant && flags.is_at_most(harmless))
+            .collect();
+
+        if !is_sample && safe.iter().all(|(outlook, _)| outlook.follows_dead_letter) {
             let purpose = "see why the transient ones would be skipped".to_owned();
             let needs_decision = groups().any(|group| group.needs_decision > 0);
             return needs_decision.then(|| (command!("replay {selection} --dry-run"), purpose));
@@ -129,7 +135,9 @@ impl<'a> GroupAdvisor<'a> {
             _ if self.is_count_exact => format!("replay the {count} transient ones"),
             _ => "replay the transient ones".to_owned(),
         };
-        Some((command!("replay {selection}"), purpose))
+        let flags = safe.iter().flat_map(|(_, flags)| flags.iter());
+        let flags: SuggestedFlags = flags.filter(|_| !will_prompt).collect();
+        Some((command!("replay {selection}{}", flags.as_suffix()), purpose))
     }
 
     /// Returns `None` if a replay can't be predicted, because then it probably can't be made.

@@ -1,5 +1,6 @@
 //! `whizbang dlq show`: shows dead letters in full, with the other failures of the same messages.
 
+mod advice;
 mod screen;
 mod suggestions;
 

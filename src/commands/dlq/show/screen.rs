@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::advice::ReplayAdvice;
 use super::{DeadLetterDetails, ShownDeadLetter};
 use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
@@ -12,7 +13,7 @@ use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::envelope;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step};
-use crate::domain::signature::signature;
+use crate::domain::signature::{ErrorGroupKey, signature};
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
 use crate::reporting::columns::{ERROR, dead_letter_state_cell, queue_name};
 use crate::reporting::error_cells::error_cell;
@@ -89,8 +90,20 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
         counted(letter.attempts, "attempt", "attempts")
     ));
 
-    let tone = (details.state == DeadLetterState::NeedsDecision).then_some(Tone::Warning);
-    screen.line(Text::from(describe_state(details, layout)).toned(tone));
+    let is_left_to_operator = !details.is_back_in_queue()
+        && matches!(
+            details.state,
+            DeadLetterState::NeedsDecision | DeadLetterState::OnHold
+        );
+    let advice = is_left_to_operator.then(|| ReplayAdvice::new(details));
+    let state = describe_state(details, layout);
+    match &advice {
+        Some(advice) if details.state == DeadLetterState::NeedsDecision => {
+            screen.line(Text::from(advice.sentence.as_str()).toned(Tone::Warning))
+        }
+        Some(advice) => screen.line(state).line(advice.sentence.as_str()),
+        None => screen.line(state),
+    };
 
     let damage = if details.was_damaged_by_retry {
         Some(WAS_DAMAGED)
@@ -107,7 +120,7 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
     screen.gap().indented(|body| {
         body.append(error_excerpt::draw_with_stack(error, stack))
             .gap()
-            .entries(facts(details, service));
+            .entries(facts(details, advice, service, layout));
     });
     screen
 }
@@ -126,6 +139,15 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
         }
         DeadLetterState::NeedsDecision => {
             format!("It needs a decision. {}", explain_decision(details, layout))
+        }
+        DeadLetterState::WillBeRetried(_)
+            if details
+                .replay
+                .as_ref()
+                .is_some_and(|replay| replay.has_probably_run) =>
+        {
+            "It has probably run, but the service will retry it. Give it up to prevent that."
+                .to_owned()
         }
         DeadLetterState::WillBeRetried(Some(Instant::Infinity)) => {
             "It has retries left, but the service has not scheduled one.".to_owned()
@@ -223,7 +245,12 @@ fn format_scan_time(at: Option<Instant>, layout: &Layout) -> String {
 }
 
 /// The labelled values, beginning with those that matter for a decision.
-fn facts(details: &DeadLetterDetails, service: Option<&str>) -> Vec<Entry> {
+fn facts(
+    details: &DeadLetterDetails,
+    advice: Option<ReplayAdvice>,
+    service: Option<&str>,
+    layout: &Layout,
+) -> Vec<Entry> {
     let letter = details.letter();
     let incarnation = &details.incarnation;
     let is_settled = match details.state {
@@ -232,12 +259,11 @@ fn facts(details: &DeadLetterDetails, service: Option<&str>) -> Vec<Entry> {
         _ => false,
     };
 
-    let cause = details.cause.filter(|_| !is_settled).map(describe_cause);
-    let replay = match &details.replay {
-        _ if is_settled => None,
-        Some(replay) => Some(Text::from(replay.describe())),
-        None => Some(Text::muted("Can't tell what a replay would do.")),
-    };
+    let cause = details.cause.filter(|_| !is_settled).map(ErrorCause::label);
+    let status = (advice.is_some() && details.state == DeadLetterState::NeedsDecision)
+        .then(|| describe_state(details, layout));
+    let obstacle = advice.and_then(|advice| advice.obstacle);
+
     let delivery = incarnation.at_most_once_schedule.as_ref().map(|schedule| {
         Text::data(format!("must run at most once (schedule {schedule})")).toned(Tone::Warning)
     });
@@ -252,12 +278,14 @@ fn facts(details: &DeadLetterDetails, service: Option<&str>) -> Vec<Entry> {
         None => queue,
     };
     let copies = details.describe_copies().map(|copies| copies.join(", "));
-    let group = letter.error_text.as_deref().and_then(signature);
+    let signature = letter.error_text.as_deref().and_then(signature);
+    let group = signature.map(|_| layout.ids.group(ErrorGroupKey(signature)));
 
     let values = [
         ("Cause", cause.map(Text::from)),
         ("Delivery", delivery),
-        ("Replay", replay),
+        ("Obstacle", obstacle.map(Text::from)),
+        ("Status", status.map(Text::from)),
         ("Campaign", campaign.map(Text::from)),
         ("Also in", copies.map(Text::data)),
         ("Service", service.map(Text::data)),
@@ -294,17 +322,6 @@ fn describe_campaign(cohort: &HeldCohort, is_probe: bool) -> String {
     } else {
         cohort.describe()
     }
-}
-
-fn describe_cause(cause: ErrorCause) -> String {
-    let consequence = match cause {
-        ErrorCause::Transient => "so a replay may succeed",
-        ErrorCause::Rejected => "so a replay would fail again",
-        ErrorCause::NeedsAFix => "or a replay would fail again",
-        ErrorCause::CheckFirst => "because it may have taken effect",
-        ErrorCause::Unknown => "so read the error before a replay",
-    };
-    format!("{}, {consequence}", cause.label())
 }
 
 /// Draws the body if it was requested. `--raw` shows all that is stored, and `--payload` only the

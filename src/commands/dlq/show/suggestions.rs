@@ -4,8 +4,8 @@ use super::DeadLetterDetails;
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
-use crate::domain::rerun::ALLOW_UNKNOWN_ORDER;
-use crate::invocation::suggest::command;
+use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
+use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::NextStep;
 use crate::store::service::dead_letters::successors::SuccessorFate;
 
@@ -19,28 +19,30 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
     {
         steps.push((command!("dlq show {successor}"), "look at the newer one"));
     }
+    let needs_decision = details.state == DeadLetterState::NeedsDecision;
+    if needs_decision && details.cause == Some(ErrorCause::NeedsAFix) {
+        steps.push((
+            command!("message report {id}"),
+            "write it up for the developers",
+        ));
+        steps.push((command!("dlq hold {id}"), "hold it until the fix"));
+    }
     if details.payload.is_none() {
         steps.push((command!("dlq show {id} --payload"), "see its contents"));
     }
 
-    let is_replayable = details.replay.as_ref().is_some_and(|replay| {
-        replay.is_replayable
-            || (can_prompt && replay.flags.as_deref() == Some(&[ALLOW_UNKNOWN_ORDER]))
-    });
-    if is_replayable {
-        let replay = command!("replay {id}");
-        match details.cause {
-            Some(ErrorCause::Transient) => steps.insert(0, (replay, "run it again")),
-            Some(ErrorCause::NeedsAFix) => steps.push((replay, "run it again after a fix")),
-            Some(ErrorCause::CheckFirst) => {
-                steps.push((replay, "run it again if it had no effect"))
-            }
-            Some(ErrorCause::Unknown) | None => steps.push((replay, "run it again")),
-            Some(ErrorCause::Rejected) => {}
+    match (details.cause, replay_step(details, can_prompt)) {
+        (_, None) | (Some(ErrorCause::Rejected), _) => {}
+        (Some(ErrorCause::Transient), Some(step)) => steps.insert(0, step),
+        (Some(ErrorCause::NeedsAFix), Some((replay, _))) => {
+            steps.push((replay, "run it again after a fix"))
         }
+        (Some(ErrorCause::CheckFirst), Some((replay, _))) => {
+            steps.push((replay, "run it again if it had no effect"))
+        }
+        (Some(ErrorCause::Unknown) | None, Some(step)) => steps.push(step),
     }
 
-    let needs_decision = details.state == DeadLetterState::NeedsDecision;
     let replay = details.replay.as_ref();
     let may_run_again = !details.state.is_closed() && details.state != DeadLetterState::OnHold;
     let has_probably_run = may_run_again && replay.is_some_and(|replay| replay.has_probably_run);
@@ -53,7 +55,12 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
     } else if details.next == NextRecovery::Interrupted {
         let retry = command!("dlq retry-by-service {id}");
         steps.push((retry, "let the service try again"));
-    } else if needs_decision && details.cause != Some(ErrorCause::Transient) {
+    } else if needs_decision
+        && !matches!(
+            details.cause,
+            Some(ErrorCause::Transient | ErrorCause::NeedsAFix)
+        )
+    {
         steps.push((command!("dlq hold {id}"), "put it on hold"));
     }
 
@@ -65,4 +72,35 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         .into_iter()
         .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose))
         .collect()
+}
+
+/// The replay that needs no risky override, if there is one.
+fn replay_step(
+    details: &DeadLetterDetails,
+    can_prompt: bool,
+) -> Option<(SuggestedCommand, &'static str)> {
+    let letter = details.letter();
+    let replay = details.replay.as_ref()?;
+    let flags = replay.flags_in_bulk.as_ref()?;
+    let is_transient = details.cause == Some(ErrorCause::Transient);
+
+    let flags = match flags {
+        _ if flags.is_empty() || (can_prompt && flags.is_at_most(ALLOW_UNKNOWN_ORDER)) => {
+            String::new()
+        }
+        _ if is_transient && flags.is_at_most(MAX_INCARNATIONS) => flags.as_suffix(),
+        _ => return None,
+    };
+    if !replay.follows_dead_letter {
+        return Some((
+            command!("replay {}{flags}", letter.dead_letter_id),
+            "run it again",
+        ));
+    }
+
+    let stream = letter.stream().filter(|_| is_transient)?;
+    Some((
+        command!("replay --stream {stream}{flags}"),
+        "replay its whole stream",
+    ))
 }

@@ -89,6 +89,10 @@ impl OperationTerms {
             }
             ("ids", ids) => self.add("IDs", format_value(ids)),
             ("found_unasked", _) => self.add("Except", "dead letters on hold"),
+            ("includes_outage", _) => self.add(
+                "Includes",
+                "transient failures that the service has retried",
+            ),
             ("finished", _) => self.add("Only", "dead letters that were requeued or given up"),
             ("preview", Value::String(text)) if text.is_empty() => {}
             ("preview", text) => self.add("Preview", format_value(text)),

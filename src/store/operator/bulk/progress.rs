@@ -7,7 +7,6 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::change::{ChangeAction, ItemTally};
-use crate::domain::group_example::GroupExample;
 use crate::domain::operation::{ApprovalDecision, OperationState, OperationWait};
 use crate::error::Result;
 use crate::store::operator::operations::OperationTotals;
@@ -113,15 +112,6 @@ pub struct ResultGroup {
     pub message: Option<String>,
     /// Whether all items are known to have that message.
     pub is_shared: bool,
-}
-
-impl ResultGroup {
-    pub fn example(&self) -> Option<GroupExample> {
-        Some(GroupExample {
-            text: self.message.clone()?,
-            is_shared: self.is_shared,
-        })
-    }
 }
 
 /// Counts an operation's items by result.

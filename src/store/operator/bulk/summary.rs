@@ -1,14 +1,17 @@
 //! Counts and summarises the members of an operation, for its preview.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
 use sqlx::FromRow;
+use uuid::Uuid;
 
 use super::MemberList;
 use crate::base::instant::Instant;
-use crate::domain::error_text::headline;
+use crate::domain::change::ItemRow;
 use crate::domain::filter::WorkFilter;
-use crate::domain::signature::{ErrorSignature, signature};
+use crate::domain::signature::{ErrorSignature, SignatureCache};
+use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -23,7 +26,7 @@ queries! {
     // Like `MEMBERS_DEAD_LETTERS`, for work rows. Every row has its error.
     // $18 ids
     MEMBERS_WORK_ROWS = on_work_rows("
-        SELECT p.source_table, p.failure_reason,
+        SELECT p.message_id AS id, p.source_table, p.failure_reason,
                coalesce(p.message_type, p.perspective_name) AS message_type, p.created_at AS at,
                error_start(p.error) AS error_text
         FROM passing AS p
@@ -37,8 +40,6 @@ pub struct MemberSummary {
     pub kinds: MemberKinds,
     /// Counts by error signature.
     pub signatures: BTreeMap<Option<ErrorSignature>, i64>,
-    /// The headline of one error of each signature.
-    pub errors: BTreeMap<ErrorSignature, String>,
 }
 
 /// Member counts by kind.
@@ -85,8 +86,11 @@ impl GroupSpan {
 
 #[derive(FromRow)]
 struct MemberRow {
+    id: Uuid,
     #[sqlx(flatten)]
     kind: MemberKind,
+    #[sqlx(default)]
+    perspective_name: Option<String>,
     at: Option<Instant>,
     #[sqlx(default)]
     hash: Option<i64>,
@@ -98,70 +102,94 @@ struct MemberRow {
 /// How many hashes of error texts each row is compared with.
 const RECENT_ERRORS: usize = 4;
 
-/// Builds a [`MemberSummary`] from rows in the order of their query.
+/// Computes the signatures of rows in the order of their query.
 #[derive(Default)]
-struct MemberSummaryBuilder {
-    summary: MemberSummary,
+struct MemberSignatures {
+    cache: SignatureCache,
     /// The error hashes of the last few rows, with their signatures, latest first.
-    recent_errors: VecDeque<(Option<i64>, Option<ErrorSignature>)>,
+    recent: VecDeque<(Option<i64>, Option<ErrorSignature>)>,
 }
 
-impl MemberSummaryBuilder {
-    fn add(&mut self, row: MemberRow) {
-        let span = GroupSpan {
-            count: 1,
-            oldest_at: row.at,
-            newest_at: row.at,
-        };
-        self.summary.kinds.entry(row.kind).or_default().add(span);
-
+impl MemberSignatures {
+    fn next(&mut self, row: &MemberRow) -> Option<ErrorSignature> {
         let signature = match &row.error_text {
-            Some(text) => self.add_error(text),
-            None => self.recent_signature(row.hash),
+            Some(text) => self.cache.get(Some(text)),
+            None => self
+                .recent
+                .iter()
+                .find(|(hash, _)| hash.is_some() && *hash == row.hash)
+                .and_then(|&(_, signature)| signature),
         };
-        *self.summary.signatures.entry(signature).or_default() += 1;
 
-        self.recent_errors.truncate(RECENT_ERRORS - 1);
-        self.recent_errors.push_front((row.hash, signature));
-    }
-
-    fn add_error(&mut self, text: &str) -> Option<ErrorSignature> {
-        let signature = signature(text)?;
-        self.summary
-            .errors
-            .entry(signature)
-            .or_insert_with(|| headline(text));
-        Some(signature)
-    }
-
-    fn recent_signature(&self, hash: Option<i64>) -> Option<ErrorSignature> {
-        let hash = hash?;
-        self.recent_errors
-            .iter()
-            .find(|(recent, _)| *recent == Some(hash))
-            .and_then(|&(_, signature)| signature)
+        self.recent.truncate(RECENT_ERRORS - 1);
+        self.recent.push_front((row.hash, signature));
+        signature
     }
 }
 
 /// Reads each member once, and counts them.
 pub async fn summarize(tx: &mut ReadTx<'_>, members: &MemberList) -> Result<MemberSummary> {
-    let mut builder = MemberSummaryBuilder::default();
+    let mut summary = MemberSummary::default();
     for claim in &members.claims {
-        let query = match claim.table {
-            Some(table) => {
-                let filter = WorkFilter {
-                    tables: vec![table],
-                    ..WorkFilter::default()
-                };
-                filters::bind_work_filter(MEMBERS_WORK_ROWS, &filter, &AdmittedCases::ANY, tx.now())
-            }
-            None if tx.capabilities().has_dead_letters() => statement(MEMBERS_DEAD_LETTERS),
-            None => continue,
-        };
-
-        let query = query.bind(claim.ids.clone());
-        tx.for_each_row("read the selected items", query, |row| builder.add(row))
-            .await?;
+        for_each_member(tx, claim.table, claim.ids.clone(), |row, signature| {
+            let span = GroupSpan {
+                count: 1,
+                oldest_at: row.at,
+                newest_at: row.at,
+            };
+            summary.kinds.entry(row.kind).or_default().add(span);
+            *summary.signatures.entry(signature).or_default() += 1;
+        })
+        .await?;
     }
-    Ok(builder.summary)
+    Ok(summary)
+}
+
+/// Groups rows by their type and error, the largest group first.
+pub async fn group_alike(tx: &mut ReadTx<'_>, rows: &[ItemRow]) -> Result<Vec<Vec<ItemRow>>> {
+    let mut groups: BTreeMap<_, Vec<ItemRow>> = BTreeMap::new();
+    for (table, ids) in ItemRow::by_table(rows) {
+        for_each_member(tx, table, ids, |row, signature| {
+            let name = row.perspective_name.or(row.kind.message_type);
+            let group = groups.entry((name, signature)).or_default();
+            group.push(ItemRow { table, id: row.id });
+        })
+        .await?;
+    }
+
+    let mut groups = Vec::from_iter(groups.into_values());
+    groups.sort_by_key(|group| Reverse(group.len()));
+    Ok(groups)
+}
+
+/// Reads rows of a work table, or else dead letters.
+async fn for_each_member(
+    tx: &mut ReadTx<'_>,
+    table: Option<WorkTable>,
+    ids: Vec<Uuid>,
+    mut visit: impl FnMut(MemberRow, Option<ErrorSignature>),
+) -> Result<()> {
+    let query = match table {
+        Some(table) => {
+            let filter = WorkFilter {
+                tables: vec![table],
+                ..WorkFilter::default()
+            };
+            filters::bind_work_filter(MEMBERS_WORK_ROWS, &filter, &AdmittedCases::ANY, tx.now())
+        }
+        None if tx.capabilities().has_dead_letters() => statement(MEMBERS_DEAD_LETTERS),
+        None => return Ok(()),
+    };
+
+    let mut signatures = MemberSignatures::default();
+    tx.for_each_row(
+        "read the selected items",
+        query.bind(ids),
+        |row: MemberRow| {
+            let signature = signatures.next(&row);
+            visit(row, signature);
+        },
+    )
+    .await?;
+    Ok(())
 }

@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use super::{MemberKinds, MemberList};
 use crate::base::instant::Instant;
+use crate::base::text::counted;
 use crate::domain::dead_letter::{NextRecovery, RecoveryRules};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
@@ -107,8 +108,9 @@ async fn poison_warning(
     }
 
     let warning = format!(
-        "arrived {POISON_ARRIVALS} or more times, so the service may treat them as poison \
-         (--reset-observations)"
+        "{} {POISON_ARRIVALS} or more times, so the service may treat a replay as poison. Use \
+         `--reset-observations` to avoid that.",
+        counted(count, "message has arrived", "messages have arrived")
     );
     Ok(Some((warning, count)))
 }
@@ -133,8 +135,13 @@ async fn old_instances_warning(tx: &mut ReadTx<'_>) -> Result<Option<(String, i6
     }
 
     let warning = format!(
-        "live instances that record dead letters under a generation older than \
-         {newest_generation}, so a fix is not fully deployed"
+        "{} dead letters under a generation older than {newest_generation}, so a fix may not be \
+         fully deployed.",
+        counted(
+            outdated_instances.len(),
+            "live instance records",
+            "live instances record"
+        )
     );
     Ok(Some((
         warning,

@@ -6,6 +6,7 @@ use sqlx::FromRow;
 
 use super::MigrationStatus;
 use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::objection::Warning;
 use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::store::postgres::read::ReadTx;
@@ -135,13 +136,13 @@ impl StandAlonePlan {
     }
 
     /// Lists the steps that the operator still has to take after an upgrade.
-    fn warnings(&self) -> Vec<String> {
+    fn warnings(&self) -> Vec<Warning> {
         match self.task {
             StandAloneTask::Upgrade(_) => {
-                vec![format!(
-                    "other roles need privileges on the new objects: {}",
+                vec![Warning::general(format!(
+                    "Other roles need privileges on the new objects. Run {} for each.",
                     command!("migrate grants --role NAME")
-                )]
+                ))]
             }
             _ => Vec::new(),
         }

@@ -160,10 +160,10 @@ impl UnreadableLetter {
         }
     }
 
-    /// Describes the dead letter as "ID, which could not be read: REASON".
+    /// Describes the dead letter as "ID, which could not be read (REASON)".
     pub fn describe(&self) -> String {
         format!(
-            "{}, which could not be read: {}",
+            "{}, which could not be read ({})",
             self.dead_letter_id, self.reason
         )
     }

@@ -442,11 +442,21 @@ pub async fn infer_typical_columns(
 }
 
 #[derive(FromRow)]
-struct DeletedDeadLetterRow {
+struct ReplayedLetterRow {
     message_id: Uuid,
+    dead_letter_id: Option<Uuid>,
+    is_deleted: bool,
     source_table: Option<String>,
     generation: Option<String>,
     error_text: Option<String>,
+}
+
+/// How often a message was dead-lettered in the same way.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct IdenticalFailures {
+    pub count: usize,
+    /// Whether an operator has replayed another dead letter of the message.
+    pub was_replayed: bool,
 }
 
 /// Counts, for each of these dead letters, how often its message was dead-lettered with the same
@@ -456,7 +466,7 @@ pub async fn count_identical_failures(
     tx: &mut ReadTx<'_>,
     candidates: &ReplayCandidates,
     ids: &[Uuid],
-) -> Result<BTreeMap<Uuid, usize>> {
+) -> Result<BTreeMap<Uuid, IdenticalFailures>> {
     let mut by_message: BTreeMap<Uuid, Vec<&DeadLetter>> = BTreeMap::new();
     for candidate in &candidates.candidates {
         if candidate.owner != DeadLetterOwner::Foreign {
@@ -467,11 +477,11 @@ pub async fn count_identical_failures(
         }
     }
 
-    let mut deleted_by_message =
-        fetch_deleted_dead_letters(tx, by_message.keys().copied().collect()).await?;
+    let mut replayed_by_message =
+        fetch_replayed_letters(tx, by_message.keys().copied().collect()).await?;
     let to_compare: Vec<Uuid> = by_message
         .iter()
-        .filter(|(message, letters)| letters.len() > 1 || deleted_by_message.contains_key(message))
+        .filter(|(message, letters)| letters.len() > 1 || replayed_by_message.contains_key(message))
         .flat_map(|(_, letters)| dead_letter_ids(letters))
         .collect();
     let signatures = fetch_error_signatures(tx, to_compare).await?;
@@ -479,29 +489,34 @@ pub async fn count_identical_failures(
     let requested: BTreeSet<Uuid> = ids.iter().copied().collect();
     let mut counts = BTreeMap::new();
     for (message, letters) in by_message {
-        let deleted = deleted_by_message.remove(&message).unwrap_or_default();
+        let replayed = replayed_by_message.remove(&message).unwrap_or_default();
         for letter in &letters {
             if requested.contains(&letter.dead_letter_id) {
-                let repeats = count_repeats(letter, &letters, &deleted, &signatures);
-                counts.insert(letter.dead_letter_id, 1 + repeats);
+                let repeats = count_repeats(letter, &letters, &replayed, &signatures);
+                let mut replayed_ids = replayed.iter().map(|row| row.dead_letter_id);
+                let failures = IdenticalFailures {
+                    count: 1 + repeats,
+                    was_replayed: replayed_ids.any(|id| id != Some(letter.dead_letter_id)),
+                };
+                counts.insert(letter.dead_letter_id, failures);
             }
         }
     }
     Ok(counts)
 }
 
-/// Reads the deleted dead letters of these messages from the audit log.
-async fn fetch_deleted_dead_letters(
+/// Reads from the audit log which dead letters of these messages were replayed.
+async fn fetch_replayed_letters(
     tx: &mut ReadTx<'_>,
     messages: Vec<Uuid>,
-) -> Result<BTreeMap<Uuid, Vec<DeletedDeadLetterRow>>> {
-    let mut by_message: BTreeMap<Uuid, Vec<DeletedDeadLetterRow>> = BTreeMap::new();
+) -> Result<BTreeMap<Uuid, Vec<ReplayedLetterRow>>> {
+    let mut by_message: BTreeMap<Uuid, Vec<ReplayedLetterRow>> = BTreeMap::new();
     if !tx.capabilities().has_operator_schema {
         return Ok(by_message);
     }
 
     let query = statement(FORMER_DEATHS).bind(messages).bind(tx.service());
-    let rows: Vec<DeletedDeadLetterRow> = tx
+    let rows: Vec<ReplayedLetterRow> = tx
         .fetch_all("check for earlier dead letters", query)
         .await?;
     for row in rows {
@@ -514,7 +529,7 @@ async fn fetch_deleted_dead_letters(
 fn count_repeats(
     letter: &DeadLetter,
     existing: &[&DeadLetter],
-    deleted: &[DeletedDeadLetterRow],
+    replayed: &[ReplayedLetterRow],
     signatures: &BTreeMap<Uuid, ErrorSignature>,
 ) -> usize {
     // An uninformative error, or a message removed before it failed, does not count as the same
@@ -529,8 +544,9 @@ fn count_repeats(
             && other.generation == letter.generation
             && signatures.get(&other.dead_letter_id) == Some(own_signature)
     });
-    let deleted = deleted.iter().filter(|row| {
-        row.source_table.as_deref() == Some(letter.source_table.as_str())
+    let deleted = replayed.iter().filter(|row| {
+        row.is_deleted
+            && row.source_table.as_deref() == Some(letter.source_table.as_str())
             && row.generation.as_deref() == Some(letter.generation.as_str())
             && row.error_text.as_deref().and_then(signature) == Some(*own_signature)
     });
@@ -541,19 +557,6 @@ fn count_repeats(
 struct LetterErrorRow {
     id: Uuid,
     text: Option<String>,
-}
-
-/// Reads the start of each dead letter's error text, omitting those without one.
-pub async fn fetch_error_texts(
-    tx: &mut ReadTx<'_>,
-    ids: Vec<Uuid>,
-) -> Result<BTreeMap<Uuid, String>> {
-    let query = statement(ERROR_TEXTS).bind(ids);
-    let rows: Vec<LetterErrorRow> = tx.fetch_all("read the errors", query).await?;
-    Ok(rows
-        .into_iter()
-        .filter_map(|row| Some((row.id, row.text?)))
-        .collect())
 }
 
 /// Computes each dead letter's error signature, omitting those with no or an uninformative error.

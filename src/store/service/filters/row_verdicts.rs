@@ -64,6 +64,9 @@ struct PastFailureRow {
     #[sqlx(try_from = "LossyText")]
     error_text: Option<String>,
     attempts: Option<i32>,
+    /// Set for the rows from the audit log.
+    #[sqlx(default)]
+    is_deleted: Option<bool>,
 }
 
 /// The known earlier dead-letterings of messages. They come from dead letters, and from the audit
@@ -119,6 +122,10 @@ pub async fn fetch_past_failures(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Resu
 
     for rows in tx.batch(error_context, [existing, deleted]).await? {
         for row in read::<PastFailureRow>(error_context, &rows)? {
+            if row.is_deleted == Some(false) {
+                continue;
+            }
+
             let failure = PastFailure {
                 table: row.source_table.unwrap_or_default(),
                 dead_letter_id: row.dead_letter_id,

@@ -28,6 +28,10 @@
                    THEN 'given-up-by-operator'
                WHEN 'given-up-by-service' = ANY ($20) AND d.recovery_status = 4 AND d.operator_disposition <> 3
                    THEN 'given-up-by-service'
+               -- domain/replay/holder.rs reads the notes in the same way.
+               WHEN 'on-hold' = ANY ($20) AND d.recovery_status = 2 AND d.operator_disposition = 2 AND coalesce(
+                   substring(d.operator_notes COLLATE "default" FROM '^.*: (hold:|promote:|reserved for operation) '), 'hold:'
+               ) = 'hold:' THEN 'on-hold'
                WHEN 'held-by-operator' = ANY ($20) AND d.recovery_status = 2 AND d.operator_disposition = 2 AND NOT state.reserved
                    THEN 'held-by-operator'
                WHEN 'held-by-service' = ANY ($20) AND d.recovery_status = 2 AND d.operator_disposition = 0 AND NOT state.reserved

@@ -7,6 +7,7 @@ mod other_tables;
 pub mod rerun;
 pub mod search;
 pub mod short_ids;
+pub mod subjects;
 pub mod tenants;
 
 use std::collections::BTreeSet;

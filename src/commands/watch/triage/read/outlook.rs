@@ -25,10 +25,10 @@ use crate::changes::verbs::work_rows::retry::RetryVerb;
 use crate::commands::watch::triage::model::action::{ActionKey, common_table};
 use crate::commands::watch::triage::model::facts::KeyOutlook;
 use crate::commands::watch::triage::model::item::{ListedLetter, ListedSaga, QueuedMessage};
-use crate::domain::change::{ChangeAction, ItemResult};
+use crate::domain::change::ChangeAction;
 use crate::domain::invariant::{RepairPolicy, ViolationRemedy};
+use crate::domain::objection::ObjectionCode;
 use crate::domain::saga::SagaStatus;
-use crate::domain::saga::closed::SAGA_CLOSED;
 use crate::domain::saga::repair::NextRepairStep;
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::FutureTime;
@@ -84,7 +84,8 @@ pub async fn for_dead_letters(
     letters: &[&ListedLetter],
     total: u64,
 ) -> Result<KeyOutlooks> {
-    let replay = ReplayVerb::new(ReplayOptions::default(), &context.settings)?;
+    let will_prompt = true;
+    let replay = ReplayVerb::new(ReplayOptions::plain(will_prompt), &context.settings)?;
     let hold = HoldVerb {
         options: HoldOptions {
             until_deploy: false,
@@ -151,10 +152,12 @@ fn describe(assessment: &Assessment, action: ChangeAction, total: u64) -> Option
     let possible = assessment.ready_if_confirmed();
     let at_risk = assessment.offer.count;
 
-    let mut items = assessment.items.iter();
-    let refused =
-        items.find(|item| matches!(item.result, ItemResult::Skipped | ItemResult::Failed));
-    let refusal = refused.map(|item| as_sentence(&item.message));
+    let refusal = match &assessment.skips.list()[..] {
+        [] => None,
+        [only] => Some(only.sentences.join(" ")),
+        _ => Some("They have several reasons.".to_owned()),
+    };
+
     if possible == 0 {
         if judged < total {
             return None;
@@ -162,7 +165,7 @@ fn describe(assessment: &Assessment, action: ChangeAction, total: u64) -> Option
         let reason = refusal?;
         let reason = match total {
             1 => reason,
-            _ => format!("All {total} would be skipped. For example: {reason}"),
+            _ => format!("All {total} would be skipped. {reason}"),
         };
         return Some(describe_refusal(assessment, reason));
     }
@@ -195,15 +198,17 @@ fn describe(assessment: &Assessment, action: ChangeAction, total: u64) -> Option
     }
 
     match (refusal, judged - possible) {
-        (Some(reason), 1) => sentences.push(format!("1 would be skipped: {reason}")),
-        (Some(reason), count @ 2..) => {
-            sentences.push(format!("{count} would be skipped. For example: {reason}"));
+        (Some(reason), count @ 1..) => {
+            sentences.push(format!("{count} would be skipped. {reason}"))
         }
         _ if total == 1 => {
             let item = assessment.items.first()?;
-            for sentence in std::iter::once(&item.message).chain(&item.warnings) {
-                sentences.push(sentence);
-            }
+            sentences.push(&item.message);
+            sentences.extend(
+                item.warnings
+                    .iter()
+                    .flat_map(|warning| warning.about_one.iter()),
+            );
         }
         _ => sentences.push(match action {
             ChangeAction::Hold | ChangeAction::Promote => {
@@ -221,10 +226,10 @@ fn describe(assessment: &Assessment, action: ChangeAction, total: u64) -> Option
     })
 }
 
-/// Classifies a change of which every item is refused. `reason` is that of the first.
+/// Classifies a change of which every item is refused.
 fn describe_refusal(assessment: &Assessment, reason: String) -> KeyOutlook {
-    let mut codes = assessment.items.iter().map(|item| item.code.as_deref());
-    if codes.all(|code| code == Some(SAGA_CLOSED)) {
+    let mut codes = assessment.items.iter().map(|item| item.objection_code());
+    if codes.all(|code| code == Some(ObjectionCode::SagaClosed)) {
         let reason = match assessment.member_count {
             1 => "Its saga has ended or is being undone.",
             _ => "Their sagas have ended or are being undone.",

@@ -1,0 +1,179 @@
+//! Describes the items that a change would change, by their types, errors and causes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use uuid::Uuid;
+
+use crate::base::message_type::MessageType;
+use crate::changes::report::MAX_LISTED_ITEMS;
+use crate::domain::cause::CountsByValue;
+use crate::domain::change::ItemRow;
+use crate::domain::error_text::headline;
+use crate::domain::judgement::{ErrorCause, Judge};
+use crate::domain::signature::signature;
+use crate::error::Result;
+use crate::output::format::{short_error, short_type};
+use crate::store::ReadTx;
+use crate::store::operator::bulk;
+use crate::store::service::messages::subjects::{self, ItemSubject};
+
+/// How many rows are read in full. In a larger change, each stands for those that have its type and
+/// error.
+const MAX_DESCRIBED_ROWS: usize = 200;
+
+/// What a change would do with an item.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ItemProspect {
+    /// It would be changed, or has not been judged.
+    Ready,
+    /// It would be changed if the operator accepts a risk.
+    AtRisk,
+    Skipped,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct AssessedRow {
+    pub requested_id: Uuid,
+    pub row: ItemRow,
+    pub prospect: ItemProspect,
+}
+
+#[derive(Debug, Default)]
+pub struct ChangeDescription {
+    /// The subjects of all items by their requested ids, if they are few.
+    pub subjects: BTreeMap<String, ItemSubject>,
+    cases: Vec<ItemCase>,
+}
+
+/// Items that have the same type, error and prospect.
+#[derive(Debug)]
+struct ItemCase {
+    /// `None` for the rarest cases of a change that has very many.
+    subject: Option<ItemSubject>,
+    prospect: ItemProspect,
+    count: i64,
+}
+
+impl ChangeDescription {
+    pub(super) async fn read(
+        tx: &mut ReadTx<'_>,
+        items: &[AssessedRow],
+        judge: Option<&Judge>,
+    ) -> Result<Self> {
+        let rows_where = |is_wanted: fn(ItemProspect) -> bool| {
+            let wanted = items.iter().filter(move |item| is_wanted(item.prospect));
+            wanted.map(|item| item.row)
+        };
+        let changed = Vec::from_iter(rows_where(|prospect| prospect != ItemProspect::Skipped));
+        let at_risk = BTreeSet::from_iter(rows_where(|prospect| prospect == ItemProspect::AtRisk));
+
+        let groups = if changed.len() <= MAX_DESCRIBED_ROWS {
+            changed.into_iter().map(|row| vec![row]).collect()
+        } else {
+            bulk::group_alike(tx, &changed).await?
+        };
+        let listed = if items.len() <= MAX_LISTED_ITEMS {
+            items
+        } else {
+            &[]
+        };
+
+        let examples = groups.iter().take(MAX_DESCRIBED_ROWS).map(|group| group[0]);
+        let wanted: BTreeSet<ItemRow> =
+            examples.chain(listed.iter().map(|item| item.row)).collect();
+        let subjects = subjects::fetch(tx, &Vec::from_iter(wanted), judge).await?;
+
+        let mut description = Self::default();
+        for item in listed {
+            if let Some(subject) = subjects.get(&item.row) {
+                let id = item.requested_id.to_string();
+                description.subjects.insert(id, subject.clone());
+            }
+        }
+        for group in groups {
+            let at_risk_count = group.iter().filter(|row| at_risk.contains(row)).count();
+            let counts = [
+                (ItemProspect::Ready, group.len() - at_risk_count),
+                (ItemProspect::AtRisk, at_risk_count),
+            ];
+            description
+                .cases
+                .extend(counts.map(|(prospect, count)| ItemCase {
+                    subject: subjects.get(&group[0]).cloned(),
+                    prospect,
+                    count: count as i64,
+                }));
+        }
+        description.cases.retain(|case| case.count > 0);
+        Ok(description)
+    }
+
+    /// Counts the items by a property, the most frequent first.
+    fn count_by<T: Ord + Clone>(
+        &self,
+        property: impl Fn(&ItemSubject, ItemProspect) -> Option<T>,
+    ) -> Vec<(T, i64)> {
+        let mut counts = CountsByValue::default();
+        for case in &self.cases {
+            let subject = case.subject.as_ref();
+            let value = subject.and_then(|subject| property(subject, case.prospect));
+            counts.add(value, case.count);
+        }
+        counts.most_frequent_first()
+    }
+
+    /// Counts the items that have this prospect by type. The versions of a type count as one.
+    pub fn type_counts(&self, wanted: ItemProspect) -> Vec<(String, i64)> {
+        let counts = self.count_by(|subject, prospect| {
+            let name = MessageType::new(&subject.name).without_version();
+            (prospect == wanted && !name.is_empty()).then_some(name)
+        });
+        let counts = counts.into_iter();
+        counts
+            .map(|(name, count)| (short_type(&name), count))
+            .collect()
+    }
+
+    /// Counts the items by error. Each error is given as the headline of one item.
+    pub fn error_counts(&self) -> Vec<(String, i64)> {
+        let signature_of = |subject: &ItemSubject| subject.error.as_deref().and_then(signature);
+        let counts = self.count_by(|subject, _| Some(signature_of(subject)));
+        if let [(None, _)] = counts[..] {
+            return Vec::new();
+        }
+
+        let describe = |wanted| {
+            let mut subjects = self.cases.iter().filter_map(|case| case.subject.as_ref());
+            let example = subjects.find(|subject| signature_of(subject) == wanted);
+            example.and_then(error_headline)
+        };
+        counts
+            .into_iter()
+            .map(|(signature, count)| {
+                let error = describe(signature);
+                (error.unwrap_or_else(|| "(no error text)".to_owned()), count)
+            })
+            .collect()
+    }
+
+    pub fn cause_counts(&self) -> Vec<(ErrorCause, i64)> {
+        self.count_by(|subject, _| subject.cause)
+    }
+
+    /// How many items have rows, but are missing from the counts because their errors are rare.
+    pub fn undescribed_count(&self) -> i64 {
+        let undescribed = self.cases.iter().filter(|case| case.subject.is_none());
+        let is_any_described = self.cases.iter().any(|case| case.subject.is_some());
+        if is_any_described {
+            undescribed.map(|case| case.count).sum()
+        } else {
+            0
+        }
+    }
+}
+
+/// The headline of an item's error without its namespace, if there is an error.
+pub fn error_headline(subject: &ItemSubject) -> Option<String> {
+    let headline = headline(subject.error.as_deref()?);
+    (!headline.is_empty()).then(|| short_error(&headline).to_owned())
+}

@@ -1,0 +1,93 @@
+//! Counts the items that a change would skip. Each item counts once, so the numbers add up.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use crate::base::sentences::Sentences;
+use crate::domain::change::ItemOutcome;
+use crate::domain::objection::{Objection, ObjectionCode, SuggestedFlag, with_flag};
+
+#[derive(Debug, Default)]
+pub struct SkipReasons {
+    /// The items by the sentences of all their objections.
+    groups: BTreeMap<Vec<String>, SkippedItems>,
+}
+
+#[derive(Debug)]
+struct SkippedItems {
+    count: u64,
+    /// The reasons of the first item.
+    about_one: Sentences,
+    /// Whether those say something that the sentences about many items lack.
+    needs_details: bool,
+    /// The flag for each sentence of the key.
+    flags: Vec<Option<SuggestedFlag>>,
+}
+
+/// Why some items would be skipped.
+pub struct SkipReason {
+    pub count: u64,
+    pub sentences: Vec<String>,
+}
+
+impl SkipReasons {
+    pub(super) fn add(&mut self, objections: &[&Objection]) {
+        let mut objections = objections.to_vec();
+        objections.dedup_by_key(|objection| objection.about_many);
+
+        let key = objections.iter().map(|known| known.about_many.to_owned());
+        let group = self.groups.entry(key.collect()).or_insert_with(|| {
+            let mut about_one = Sentences::default();
+            for objection in &objections {
+                about_one.extend(objection.explain().iter());
+            }
+            SkippedItems {
+                count: 0,
+                about_one,
+                needs_details: objections.iter().any(|known| known.code.needs_details()),
+                flags: vec![None; objections.len()],
+            }
+        });
+
+        group.count += 1;
+        for (flag, objection) in group.flags.iter_mut().zip(objections) {
+            *flag = objection.suggested_flag.max(*flag);
+        }
+    }
+
+    /// Counts an item that had no objection, but was not changed all the same.
+    pub(super) fn add_outcome(&mut self, outcome: &ItemOutcome) {
+        let code = outcome.objection_code();
+        let code = code.unwrap_or(ObjectionCode::ServerRefused);
+        self.add(&[&Objection::new(code, outcome.message.as_str())]);
+    }
+
+    /// Lists the reasons, the most frequent first.
+    pub fn list(&self) -> Vec<SkipReason> {
+        let mut reasons: Vec<SkipReason> = self
+            .groups
+            .iter()
+            .map(|(about_many, items)| SkipReason {
+                count: items.count,
+                sentences: items.describe(about_many),
+            })
+            .collect();
+        reasons.sort_by_key(|reason| Reverse(reason.count));
+        reasons
+    }
+}
+
+impl SkippedItems {
+    fn describe(&self, about_many: &[String]) -> Vec<String> {
+        if self.count == 1 {
+            return vec![self.about_one.to_string()];
+        }
+
+        let with_flags = about_many.iter().zip(&self.flags);
+        let details = self.needs_details.then(|| self.about_one.to_string());
+        with_flags
+            .map(|(sentence, flag)| with_flag(sentence, *flag))
+            .chain(details)
+            .collect()
+    }
+}

@@ -1,0 +1,80 @@
+//! The one piece of advice about a dead letter that is left to an operator.
+
+use super::DeadLetterDetails;
+use crate::changes::verbs::replay::ReplayOutlook;
+use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::judgement::ErrorCause;
+use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
+
+pub(super) struct ReplayAdvice {
+    pub sentence: String,
+    /// Why a replay would skip the dead letter, unless the sentence says so.
+    pub obstacle: Option<String>,
+}
+
+impl ReplayAdvice {
+    pub fn new(details: &DeadLetterDetails) -> Self {
+        let replay = details.replay.as_ref();
+        let only = |sentence: &str| Self {
+            sentence: sentence.to_owned(),
+            obstacle: None,
+        };
+        let with_obstacle = |sentence: &str| Self {
+            obstacle: replay
+                .filter(|replay| !replay.is_replayable)
+                .map(|replay| format!("{} {}", replay.explanation, replay.format_remedy())),
+            ..only(sentence)
+        };
+        let runs_once = details.incarnation.at_most_once_schedule.is_some();
+
+        match (replay, details.cause) {
+            (Some(replay), _) if replay.flags.is_none() => {
+                only(&format!("It can't be replayed. {}", replay.explanation))
+            }
+            (Some(replay), _) if replay.has_probably_run => {
+                with_obstacle("Don't replay it, because it has probably run.")
+            }
+            _ if runs_once => {
+                with_obstacle("Check first whether it took effect, because it must run only once.")
+            }
+            (_, Some(ErrorCause::CheckFirst)) => {
+                with_obstacle("Check first whether it took effect.")
+            }
+            (_, Some(ErrorCause::NeedsAFix)) => {
+                with_obstacle("Don't replay it yet, because its error needs a fix.")
+            }
+            (_, Some(ErrorCause::Rejected)) => {
+                with_obstacle("Don't replay it, because its request was rejected.")
+            }
+            (_, Some(ErrorCause::Unknown) | None) => {
+                with_obstacle("Read its error before you replay it, because the cause is unknown.")
+            }
+            (None, _) => only("Its error is transient, but a replay could not be checked."),
+            (Some(replay), _) => match advise_on_transient(replay, details.state) {
+                Some(sentence) => only(sentence),
+                None => with_obstacle("Its error is transient, but a replay would skip it."),
+            },
+        }
+    }
+}
+
+/// Returns `None` if a replay needs an override that has a risk.
+fn advise_on_transient(replay: &ReplayOutlook, state: DeadLetterState) -> Option<&'static str> {
+    let in_bulk = replay.flags_in_bulk.as_ref()?;
+    let is_order_unknown = !in_bulk.is_empty() && in_bulk.is_at_most(ALLOW_UNKNOWN_ORDER);
+    if !is_order_unknown && !in_bulk.is_at_most(MAX_INCARNATIONS) {
+        return None;
+    }
+
+    Some(if replay.follows_dead_letter {
+        "You can replay it together with the earlier dead letters of its stream."
+    } else if is_order_unknown {
+        "You can replay it, unless its receiver depends on order."
+    } else if !in_bulk.is_empty() {
+        "You can replay it once the error has passed, although it has failed repeatedly."
+    } else if state == DeadLetterState::OnHold {
+        "You can replay it when the reason for the hold is gone."
+    } else {
+        "You can replay it."
+    })
+}
