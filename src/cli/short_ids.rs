@@ -10,12 +10,15 @@ use uuid::Uuid;
 use crate::base::ids::{IdSpace, ShortId, parse_uuid};
 use crate::cli::args::Cli;
 use crate::commands::saga::sources::{self, SagaFlags};
+use crate::domain::filter::DeadLetterFilter;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
+use crate::invocation::suggest::command;
 use crate::invocation::{Flag, Invocation};
 use crate::output::format::Format;
 use crate::session::context::Context;
 use crate::store::ReadTx;
+use crate::store::service::dead_letters::groups::{self, GroupDetails};
 use crate::store::service::messages::short_ids::{self, MAX_CANDIDATES, ShortIdCandidate};
 
 /// The time allowed for finding one id.
@@ -28,6 +31,8 @@ pub(super) struct ShortIds {
     spaces: &'static [IdSpace],
     /// The parsed abbreviations, by the word that was typed.
     abbreviations: BTreeMap<String, ShortId>,
+    /// Whether the command line has no other ids.
+    are_only_ids: bool,
     argv: Vec<OsString>,
 }
 
@@ -61,9 +66,12 @@ impl ShortIds {
             return Self::default();
         }
 
+        let words = find_id_arguments(&program, &matches);
+        let parse = |word: &String| Some((word.clone(), ShortId::parse(word)?));
         Self {
             spaces: spec.id_spaces,
-            abbreviations: find_abbreviations(&program, &matches),
+            abbreviations: words.iter().filter_map(parse).collect(),
+            are_only_ids: words.iter().all(|word| parse(word).is_some()),
             argv: argv.to_vec(),
         }
     }
@@ -84,7 +92,7 @@ impl ShortIds {
     }
 
     /// Returns the command line with whole ids. An abbreviation that matches nothing is left for
-    /// the command to report.
+    /// the command to report, if that has other ids to go on with.
     pub async fn expand(&self, context: &mut Context<'_>) -> Result<Vec<OsString>> {
         let mut full_ids = BTreeMap::new();
         for (word, short_id) in &self.abbreviations {
@@ -101,6 +109,14 @@ impl ShortIds {
             }
         }
 
+        // The id of a saga can be any text.
+        if full_ids.is_empty()
+            && self.are_only_ids
+            && !self.spaces.contains(&IdSpace::Sagas)
+            && let Some(word) = self.abbreviations.keys().next()
+        {
+            return Err(unknown_id_error(context, self.spaces, word).await);
+        }
         Ok(replace_ids(&self.argv, &full_ids))
     }
 }
@@ -191,6 +207,46 @@ async fn search_sagas(
     Ok(candidates)
 }
 
+async fn unknown_id_error(context: &mut Context<'_>, spaces: &[IdSpace], word: &str) -> Error {
+    let is_for_messages =
+        |space: &IdSpace| matches!(space, IdSpace::DeadLetters | IdSpace::Messages);
+    if !spaces.iter().any(is_for_messages) {
+        let kind = match spaces {
+            [IdSpace::Findings, ..] => "finding",
+            _ => "operation",
+        };
+        return Error::usage(format!("no {kind} has the id {word}"));
+    }
+
+    if is_error_group(context, word).await {
+        let list = command!("dlq list --group {word}");
+        return Error::usage(format!("{word} is a group of errors"))
+            .hint(format!("select its messages with `--group`, as in {list}"));
+    }
+    Error::usage(format!(
+        "no dead letter or queued message has the id {word}"
+    ))
+    .hint("a message that has been processed since you saw it needs its whole id")
+}
+
+/// Whether dead letters have this group. The answer is no if it would take long.
+async fn is_error_group(context: &mut Context<'_>, word: &str) -> bool {
+    let Ok(group) = word.parse() else {
+        return false;
+    };
+    let mut filter = DeadLetterFilter::default();
+    filter.messages.groups.push(group);
+
+    let count = async |tx: &mut ReadTx<'_>| {
+        tx.set_timeout(SEARCH_TIMEOUT).await?;
+        let limit = 1;
+        let found = groups::group_by_signature(tx, &filter, limit, GroupDetails::default()).await?;
+        Ok(found.total)
+    };
+    let counts = context.store.read_each(count).await;
+    counts.is_ok_and(|counts| counts.iter().any(|count| *count > 0))
+}
+
 fn ambiguous_id_error(word: &str, candidates: &[ShortIdCandidate]) -> Error {
     let count = if candidates.len() < MAX_CANDIDATES {
         candidates.len().to_string()
@@ -207,12 +263,12 @@ fn ambiguous_id_error(word: &str, candidates: &[ShortIdCandidate]) -> Error {
     error
 }
 
-/// Collects the abbreviations among the id arguments of the command that was given.
-fn find_abbreviations(command: &clap::Command, matches: &ArgMatches) -> BTreeMap<String, ShortId> {
+/// Collects the id arguments of the command that was given.
+fn find_id_arguments(command: &clap::Command, matches: &ArgMatches) -> Vec<String> {
     if let Some((name, matches)) = matches.subcommand()
         && let Some(subcommand) = command.find_subcommand(name)
     {
-        return find_abbreviations(subcommand, matches);
+        return find_id_arguments(subcommand, matches);
     }
 
     command
@@ -220,7 +276,7 @@ fn find_abbreviations(command: &clap::Command, matches: &ArgMatches) -> BTreeMap
         .filter(|argument| takes_ids(argument))
         .filter_map(|argument| matches.get_many::<String>(argument.get_id().as_str()))
         .flatten()
-        .filter_map(|word| Some((word.clone(), ShortId::parse(word)?)))
+        .cloned()
         .collect()
 }
 

@@ -179,6 +179,7 @@ mod tests {
             proof_of_run: Some(FateEvidence::Event),
             is_settled: true,
             may_be_deleted: true,
+            is_damaged: false,
         };
         assert_eq!(
             everything.fate(),

@@ -9,6 +9,7 @@ use uuid::Uuid;
 use crate::base::ids::ShortId;
 use crate::base::text::escape_terminal;
 use crate::domain::redact::command_line::has_credentials;
+use crate::domain::signature::GroupSelector;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::blocking::interruptible;
 use crate::input::id_list::{IdList, MalformedEntry};
@@ -126,18 +127,19 @@ fn no_valid_id_error(first: &MalformedEntry) -> Error {
     ))
 }
 
-/// The error for a short id that has reached a command, because it was not looked up or matches
-/// nothing. `location` says where it was read, with a leading space.
+/// The error for a short id that was not looked up. `location` says where it was read, with a
+/// leading space.
 pub fn unresolved_short_id_error(word: &str, location: &str) -> Error {
-    Error::usage(format!("'{word}'{location} is not a whole id"))
-        .hint(
-            "files, pipes and changes that don't prompt, such as those with `--yes`, need whole \
-             ids, which `--wide` prints",
-        )
-        .hint(
-            "elsewhere a short id works if it matches a queued message, a dead letter or an \
-             operation, so a message may have been processed since you saw it",
-        )
+    let error = Error::usage(format!("'{word}'{location} is not a whole id")).hint(
+        "files, pipes and changes that don't prompt, such as those with `--yes`, need whole ids, \
+         which `--wide` prints",
+    );
+
+    if location.is_empty() && word.parse::<GroupSelector>().is_ok() {
+        error.hint(format!("if it is a group of errors, use `--group {word}`"))
+    } else {
+        error
+    }
 }
 
 /// Opens standard input for `-` or a file for `@FILE`, along with a name for error messages.

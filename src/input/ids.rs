@@ -318,6 +318,9 @@ impl<'de> Visitor<'de> for IdVisitor<'_> {
         let mut best: Option<(usize, String)> = None;
         let mut is_first_key = true;
         let mut is_report = false;
+        let mut has_kind = false;
+        // If a tool has sorted the keys, the rows of a report come before its kind.
+        let mut early_rows = None;
 
         while let Some(key) = object.next_key::<String>()? {
             // `-o json` has the rows of a report in `data`.
@@ -326,9 +329,12 @@ impl<'de> Visitor<'de> for IdVisitor<'_> {
                 while object.next_entry::<IgnoredAny, IgnoredAny>()?.is_some() {}
                 return Ok(());
             }
-            if is_first_key && key == "kind" {
-                is_report = true;
+            if key == "data" {
+                early_rows = Some(object.next_value::<serde_json::Value>()?);
+                continue;
             }
+            has_kind |= key == "kind";
+            is_report |= is_first_key && has_kind;
             is_first_key = false;
 
             if let Some(rank) = self
@@ -343,6 +349,12 @@ impl<'de> Visitor<'de> for IdVisitor<'_> {
             } else {
                 object.next_value::<IgnoredAny>()?;
             }
+        }
+
+        if let (Some(rows @ serde_json::Value::Array(_)), None, true) =
+            (early_rows, &best, has_kind)
+        {
+            return self.deserialize(rows).map_err(serde::de::Error::custom);
         }
 
         let entry = best

@@ -317,11 +317,8 @@ mod tests {
             .into();
 
         let objection = queues.objection(id_of(4), &batch).unwrap();
-        assert!(
-            objection.message.contains(&id_of(2).to_string()),
-            "{}",
-            objection.message
-        );
+        let message = objection.about_one.to_string();
+        assert!(message.contains(&id_of(2).to_string()), "{message}");
     }
 
     #[test]

@@ -84,8 +84,10 @@ pub fn find_value(path: &Path, key: &str) -> Result<Option<String>, String> {
         SettingsFormat::Variables => parse_variables(&text),
     };
 
+    // As in .NET, `__` in the name of a variable stands for `:`.
+    let normalize = |key: &str| key.replace("__", ":").to_ascii_lowercase();
     let mut last_first = entries.into_iter().rev();
-    let entry = last_first.find(|entry| entry.key.eq_ignore_ascii_case(key));
+    let entry = last_first.find(|entry| normalize(&entry.key) == normalize(key));
     Ok(entry.map(|entry| entry.value))
 }
 
@@ -157,4 +159,20 @@ fn unquote(value: &str) -> &str {
         (after.is_empty() || after.starts_with('#')).then_some(inside)
     };
     inside('"').or_else(|| inside('\'')).unwrap_or(value)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_variable_is_found_with_either_separator() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("service.env");
+        std::fs::write(&path, "ConnectionStrings__Db=Host=db\n").unwrap();
+
+        for key in ["ConnectionStrings:Db", "connectionstrings__db"] {
+            assert_eq!(find_value(&path, key), Ok(Some("Host=db".to_owned())));
+        }
+    }
 }

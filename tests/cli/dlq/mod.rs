@@ -14,6 +14,7 @@ mod list;
 mod notes;
 mod purge;
 mod replaced;
+mod screen_words;
 mod screens;
 mod settled_by_maintenance;
 mod show;

@@ -244,7 +244,7 @@ async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
         terminal.send_line("y");
 
         let done = terminal.finish().expect_status(3);
-        done.assert_stdout_contains("not included in the change you confirmed");
+        done.assert_stdout_contains("not part of the change that you confirmed");
 
         let schedule = async |id| fetch_column(&db, WorkTable::Outbox, id, "scheduled_for").await;
         assert_eq!(schedule(free).await.as_deref(), Some("infinity"), "{kind}");

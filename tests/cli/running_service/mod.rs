@@ -5,6 +5,7 @@ mod chunks;
 mod claims;
 mod handover;
 mod lossy_recovery;
+mod outage;
 mod previews;
 mod scan;
 

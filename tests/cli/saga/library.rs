@@ -555,8 +555,7 @@ async fn unreadable_or_locked_read_models_break_nothing() {
 
     let output = as_role(&replay).expect_status(0);
     assert!(
-        format!("{}{}", output.stdout, output.stderr)
-            .contains("can't tell whether it belongs to a saga"),
+        format!("{}{}", output.stdout, output.stderr).contains("may belong to a saga"),
         "{output:?}"
     );
 }

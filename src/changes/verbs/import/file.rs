@@ -433,7 +433,8 @@ fn column_mismatch_error(name: &str, line: u64, reason: &str) -> Error {
         "{name}, line {line}: {}; nothing was changed",
         abbreviate(reason)
     ))
-    .hint("the service's Whizbang schema must be at least as new as the one the export came from")
+    .hint("if you added or removed the column yourself, undo that in the file")
+    .hint("otherwise, the service's Whizbang schema must be at least as new as the export's")
 }
 
 /// Validates a line and returns its dead letter id.

@@ -1,0 +1,310 @@
+//! The broker is down for hours, so every message dies, is retried by the service, and dies again.
+//! The tests clear the outage by following what the screens suggest.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde_json::json;
+use uuid::Uuid;
+
+use super::change;
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::WorkTable;
+use crate::support::database::TestDatabase;
+use crate::support::housekeeping::advance_clock;
+use crate::support::message::{Message, MessageKind};
+use crate::support::screens::Screens;
+use crate::support::terminal::Terminal;
+use crate::support::worker::Worker;
+use crate::{on_eras, on_every_era_and_e};
+
+on_every_era_and_e!(the_suggestions_clear_a_large_outage_with_an_approver);
+on_eras!([EPlus]
+    the_screens_describe_only_what_needs_a_decision_and_what_will_change,
+    an_unattended_replay_needs_the_suggested_limit,
+    a_prompt_skips_a_lasting_error_and_a_failed_replay,
+    the_example_runbook_heals_an_outage_beside_held_dead_letters,
+);
+
+const UNREACHABLE: &str = "RabbitMQ.Client.Exceptions.BrokerUnreachableException: None of the \
+                           specified endpoints were reachable";
+const UNREADABLE: &str = "System.Text.Json.JsonException: The JSON value could not be converted \
+                          to Money.";
+
+/// One stream of the outage.
+struct DeadStream {
+    messages: Vec<Message>,
+    /// Whether a newer message has run since the broker came back.
+    is_overtaken: bool,
+}
+
+impl DeadStream {
+    fn has_events(&self) -> bool {
+        self.messages[0].is_event()
+    }
+}
+
+struct Outage {
+    worker: Worker,
+    streams: Vec<DeadStream>,
+    /// The messages that have been sent since the outage, in order.
+    sent: Vec<Uuid>,
+}
+
+impl Outage {
+    /// Every tenth stream has commands, and every third one has been overtaken.
+    async fn begin(db: &TestDatabase, message_count: usize, stream_count: usize) -> Self {
+        let mut streams = Vec::new();
+        for index in 0..stream_count {
+            let kind = match index % 10 {
+                1 => MessageKind::Command,
+                _ => MessageKind::Event,
+            };
+            let stream = Uuid::now_v7();
+            let length = (message_count - index).div_ceil(stream_count) as i32;
+            streams.push(DeadStream {
+                messages: Vec::from_iter((1..=length).map(|n| Message::new(kind, stream, n))),
+                is_overtaken: index % 3 == 2,
+            });
+        }
+
+        let mut worker = Worker::start(db).await;
+        let messages = Vec::from_iter(streams.iter().flat_map(|stream| stream.messages.clone()));
+        die_twice(db, &mut worker, &messages, UNREACHABLE).await;
+
+        let mut outage = Self {
+            worker,
+            streams,
+            sent: Vec::new(),
+        };
+        for stream in outage.streams.iter().filter(|stream| stream.is_overtaken) {
+            let last = stream.messages.last().unwrap();
+            let newer = Message::new(last.kind, last.stream, last.number + 1);
+            newer.send(db).await;
+        }
+        outage.drain().await;
+        outage.sent.clear();
+        outage
+    }
+
+    /// Sends one batch, and returns whether there was any.
+    async fn send_batch(&mut self) -> bool {
+        let mut claimed = self.worker.claim(WorkTable::Outbox).await;
+        // Ids are in the order of sending, in which a worker publishes what it has claimed.
+        claimed.sort();
+        for &id in &claimed {
+            assert!(self.worker.complete(WorkTable::Outbox, id).await);
+        }
+
+        self.sent.extend(&claimed);
+        !claimed.is_empty()
+    }
+
+    async fn drain(&mut self) {
+        while self.send_batch().await {}
+    }
+
+    /// Runs a command while the service claims rows and scans its dead letters.
+    async fn run_beside(&mut self, command: Whizbang) -> Output {
+        let mut running = command.spawn();
+        while running.is_running() {
+            self.send_batch().await;
+            self.worker.scan(200).await.unwrap();
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        self.drain().await;
+        running.wait()
+    }
+
+    /// Checks that these streams were sent once and in order, and that nothing else was.
+    #[track_caller]
+    fn assert_sent(&self, is_expected: impl Fn(&DeadStream) -> bool) {
+        let positions: BTreeMap<Uuid, usize> = self.sent.iter().copied().zip(0..).collect();
+        assert_eq!(positions.len(), self.sent.len(), "a message ran twice");
+
+        for stream in &self.streams {
+            let messages = stream.messages.iter();
+            let sent = Vec::from_iter(messages.filter_map(|message| positions.get(&message.id)));
+            let expected_count = usize::from(is_expected(stream)) * stream.messages.len();
+            assert_eq!(sent.len(), expected_count, "{:?}", stream.messages[0]);
+            assert!(sent.is_sorted(), "{:?}", stream.messages[0]);
+        }
+    }
+}
+
+/// Sends the messages, and lets them fail before and after the service's own retry.
+async fn die_twice(db: &TestDatabase, worker: &mut Worker, messages: &[Message], error: &str) {
+    for message in messages {
+        message.send(db).await;
+    }
+
+    for _ in 0..2 {
+        die(worker, messages, error).await;
+        advance_clock(db, "7 hours").await;
+        worker.scan(10_000).await.unwrap();
+    }
+}
+
+async fn die(worker: &mut Worker, messages: &[Message], error: &str) {
+    for message in messages {
+        let letter = worker.dead_letter(WorkTable::Outbox, message.id, Some(error));
+        letter.await.unwrap();
+    }
+}
+
+fn command(db: &TestDatabase, line: &str) -> Whizbang {
+    Whizbang::new(db).args(line.split(' '))
+}
+
+/// Starts the first command that `dlq groups` suggests on a terminal.
+fn follow_first_suggestion(db: &TestDatabase) -> Terminal {
+    let groups = command(db, "dlq groups").run_on_terminal().expect_status(0);
+    let replay = groups.next_steps()[0];
+    assert!(replay.starts_with("replay --group"), "{groups:?}");
+    assert_eq!(replay.split(' ').count(), 3, "{replay}");
+
+    command(db, replay)
+        .args(["--reason", "the broker is back"])
+        .spawn_on_terminal()
+}
+
+async fn the_suggestions_clear_a_large_outage_with_an_approver(db: TestDatabase) {
+    let mut outage = Outage::begin(&db, 2_000, 300).await;
+    let policy = change(&db, "policy set replay --over 1000").by_owner();
+    policy.run().expect_status(0);
+
+    let mut replay = follow_first_suggestion(&db);
+    replay.expect("approver");
+    replay.expect("[n]one?");
+    replay.send_line("o");
+    let waiting = replay.finish().expect_status(5).stdout;
+    let (_, approval) = waiting.split_once("operation approve").unwrap();
+    let plan = approval
+        .split_whitespace()
+        .next()
+        .unwrap()
+        .trim_end_matches('`');
+
+    let plan = command(&db, &format!("operation show {plan} -o ids"))
+        .run()
+        .stdout;
+    let plan = plan.lines().next().unwrap();
+    let approve = change(&db, &format!("operation approve {plan}")).by_owner();
+    approve.run().expect_status(0);
+    let applied = outage
+        .run_beside(change(&db, &format!("operation apply {plan}")))
+        .await;
+
+    // Some are skipped only now if the preview had no time to check them all.
+    assert!(matches!(applied.status, 0 | 3), "{applied:?}");
+    outage.assert_sent(|stream| stream.has_events() && !stream.is_overtaken);
+
+    // The commands leave no trace of their order, so the operator has to decide about them.
+    let mut replay = follow_first_suggestion(&db);
+    replay.expect("[n]one?");
+    replay.send_line("a");
+    assert_eq!(replay.finish().status, 3);
+    outage.drain().await;
+    advance_clock(&db, "7 hours").await;
+    outage.worker.scan(10_000).await.unwrap();
+    outage.drain().await;
+    outage.assert_sent(|stream| !stream.has_events() || !stream.is_overtaken);
+}
+
+async fn the_screens_describe_only_what_needs_a_decision_and_what_will_change(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut outage = Outage::begin(&db, 24, 6).await;
+    let broken = Message::events::<2>();
+    die_twice(&db, &mut outage.worker, &broken, UNREADABLE).await;
+    let policy = change(&db, "policy set replay --over 14").by_owner();
+    policy.run().expect_status(0);
+
+    screens.add(&command(&db, "dlq groups").run_on_terminal());
+    let mut replay = follow_first_suggestion(&db);
+    replay.expect("[n]one?");
+    replay.send_line("o");
+    screens.add(&replay.finish());
+    outage.drain().await;
+
+    let first = |stream: &DeadStream| stream.messages[0].id;
+    for line in [
+        format!("dlq show {}", first(&outage.streams[1])),
+        format!("dlq show {}", first(&outage.streams[2])),
+        format!("dlq show {}", broken[0].id),
+        "replay --cause needs-a-fix --max-incarnations 3 --dry-run".to_owned(),
+    ] {
+        screens.add(&command(&db, &line).run_on_terminal());
+    }
+}
+
+async fn an_unattended_replay_needs_the_suggested_limit(db: TestDatabase) {
+    let mut outage = Outage::begin(&db, 24, 6).await;
+
+    let plain = change(&db, "replay --cause transient")
+        .run()
+        .expect_status(6);
+    assert_eq!(plain.json()["data"][0]["code"], "died-again");
+    assert!(!plain.stdout.contains("--again"), "{plain:?}");
+
+    let groups = command(&db, "dlq groups").run();
+    let replay = groups.next_steps()[0];
+    assert!(replay.ends_with("--max-incarnations 3"), "{replay}");
+    outage
+        .run_beside(change(&db, replay))
+        .await
+        .expect_status(3);
+    outage.assert_sent(|stream| stream.has_events() && !stream.is_overtaken);
+}
+
+async fn a_prompt_skips_a_lasting_error_and_a_failed_replay(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [undone, replayed, broken] = [(); 3].map(|()| Message::events::<1>());
+    die_twice(&db, &mut worker, &undone, UNREACHABLE).await;
+    die_twice(&db, &mut worker, &replayed, UNREACHABLE).await;
+    die_twice(&db, &mut worker, &broken, UNREADABLE).await;
+
+    let replay = |message: &Message| format!("replay {} --max-incarnations 3", message.id);
+    for line in [replay(&replayed[0]), replay(&undone[0]), "undo".to_owned()] {
+        change(&db, &line).run().expect_status(0);
+    }
+    die(&mut worker, &replayed, UNREACHABLE).await;
+
+    let mut prompt = command(&db, "replay --all --reason r").spawn_on_terminal();
+    prompt.expect("Replay 1 of 3 dead letters");
+    prompt.expect("(--max-incarnations 4)");
+    prompt.expect("Continue?");
+    prompt.send_line("y");
+    prompt.finish().expect_status(3);
+    assert_eq!(worker.claim(WorkTable::Outbox).await, [undone[0].id]);
+}
+
+async fn the_example_runbook_heals_an_outage_beside_held_dead_letters(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let held = Message::events::<120>();
+    die_twice(&db, &mut worker, &held, UNREACHABLE).await;
+    change(&db, "dlq hold --status needs-decision --expect 120")
+        .run()
+        .expect_status(0);
+    let [message] = Message::events();
+    die_twice(
+        &db,
+        &mut worker,
+        std::slice::from_ref(&message),
+        UNREACHABLE,
+    )
+    .await;
+
+    let preview = command(&db, "replay --cause transient --dry-run -o json").run();
+    assert_eq!(preview.json()["summary"]["matched"], json!(1));
+    preview.assert_stderr_contains("Ignoring 120 matches that are on hold.");
+
+    let folder = tempfile::tempdir().unwrap();
+    let example = command(&db, "runbook --example").run().stdout;
+    let paged = format!("{:?}", folder.path().join("paged"));
+    let file = folder.path().join("night.toml");
+    std::fs::write(&file, example.replace("\"paged\"", &paged)).unwrap();
+    for _ in 0..2 {
+        command(&db, "runbook").args([&file]).run().expect_status(0);
+    }
+    assert_eq!(worker.claim(WorkTable::Outbox).await, [message.id]);
+}
