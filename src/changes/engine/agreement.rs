@@ -126,7 +126,7 @@ impl OmittedItems {
 
         if self.refused_count > 0 {
             console.note(&format!(
-                "Left out {} that the preview showed as skipped.",
+                "Left out {}, as the preview showed or you chose.",
                 counted(self.refused_count, "item", "items")
             ));
         }

@@ -73,8 +73,8 @@ async fn count_at_risk(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
         "dead letters will be damaged by the service's retry",
     );
     let remedy = "This version sends outbox messages in a form that receivers can't read. Hold \
-                  them. When the cause is gone, replay the ids that `audit show OPERATION -o ids` \
-                  lists.";
+                  them, and replay them when the cause is gone. Check in the preview that no \
+                  others on hold are among them.";
     let command = "dlq hold --table outbox --status pending";
     Ok(reading(count, was_requested, message, command, remedy))
 }
@@ -95,8 +95,8 @@ async fn count_damaged(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
         "waiting message was damaged by the service's retry",
         "waiting messages were damaged by the service's retry",
     );
-    let remedy = "Receivers can't read them. Dead-letter them before they are sent, and then \
-                  replay the ids that `audit show OPERATION -o ids` lists, which repairs them.";
+    let remedy = "Receivers can't read them. Dead-letter them before they are sent. Then repair \
+                  them with `replay --table outbox --since 10m`.";
 
     let command = "promote --where envelope_type=recovered";
     Ok(reading(count, was_requested, message, command, remedy))

@@ -49,21 +49,17 @@ async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
     let plain = read(&db, "check -o json").run().stdout;
     assert!(!plain.contains("lossy") && !plain.contains("damaged"));
 
-    let mut ids = Vec::new();
     for name in ["lossy-recovery", "damaged-messages"] {
         let (count, remedy) = run_check(&db, name);
         assert_eq!(count, json!(1));
-        let report = change(&db, &remedy).run().json();
+        change(&db, &remedy).run().expect_status(0);
         assert_eq!(run_check(&db, name).0, json!(0));
-
-        let operation = report["summary"]["operation_id"].as_str().unwrap();
-        let listed = read(&db, &format!("audit show {operation} -o ids")).run();
-        ids.extend(listed.stdout.lines().map(str::to_owned));
     }
 
-    change(&db, &format!("replay {}", ids.join(" ")))
-        .run()
-        .expect_status(0);
+    for selection in ["--since 10m", "--status on-hold"] {
+        let replay = change(&db, &format!("replay --table outbox {selection}")).run();
+        assert_eq!(replay.expect_status(0).json()["summary"]["done"], 1);
+    }
     for message in [retried, due] {
         let identity = message.fetch_identity(&db, "wh_outbox").await;
         assert_eq!(identity, Some(message.identity()));
@@ -100,7 +96,8 @@ async fn a_damaged_message_is_reported_after_it_was_sent(db: TestDatabase) {
     assert_ne!(watched.status, 0);
     for (letter, is_damaged) in [(intact, false), (damaged, true)] {
         for command in ["dlq show", "message show"] {
-            let shown = read(&db, &format!("{command} {letter}")).run().stdout;
+            let shown = read(&db, &format!("{command} {letter}")).run();
+            let shown = shown.stdout + &shown.stderr;
             assert_eq!(shown.contains("receivers can't"), is_damaged, "{shown}");
         }
     }
